@@ -285,6 +285,8 @@ export type HttpConfig = {
   readonly pastHours: number;
   /** Whether the address of a request to the API is an identity of the scheme `ip`. */
   readonly hasIpAcls: boolean;
+  /** Whether `admin.enableServer` is set. Apache's default is false from 3.10 on. */
+  readonly isAdminKeySet: boolean;
   /** Whether Apache's server would open the port of the metrics, too. */
   readonly hasPrometheusProvider: boolean;
   /** Whether the client ports have the console, and whether it can change anything. */

@@ -55,7 +55,7 @@ function converted(type: ValueType, text: string): Value | undefined {
       return word(text, type.values);
     case 'integer':
       if (type.hasAuto === true && word(text, ['auto']) !== undefined) return null;
-      return within(wholeNumber(text), type.min, type.max);
+      return within(wholeNumber(text) ?? (type.isHours && inHours(text)), type.min, type.max);
     case 'decimal':
       return within(
         /^[+-]?\d*\.?\d+(e[+-]?\d+)?$/i.test(text) ? Number(text) : undefined,
@@ -83,6 +83,20 @@ function wholeNumber(text: string): number | undefined {
   if (hexadecimal === null) return undefined;
   const size = Number.parseInt(hexadecimal[2]!, 16);
   return hexadecimal[1] === '-' ? -size : size;
+}
+
+const UNITS_PER_HOUR: Readonly<Record<string, number>> = {
+  ms: 3_600_000,
+  s: 3600,
+  m: 60,
+  h: 1,
+  d: 1 / 24,
+};
+
+/** Parses a number with a unit, as Apache's `Time.parseTimeInterval`. */
+function inHours(text: string): number | undefined {
+  const [, count, unit] = /^([+-]?\d+)(ms|[smhd])$/.exec(text.toLowerCase()) ?? [];
+  return unit === undefined ? undefined : Number(count) / UNITS_PER_HOUR[unit]!;
 }
 
 function within(value: number | undefined, min: number, max: number): number | undefined {

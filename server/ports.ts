@@ -59,6 +59,9 @@ export interface Transport {
 /** Reads of a client that were answered outside of the main thread, since the last report. */
 export type AnsweredReads = {
   readonly count: number;
+  /** How many of them are getData and exists. The others list children. */
+  readonly dataCount: number;
+  readonly existsCount: number;
   /** Total length of the requests, and of the replies. */
   readonly requestBytes: number;
   readonly replyBytes: number;

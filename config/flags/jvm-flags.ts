@@ -123,6 +123,13 @@ export async function findJvmFlags(
     const code = text.replace(/^[ \t]*echo (?:\\\r?\n|.)*/gm, '');
     ofOthers.unshift(...flagsOfWords(wordsOf(code), path).filter(isProtection));
   }
+  if (configFile !== null) {
+    const ofEnvironment = JVM_FLAG_VARIABLES.map(
+      (it) => [`$${it}`, ports.environmentVariable(it) ?? ''] as const,
+    );
+    for (const [source, text] of [...ofEnvironment, ...files.texts])
+      warnOfAgent(source, text, findings);
+  }
   const disabling = 'ZOO_DATADIR_AUTOCREATE_DISABLE';
   const assigned = shell.assigned.get(disabling);
   if ((assigned?.values ?? [ports.environmentVariable(disabling)]).some(Boolean)) {
@@ -139,6 +146,15 @@ export async function findJvmFlags(
     }
     return false;
   });
+}
+
+/** The arguments of an agent can contain secrets, so the message omits them. */
+function warnOfAgent(source: string, script: string, findings: Findings): void {
+  const agents = new Set(codeOf(script).match(/-javaagent:[^\s"'=]*/g));
+  for (const agent of agents) {
+    const text = `${agent} has no effect: there is no JVM, so a JMX exporter's port and metrics are gone; scrape /metrics on the client port, or set metricsProvider.httpPort (docs/migration.md)`;
+    findings.warn('JVM_FLAG', { source, line: null }, '', text);
+  }
 }
 
 /** Finds the flags in the value of one of `JVM_FLAG_VARIABLES` that are also keys of zoo.cfg. */
@@ -226,8 +242,12 @@ function unquoted(word: string): string {
   return word.replace(/^(["'])(.*?)\1?$/s, '$2');
 }
 
-/** Returns all words of a script that look like flags, except in comments and for clients. */
+/** Returns all words of a script that look like flags. */
 function wordsOf(script: string): readonly string[] {
-  const code = script.replace(COMMENT, '$1').replace(CLIENT_ASSIGNMENT, '');
-  return code.match(/-D[\w.-]+(?:=[^\s"';)]*)?/g) ?? [];
+  return codeOf(script).match(/-D[\w.-]+(?:=[^\s"';)]*)?/g) ?? [];
+}
+
+/** Returns a script without its comments and the flags for clients. */
+function codeOf(script: string): string {
+  return script.replace(COMMENT, '$1').replace(CLIENT_ASSIGNMENT, '');
 }

@@ -51,6 +51,8 @@ export type ValueType =
       readonly floor: number | null;
       /** Whether `auto` is accepted too. It is the default, and its value is null. */
       readonly hasAuto?: true;
+      /** Whether it counts hours, and a unit can follow it. The value is then a fraction. */
+      readonly isHours?: true;
     }
   | {
       readonly kind: 'decimal';
@@ -101,6 +103,18 @@ export function integer(
 /** A whole number from `min` to `max`, or the default `auto`, whose value is null. */
 export function integerOrAuto(min: number, max: number): ValueType {
   return { kind: 'integer', default: null, min, max, floor: null, hasAuto: true };
+}
+
+/** Whole hours, or a whole number with the unit `ms`, `s`, `m`, `h` or `d`. */
+export function hours(defaultValue: number): ValueType {
+  return {
+    kind: 'integer',
+    default: defaultValue,
+    min: -INT_MAX - 1,
+    max: INT_MAX,
+    floor: null,
+    isHours: true,
+  };
 }
 
 /** A TCP port; 0 lets the operating system choose. */

@@ -3,6 +3,7 @@ import {
   type ConfigKey,
   choice,
   decimal,
+  hours,
   integer,
   integerOrAuto,
   notApplicable,
@@ -69,8 +70,8 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   ),
   used(
     'autopurge.purgeInterval',
-    integer(1),
-    'purge interval in hours; a purge also follows each snapshot; 0: never purge',
+    hours(1),
+    'purge interval in hours, or with the unit ms, s, m, h or d, as in 30m (at least 1 s is used); a purge also follows each snapshot; 0: never purge',
   ),
   own(
     'autopurge.retainSizeInKb',

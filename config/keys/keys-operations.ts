@@ -143,6 +143,10 @@ export const OPERATION_KEYS: readonly ConfigKey[] = [
     'metricsProvider.workerShutdownTimeoutMs',
     'shutdown timeout for the worker threads',
   ),
+  notApplicable(
+    'metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds',
+    'time window of the quantiles',
+  ),
   refused(
     metricsTls('metricsProvider.ssl.*', text(), 'TLS for the metrics port, including httpsPort', {
       family: /^metricsProvider\.(ssl\.|httpsPort$)/,

@@ -95,7 +95,7 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'ensembleAuthName',
     text(),
-    'names of this ensemble, separated by commas; a client that presents a different name is disconnected',
+    'names of this ensemble, separated by commas; a client that presents a different name is disconnected. Needs authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider',
   ),
   used(
     'IPAuthenticationProvider.usexforwardedfor',

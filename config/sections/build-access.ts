@@ -86,6 +86,15 @@ function warnOfIdleSettings(
     const text = `${named.name} has no effect: clients need not authenticate; add enforce.auth.enabled=true`;
     if (schemes.length > 0) findings.warn('AS_APACHE', named, named.name, text);
   }
+  const ensembleName = settings.get('ensembleAuthName');
+  const ofEnsemble = `${CLASS_PREFIX}EnsembleAuthenticationProvider`;
+  if (
+    ensembleName?.text &&
+    !settings.family('authProvider.N').some((it) => it.text === ofEnsemble)
+  ) {
+    const text = `ensembleAuthName has no effect, and a client that presents any name is rejected; add authProvider.ensemble=${ofEnsemble}`;
+    findings.warn('DISABLED', ensembleName, ensembleName.name, text);
+  }
   const provider = settings
     .family('authProvider.N')
     .find(({ text }) => text === `${CLASS_PREFIX}SASLAuthenticationProvider`);

@@ -21,6 +21,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     hasIpAcls: settings.boolean('http.ipAcls'),
     console: CONSOLE_MODES[settings.text('http.console') as keyof typeof CONSOLE_MODES],
     ...readAdmin(settings, findings),
+    isAdminKeySet: settings.get('admin.enableServer') !== undefined,
     adminRestriction: readAdminRestriction(settings),
     trustsForwardedFor: settings.boolean('IPAuthenticationProvider.usexforwardedfor'),
     hasPrometheusProvider: hasPrometheusProvider(settings),

@@ -71,7 +71,8 @@ RUN bin=/opt/okapi/cli/container/bin bitnami=/opt/bitnami/scripts/zookeeper \
 # Commands for the official image call the scripts by the directory of a release.
 RUN for home in $(seq -f /zookeeper-3.4.%g 8 14) $(seq -f /apache-zookeeper-3.5.%g-bin 5 10) \
     $(seq -f /apache-zookeeper-3.6.%g-bin 0 4) $(seq -f /apache-zookeeper-3.7.%g-bin 0 2) \
-    $(seq -f /apache-zookeeper-3.8.%g-bin 0 6) $(seq -f /apache-zookeeper-3.9.%g-bin 0 5); do \
+    $(seq -f /apache-zookeeper-3.8.%g-bin 0 7) $(seq -f /apache-zookeeper-3.9.%g-bin 0 7) \
+    /apache-zookeeper-3.10.0-bin; do \
     mkdir -p $home && ln -s /opt/okapi/cli/container/bin $home/bin || exit; done
 RUN install -d -o 1000 -g 0 -m 775 /run/okapi
 

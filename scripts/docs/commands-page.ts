@@ -43,7 +43,7 @@ others, and \`okapi <command> --help\` describes one. In a clone without \`npm l
 | 1 | the command failed, or found corruption or differences |
 | 2 | the command line or the configuration is invalid |
 
-File commands read the files of Okapi and of Apache ZooKeeper 3.4 to 3.9, even while a server is
+File commands read the files of Okapi and of Apache ZooKeeper 3.4 to 3.10, even while a server is
 running. Znode commands work with any ZooKeeper server (\`watch\` needs 3.6 or later), and wait up to
 10 s for a leader election to finish. Put \`--\` before an argument that begins with a dash.
 

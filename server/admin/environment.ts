@@ -44,6 +44,10 @@ export function environmentOf(facts: EnvironmentFacts): Environment {
     ['os.memory.free', megabytes(facts.freeMemoryBytes)],
     ['os.memory.max', megabytes(facts.maxMemoryBytes)],
     ['os.memory.total', megabytes(facts.totalMemoryBytes)],
+    // Their names in Apache ZooKeeper 3.10.
+    ['jvm.memory.free', megabytes(facts.freeMemoryBytes)],
+    ['jvm.memory.max', megabytes(facts.maxMemoryBytes)],
+    ['jvm.memory.total', megabytes(facts.totalMemoryBytes)],
     ['node.version', facts.nodeVersion],
     ['node.path', facts.nodePath],
   ];

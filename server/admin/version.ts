@@ -1,6 +1,6 @@
 import { minuteInUtc } from './java-format.ts';
 
-/** Release of Apache ZooKeeper whose behaviour this server implements. */
+/** 3.10 adds no request, and scripts that compare versions as text would take it for an old one. */
 export const ZOOKEEPER_VERSION = '3.9.7';
 
 /**

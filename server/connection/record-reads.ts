@@ -37,6 +37,9 @@ export function recordReads(
   const pathEnd = PATH_AT + readInt32(request, HEADER_BYTES);
   const contentBytes = Math.max(0, replyBytes - EMPTY_REPLY_BYTES - STAT_BYTES);
   metrics.socketThreadReadCount.add(count);
+  metrics.opCounts.add('GETD', reads.dataCount);
+  metrics.opCounts.add('EXIS', reads.existsCount);
+  metrics.opCounts.add('GETC', count - reads.dataCount - reads.existsCount);
   stats.packetsReceived += count;
   stats.packetsSent += count;
   connection.stats.packetsReceived += count;

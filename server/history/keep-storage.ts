@@ -50,7 +50,11 @@ export function keepStorage(
       retention: retentionOf(config),
       // Apache's server writes no checkpoints.
       isFirstStart: store !== null && checkpoint === null,
-      purgeIntervalMs: purgeIntervalHours === null ? null : purgeIntervalHours * HOUR_MS,
+      // Shorter intervals would queue purges faster than they end.
+      purgeIntervalMs:
+        purgeIntervalHours === null
+          ? null
+          : Math.max(1000, Math.round(purgeIntervalHours * HOUR_MS)),
     },
     {
       database,

@@ -90,7 +90,11 @@ export class LiveDatabase {
    */
   apply(txn: EncodedTxn, packet: Buffer): TxnResult {
     const { digest } = txn;
+    const { ttlTotals } = this.#database.tree;
+    const { added, deleted } = ttlTotals;
     const result = this.#database.apply(txn);
+    this.#ports.metrics.ttlNodeCreatedCount.add(ttlTotals.added - added);
+    this.#ports.metrics.ttlNodeDeletedCount.add(ttlTotals.deleted - deleted);
     if (packet.length > 0) this.window.add({ zxid: txn.header.zxid, packet });
     if (digest !== null && this.#database.tree.digestEnabled) {
       checkDigest(this.#database, txn, digest, this.#ports);

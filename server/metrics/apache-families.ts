@@ -1,5 +1,5 @@
 import { Counter } from './counter.ts';
-import { DESCRIPTIONS } from './descriptions.ts';
+import { DESCRIPTIONS, OWN_DESCRIPTIONS } from './descriptions.ts';
 import { Gauge, GaugeSet } from './gauge.ts';
 import type { Metric } from './metric.ts';
 import { type Labels, type MetricFamily, NO_LABELS, type Sample } from './metric-family.ts';
@@ -11,7 +11,8 @@ import { UNMEASURED } from './unmeasured.ts';
 
 /** The quantiles of Apache's Prometheus provider, for summaries without and with percentiles. */
 const MEDIAN = [0.5];
-const PERCENTILES = [0.5, 0.9, 0.99];
+/** 3.10 has 0.95 in place of 0.9. */
+const PERCENTILES = [0.5, 0.9, 0.95, 0.99];
 
 /**
  * Converts the metrics of `mntr` into families with the names, types and labels of Apache
@@ -58,6 +59,20 @@ export class ApacheFamilies {
     this.#quantiles.set(summary, created);
     return created;
   }
+}
+
+/**
+ * Returns a family, and a copy if Apache ZooKeeper 3.10 has another name for it. Its Prometheus
+ * library ends counters with `_total`, and the gauges of memory with their unit.
+ */
+export function withNewerName(family: MetricFamily): readonly MetricFamily[] {
+  const { name, type } = family;
+  if (name in OWN_DESCRIPTIONS || name.startsWith('okapi_')) return [family];
+  const newer =
+    type === 'counter'
+      ? name.replace(/(_total)?$/, '_total')
+      : name.replace(/^(jvm_memory\w*)_bytes(_[a-z]+)$/, '$1$2_bytes');
+  return newer === name ? [family] : [family, { ...family, name: newer }];
 }
 
 function helpOf(name: string): string {

@@ -1,3 +1,5 @@
+import { COUNTED_OPERATIONS } from './op-counts.ts';
+
 /**
  * Meaning of each metric of `mntr` that Apache ZooKeeper does not have. `npm run docs` writes this
  * list into docs/reference/metrics.md.
@@ -110,6 +112,15 @@ export const DESCRIPTIONS: ReadonlyMap<string, string> = new Map(
     quota_count_usage_per_namespace: 'Znodes below a quota.',
     quota_bytes_usage_per_namespace: 'Bytes below a quota.',
     jvm_pause_time_ms: 'Pauses of the event loop from 10 ms.',
+    op_count_total: 'Requests of the clients of this server, except failed single writes.',
+    ...Object.fromEntries(
+      Object.keys(COUNTED_OPERATIONS).map((it) => [
+        `op_count_${it}`,
+        `The ${it} requests in op_count_total.`,
+      ]),
+    ),
+    ttl_node_created_count: 'TTL znodes that were created.',
+    ttl_node_deleted_count: 'TTL znodes that were deleted or have expired.',
     stale_requests: 'Requests whose client has gone, or that waited too long.',
     stale_requests_dropped: 'Stale requests that were not executed.',
     throttled_ops: 'Requests that waited too long in the throttle.',

@@ -1,4 +1,4 @@
-import { ApacheFamilies } from './apache-families.ts';
+import { ApacheFamilies, withNewerName } from './apache-families.ts';
 import type { MetricFamily } from './metric-family.ts';
 import type { MetricsRegistry } from './metrics-registry.ts';
 import type { ProcessMetrics } from './process-metrics.ts';
@@ -34,7 +34,9 @@ export class PrometheusExposition {
       ...[...registry.metrics()].map((metric) => this.#apache.of(metric)),
       ...sources.flatMap((source) => source()),
       ...(processMetrics?.families() ?? []),
-    ].filter(({ name }) => isShown(name, names));
+    ]
+      .filter(({ name }) => isShown(name, names))
+      .flatMap(withNewerName);
     families.push(...((await stored?.()) ?? []));
     return renderFamilies(families, await processMetrics?.defaults());
   }

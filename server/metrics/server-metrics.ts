@@ -2,11 +2,12 @@ import type { Counter } from './counter.ts';
 import { type CounterSet, MetricsRegistry, type SummarySet } from './metrics-registry.ts';
 import { NamespaceTraffic } from './namespace-traffic.ts';
 import { OkapiMetrics } from './okapi-metrics.ts';
+import { OpCounts } from './op-counts.ts';
 import type { PercentileSummary } from './percentile-summary.ts';
 import type { Summary } from './summary.ts';
 
 /**
- * Every metric that Apache ZooKeeper 3.9 counts, under its name there.
+ * Every metric that Apache ZooKeeper 3.10 counts, under its name there.
  *
  * A field is the name in camel case. A metric that no part of the server increments stays 0, which
  * dashboards expect; `UNMEASURED` in `unmeasured.ts` lists these with the reason.
@@ -248,6 +249,11 @@ export class ServerMetrics {
   readonly omCommitProcessTimeMs: PercentileSummary = this.registry.percentileSummary(
     'om_commit_process_time_ms',
   );
+
+  // -- by operation ---------------------------------------------------------------------------
+  readonly opCounts: OpCounts = new OpCounts(this.registry);
+  readonly ttlNodeCreatedCount: Counter = this.registry.counter('ttl_node_created_count');
+  readonly ttlNodeDeletedCount: Counter = this.registry.counter('ttl_node_deleted_count');
   // -- by namespace (first component of a path) or by peer (server id) ----------------------------
   readonly readPerNamespace: SummarySet = this.registry.summarySet('read_per_namespace');
   readonly writePerNamespace: SummarySet = this.registry.summarySet('write_per_namespace');

@@ -274,7 +274,10 @@ export class RequestPipeline {
     }
     if (txn.type === OpCode.createSession) {
       const opened = sessionEvents.onSessionCreated(clientId);
-      if (opened !== null) this.#answered(opened, SESSION, 0, opened.receivedMs, false, nowMs);
+      if (opened !== null) {
+        metrics.opCounts.add(SESSION, 1);
+        this.#answered(opened, SESSION, 0, opened.receivedMs, false, nowMs);
+      }
     }
     const connection = request?.origin.connection ?? null;
     if (request !== null && connection?.isOpen === true && txn.type !== OpCode.createSession) {
@@ -323,6 +326,9 @@ export class RequestPipeline {
       const operation = this.#operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
+        // The end of a local session needs no transaction.
+        if (request.verdict === ErrorCode.OK)
+          this.#parts.metrics.opCounts.add(operation.shortName, 1);
         connection.reply(request.xid, this.#lastZxid(), request.verdict);
       } else if (operation.kind !== 'write') {
         const { buffer, start, end, origin, xid, type } = request;
@@ -347,7 +353,8 @@ export class RequestPipeline {
     end: number,
     ids: RequestOrigin['ids'] = connection.ids,
   ): void {
-    const { read } = this.#parts;
+    const { read, metrics } = this.#parts;
+    metrics.opCounts.add(asked.shortName, 1);
     const { session } = connection;
     assert(session !== null, 'only connections with a session send requests');
     read.reader.reset(buffer, start, end);
@@ -404,7 +411,10 @@ export class RequestPipeline {
     const writer = connection.beginReply(request.xid, this.#lastZxid());
     // The reply to a failed multi has no error in its header; the results contain the errors.
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
-    if (err === ErrorCode.OK) operation.answer(writer, result, txn, request);
+    if (err === ErrorCode.OK) {
+      operation.answer(writer, result, txn, request);
+      this.#parts.metrics.opCounts.add(operation.shortName, 1);
+    }
     connection.endReply(err);
     this.#answeredQueued(connection, request, operation, txn, nowMs);
   }

@@ -65,6 +65,7 @@ export class LocalSessions {
   create(connection: SessionConnection, timeoutMs: number): void {
     const session = this.#tracker.create(this.#parts.clock.monotonicMs(), timeoutMs);
     session.isLocal = true;
+    this.#parts.metrics.opCounts.add('SESS', 1);
     this.#open(session, connection);
   }
 

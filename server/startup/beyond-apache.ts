@@ -18,8 +18,8 @@ export type Addition = {
 const NO_HTTP = 'http.enabled=false';
 
 /**
- * Returns what a server gives beyond Apache ZooKeeper with the same configuration, also to clients
- * that have logged in. `test/interop/beyond-apache.test.ts` compares it with both servers.
+ * Returns what a server gives beyond Apache ZooKeeper 3.9 or 3.10 with the same configuration,
+ * also to clients that have logged in. `test/interop/beyond-apache.test.ts` compares the servers.
  */
 export function beyondApache(config: Config): readonly Addition[] {
   const all = [
@@ -70,6 +70,10 @@ function ofLogins(config: Config): Addition[] {
   } else if (tls.looksUpNames) {
     add(`${withHost}, from that host`, memberPorts, 'ssl.quorum.allowReverseDnsLookup=false');
   }
+  if (tls.looksUpNames && !tls.followsHttps) {
+    const what = 'servers whose certificates have their reverse DNS name, unlike 3.10 by default';
+    add(what, memberPorts, 'ssl.quorum.allowReverseDnsLookup=false');
+  }
   if (tls.acceptsOwnIssuer) {
     const what = 'members with a certificate of okapi secure, if it is trusted, from anywhere';
     add(what, memberPorts, 'ssl.quorum.clientHostnameVerification=true');
@@ -119,7 +123,7 @@ function ofPort(
     {
       what: 'commands of the AdminServer',
       ports,
-      names: listener === 'admin' ? [] : commands,
+      names: listener === 'admin' && http.isAdminKeySet ? [] : commands,
       offBy: 'admin.enableServer=false',
     },
     {

@@ -410,6 +410,11 @@ export class DataTree {
     for (const node of this.#owners.ttls) yield this.#store.blocks.path(node);
   }
 
+  /** Running totals of the nodes with a time to live that this tree has gained and lost. */
+  get ttlTotals(): Readonly<NodeOwners['ttlTotals']> {
+    return this.#owners.ttlTotals;
+  }
+
   get hasQuotas(): boolean {
     return !this.#quota.isEmpty;
   }

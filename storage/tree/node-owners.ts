@@ -14,6 +14,8 @@ export class NodeOwners {
   readonly ephemerals: EphemeralIndex;
   readonly containers: OwnedList;
   readonly ttls: OwnedList;
+  /** How many nodes have ever entered and left `ttls`. */
+  readonly ttlTotals: { added: number; deleted: number } = { added: 0, deleted: 0 };
   readonly #rules: EphemeralRules;
 
   constructor(store: ZnodeStore, rules: EphemeralRules) {
@@ -39,6 +41,7 @@ export class NodeOwners {
         break;
       case EphemeralType.TTL:
         this.ttls.add(node);
+        this.ttlTotals.added += 1;
         break;
       case EphemeralType.VOID:
         break;
@@ -56,6 +59,7 @@ export class NodeOwners {
         break;
       case EphemeralType.TTL:
         this.ttls.delete(node);
+        this.ttlTotals.deleted += 1;
         break;
       case EphemeralType.VOID:
         break;

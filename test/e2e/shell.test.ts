@@ -33,6 +33,9 @@ test('the zkCli.sh of the image runs probes, and its earlier forms', {
 
   // As after zkCli, an ephemeral znode stays until its session expires, unless the script quits.
   await okapiOutput(['shell', '-server', server], { input: 'create -e /closed\nquit\n' });
+  await okapiOutput(['shell', '-server', server], {
+    input: 'create -e /closed\nexit\ncreate /closed\n',
+  });
   await lastLine('create', '-e', '/left');
   const client = await connect(server);
   t.after(() => client.close());

@@ -23,7 +23,7 @@ export const SHELL_TEXT: CommandText = {
     'On a terminal, opens an interactive shell with a working directory, history and completion. ' +
     'Okapi’s data commands and zkCli commands run in one session; help lists them.\n\n' +
     'Given a command, or commands on standard input, it runs zkCli.sh scripts unchanged, with ' +
-    'the output and exit codes of zkCli 3.9.7. Options go before the command, and also accept a ' +
+    'the output and exit codes of zkCli 3.10. Options go before the command, and also accept a ' +
     'single dash, as in -server.',
   operands: [
     {

@@ -117,7 +117,7 @@ export class Shell {
     const [name, ...rest] = words;
     const { session, entries } = this.#ports;
     if (name === undefined) throw new ZkCliError('No command entered');
-    if (name === 'quit' || (name === 'exit' && this.#isPrompt)) {
+    if (name === 'quit' || name === 'exit') {
       this.#hasEnded = true;
       if (!this.#isPrompt) await session.close();
       return this.#exitCode;

@@ -30,7 +30,7 @@ export const doctor: Command = {
     description:
       'Checks whether a server can start with a configuration and its data. Prints what the ' +
       'server would load, skip, truncate or delete, and how much memory and disk space it needs. ' +
-      'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.9, and its server can be running. ' +
+      'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.10, and its server can be running. ' +
       'The command does not change the data. For an ensemble member, it also checks the settings ' +
       'that must match against the running members, and tests TLS connections to them. It lists ' +
       'what is open to everyone, and what is more open than with Apache ZooKeeper.\n\n' +
@@ -84,6 +84,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   return diagnosis.count('error') > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
 }
 
+/** It is no finding, because it holds for most healthy servers. */
+function closedAdminText({ config }: ExaminedConfig['source']): string | null {
+  if (config?.http?.admin !== null || config.http.isAdminKeySet) return null;
+  return 'port 8080 is closed, unlike in Apache ZooKeeper up to 3.9; if probes use it, set admin.enableServer=true, or use /commands on the client port';
+}
+
 async function factRows(
   { source, myid }: ExaminedConfig,
   state: ExaminedState | null,
@@ -98,6 +104,8 @@ async function factRows(
   const additions = source.config === null ? [] : beyondApache(source.config);
   if (additions.length > 0) rows.push(['more', 'open than Apache ZooKeeper with this file:']);
   for (const it of additions) rows.push(['', `- ${additionText(it)}`]);
+  const admin = closedAdminText(source);
+  if (admin !== null) rows.push(['admin', admin]);
   const threads = threadsOf(source, ports);
   if (threads !== null) {
     rows.push(['threads', `${toPlural(threads.count, 'socket thread')} (${threads.reason})`]);
@@ -198,6 +206,7 @@ function totalJson(
     dataDir: config?.source.dataDir ?? null,
     dataLogDir: config?.source.dataLogDir ?? null,
     myid: config?.myid ?? null,
+    adminServer: config ? closedAdminText(config.source) : null,
     beyondApache: config?.source.config ? beyondApache(config.source.config) : null,
     openToEverybody: config === null ? null : openText(config.source, state),
     runningServer: loaded?.user ?? null,

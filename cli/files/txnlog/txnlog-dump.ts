@@ -18,7 +18,7 @@ export const txnlogDump: Command = {
   text: {
     name: 'txnlog dump',
     description:
-      'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.9 transaction logs ' +
+      'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.10 transaction logs ' +
       '(write-ahead logs), one per line: time, zxid, session, cxid, type and changes. It is safe ' +
       'to run while a server is writing to the log. The exit code is 1 if a log is corrupt.',
     operands: [LOG_WORD],

@@ -275,7 +275,7 @@ function rowsOf(images: readonly ImageKind[], effects: Effects): readonly ImageV
 }
 
 /**
- * The variables of `zookeeper` (3.4 to 3.9), `bitnami/zookeeper` (3.9) and
+ * The variables of `zookeeper` (3.4 to 3.10), `bitnami/zookeeper` (3.9) and
  * `confluentinc/cp-zookeeper` (7.9), by name.
  */
 export const VARIABLES: ReadonlyMap<string, ImageVariable> = new Map(

@@ -1,4 +1,5 @@
 import { readInt32 } from '../../../lib/int32.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_ID } from '../../../storage/tree/acl.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import type { GrantedClient } from '../../request/read/view-read.ts';
@@ -35,6 +36,8 @@ export class ClientReads implements GrantedClient {
   isBehind = false;
   /** Reads since the last report. */
   #count = 0;
+  #dataCount = 0;
+  #existsCount = 0;
   #requestBytes = 0;
   #replyBytes = 0;
   #lastXid = 0;
@@ -141,12 +144,16 @@ export class ClientReads implements GrantedClient {
     this.#replyBytes += replyBytes;
     this.#lastXid = readInt32(chunk, start);
     this.#lastType = readInt32(chunk, start + 4);
+    if (this.#lastType === OpCode.getData) this.#dataCount += 1;
+    else if (this.#lastType === OpCode.exists) this.#existsCount += 1;
   }
 
   /** Returns the reads since the last call. */
   takeReport(): AnsweredReads {
     const reads = {
       count: this.#count,
+      dataCount: this.#dataCount,
+      existsCount: this.#existsCount,
       requestBytes: this.#requestBytes,
       replyBytes: this.#replyBytes,
       xid: this.#lastXid,
@@ -154,6 +161,8 @@ export class ClientReads implements GrantedClient {
       request: this.#sample,
     };
     this.#count = 0;
+    this.#dataCount = 0;
+    this.#existsCount = 0;
     this.#requestBytes = 0;
     this.#replyBytes = 0;
     this.#sample = NOTHING;

@@ -13,7 +13,7 @@ export type Step =
   | { readonly kind: 'wait'; readonly waitsFor: string }
   /** To any of these voters. */
   | { readonly kind: 'hand over'; readonly to: readonly ServerId[] }
-  /** `members` has the version that it replaces, and differs in one server, or in client addresses. */
+  /** `members` has the version that it replaces, and differs in one server or in client ports. */
   | { readonly kind: 'change'; readonly members: QuorumConfig; readonly what: string };
 
 /** Returns the next step of a leader with the members `committed` and no pending change. */

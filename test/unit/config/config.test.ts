@@ -177,6 +177,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       pastHours: 24,
       hasIpAcls: false,
       hasPrometheusProvider: false,
+      isAdminKeySet: false,
       console: 'on',
       admin: null,
       adminTls: null,
@@ -378,7 +379,7 @@ path=\\u12
     'zoo.cfg:3: tickTime=0 is not accepted; write a whole number from 1 (length of a tick in ms, the base unit for session and ensemble timeouts)',
     'zoo.cfg:4: minSessionTimeout=5 is above maxSessionTimeout=4; lower the one or raise the other',
     'zoo.cfg:6: enforce.auth.enabled=yes is not accepted; write true or false (reject requests from unauthenticated clients)',
-    'zoo.cfg:7: autopurge.purgeInterval=never is not accepted; write a whole number (purge interval in hours; a purge also follows each snapshot; 0: never purge)',
+    'zoo.cfg:7: autopurge.purgeInterval=never is not accepted; write a whole number (purge interval in hours, or with the unit ms, s, m, h or d, as in 30m (at least 1 s is used); a purge also follows each snapshot; 0: never purge)',
     'zoo.cfg:8: connection_throttle_drop_increase=2 is not accepted; write a number from 0 to 1 (amount added to the drop rate when the token bucket is empty)',
     'zoo.cfg:9: peerType=leader is not accepted; write one of participant, observer (role of this server)',
     'zoo.cfg:10: electionAlg=2 is not accepted; write 3 (election algorithm; only 3 exists)',
@@ -679,4 +680,27 @@ test('parseConfig refuses an audit.excludeSetData that is no path', () => {
   assert.deepEqual(problems(`${MINIMAL}audit.enable=true\naudit.excludeSetData=/a,b`), [
     'zoo.cfg:4: audit.excludeSetData: b is not the path of a znode; write paths such as /okapi-vip, separated by commas',
   ]);
+});
+
+test('autopurge.purgeInterval has the units of Apache ZooKeeper 3.10', () => {
+  const hours = (value: string) =>
+    parseConfig(`dataDir=/d\nclientPort=1\nautopurge.purgeInterval=${value}`, {
+      file: 'zoo.cfg',
+      systemProperties: new Map(),
+    }).config.purgeIntervalHours;
+  const values = ['2', '30m', '030M', '900s', '1800000ms', '3H', '2d', '0m', '-1h', '0xd'];
+  assert.deepEqual(values.map(hours), [2, 0.5, 0.5, 0.25, 0.5, 3, 48, null, null, 13]);
+  for (const value of ['m', '1.5h', '30 m', '30min', '1w', '1h30m']) {
+    assert.throws(() => hours(value), /is not accepted.*as in 30m/, value);
+  }
+});
+
+test('ensembleAuthName without its provider causes a warning that names it', () => {
+  const warnings = (more: string) =>
+    parseConfig(`dataDir=/d\nclientPort=1\nensembleAuthName=a\n${more}`, {
+      file: 'zoo.cfg',
+      systemProperties: new Map(),
+    }).warnings;
+  const [, remedy = ''] = warnings('')[0]!.message.split('; add ');
+  assert.deepEqual(warnings(remedy), []);
 });

@@ -1,4 +1,4 @@
-/** The words, options and numbers of a line, as zkCli 3.9.7 reads them. */
+/** The words, options and numbers of a line, as zkCli 3.10 reads them. */
 import { OptionError, ZkCliCrash } from './zkcli-error.ts';
 
 /** The options of a command by name, and whether each takes a value. */

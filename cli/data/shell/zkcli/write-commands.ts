@@ -73,7 +73,7 @@ const deleteOne: ZkCliCommand = {
   minOperands: 1,
   hasPath: true,
   async run({ operands: [path = '', ignored], options }, ports) {
-    // zkCli 3.9.7 ignores the version of the deprecated form.
+    // zkCli 3.10 ignores the version of the deprecated form.
     if (ignored !== undefined) {
       ports.error(
         "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.",

@@ -25,6 +25,7 @@ export const ZKCLI_USAGES: ReadonlyMap<string, string> = new Map(
     addauth: 'scheme auth',
     close: '',
     connect: 'host:port',
+    exit: '',
     history: '',
     printwatches: 'on|off',
     quit: '',
@@ -55,7 +56,7 @@ export type ZkCliHost = Pick<
   version(): string;
 };
 
-/** Runs commands of zkCli 3.9.7 in a session, with zkCli's output. The caller keeps the history. */
+/** Runs commands of zkCli 3.10 in a session, with zkCli's output. The caller keeps the history. */
 export class ZkCli {
   readonly #session: ShellSession;
   readonly #host: ZkCliHost;
@@ -78,7 +79,7 @@ export class ZkCli {
   }
 
   /**
-   * Runs a command other than `history`, `redo` and `quit`.
+   * Runs a command other than `history`, `redo`, `quit` and `exit`.
    *
    * @param adapt changes the operands of a command, as for a working directory
    * @param signal ends the command before its next request

@@ -159,3 +159,17 @@ test('a script that is not read and a protection that no server reads are named'
     /^\$KAFKA_OPTS: -Dzookeeper\.requireClientAuthScheme protects nothing/,
   );
 });
+
+test('a Java agent of the old service is reported, without its arguments', async () => {
+  const flag = '-javaagent:/opt/jmx_prometheus_javaagent.jar=7071:secret';
+  for (const { warnings } of [
+    await find({ 'java.env': `export SERVER_JVMFLAGS="-Xmx1g ${flag}"` }),
+    await find({}, { JVMFLAGS: `java ${flag} -cp a` }),
+    await find({}, { KAFKA_OPTS: flag }, 'zookeeper.properties'),
+  ]) {
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /javaagent\.jar has no effect.*scrape \/metrics/);
+  }
+  const unused = `#JVMFLAGS=${flag}\nCLIENT_JVMFLAGS="${flag}"`;
+  assert.deepEqual((await find({ 'java.env': unused })).warnings, []);
+});

@@ -138,7 +138,10 @@ test('mntr of a fresh server has the keys that Apache ZooKeeper has, with number
         return `${key} ${/^-?\d+$/.test(value) ? 'integer' : /^\d+\.\d+$/.test(value) ? 'double' : value}`;
       })
       .sort();
-  const shown = kinds(fourLetterWord('mntr', serving()));
+  // The recording is of 3.9. test/interop/op-counts.test.ts compares the keys that 3.10 adds.
+  const shown = kinds(
+    fourLetterWord('mntr', serving()).replace(/^zk_(op_count|ttl_node)_.*\n/gm, ''),
+  );
   const expected = kinds(recorded('mntr-fresh'));
   const unknown = shown.filter((it) => !expected.includes(it));
   assert.deepEqual(unknown, [], "neither as in Apache's mntr nor in OWN_DESCRIPTIONS");
@@ -309,6 +312,9 @@ user.dir=/
 os.memory.free=242MB
 os.memory.max=256MB
 os.memory.total=256MB
+jvm.memory.free=242MB
+jvm.memory.max=256MB
+jvm.memory.total=256MB
 node.version=v20.19.0
 node.path=/usr/bin/node
 `,

@@ -31,17 +31,20 @@ test('the exposition gives each kind of metric the type and labels of Apache Zoo
   const types = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]);
   assert.deepEqual(types, [
     ['commit_count', 'counter'],
+    ['commit_count_total', 'counter'],
     ['uptime', 'gauge'],
     ['quota_bytes_usage_per_namespace', 'gauge'],
     ['fsynctime', 'summary'],
     ['readlatency', 'summary'],
     ['ack_latency', 'summary'],
     ['quota_exceeded_error_per_namespace', 'counter'],
+    ['quota_exceeded_error_per_namespace_total', 'counter'],
   ]);
   assert.deepEqual(
     text.split('\n').filter((line) => line !== '' && !line.startsWith('#')),
     [
       'commit_count 3',
+      'commit_count_total 3',
       'uptime 12',
       'quota_bytes_usage_per_namespace{key="a\\"b\\\\c"} 7',
       'fsynctime{quantile="0.5"} 2',
@@ -49,11 +52,13 @@ test('the exposition gives each kind of metric the type and labels of Apache Zoo
       'fsynctime_sum 2',
       'readlatency{quantile="0.5"} 4',
       'readlatency{quantile="0.9"} 4',
+      'readlatency{quantile="0.95"} 4',
       'readlatency{quantile="0.99"} 4',
       'readlatency_count 1',
       'readlatency_sum 4',
       'ack_latency{key="2",quantile="0.5"} 5',
       'ack_latency{key="2",quantile="0.9"} 5',
+      'ack_latency{key="2",quantile="0.95"} 5',
       'ack_latency{key="2",quantile="0.99"} 5',
       'ack_latency_count{key="2"} 1',
       'ack_latency_sum{key="2"} 5',
@@ -88,4 +93,14 @@ test('a metric that Okapi does not measure is 0 and says why', async () => {
   const text = await exposition(registry).text();
   assert.match(text, /^# HELP response_packet_cache_hits always 0: a reply is copied/m);
   assert.match(text, /^response_packet_cache_hits 0$/m);
+});
+
+test('only metrics that Apache ZooKeeper 3.10 has renamed get a second name', async () => {
+  const { registry } = new ServerMetrics();
+  registry.gauge('jvm_memory_pool_bytes_used', 'integer', () => 7);
+  const text = await exposition(registry).text();
+  assert.match(text, /^jvm_memory_pool_used_bytes 7$/m);
+  assert.match(text, /^op_count_ping_total 0$/m);
+  assert.equal(text.match(/^op_count_total/gm)?.length, 1);
+  assert.equal(text.match(/^disk_low_refused_count/gm)?.length, 1);
 });

@@ -18,13 +18,13 @@ test('the registry rejects a name when it is already registered', () => {
   registry.summary('commit_count');
 });
 
-test('a fresh server has the 51 counters and 65 summaries of Apache ZooKeeper 3.9', () => {
+test('a fresh server has the 77 counters and 65 summaries of Apache ZooKeeper 3.10', () => {
   const { registry } = new ServerMetrics();
   const shown = new Set<string>();
   registry.dump((name) => shown.add(name));
   for (const name of OWN_METRICS) shown.delete(name);
   // Each of 42 summaries prints five values, and each of 23 with percentiles nine.
-  assert.equal(shown.size, 51 + 42 * 5 + 23 * 9, 'a new metric needs a line in OWN_DESCRIPTIONS');
+  assert.equal(shown.size, 77 + 42 * 5 + 23 * 9, 'a new metric needs a line in OWN_DESCRIPTIONS');
 });
 
 /** Path from dist/test/unit/server to the repository. */

@@ -37,6 +37,7 @@ test('the start names the certificates that only Okapi admits, until their keys 
   const keys = (await of(peers)).match(/ssl\.quorum\.\w+=\w+/g) ?? [];
   assert.equal(keys.length, 2);
   assert.equal(await of(`${peers} ${keys.join(' ')}`), '');
+  assert.match(await of(`${peers} fips-mode=false`), /reverse DNS name/);
   const clients = `secureClientPort=2281 ${stores('ssl')} ssl.clientHostnameVerification=true`;
   assert.match(await of(clients), /^clients whose certificates .* 2281$/);
 });

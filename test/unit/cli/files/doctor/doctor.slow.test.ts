@@ -491,3 +491,14 @@ test('okapi doctor names the expected arguments when a path has no data of a ser
   assert.match(errors.join('\n'), /missing does not exist; name zoo\.cfg/);
   assert.equal(exitCode, 1);
 });
+
+test('okapi doctor says that port 8080 is closed, unless the configuration decides it', async () => {
+  const says = async (line: string): Promise<boolean> => {
+    await writeFile(at('admin.cfg'), `dataDir=${at('admin')}\nclientPort=0\n${line}`);
+    const { lines } = await examine(at('admin.cfg'), dir.path);
+    return lines.some((it) => it.includes('port 8080 is closed'));
+  };
+  assert.equal(await says(''), true);
+  assert.equal(await says('admin.enableServer=false'), false);
+  assert.equal(await says('admin.serverPort=0'), false);
+});

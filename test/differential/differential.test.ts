@@ -86,7 +86,7 @@ const EXPECTED_ANSWERS: Readonly<Record<string, readonly string[]>> = {
   garbage: ['closed'],
 };
 
-test(`Okapi answers as Apache ZooKeeper 3.9.7 does, over ${FIXED_SEEDS} fixed and ${FRESH_SEEDS} new seeds of ${STEP_COUNT} steps`, {
+test(`Okapi answers as Apache ZooKeeper 3.10.0 does, over ${FIXED_SEEDS} fixed and ${FRESH_SEEDS} new seeds of ${STEP_COUNT} steps`, {
   skip: skipWithoutApache() || skipWithoutOkapi(),
 }, async (t) => {
   const coverage = new Coverage();

@@ -1,5 +1,5 @@
 /**
- * Where Okapi means to answer otherwise than Apache ZooKeeper 3.9.7. Each entry is as narrow as it
+ * Where Okapi means to answer otherwise than Apache ZooKeeper 3.10.0. Each entry is as narrow as it
  * can be: what it does not describe is a failure. An entry that never applies in a full run is
  * reported, so that the table stays true.
  */

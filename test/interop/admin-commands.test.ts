@@ -166,7 +166,8 @@ describe('commands of the AdminServer', { skip: skipWithoutAdminServer() }, () =
 
   it('environment has the names of Apache ZooKeeper, then those of Node.js', () => {
     const [apache, okapi] = both('standalone', 'environment').map(namesOf);
-    assert.deepEqual(okapi, [...apache!, 'node.version', 'node.path']);
+    const of39 = ['free', 'max', 'total'].map((it) => `os.memory.${it}`);
+    assert.deepEqual(okapi, [...apache!.toSpliced(-3, 0, ...of39), 'node.version', 'node.path']);
   });
 
   it('system_properties has the settings that Apache ZooKeeper exports', () => {

@@ -2,6 +2,7 @@
  * Okapi replaces Apache's server, with the same files and ports. The same callers try every port,
  * word and route of both. What Okapi gives beyond Apache must be what its start has announced.
  */
+
 import assert from 'node:assert/strict';
 import { readdir, readFile, readlink, writeFile } from 'node:fs/promises';
 import { connect as connectPlain } from 'node:net';
@@ -15,7 +16,8 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission, READ_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { API_ROUTES, COMMAND_ROUTES, PATH_ROUTES } from '../../server/http/access-table.ts';
 import type { Addition } from '../../server/startup/beyond-apache.ts';
-import { skipWithoutAdminServer, startApache } from '../support/apache-server.ts';
+import { findApache39 } from '../support/apache-releases.ts';
+import { skipWithout, startApache } from '../support/apache-server.ts';
 import { makeCertificates } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -245,13 +247,14 @@ async function prepare(t: TestContext, { ports: kinds, auth, config: more }: Ins
   return { temp, site, options: { ...options, properties, javaProperties: properties } };
 }
 
-const skip = process.platform === 'linux' ? skipWithoutAdminServer() : 'needs /proc';
+const skip = process.platform === 'linux' ? skipWithout(findApache39()) : 'needs /proc';
 
 for (const [title, installation] of Object.entries(INSTALLATIONS)) {
   test(`Okapi announces what it gives beyond Apache, with ${title}`, { skip }, async (t) => {
     const { temp, site, options } = await prepare(t, installation);
     const configured = Object.values(site.ports).sort();
-    let server = await startApache(options);
+    // 3.10 serves the same, and `shed_connections`.
+    let server = await startApache({ ...options, installation: findApache39() });
     t.after(() => server.stop().then(() => temp.remove()));
     await until(async () => `${await listeningPorts(server)}` === `${configured}`, server.log);
     const acl = [{ perms: Permission.ALL, id: installation.id ?? { scheme: 'auth', id: '' } }];

@@ -3,6 +3,7 @@
  * and each kind of end. A standalone server of either kind opens a copy, and must have the same
  * data.
  */
+
 import assert from 'node:assert/strict';
 import { cp, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,14 +11,19 @@ import { describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
+import { findApache39 } from '../support/apache-releases.ts';
 import {
-  findApache,
   findDebianApache,
   skipWithout,
   skipWithoutApache,
   startApache,
 } from '../support/apache-server.ts';
-import { Ensemble, type EnsembleMember, type MemberKind } from '../support/ensemble.ts';
+import {
+  APACHE_KINDS,
+  Ensemble,
+  type EnsembleMember,
+  type MemberKind,
+} from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -73,7 +79,7 @@ async function openedBy(
   if (kind === 'okapi') {
     server = await startOkapi({ ...options, properties });
   } else {
-    const installation = kind === 'apache' ? findApache() : findDebianApache();
+    const installation = APACHE_KINDS[kind]();
     server = await startApache({ ...options, installation, javaProperties: properties });
   }
   try {
@@ -162,7 +168,7 @@ for (const { syncs, ...settings } of CASES) {
 }
 
 describe('The directory of a member that is killed', {
-  skip: skipWithoutApache() || skipWithout(findDebianApache()),
+  skip: skipWithout(findApache39()) || skipWithout(findDebianApache()),
 }, () => {
   const settings: Settings = { digestEnabled: true, compression: '' };
 
@@ -183,6 +189,7 @@ describe('The directory of a member that is killed', {
         await writers.stop();
         await assertBothOpen(member, settings);
         await assertBothOpen(member, settings, 'apache 3.8');
+        await assertBothOpen(member, settings, 'apache 3.9');
         await ensemble.start(sid);
       }
     }

@@ -2,6 +2,7 @@
  * Ensembles of real Okapi and Apache ZooKeeper servers, with each kind as leader, follower,
  * observer and restarted member.
  */
+
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,6 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
+import { findApache39 } from '../support/apache-releases.ts';
 import { findDebianApache, skipWithout, skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberPlan } from '../support/ensemble.ts';
 import { EventQueue } from '../support/event-queue.ts';
@@ -63,6 +65,16 @@ const MIXES: readonly Mix[] = [
     plans: { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'apache 3.8' } },
     absent: [1],
   },
+  {
+    name: 'Apache ZooKeeper 3.9 leads Okapi',
+    plans: { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'apache 3.9' } },
+    absent: [1],
+  },
+  {
+    name: 'Okapi leads Apache ZooKeeper 3.9',
+    plans: { 1: { kind: 'okapi' }, 2: { kind: 'apache 3.9' }, 3: { kind: 'okapi' } },
+    absent: [2],
+  },
 ];
 
 /** More txns than a leader keeps in memory (`commitLogCount`). */
@@ -72,7 +84,9 @@ const LARGE_NODES = 6;
 const LARGE_BYTES = 900_000;
 
 for (const { name, plans, absent } of MIXES) {
-  describe(name, { skip: skipWithoutApache() || skipWithout(findDebianApache()) }, () => {
+  describe(name, {
+    skip: skipWithoutApache() || skipWithout(findApache39()) || skipWithout(findDebianApache()),
+  }, () => {
     let ensemble: Ensemble;
     /** A client of the leader. */
     let client: OkapiClient;
@@ -229,7 +243,7 @@ for (const { name, plans, absent } of MIXES) {
       await ensemble.member(1).end('SIGKILL');
       await ensemble.member(LEADER).end('SIGKILL');
       await ensemble.start(1);
-      assert.equal((await ensemble.leader()).kind, 'apache');
+      assert.equal((await ensemble.leader()).kind, plans[2]!.kind);
       const here = await connect(ensemble.member(2).address);
       t.after(() => here.close());
       await assertContinues(here, '/raised');

@@ -80,7 +80,8 @@ const NAMES: readonly (readonly [hosts: readonly string[], subject?: string])[] 
 ];
 
 const NO_NAMES = 'ssl.quorum.hostnameVerification=false';
-const RULES = [[], ['fips-mode=false']];
+/** Okapi keeps the default of 3.9 for reverse look-ups, as docs/reference/compatibility.md says. */
+const RULES = [[], ['fips-mode=false', 'ssl.quorum.allowReverseDnsLookup=true']];
 /** All combinations of the keys about names. Each of them is true by default. */
 const COMBINATIONS = [
   'fips-mode',

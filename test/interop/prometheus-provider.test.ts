@@ -1,8 +1,10 @@
 /** The metrics of Apache ZooKeeper's Prometheus provider beside those of Okapi. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/index.ts';
-import { skipWithoutApache, startApache } from '../support/apache-server.ts';
+import { findApache39 } from '../support/apache-releases.ts';
+import { skipWithout, startApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { scrape } from './prometheus/prometheus-program.ts';
@@ -33,7 +35,8 @@ function shapeOf(text: string): ReadonlyMap<string, string> {
     const [, name = '', type = ''] = /^# TYPE (\S+) (\S+)$/.exec(line) ?? [];
     if (name !== '') shape.set(`type of ${name}`, type);
     const [, sample = '', labels = ''] = /^(\w+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
-    if (sample === '') continue;
+    // That quantile is of 3.10.
+    if (sample === '' || labels.includes('quantile="0.95"')) continue;
     const names = [...labels.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map(([, label, value]) =>
       label === 'quantile' ? `${label}=${value}` : label,
     );
@@ -48,7 +51,7 @@ function shapeOf(text: string): ReadonlyMap<string, string> {
 }
 
 test('metrics have the names, types and labels of Apache ZooKeeper’s provider', {
-  skip: skipWithoutApache(),
+  skip: skipWithout(findApache39()),
 }, async (t) => {
   const metricsPort = await freePort();
   const config = {
@@ -56,9 +59,10 @@ test('metrics have the names, types and labels of Apache ZooKeeper’s provider'
     'metricsProvider.httpHost': '127.0.0.1',
     'metricsProvider.httpPort': String(metricsPort),
   };
+  const options = { config, installation: findApache39() };
   const shapes = [];
   for (const start of [startApache, startOkapi]) {
-    const server = await start({ config });
+    const server = await start(options);
     t.after(() => server.stop());
     const client = await connect({ servers: `127.0.0.1:${server.port}` });
     await client.create('/app', Buffer.from('x'));

@@ -46,7 +46,9 @@ export const REJECTED: readonly ReconfigCase[] = [
   ['joining: the same port twice', 'BADARGUMENTS', { joiningServers: 'server.4=a:1:1;3' }],
   ['joining: an unknown role', 'BADARGUMENTS', { joiningServers: 'server.4=a:1:2:king;3' }],
   ['joining: two addresses', 'BADARGUMENTS', { joiningServers: 'server.4=a:1:2|b:1:2;3' }],
-  ['joining: two client addresses', 'BADARGUMENTS', { joiningServers: 'server.4=a:1:2;3;4' }],
+  ['joining: only a TLS port', 'NOAUTH', { joiningServers: 'server.4=a:1:2;;4' }],
+  ['joining: empty client ports', 'BADARGUMENTS', { joiningServers: 'server.4=a:1:2;;' }],
+  ['joining: two client addresses', 'NOAUTH', { joiningServers: 'server.4=a:1:2;3;4' }],
   [
     'joining: a common port on another address than loopback',
     'BADARGUMENTS',

@@ -144,6 +144,7 @@ for (const kind of ['okapi', 'apache'] as const) {
       sslQuorum: 'true',
       // By default, only Okapi accepts members whose certificates have no address.
       'fips-mode': String(kind === 'okapi'),
+      'ssl.quorum.allowReverseDnsLookup': 'true',
       'ssl.quorum.keyStore.location': server.pem,
       'ssl.quorum.trustStore.location': ca.pem,
       'quorum.auth.enableSasl': 'true',

@@ -105,7 +105,7 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
             const socket = connectTls(port, { ...own, maxVersion });
             assert.equal(await ask(socket, 'ruok', isLast), 'imok');
             const metrics = await ask(connectTls(port, { ...own, maxVersion }), 'mntr', isLast);
-            assert.match(metrics, /^zk_version\t3\.9\..*\nzk_outstanding_tls_handshake\t0\n/s);
+            assert.match(metrics, /^zk_version\t3\.\d+\..*\nzk_outstanding_tls_handshake\t0\n/s);
           }
         }
       }

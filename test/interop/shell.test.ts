@@ -1,5 +1,5 @@
 /**
- * The same scripts for zkCli 3.9.7 with Apache's server, and for `okapi shell` with both servers.
+ * The same scripts for zkCli 3.10.0 with Apache's server, and for `okapi shell` with both servers.
  * Output, streams and exit codes must be equal; docs/shell.md lists the differences.
  */
 import assert from 'node:assert/strict';
@@ -111,7 +111,7 @@ function normalise(text: string): string {
     .replace(/\b0x1[0-9a-f]{14}\b/g, '<session>')
     .replace(/\b127\.0\.0\.1:\d{4,5}\b/g, '<server>')
     .replace(/^([cm]time = )(?!Thu Jan 01 .* 1970)\w{3} \w{3} \d\d [\d:]{8} (\w+) \d{4}$/gm, '$1$2')
-    .replace(/^(ZooKeeper CLI version: 3\.9\.\d+)-.*, built on .*$/m, '$1')
+    .replace(/^(ZooKeeper CLI version: 3)\.\d+\.\d+-.*, built on .*$/m, '$1')
     .replace(/^\tat .*\n/gm, '');
   if (/^> (whoami|getAcl \/both)\n/.test(plain)) return plain.split('\n').sort().join('\n');
   if (!plain.startsWith('> getEphemerals')) return plain;

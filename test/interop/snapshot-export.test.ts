@@ -3,6 +3,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import { findApache39 } from '../support/apache-releases.ts';
 import {
   findApache,
   findDebianApache,
@@ -19,6 +20,7 @@ import { populate, walk } from './tree-view.ts';
 const TARGETS = [
   { name: 'Apache ZooKeeper', installation: findApache(), compression: 'none' },
   { name: 'Apache ZooKeeper', installation: findApache(), compression: 'snappy' },
+  { name: 'Apache ZooKeeper 3.9', installation: findApache39(), compression: 'none' },
   { name: "Debian's ZooKeeper", installation: findDebianApache(), compression: 'none' },
   { name: "Debian's ZooKeeper", installation: findDebianApache(), compression: 'gz' },
 ] as const;

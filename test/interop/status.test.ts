@@ -11,7 +11,8 @@ import { until } from '../support/until.ts';
 
 const VERSIONS: Readonly<Record<MemberKind, string>> = {
   okapi: 'okapi \\d+\\.\\d+\\.\\d+',
-  apache: '3\\.9\\.\\d+',
+  apache: '3\\.10\\.\\d+',
+  'apache 3.9': '3\\.9\\.\\d+',
   'apache 3.8': '3\\.8\\.\\d+',
 };
 

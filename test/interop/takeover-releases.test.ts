@@ -1,6 +1,6 @@
 /**
  * Data directories of older releases of Apache ZooKeeper. Okapi must restore the same data as
- * 3.9.7, and as the old server returned.
+ * 3.10.0, and as the old server returned.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Okapi takes over a data directory of Apache ZooKeeper 3.9.7, and Apache takes it back. Every
+ * Okapi takes over a data directory of Apache ZooKeeper 3.10.0, and Apache takes it back. Every
  * byte, Stat, ACL and session is compared over the wire.
  */
 import assert from 'node:assert/strict';

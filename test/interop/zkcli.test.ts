@@ -1,5 +1,5 @@
 /**
- * Unchanged zkCli (3.9.7, and 3.8 of Debian): a script of all its commands for Apache ZooKeeper and
+ * Unchanged zkCli (3.10, and 3.8 of Debian): a script of all its commands for Apache ZooKeeper and
  * for Okapi. The transcripts must be equal, including zxids.
  */
 import assert from 'node:assert/strict';
@@ -33,7 +33,7 @@ type Version = {
 
 const VERSIONS: readonly Version[] = [
   {
-    name: 'zkCli 3.9.7',
+    name: 'zkCli 3.10.0',
     skip: skipWithoutJavaSide(),
     script: ZKCLI_3_9_SCRIPT,
     launch: () => ({
@@ -127,8 +127,8 @@ for (const version of VERSIONS) {
   });
 }
 
-/** Whether this event is printed before the program ends depends on the threads of the program. */
-const CONNECTION_NEWS = /\nWATCHER::\n\nWatchedEvent state:.*\n/g;
+/** Another thread prints these two parts, anywhere in the command's output, or never. */
+const CONNECTION_NEWS = /\nWATCHER::\n|\nWatchedEvent state:.*\n/g;
 
 test('single zkCli commands have the same output and exit code, with the options of a script', {
   skip: skipWithoutJavaSide() || APACHE.skip || OKAPI.skip,

@@ -16,12 +16,18 @@ export type ApacheRelease = {
 const JARS = inRepository('test/interop/java/releases/target');
 const MAVEN_VERSIONS = ['3.4.14', '3.5.10', '3.6.4', '3.7.2'] as const;
 
-/** Returns one release of each version line before 3.9: four from Maven, and 3.8 from Debian. */
+/** Returns one release of each version line before 3.10; 3.8 is Debian's. */
 export function findReleases(): readonly ApacheRelease[] {
   return [
     ...MAVEN_VERSIONS.map((version) => ({ version, installation: findMavenRelease(version) })),
     { version: '3.8', installation: findDebianApache() },
+    { version: '3.9.7', installation: findApache39() },
   ];
+}
+
+/** Finds 3.9, with its AdminServer and its Prometheus provider. */
+export function findApache39(): ApacheInstallation {
+  return findMavenRelease('3.9.7');
 }
 
 function findMavenRelease(version: string): ApacheInstallation {

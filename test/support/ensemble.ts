@@ -2,9 +2,11 @@
  * An ensemble of real servers on the loopback interface. Okapi and Apache ZooKeeper can run side by
  * side, or one after the other on the same data directory.
  */
+
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { findApache39 } from './apache-releases.ts';
 import { findApache, findDebianApache, startApache } from './apache-server.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';
@@ -14,7 +16,14 @@ import type { ServerOptions, TestServer } from './test-server.ts';
 import { until } from './until.ts';
 
 /** `apache` is the newest installed version. */
-export type MemberKind = 'okapi' | 'apache' | 'apache 3.8';
+export type MemberKind = 'okapi' | 'apache' | 'apache 3.8' | 'apache 3.9';
+
+/** Finds the jars of each kind of Apache's servers. */
+export const APACHE_KINDS: Readonly<Record<Exclude<MemberKind, 'okapi'>, typeof findApache>> = {
+  apache: findApache,
+  'apache 3.8': findDebianApache,
+  'apache 3.9': findApache39,
+};
 
 export type MemberPlan = {
   readonly kind: MemberKind;
@@ -163,22 +172,12 @@ function startKind(
   options: ServerOptions,
   properties: Readonly<Record<string, string>>,
 ): Promise<TestServer> {
-  switch (kind) {
-    case 'okapi':
-      return startOkapi({ ...options, properties });
-    case 'apache':
-      return startApache({
-        ...options,
-        javaProperties: properties,
-        installation: findApache(),
-      });
-    case 'apache 3.8':
-      return startApache({
-        ...options,
-        javaProperties: properties,
-        installation: findDebianApache(),
-      });
-  }
+  if (kind === 'okapi') return startOkapi({ ...options, properties });
+  return startApache({
+    ...options,
+    javaProperties: properties,
+    installation: APACHE_KINDS[kind](),
+  });
 }
 
 export class Ensemble {

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { inRepository } from './repository.ts';
 
 /** The release of Apache ZooKeeper that the tests compare with, as in test/interop/java/pom.xml. */
-export const REFERENCE_VERSION = '3.9.7';
+export const REFERENCE_VERSION = '3.10.0';
 
 /** The folder with the libraries of the Maven project test/interop/java. */
 export const MAVEN_JARS: string = inRepository('test/interop/java/target/lib');

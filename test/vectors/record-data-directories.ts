@@ -13,7 +13,8 @@ import { fillServer, toRecord } from './fill-server.ts';
 import { keepFiles } from './keep-files.ts';
 import { RELEASE_DIRECTORIES } from './release-directories.ts';
 
-for (const release of findReleases()) await record(release);
+for (const release of findReleases().filter(({ version }) => version < '3.9'))
+  await record(release);
 
 async function record({ version, installation }: ApacheRelease): Promise<void> {
   const temp = await makeTempDir('vectors');

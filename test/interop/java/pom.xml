@@ -14,14 +14,15 @@
   <packaging>jar</packaging>
 
   <properties>
-    <maven.compiler.release>11</maven.compiler.release>
+    <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <zookeeper.version>3.9.7</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <curator.version>5.9.0</curator.version>
     <junit.version>1.8.2</junit.version>
     <logback.version>1.3.15</logback.version>
-    <!-- Versions in Apache's distribution of ZooKeeper 3.9.7. -->
-    <jetty.version>9.4.58.v20250814</jetty.version>
+    <!-- Versions in Apache's distribution of ZooKeeper 3.10.0. -->
+    <jetty.version>12.1.12</jetty.version>
+    <netty.version>4.1.138.Final</netty.version>
     <jackson.version>2.22.3</jackson.version>
   </properties>
 
@@ -41,11 +42,17 @@
       <artifactId>curator-x-discovery</artifactId>
       <version>${curator.version}</version>
     </dependency>
-    <!-- Its names and types are compared with Okapi's. Maven Central has no 3.9.7. -->
+    <!-- zookeeper marks these optional; TLS needs them. -->
     <dependency>
-      <groupId>org.apache.zookeeper</groupId>
-      <artifactId>zookeeper-prometheus-metrics</artifactId>
-      <version>3.9.4</version>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+      <version>${netty.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <version>${netty.version}</version>
+      <classifier>linux-x86_64</classifier>
     </dependency>
     <!--
       zookeeper marks these `provided`; zkCli needs the first two, the server's metrics and snapshots the next two, and its
@@ -72,8 +79,8 @@
       <version>1.1.10.5</version>
     </dependency>
     <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-servlet</artifactId>
+      <groupId>org.eclipse.jetty.ee10</groupId>
+      <artifactId>jetty-ee10-servlet</artifactId>
       <version>${jetty.version}</version>
     </dependency>
     <dependency>
@@ -139,7 +146,6 @@
             <configuration>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <includeScope>runtime</includeScope>
-              <excludeClassifiers>linux-aarch_64,osx-aarch_64,osx-x86_64,windows-x86_64</excludeClassifiers>
             </configuration>
           </execution>
           <execution>

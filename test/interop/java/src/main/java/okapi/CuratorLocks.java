@@ -106,7 +106,11 @@ final class CuratorLocks {
             }
             done.incrementAndGet();
         });
-        eventually(() -> first.getChildren().forPath("/lock").isEmpty(), "no lock node is left");
+        // The parent is a container, which the server may have deleted by now.
+        eventually(() -> {
+            var parent = first.checkExists().forPath("/lock");
+            return parent == null || parent.getNumChildren() == 0;
+        }, "no lock node is left");
     }
 
     private static void mutexOfDeadSession(Site site) throws Exception {

@@ -1,4 +1,5 @@
 import { fstatSync } from 'node:fs';
+import { isolateLookups } from '../lib/io/dns/isolate-lookups.ts';
 import { withSourceFrames } from '../lib/io/source-frames.ts';
 import { Exit } from './command/exit.ts';
 import { parseCommandLine } from './command/io/parse-command-line.ts';
@@ -15,6 +16,7 @@ export async function runProcess(line: readonly string[]): Promise<void> {
   process.on('uncaughtExceptionMonitor', (error: unknown) => {
     if (error instanceof Error) Reflect.set(error, 'stack', withSourceFrames(String(error.stack)));
   });
+  const endLookups = isolateLookups();
   const { stdout, stderr } = process;
   const progress = new TerminalProgress(stderr, stderr.isTTY && fstatSync(1).isFIFO());
   const out = new ConsoleOutput({ stdout, stderr, beforePrint: () => progress.clear() });
@@ -28,6 +30,7 @@ export async function runProcess(line: readonly string[]): Promise<void> {
     out.error(`okapi ${command.text.name}: the output is incomplete: ${reason}`);
     process.exitCode = Exit.FOUND_PROBLEM;
   }
+  await endLookups();
   if (command.endsProcess === true) process.exit();
 }
 

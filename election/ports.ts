@@ -25,6 +25,9 @@ export type PeerEndpoint = { readonly host: string; readonly port: number };
  */
 export type ListenEndpoint = { readonly host: string | null; readonly port: number };
 
+/** Why a host name has no address: DNS is slow or fails, or says that there is no such name. */
+export type NameFailure = 'unanswered' | 'unknown';
+
 /** TCP connections between servers. */
 export interface Network {
   /**
@@ -37,6 +40,9 @@ export interface Network {
 
   /** Resolves with the IP addresses of a host. Rejects if it is unknown; has no time limit. */
   addressesOf(host: string): Promise<readonly string[]>;
+
+  /** Returns how the last look-up of a host has failed, if it has. Only for messages. */
+  nameFailureOf?(host: string): NameFailure | undefined;
 
   /** Starts to listen. No event occurs within this call. */
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener;

@@ -5,8 +5,8 @@ import type { Context } from './context.ts';
 export type Command = {
   readonly text: CommandText;
   /**
-   * Whether the process exits when `run` is done, although sockets, threads or lookups of host
-   * names are still open. Default false.
+   * Whether the process exits when `run` is done, although sockets or threads are still open.
+   * Default false.
    */
   readonly endsProcess?: boolean;
   /** Resolves with the exit code. `runCommand` turns errors into messages and exit codes. */

@@ -1,12 +1,4 @@
-import { lookup as lookUp } from 'node:dns';
-import {
-  connect,
-  createServer,
-  isIP,
-  type LookupFunction,
-  type Server,
-  type Socket,
-} from 'node:net';
+import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../lib/connection-quota.ts';
 import { openServer, setBackgroundTimer } from '../../lib/io/listening-sockets.ts';
 import { ListeningSet } from '../../lib/listening-set.ts';
@@ -17,9 +9,12 @@ import type {
   ListenEndpoint,
   Listener,
   ListenerEvents,
+  NameFailure,
   Network,
   PeerEndpoint,
+  Trace,
 } from '../ports.ts';
+import { PeerNames, type Resolve } from './peer-names.ts';
 import { TcpLink } from './tcp-link.ts';
 import type { TlsPeers } from './tls-peers.ts';
 
@@ -32,29 +27,22 @@ const NEXT_ADDRESS_MS = 500;
 /** Limits of each port for servers. The total is the number of learners that a server accepts. */
 const PORT_QUOTA: ConnectionQuotaLimits = { perAddress: 200, total: 1000 };
 
-/** IP address of a host. `family` is 4 or 6. */
-export type HostAddress = { readonly address: string; readonly family: number };
-
-/** Resolves the addresses of a host. `done` is called once, after this call. */
-export type Resolve = (
-  host: string,
-  done: (error: Error | null, found: readonly HostAddress[]) => void,
-) => void;
-
 export type TcpNetworkOptions = {
   /** Defaults to the resolver of the operating system. */
   readonly resolve?: Resolve;
   /** Null, the default: the servers use plain text. */
   readonly tls?: TlsPeers | null;
+  /** Receives the failures of DNS. */
+  readonly log?: Trace;
 };
 
 /** TCP connections between servers, with or without TLS. */
 export class TcpNetwork implements Network {
-  readonly #names: NameLookup;
+  readonly #names: PeerNames;
   readonly #tls: TlsPeers | null;
 
-  constructor({ resolve = resolveBySystem, tls = null }: TcpNetworkOptions = {}) {
-    this.#names = new NameLookup(resolve);
+  constructor({ resolve, tls = null, log }: TcpNetworkOptions = {}) {
+    this.#names = new PeerNames(resolve, log);
     tls?.resolveBy((host) => this.#names.addressesOf(host));
     this.#tls = tls;
   }
@@ -79,9 +67,13 @@ export class TcpNetwork implements Network {
     };
     const socket = tls === null ? connect(options, onOpen) : tls.connect(options, onOpen);
     const link = new TcpLink(socket, events);
+    let awaited = isIP(endpoint.host) === 0 ? 'answer from DNS' : 'connection';
+    socket.once('lookup', () => {
+      awaited = 'connection';
+    });
     // The timeouts of Node.js start only after name resolution.
     const timer = setTimeout(
-      () => socket.destroy(new Error(`no connection within ${timeoutMs} ms`)),
+      () => socket.destroy(new Error(`no ${awaited} within ${timeoutMs} ms`)),
       timeoutMs,
     );
     socket.once('close', () => clearTimeout(timer));
@@ -90,6 +82,10 @@ export class TcpNetwork implements Network {
 
   addressesOf(host: string): Promise<readonly string[]> {
     return this.#names.addressesOf(host);
+  }
+
+  nameFailureOf(host: string): NameFailure | undefined {
+    return this.#names.failureOf(host);
   }
 
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
@@ -172,56 +168,4 @@ function acceptLink(socket: Socket, events: ListenerEvents): void {
   });
   link.open();
   receiver.events = events.onLink(link, remote);
-}
-
-/**
- * Resolves host names, each time anew. A look-up by the operating system occupies a thread of
- * libuv's pool until the resolver gives up, even if the dial times out earlier. libuv uses at most
- * half of its threads for look-ups. To keep one name from occupying all of these, concurrent
- * look-ups of the same name share one result.
- */
-class NameLookup {
-  readonly #resolve: Resolve;
-  readonly #running = new Map<string, Promise<readonly HostAddress[]>>();
-
-  constructor(resolve: Resolve) {
-    this.#resolve = resolve;
-  }
-
-  readonly lookup: LookupFunction = (host, options, callback) => {
-    this.#find(host).then(
-      (all) => {
-        const found = all.filter(({ family }) => !options.family || family === options.family);
-        const [first] = found;
-        if (first === undefined) callback(new Error(`${host} has no usable address`), '', 0);
-        else if (options.all === true) callback(null, [...found]);
-        else callback(null, first.address, first.family);
-      },
-      (error: Error) => callback(error, '', 0),
-    );
-  };
-
-  /** Returns all addresses of a host name. For an IP address, returns the address itself. */
-  async addressesOf(host: string): Promise<readonly string[]> {
-    return isIP(host) === 0 ? (await this.#find(host)).map(({ address }) => address) : [host];
-  }
-
-  #find(host: string): Promise<readonly HostAddress[]> {
-    const running = this.#running.get(host);
-    if (running !== undefined) return running;
-    const started = new Promise<readonly HostAddress[]>((resolve, reject) => {
-      this.#resolve(host, (error, found) => {
-        this.#running.delete(host);
-        if (error === null) resolve(found);
-        else reject(error);
-      });
-    });
-    this.#running.set(host, started);
-    return started;
-  }
-}
-
-/** getaddrinfo is used because it also reads /etc/hosts. */
-function resolveBySystem(host: string, done: Parameters<Resolve>[1]): void {
-  lookUp(host, { all: true }, (error, found) => done(error, error === null ? found : []));
 }

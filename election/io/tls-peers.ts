@@ -56,7 +56,7 @@ export class TlsPeers {
     this.#context = context;
   }
 
-  /** Shares the look-ups of the network, so that a name that hangs occupies only one thread. */
+  /** Uses the look-ups of the network, which reports their failures. */
   resolveBy(addressesOf: (host: string) => Promise<readonly string[]>): void {
     this.#names = { ...SYSTEM_NAMES, resolve: (host) => addressesOf(host).catch(() => []) };
   }

@@ -7,6 +7,7 @@ import type {
   ListenEndpoint,
   Listener,
   ListenerEvents,
+  NameFailure,
   Network,
   PeerEndpoint,
   Trace,
@@ -52,6 +53,10 @@ export class SaslNetwork implements Network {
     const link = new DialledLink({ port, begin, onFailed, onSettled }, events);
     link.start(network.dial(endpoint, timeoutMs, link));
     return link;
+  }
+
+  nameFailureOf(host: string): NameFailure | undefined {
+    return this.#ports.network.nameFailureOf?.(host);
   }
 
   addressesOf(host: string): Promise<readonly string[]> {

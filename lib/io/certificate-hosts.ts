@@ -1,25 +1,15 @@
 import type { X509Certificate } from 'node:crypto';
-import { lookup, lookupService } from 'node:dns/promises';
 import type { TLSSocket } from 'node:tls';
 import { type NameRules, type Names, whyOtherAddress } from '../tls/certificate-names.ts';
-
-/** The service does not matter: only the name of the host is used. */
-const ANY_PORT = 0;
+import { lookUpAddress, lookUpHost } from './dns/system-lookup.ts';
 
 /** The name service of the operating system, which also reads /etc/hosts. */
 export const SYSTEM_NAMES: Names = {
   async resolve(host) {
-    const found = await lookup(host, { all: true }).catch(() => []);
+    const found = await lookUpHost(host).catch(() => []);
     return found.map(({ address }) => address);
   },
-  async nameOf(address) {
-    try {
-      return (await lookupService(address, ANY_PORT)).hostname;
-    } catch {
-      // An address without a name.
-      return null;
-    }
-  },
+  nameOf: (address) => lookUpAddress(address).catch(() => null),
 };
 
 /**

@@ -1,6 +1,6 @@
-import { lookup } from 'node:dns/promises';
 import { isIP, type ListenOptions, type Server } from 'node:net';
 import type { ListeningSetPorts, OpenSocket } from '../listening-set.ts';
+import { lookUpHost } from './dns/system-lookup.ts';
 
 /**
  * Lets a server listen. Later errors, of connections that could not be accepted, leave the port as
@@ -23,7 +23,7 @@ export function openServer(server: Server, options: ListenOptions): Promise<Open
  */
 export async function addressesOf(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host];
-  return (await lookup(host, { all: true })).map(({ address }) => address);
+  return (await lookUpHost(host)).map(({ address }) => address);
 }
 
 /** A timer that does not keep the process alive. */

@@ -21,7 +21,7 @@ export async function openPeerNetwork(
 ): Promise<TcpNetwork | null> {
   if (ensemble === null) return null;
   const { tls } = ensemble;
-  if (tls === null) return new TcpNetwork();
+  if (tls === null) return new TcpNetwork({ log });
   let peers: TlsPeers | null = null;
   // The watch of the files ends with the process.
   const { context } = await openTls(tls, {
@@ -36,7 +36,7 @@ export async function openPeerNetwork(
   });
   families?.set('quorum', context);
   peers = new TlsPeers({ ...tls, context }, log);
-  return new TcpNetwork({ tls: peers });
+  return new TcpNetwork({ tls: peers, log });
 }
 
 /**

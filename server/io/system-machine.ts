@@ -6,6 +6,7 @@ import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SYSTEM_NAMES } from '../../lib/io/certificate-hosts.ts';
+import { whenResolverReady } from '../../lib/io/dns/system-lookup.ts';
 import { loadTls } from '../../lib/io/load-tls.ts';
 import { tryHandshake } from '../../lib/io/trial-handshake.ts';
 import { readCertificate } from '../../lib/tls/certificate.ts';
@@ -104,10 +105,12 @@ export class SystemMachine implements StartMachine {
   }
 
   async resolve(host: string): Promise<readonly string[]> {
+    await whenResolverReady(host);
     return isIP(host) === 0 ? inTime(SYSTEM_NAMES.resolve(host), []) : [host];
   }
 
-  nameOf(address: string): Promise<string | null> {
+  async nameOf(address: string): Promise<string | null> {
+    await whenResolverReady();
     return inTime(SYSTEM_NAMES.nameOf(address), null);
   }
 

@@ -25,6 +25,7 @@ import { RoleGauges } from '../metrics/role-gauges.ts';
 import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
+import { dnsProblemOf } from './dns-problem.ts';
 import { ForeignData } from './foreign-data.ts';
 import { type AskWord, FoundingGuard } from './founding/founding-guard.ts';
 import { LeadingRole } from './leader/leading-role.ts';
@@ -223,10 +224,18 @@ export class Member implements RoleHost {
     return this.#election.peerState;
   }
 
-  /** Why data keeps this server from serving, with the remedy; else null. */
+  /** Why data or DNS keeps this server from serving, with the remedy; else null. */
   get waitsFor(): string | null {
     if (this.state === 'established') return null;
-    return this.#founding.waitsFor ?? this.#foreignData.problem;
+    return this.#founding.waitsFor ?? this.#foreignData.problem ?? this.#dnsProblem;
+  }
+
+  get #dnsProblem(): string | null {
+    if (this.role !== null) return null;
+    const { servers, voters } = this.membership.committed;
+    const lines = [...voters].map((id) => servers.get(id)!);
+    const problem = dnsProblemOf(lines, this.#parts.electionNetwork);
+    return problem && `no leader yet, and ${problem}; start the missing servers, and check DNS`;
   }
 
   get state(): MemberState['kind'] {

@@ -50,7 +50,7 @@ async function checkOwnHost(
   const addresses = await machine.resolve(host);
   if (addresses.length === 0) {
     const what = `server.${serverId} is this server, but its name ${host} cannot be resolved here`;
-    const remedy = 'check the name service and /etc/hosts, or set quorumListenOnAllIPs=true';
+    const remedy = 'check DNS and /etc/hosts, or set quorumListenOnAllIPs=true';
     return prevents(TOPIC, what, remedy, { mayPass: true, minRetryCount: NAME_RETRY_COUNT });
   }
   if (await isHere(addresses, machine)) return checkLoopback(host, addresses, config);
@@ -124,5 +124,5 @@ async function checkOthers(
   const unknown = hosts.filter((_, index) => found[index]!.length === 0);
   if (unknown.length === 0) return [];
   const what = `names of other servers cannot be resolved here: ${unknown.join(', ')}`;
-  return [finding('warning', TOPIC, what, 'check the name service and /etc/hosts')];
+  return [finding('warning', TOPIC, what, 'check DNS and /etc/hosts')];
 }

@@ -124,6 +124,18 @@ test('only mayFollow knows the counter with which an epoch begins', async () => 
   );
 });
 
+test('no look-up bypasses isolateLookups', async () => {
+  const bypass =
+    /\b(lookup|lookupService)\b[^;]*from 'node:dns|node:dns\/promises|dns\.promises\.look/;
+  const found = (await readSources()).filter(
+    ({ path: file, text }) => !file.startsWith('test/') && bypass.test(text),
+  );
+  assert.deepEqual(
+    found.map((file) => file.path),
+    [],
+  );
+});
+
 /** One bad file each, and what must be said of it. */
 const BAD: readonly { readonly path: string; readonly text: string; readonly says: RegExp }[] = [
   {

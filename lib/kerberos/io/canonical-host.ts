@@ -1,5 +1,5 @@
-import { lookup, lookupService } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { lookUpAddress, lookUpHost } from '../../io/dns/system-lookup.ts';
 
 /**
  * Returns the canonical name of a host in lower case, as Java finds it: the name of its address, if
@@ -7,10 +7,10 @@ import { isIP } from 'node:net';
  */
 export async function canonicalHost(host: string): Promise<string | null> {
   try {
-    const { address } = await lookup(host, { verbatim: false });
-    const { hostname } = await lookupService(address, 0);
+    const { address } = (await lookUpHost(host, { verbatim: false }))[0]!;
+    const hostname = await lookUpAddress(address);
     if (isIP(hostname) !== 0) return null;
-    const addresses = await lookup(hostname, { all: true });
+    const addresses = await lookUpHost(hostname);
     return addresses.some((it) => it.address === address) ? hostname.toLowerCase() : null;
   } catch {
     return null;

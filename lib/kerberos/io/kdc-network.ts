@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
-import dns from 'node:dns/promises';
 import { connect, isIPv6 } from 'node:net';
 import { applicationTag } from '../../der.ts';
+import { recordResolver } from '../../io/dns/system-lookup.ts';
 import { type KdcAddress, parseKdcAddress } from '../kdc-address.ts';
 import { MAX_KDC_REPLY_BYTES } from '../kdc-messages.ts';
 import type { Krb5Conf } from '../krb5-conf.ts';
@@ -21,7 +21,6 @@ export type KdcNetworkOptions = {
 const MAX_KDCS = 16;
 /** Time for a reply over UDP, which is tried only if the TCP port is closed. */
 const UDP_TIMEOUT_MS = 1000;
-const DNS_OPTIONS = { timeout: 2000, tries: 2 } as const;
 /** First bytes of AS-REP, TGS-REP and KRB-ERROR. */
 const REPLY_TAGS: readonly number[] = [11, 13, 30].map(applicationTag);
 
@@ -105,9 +104,7 @@ export class KdcNetwork {
 
   async #lookUp(name: string): Promise<readonly KdcAddress[]> {
     if (this.#options.signal.aborted) return [];
-    const resolver = new dns.Resolver(DNS_OPTIONS);
-    // A program that uses the client can have chosen its own name servers.
-    resolver.setServers(dns.getServers());
+    const resolver = recordResolver();
     const cancel = (): void => resolver.cancel();
     this.#cancels.add(cancel);
     const records = await resolver.resolveSrv(name).finally(() => this.#cancels.delete(cancel));

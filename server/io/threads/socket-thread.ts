@@ -5,6 +5,7 @@
 import assert from 'node:assert';
 import type { Socket } from 'node:net';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { isolateLookups } from '../../../lib/io/dns/isolate-lookups.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import { SocketListener, type SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { createSocketTurns } from '../sockets/socket-turns.ts';
@@ -149,4 +150,8 @@ class SocketThread {
   }
 }
 
-if (parentPort !== null) new SocketThread(parentPort, workerData as SocketThreadData).start();
+if (parentPort !== null) {
+  // For the host checks and revocation lists of TLS.
+  isolateLookups();
+  new SocketThread(parentPort, workerData as SocketThreadData).start();
+}

@@ -211,7 +211,7 @@ export class DeclaredMembers {
 
   /** Resolves with the time until the next round, in ms. */
   async #round(): Promise<number> {
-    const { lines, serverId, clock } = this.#parts;
+    const { lines, serverId, clock, network } = this.#parts;
     const stop = this.#stop;
     const timeoutMs = this.#reading === null ? FIRST_TIMEOUT_MS : this.#parts.timeoutMs;
     await this.#readSize();
@@ -239,7 +239,7 @@ export class DeclaredMembers {
     const holders = [...this.#holders];
     const { hasForgotten } = this.#parts.member.membership;
     const call = { own: this.#own, hasForgotten, holders, others: this.#others, lines, declared };
-    this.#waitFor(this.#actOn(call));
+    this.#waitFor(this.#actOn({ ...call, network }));
     if (stop?.departure.onReplies(call, clock.monotonicMs())) this.stop();
     const waitedMs = clock.monotonicMs() - (this.#waiting?.sinceMs ?? clock.monotonicMs());
     const isLeaving = stop?.departure.intent === 'leaving';

@@ -3,6 +3,7 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { probeElectionPort } from '../../../election/vote/election-probe.ts';
+import { dnsProblemOf } from '../dns-problem.ts';
 import { type PeerReport, parseReport } from './peer-report.ts';
 
 /** What a server knows when it has read the declared size, and then asked the others. */
@@ -18,6 +19,8 @@ export type RollCall = {
   readonly lines: QuorumConfig;
   /** The servers that should be members; none if the size is 0 or unknown. */
   readonly declared: readonly ServerId[];
+  /** Explains the silence of servers; no decision depends on it. */
+  readonly network?: Pick<Network, 'nameFailureOf'>;
 };
 
 type RollCallPorts = {
@@ -49,10 +52,21 @@ export function silentOf({ own, others }: RollCall, ids: Iterable<ServerId>): re
 }
 
 /** Returns what an operator does so that servers reply. */
-export function startRemedy({ lines, declared }: RollCall, silent: readonly ServerId[]): string {
+export function startRemedy(
+  { lines, declared, network = {} }: RollCall,
+  silent: readonly ServerId[],
+): string {
   const size = [...lines.voters].findLastIndex((id) => silent.includes(id)) + 1;
   const them = silent.length === 1 ? 'it' : 'them';
-  return declared.length > 0 && size > declared.length
-    ? `raise the size to ${size} and start ${them}; lower it again when the ensemble has a leader`
-    : `start or restart ${them} with declaredSize, and check that the election port can be reached`;
+  if (declared.length > 0 && size > declared.length) {
+    return `raise the size to ${size} and start ${them}; lower it again when the ensemble has a leader`;
+  }
+  const dns = dnsProblemOf(
+    silent.flatMap((id) => lines.servers.get(id) ?? []),
+    network,
+  );
+  const start = `start or restart ${them} with declaredSize`;
+  return dns === null
+    ? `${start}, and check that the election port can be reached`
+    : `${dns}; ${start}, and check DNS`;
 }

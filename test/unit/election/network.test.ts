@@ -2,7 +2,8 @@ import assert, { deepEqual, equal, match } from 'node:assert/strict';
 import { connect, isIP, Server } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Resolve, TcpNetwork } from '../../../election/io/tcp-network.ts';
+import type { Resolve } from '../../../election/io/peer-names.ts';
+import { TcpNetwork } from '../../../election/io/tcp-network.ts';
 import type { Link, ListenEndpoint, Listener } from '../../../election/ports.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimPeerNetwork } from '../../sim/peer-network.ts';
@@ -42,19 +43,18 @@ describeNetwork('the simulated network', () => {
 /** Returns a resolver that replies when the test calls `answer`. */
 function resolver(): { asked: string[]; resolve: Resolve; answer(address: string | null): void } {
   const asked: string[] = [];
-  const waiting: Parameters<Resolve>[1][] = [];
+  const waiting: ((address: string | null) => void)[] = [];
   return {
     asked,
-    resolve: (host, done) => {
+    resolve: async (host) => {
       asked.push(host);
-      if (host === 'local') setImmediate(() => done(null, [{ address: '127.0.0.1', family: 4 }]));
-      else waiting.push(done);
+      const address =
+        host === 'local' ? '127.0.0.1' : await new Promise<string | null>((it) => waiting.push(it));
+      if (address === null) throw Object.assign(new Error('no such name'), { code: 'ENOTFOUND' });
+      return [{ address, family: 4 }];
     },
     answer: (address) => {
-      for (const done of waiting.splice(0)) {
-        if (address === null) done(new Error('no such name'), []);
-        else done(null, [{ address, family: 4 }]);
-      }
+      for (const done of waiting.splice(0)) done(address);
     },
   };
 }
@@ -92,22 +92,21 @@ test('TcpNetwork fails a dial at its time limit when the name is not resolved, a
     });
   });
   t.after(() => listener.close());
-  const lost = [dialled(network, 'lost', port, 50), dialled(network, 'lost', port, 50)];
+  const lost = dialled(network, 'lost', port, 50);
   equal(await dialled(network, 'local', port), 'open');
-  deepEqual(await Promise.all(lost), Array(2).fill('no connection within 50 ms'));
-  deepEqual(names.asked, ['lost', 'local'], 'one look-up for both');
+  equal(await lost, 'no answer from DNS within 50 ms');
 
-  // No second request is sent while there is no answer.
-  const late = dialled(network, 'lost', port);
-  deepEqual(names.asked, ['lost', 'local']);
-  names.answer('127.0.0.1');
-  equal(await late, 'open');
-
-  // Each later dial resolves the name again, because its address may have changed.
-  const moved = dialled(network, 'lost', port);
-  deepEqual(names.asked, ['lost', 'local', 'lost']);
-  names.answer(null);
-  equal(await moved, 'no such name');
+  // Each dial resolves the name again, because its address may have changed.
+  for (const [address, result, failure] of [
+    [null, 'no such name', 'unknown'],
+    ['127.0.0.1', 'open', undefined],
+  ] as const) {
+    const next = dialled(network, 'lost', port);
+    names.answer(address);
+    equal(await next, result);
+    equal(network.nameFailureOf('lost'), failure);
+  }
+  deepEqual(names.asked, ['lost', 'local', 'lost', 'lost']);
 });
 
 /** Advances virtual time until a promise is settled. */
@@ -156,9 +155,10 @@ function advance(clock: SimClock, ms: number): void {
 
 /** Returns a network on which `host` has these addresses. */
 function networkWith(host: string, ...addresses: readonly string[]): TcpNetwork {
-  const resolve: Resolve = (asked, done) => {
+  const resolve: Resolve = async (asked) => {
     const found = addresses.map((address) => ({ address, family: isIP(address) }));
-    setImmediate(() => done(asked === host ? null : new Error(`${asked} is unknown`), found));
+    if (asked !== host) throw new Error(`${asked} is unknown`);
+    return found;
   };
   return new TcpNetwork({ resolve });
 }
@@ -358,13 +358,14 @@ test('the simulated network delivers bytes only when a cut direction is restored
 
 test('TcpNetwork returns all addresses of a name, and does not look up an IP address', async () => {
   const asked: string[] = [];
-  const resolve: Resolve = (host, done) => {
+  const resolve: Resolve = async (host) => {
     asked.push(host);
     const found = [
       { address: '127.0.0.1', family: 4 },
       { address: '::1', family: 6 },
     ];
-    queueMicrotask(() => done(host === 'known' ? null : new Error('no such host'), found));
+    if (host !== 'known') throw new Error('no such host');
+    return found;
   };
   const network = new TcpNetwork({ resolve });
   deepEqual(await network.addressesOf('known'), ['127.0.0.1', '::1']);

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { type Resolve, TcpNetwork } from '../../../election/io/tcp-network.ts';
+import type { Resolve } from '../../../election/io/peer-names.ts';
+import { TcpNetwork } from '../../../election/io/tcp-network.ts';
 import { type PeerTlsOptions, TlsPeers } from '../../../election/io/tls-peers.ts';
 import type { Listener, Network } from '../../../election/ports.ts';
 import { loadTls } from '../../../lib/io/load-tls.ts';
@@ -55,11 +56,11 @@ describe('TLS between servers', { skip: skipWithoutCertificates('pem') }, async 
     return { dialler: network, acceptor: network, host: HOST, freePort, run: (it) => it };
   });
 
-  test('a later member is accepted, and a name that hangs is looked up once', async (t) => {
+  test('a later member is accepted, although another name hangs', async (t) => {
     const asked: string[] = [];
-    const far = makePeer({ context, looksUpNames: true, followsHttps: true }, (host, done) => {
+    const far = makePeer({ context, looksUpNames: true, followsHttps: true }, async (host) => {
       asked.push(host);
-      if (host === 'up') setImmediate(() => done(null, [{ address: HOST, family: 4 }]));
+      return host === 'up' ? [{ address: HOST, family: 4 }] : new Promise<never>(() => {});
     });
     const shared = await authority.issue('shared', ['down', 'up']);
     const near = makePeer({ context: await contextOf(shared, authority.ca) });
@@ -67,7 +68,7 @@ describe('TLS between servers', { skip: skipWithoutCertificates('pem') }, async 
     equal(await exchange(near.network, HOST, port), null);
     far.network.setMemberHosts(['down', 'up']);
     for (const _ of [1, 2]) equal(await exchange(near.network, HOST, port), 'hello');
-    deepEqual(asked, ['down', 'up', 'up']);
+    deepEqual(asked, ['down', 'up', 'down', 'up']);
   });
 
   const tls12 = { ...context, maxVersion: 'TLSv1.2' } as const;
@@ -176,10 +177,8 @@ describe('TLS between servers', { skip: skipWithoutCertificates('pem') }, async 
   test('a dial tries each address of a name', async (t) => {
     const port = await listen(makePeer({ context }).network, t, HOST);
     for (const addresses of [['127.0.0.2', HOST], ['::1', '127.0.0.3', HOST], [HOST]]) {
-      const resolve: Resolve = (_, done) => {
-        const found = addresses.map((address) => ({ address, family: isIP(address) }));
-        setImmediate(() => done(null, found));
-      };
+      const resolve: Resolve = async () =>
+        addresses.map((address) => ({ address, family: isIP(address) }));
       const { network } = makePeer({ context }, resolve);
       equal(await exchange(network, 'zk1', port), 'hello', addresses.join());
     }

@@ -6,7 +6,7 @@ import { printMode } from '../../../connect/words/io/status-client.ts';
 import { statusOptions } from '../status-arguments.ts';
 import { statusText } from '../status-text.ts';
 
-/** A host name that is still being resolved must not keep the process running. */
+/** A question to a silent address must not keep the process running. */
 export const status: Command = { text: statusText, endsProcess: true, run };
 
 async function run(args: Arguments, context: Context): Promise<number> {

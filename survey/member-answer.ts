@@ -106,7 +106,7 @@ function reasonOf(reply: NoReply): string {
     case 'refused':
       return 'nothing listens on this port';
     case 'unknownHost':
-      return 'the host name is unknown';
+      return reply.isUnanswered ? 'DNS does not answer for its name' : 'the host name is unknown';
     case 'timeout':
       return `no reply within ${reply.afterMs / 1000} s`;
     case 'failed':

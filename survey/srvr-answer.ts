@@ -16,9 +16,12 @@ export type SrvrAnswer =
 /** Reason why a server has not replied to a four-letter word. */
 export type NoReply =
   | { readonly kind: 'refused' }
-  | { readonly kind: 'unknownHost' }
+  /** `isUnanswered` if DNS is slow or fails, and has not said that there is no such name. */
+  | { readonly kind: 'unknownHost'; readonly isUnanswered?: true }
   | { readonly kind: 'timeout'; readonly afterMs: number }
   | { readonly kind: 'failed'; readonly reason: string };
+
+export const NO_DNS_ANSWER: NoReply = { kind: 'unknownHost', isUnanswered: true };
 
 /** Begins the text of a stall that only a separate `dataDir` has. Other releases search for it. */
 export const LOG_WORKS = 'its transaction log works, but ';
@@ -65,7 +68,10 @@ export function statusReport(
         exitCode: 1,
       };
     case 'unknownHost':
-      return { text: `The host of ${address} is not known.`, exitCode: 1 };
+      return {
+        text: `The host of ${address} is not known.${answer.isUnanswered ? ' DNS does not answer.' : ''}`,
+        exitCode: 1,
+      };
     case 'timeout':
       return {
         text: `The server at ${address} did not answer within ${answer.afterMs} ms.`,

@@ -52,8 +52,9 @@ export function explainNetworkError({ code, message }: NodeJS.ErrnoException): s
   switch (code) {
     case 'ECONNREFUSED':
       return 'connection refused (ECONNREFUSED); no server listens there';
-    case 'ENOTFOUND':
     case 'EAI_AGAIN':
+      return `DNS does not answer (${code})`;
+    case 'ENOTFOUND':
       return `unknown host name (${code})`;
     default:
       return message === '' ? `${code}` : message;

@@ -1,4 +1,10 @@
-import { type Endpoint, endpointToString, isIpv6, serversAt } from '../connect-string.ts';
+import {
+  type Endpoint,
+  endpointToString,
+  isIpv6,
+  isUnresolved,
+  serversAt,
+} from '../connect-string.ts';
 
 export type HostListOptions = {
   readonly endpoints: readonly Endpoint[];
@@ -23,7 +29,7 @@ type Entry = {
  * of them in each of its turns.
  */
 export class HostList {
-  readonly #entries: readonly Entry[];
+  readonly #entries: Entry[];
   readonly #options: HostListOptions;
   readonly #random: () => number;
   #nextIndex = 0;
@@ -31,6 +37,7 @@ export class HostList {
   /** Family of the last address that has accepted the client; null if it is unknown. */
   #isIpv6: boolean | null = null;
   #failureCount = 0;
+  #wasConnected = false;
 
   /** @param random uniform in [0, 1) */
   constructor(options: HostListOptions, random: () => number) {
@@ -66,6 +73,35 @@ export class HostList {
     return this.#entry.named;
   }
 
+  /** The entries that can take the turn of the present one, while DNS does not answer for it. */
+  get substitutes(): readonly Endpoint[] {
+    return this.#substitutes.map(({ named }) => named);
+  }
+
+  /** A first connection can be given up after one round, in which each entry must have a turn. */
+  get #substitutes(): readonly Entry[] {
+    const at = this.#entries.indexOf(this.#entry);
+    return [...this.#entries.slice(at + 1), ...this.#entries.slice(0, this.#wasConnected ? at : 0)];
+  }
+
+  /**
+   * Exchanges the present entry for a substitute that need not wait for DNS, and returns whether
+   * there is one.
+   *
+   * @param answered a name whose look-up has just ended
+   */
+  substitute(answered?: string): boolean {
+    const other = this.#substitutes.find(
+      ({ named, servers }) => servers !== null || !isUnresolved(named) || named.host === answered,
+    );
+    if (other === undefined) return false;
+    const at = this.#entries.indexOf(this.#entry);
+    this.#entries[this.#entries.indexOf(other)] = this.#entry;
+    this.#entries[at] = other;
+    this.#entry = other;
+    return true;
+  }
+
   /**
    * Returns the next server of the present entry. For a round, it stays in the family of addresses
    * that has worked: those of the other may be unreachable, and belong to the same machines.
@@ -98,6 +134,7 @@ export class HostList {
   /** Resets the delays after a server has accepted the client. */
   onConnected(server?: Endpoint): void {
     this.#failureCount = 0;
+    this.#wasConnected = true;
     this.#isIpv6 = server?.address === undefined ? null : isIpv6(server.address);
   }
 

@@ -30,7 +30,7 @@ import { WatchRegistry } from './watch-registry.ts';
 /** A multiRead has many results, and its caller cannot know their length in advance. */
 const MAX_MULTI_READ_REPLY_BYTES = 128 << 20;
 
-/** After this time without an answer of DNS, the earlier addresses of a name are used. */
+/** After this time without an answer of DNS, a name's earlier addresses or another name is used. */
 const LOOKUP_WAIT_MS = 100;
 /** A holder resolves all names this often, because the machine that fails may run DNS, too. */
 const REFRESH_MS = 30_000;
@@ -38,7 +38,13 @@ const REFRESH_MS = 30_000;
 type Phase =
   | { readonly kind: 'idle' }
   | { readonly kind: 'waiting'; readonly untilMs: number }
-  | { readonly kind: 'resolving'; readonly endpoint: Endpoint; readonly deadlineMs: number }
+  /** `isSlow` after LOOKUP_WAIT_MS; the first name that DNS answers is then used. */
+  | {
+      readonly kind: 'resolving';
+      readonly endpoint: Endpoint;
+      readonly deadlineMs: number;
+      readonly isSlow?: true;
+    }
   | { readonly kind: 'dialing'; readonly endpoint: Endpoint; readonly deadlineMs: number }
   | { readonly kind: 'handshaking'; readonly endpoint: Endpoint; readonly deadlineMs: number }
   | { readonly kind: 'connected'; readonly endpoint: Endpoint }
@@ -231,8 +237,18 @@ export class Session<R extends SessionRequest> {
       return;
     }
     this.#dialedMs = this.#nowMs;
-    const waitMs = this.#hosts.isKnown ? LOOKUP_WAIT_MS : this.#attemptLimitMs();
-    this.#phase = { kind: 'resolving', endpoint, deadlineMs: this.#nowMs + waitMs };
+    this.#phase = { kind: 'resolving', endpoint, deadlineMs: this.#nowMs + LOOKUP_WAIT_MS };
+  }
+
+  #onSlowLookup(endpoint: Endpoint): void {
+    const { isKnown, substitutes } = this.#hosts;
+    if (!isKnown) for (const other of substitutes) this.#lookUp(other);
+    if (isKnown || this.#hosts.substitute()) {
+      this.#dial();
+      return;
+    }
+    const deadlineMs = Math.max(this.#nowMs, this.#dialedMs + this.#attemptLimitMs());
+    this.#phase = { kind: 'resolving', endpoint, deadlineMs, isSlow: true };
   }
 
   /** Returns whether there is a name to resolve. */
@@ -252,8 +268,9 @@ export class Session<R extends SessionRequest> {
   #onResolved(host: string, addresses: readonly string[] | null): void {
     if (addresses !== null) this.#hosts.onResolved(host, addresses);
     const phase = this.#phase;
+    if (phase.kind !== 'resolving') return;
     // Without any address, the dialer gets the name, and explains the failure.
-    if (phase.kind === 'resolving' && phase.endpoint.host === host) {
+    if (phase.endpoint.host === host || (phase.isSlow && this.#hosts.substitute(host))) {
       this.#dial();
     }
   }
@@ -390,7 +407,7 @@ export class Session<R extends SessionRequest> {
     } else if (this.#nowMs < phase.deadlineMs) {
       return;
     } else if (phase.kind === 'resolving') {
-      if (this.#hosts.isKnown) this.#dial();
+      if (!phase.isSlow) this.#onSlowLookup(phase.endpoint);
       else this.#disconnect({ reason: `${phase.endpoint.host}: no answer of DNS in time` });
     } else {
       const what = phase.kind === 'dialing' ? 'not connected' : 'no reply to the handshake';

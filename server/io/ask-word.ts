@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import type { NoReply } from '../../survey/srvr-answer.ts';
+import { NO_DNS_ANSWER, type NoReply } from '../../survey/srvr-answer.ts';
 
 export type WordOptions = {
   /** Resolves with a connection that ends when `signal` aborts; see {@link opened}. */
@@ -32,12 +32,13 @@ export async function askWord(word: string, options: WordOptions): Promise<strin
     }
     return Buffer.concat(chunks).toString();
   } catch (error) {
-    if (end.signal.aborted) return { kind: 'timeout', afterMs: options.timeoutMs };
     const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EAI_AGAIN') return NO_DNS_ANSWER;
+    if (end.signal.aborted) return { kind: 'timeout', afterMs: options.timeoutMs };
     // A server that has not read everything closes with a reset.
     if (isOpen && chunks.length === 0 && (code === 'ECONNRESET' || code === 'EPIPE')) return '';
     if (code === 'ECONNREFUSED') return { kind: 'refused' };
-    if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return { kind: 'unknownHost' };
+    if (code === 'ENOTFOUND') return { kind: 'unknownHost' };
     return { kind: 'failed', reason: options.explain(error as Error) };
   } finally {
     clearTimeout(timer);
@@ -52,6 +53,13 @@ export async function opened(socket: Socket, event: string, signal: AbortSignal)
   if (signal.aborted) end();
   signal.addEventListener('abort', end);
   socket.once('close', () => signal.removeEventListener('abort', end));
-  await once(socket, event, { signal });
+  let isResolving = socket.connecting;
+  socket.once('connectionAttempt', () => {
+    isResolving = false;
+  });
+  await once(socket, event, { signal }).catch((cause: unknown) => {
+    if (!signal.aborted || !isResolving) throw cause;
+    throw Object.assign(new Error('DNS does not answer', { cause }), { code: 'EAI_AGAIN' });
+  });
   return socket;
 }

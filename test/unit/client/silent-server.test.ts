@@ -200,3 +200,36 @@ test('a close that gets no reply ends with requestTimeoutMs', async () => {
   await closed;
   assert.deepEqual([client.state, world.pendingTimerCount], ['closed', 0]);
 });
+
+for (const [other, maxMs] of [
+  ['10.0.0.1', 100],
+  ['good', 400],
+] as const) {
+  test(`names without an answer of DNS give their turn to ${other}, also at a reconnect`, async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const world = new ScriptedWorld();
+      const random = new Random(seed);
+      const lookUp = (host: string): Promise<readonly string[]> =>
+        new Promise((resolve) => {
+          if (host === 'good') world.ports.clock.setTimer(300, () => resolve(['10.0.0.1']));
+        });
+      const pass = async (ms: number): Promise<void> => {
+        for (let left = ms; left > 0; left -= 50) {
+          world.advance(50);
+          await continuations();
+        }
+      };
+      const ports = { ...world.ports, lookUp, random: () => random.fraction() };
+      new OkapiClient({ servers: `slow1,${other},slow2` }, ports).start();
+      await pass(maxMs);
+      world.connection.events.onOpen();
+      world.connection.send(connectResponse({ timeOut: 30_000 }));
+      world.connection.events.onClosed('closed');
+      await pass(400);
+      assert.deepEqual(
+        world.connections.map(({ endpoint }) => endpoint.host),
+        [other, other],
+      );
+    }
+  });
+}

@@ -2,6 +2,7 @@ import { connect } from '../../../../client/io/connect.ts';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { type Address, addressText } from '../../../../survey/address.ts';
 import type { EnsemblePorts, SessionFacts } from '../../../../survey/ensemble-ports.ts';
+import { NO_DNS_ANSWER } from '../../../../survey/srvr-answer.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 import { ask, whyRefused } from '../../words/io/status-client.ts';
 
@@ -11,10 +12,28 @@ const TIMEOUT_MS = 3000;
 /** Returns the ports that ask real servers. */
 export function systemEnsemblePorts(access: ServerAccess): EnsemblePorts {
   const { sockets, tls } = access;
+  const overdue = new Set<string>();
+  let hasResolved = false;
   return {
     usesTls: tls !== false,
-    resolve: resolveServers,
+    resolve: (name) =>
+      new Promise((resolve) => {
+        // If all names are slow, as behind a dead name server, giving up would help no other.
+        const timer = setInterval(() => {
+          if (!hasResolved) return;
+          overdue.add(name.host);
+          resolve(null);
+        }, TIMEOUT_MS).unref();
+        if (overdue.has(name.host)) resolve(null);
+        void resolveServers(name).then((servers) => {
+          clearInterval(timer);
+          overdue.delete(name.host);
+          hasResolved ||= servers !== null;
+          resolve(servers);
+        });
+      }),
     askWord: async (address, word) => {
+      if (address.address === undefined && overdue.has(address.host)) return NO_DNS_ANSWER;
       const options = { timeoutMs: TIMEOUT_MS, sockets };
       const reply = await ask(address, word, options);
       const reason = reply === '' && word === 'srvr' ? await whyRefused(address, options) : null;

@@ -6,6 +6,7 @@ import { askWord, opened } from '../../../../server/io/ask-word.ts';
 import { type Address, addressText } from '../../../../survey/address.ts';
 import { askObstacle } from '../../../../survey/member-answer.ts';
 import {
+  NO_DNS_ANSWER,
   type NoReply,
   parseSrvrAnswer,
   type SrvrAnswer,
@@ -48,7 +49,7 @@ async function askAnyServer(name: Address, options: AskOptions): Promise<SrvrAns
   const { timeoutMs } = options;
   const late = delay(timeoutMs, 'late' as const, { ref: false });
   const servers = await Promise.race([resolveServers(name), late]);
-  if (servers === 'late') return { kind: 'timeout', afterMs: timeoutMs };
+  if (servers === 'late') return NO_DNS_ANSWER;
   const answers = (servers ?? [name]).map((it) => askServer(it, options));
   const serving = answers.map(async (it) =>
     (await it).kind === 'serving' ? it : Promise.reject(),

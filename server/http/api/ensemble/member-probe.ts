@@ -205,7 +205,7 @@ export class MemberProbe {
 }
 
 function isTimeout({ srvr }: Look): boolean {
-  return typeof srvr !== 'string' && srvr.kind === 'timeout';
+  return typeof srvr !== 'string' && (srvr.kind === 'timeout' || 'isUnanswered' in srvr);
 }
 
 function timeoutAfter(afterMs: number): Look {

@@ -39,6 +39,13 @@ export type ClientOptions<S extends Servers = string> = {
    * slow disks. By default, connecting and handshake share a part of the session timeout.
    */
   readonly handshakeTimeoutMs?: number;
+  /**
+   * How often in a row servers may close the connection in place of the same reply, as they do for
+   * the name of another ensemble or an oversized request. Each server is tried at least once. A
+   * login then ends the session (`authFailed`), and a request fails with a CONNECTIONLOSS whose
+   * `cause` is a RangeError, which recipes do not retry. By default there is no limit.
+   */
+  readonly maxRefusals?: number;
   /** Upper limit of the random delay before the first attempt to reconnect. Default 200. */
   readonly reconnectMinMs?: number;
   /** Upper limit of this delay, which doubles with every round of failures. Default 2000. */
@@ -100,6 +107,7 @@ export function resolveOptions(options: ClientOptions<Servers>): ResolvedOptions
       maxPendingCount: options.maxPendingCount ?? 100_000,
       retriesReads: retryPolicy !== false,
       maxRetries: (typeof retryPolicy === 'object' ? retryPolicy.maxRetries : undefined) ?? 5,
+      maxRefusals: options.maxRefusals,
       reopens: options.reopenSession ?? false,
       readOnly: options.readOnly ?? false,
       resume: options.resume ? revive(options.resume) : null,

@@ -308,7 +308,7 @@ export class OkapiClient {
           if (signal?.aborted === true) {
             reject(abortError({ operation: 'connect', path: null }, signal, false));
           } else if (state === 'connected' || state === 'connectedReadOnly') resolve();
-          else if (isFinal(state) && this.hasEnded) reject(endError(this.state, 'connect'));
+          else if (isFinal(state) && this.hasEnded) reject(this.#endError('connect'));
           else return;
           stop();
           if (signal !== null) this.#aborts.delete(signal, onAbort);
@@ -952,7 +952,7 @@ export class OkapiClient {
 
   #abortSession(): void {
     if (this.#sessionEnd?.signal.aborted === false) {
-      this.#sessionEnd.abort(endError(this.state, 'session'));
+      this.#sessionEnd.abort(this.#endError('session'));
     }
   }
 
@@ -1020,6 +1020,17 @@ export class OkapiClient {
     }
   }
 
+  /** Returns the error of a session that has ended, or is being closed. */
+  #endError(operation: string): ZkError {
+    const code = this.state === 'authFailed' ? ErrorCode.AUTHFAILED : ErrorCode.SESSIONEXPIRED;
+    return new ZkError({ code, path: null, operation, ...this.#endReason });
+  }
+
+  get #endReason(): { readonly reason?: string } {
+    const reason = this.#driver.session.refusedLogin;
+    return reason === null ? {} : { reason };
+  }
+
   #forget(call: Call): void {
     if (call.signal !== null) this.#aborts.delete(call.signal, call);
   }
@@ -1044,7 +1055,7 @@ export class OkapiClient {
         this.#forget(delivery.request);
         const { operation, path } = delivery.request;
         const { code, mayHaveBeenExecuted, cause } = delivery;
-        const facts = { code, path, operation, mayHaveBeenExecuted };
+        const facts = { code, path, operation, mayHaveBeenExecuted, ...this.#endReason };
         if (cause === undefined) delivery.request.reject(new ZkError(facts));
         else {
           const reason = `the connection was lost: ${cause.message}`;
@@ -1107,12 +1118,6 @@ export class OkapiClient {
 /** Whether this state ends a session. */
 export function isFinal(state: SessionState): boolean {
   return state === 'closed' || state === 'expired' || state === 'authFailed';
-}
-
-/** Returns the error of a session that has ended in `state`, or is being closed. */
-function endError(state: SessionState, operation: string): ZkError {
-  const code = state === 'authFailed' ? ErrorCode.AUTHFAILED : ErrorCode.SESSIONEXPIRED;
-  return new ZkError({ code, path: null, operation });
 }
 
 /** Returns the error of an aborted request. The end of a session keeps its code. */

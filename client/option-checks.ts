@@ -143,6 +143,7 @@ export const CONNECT_OPTIONS: Check = optionsOf(
     ),
     requestTimeoutMs: optional(NOT_NEGATIVE),
     handshakeTimeoutMs: optional(NOT_NEGATIVE),
+    maxRefusals: optional(NOT_NEGATIVE),
     reconnectMinMs: optional(NOT_NEGATIVE),
     reconnectMaxMs: optional(NOT_NEGATIVE),
     maxFrameBytes: optional(NOT_NEGATIVE),

@@ -36,7 +36,7 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.NOAUTH, ACL_COMMAND_REMEDY],
   [
     ErrorCode.AUTHFAILED,
-    'check the scheme, user and password; the log of the server has the cause',
+    'check the scheme, user and password, or the ensemble name; the log of the server has the cause',
   ],
   [
     ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH,

@@ -18,6 +18,10 @@ export class AuthList<R extends { readonly frame: Buffer }> {
   readonly #auths = new Set<Auth<R>>();
   readonly #sent = new Fifo<Auth<R>>();
 
+  get awaitsReply(): boolean {
+    return this.#sent.count > 0;
+  }
+
   /** Adds a request `auth`. Call `send` afterwards if there is a connection. */
   add(request: R): Auth<R> {
     const auth: Auth<R> = { frame: request.frame, request };

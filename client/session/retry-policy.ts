@@ -24,9 +24,13 @@ const READS: ReadonlySet<number> = new Set([
 /** Position of the opcode in a frame, after the length and the xid. */
 const OPCODE_OFFSET = 8;
 
+export function opCodeOf(request: SessionRequest): number {
+  return request.frame.readInt32BE(OPCODE_OFFSET);
+}
+
 /** Returns whether a request can change znodes. */
 export function isWrite(request: SessionRequest): boolean {
-  return !READS.has(request.frame.readInt32BE(OPCODE_OFFSET));
+  return !READS.has(opCodeOf(request));
 }
 
 /**

@@ -64,6 +64,8 @@ export type SessionOptions = {
   readonly retriesReads: boolean;
   /** How often one request is sent again at most. */
   readonly maxRetries: number;
+  /** See `ClientOptions.maxRefusals`; absent for no limit. */
+  readonly maxRefusals?: number | undefined;
   /** Whether a session that has expired after a connection waits for the input `reopen`. */
   readonly reopens: boolean;
 };

@@ -12,6 +12,7 @@ import { ContactLog } from './contact-log.ts';
 import { HostList } from './host-list.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { ReconnectDeadline } from './reconnect-deadline.ts';
+import { Refusals } from './refusals.ts';
 import { isWrite, retryDelayMs, selectRetries } from './retry-policy.ts';
 import type {
   SessionIdentity,
@@ -86,6 +87,8 @@ export class Session<R extends SessionRequest> {
   #wasConnected = false;
   readonly #pending: PendingRequests<R>;
   readonly #auths = new AuthList<R>();
+  readonly #refusals = new Refusals();
+  #refusedLogin: string | null = null;
   /** Time of the present step. */
   #nowMs = 0;
   /** Outputs of the present step. */
@@ -114,6 +117,11 @@ export class Session<R extends SessionRequest> {
   /** Whether the session has expired, and `reopen` will open a new one. */
   get awaitsReopen(): boolean {
     return this.#state === 'expired' && this.#reopens;
+  }
+
+  /** Why the session has ended, if a login has reached `maxRefusals`; else null. */
+  get refusedLogin(): string | null {
+    return this.#refusedLogin;
   }
 
   /** Identity of the session for every server; null before the first connection. */
@@ -346,7 +354,27 @@ export class Session<R extends SessionRequest> {
   // --- disconnecting
 
   #onSocketClosed(reason: string): void {
-    if (this.#hasSocket()) this.#disconnect({ reason, socketIsGone: true });
+    if (!this.#hasSocket()) return;
+    const first = this.#auths.awaitsReply ? 'login' : this.#pending.unanswered[0];
+    if (first !== undefined && this.#isRefused(first)) {
+      if (first === 'login') {
+        this.#refusedLogin = `each connection is closed at the login, as after an ensemble name mismatch (${reason})`;
+        this.#finish({ state: 'authFailed', reason: this.#refusedLogin });
+        return;
+      }
+      this.#failForGood(
+        first,
+        `each connection is closed at this request of ${first.frame.length - 4} bytes (${reason}); check jute.maxbuffer and the log of the server`,
+      );
+    }
+    this.#disconnect({ reason, socketIsGone: true });
+  }
+
+  /** Counts a connection that was closed in place of a reply; returns whether to give up. */
+  #isRefused(message: R | 'login'): boolean {
+    const { maxRefusals } = this.#options;
+    if (maxRefusals === undefined || this.#closing) return false;
+    return this.#refusals.onClosed(message) >= Math.max(maxRefusals, this.#hosts.count);
   }
 
   /** @param how `isUnreadable` if a reply is the cause: a retry would get the same one */
@@ -559,10 +587,17 @@ export class Session<R extends SessionRequest> {
   /** Fails a read with the CONNECTIONLOSS that is due, and with its cause. */
   #failLongRead(request: R, limit: number): void {
     const length = this.#frames.peekInt() ?? 0;
-    if (length <= limit || isWrite(request) || request.progress === 'settled') return;
-    const cause = new RangeError(
+    if (length <= limit || isWrite(request)) return;
+    this.#failForGood(
+      request,
       `the reply has ${length} bytes, and the limit is ${limit}; raise maxReplyBytes`,
     );
+  }
+
+  /** Fails a request whose repetition would lose its connection, too. */
+  #failForGood(request: R, why: string): void {
+    if (request.progress === 'settled') return;
+    const cause = new RangeError(why);
     const code = ErrorCode.CONNECTIONLOSS;
     this.#settle(request);
     this.#out.push({ kind: 'failed', request, code, mayHaveBeenExecuted: true, cause });
@@ -607,6 +642,7 @@ export class Session<R extends SessionRequest> {
       return;
     }
     const request = this.#auths.onReply(err);
+    if (!this.#auths.awaitsReply) this.#refusals.onAnswered('login');
     if (request === null) return;
     if (err === ErrorCode.OK) this.#out.push({ kind: 'answered', request, value: undefined });
     else this.#fail(request, err);
@@ -632,6 +668,7 @@ export class Session<R extends SessionRequest> {
       case 'request':
         this.#lease.see(header.zxid);
         this.contacts.onReply(sent.request, this.#nowMs);
+        this.#refusals.onAnswered(sent.request);
         this.#answer(sent.request, header.err);
         break;
     }

@@ -7,6 +7,7 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { Login } from '../login/login.ts';
+import { MAX_REFUSALS } from '../report-outages.ts';
 import { whyRefused } from '../words/io/status-client.ts';
 
 /** Limit for opening a session, after which the command fails. */
@@ -28,9 +29,11 @@ export async function openSession(
   >,
   { sasl, identity }: Login,
 ): Promise<OkapiClient> {
-  const client = await connect({
+  return connect({
     ...options,
     ...(sasl === null ? {} : { sasl }),
+    auth: identity === null ? [] : { scheme: identity.scheme, credentials: identity.id },
+    maxRefusals: MAX_REFUSALS,
     retry: false,
     maxReplyBytes: MAX_REPLY_BYTES,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
@@ -44,13 +47,6 @@ export async function openSession(
       { code: 'UNREACHABLE' },
     );
   });
-  try {
-    if (identity !== null) await client.addAuth(identity.scheme, identity.id);
-    return client;
-  } catch (error) {
-    await client.close();
-    throw error;
-  }
 }
 
 /** Resolves with a server that refuses the TLS of this client, and the reason; else with null. */

@@ -7,6 +7,7 @@ import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { parseCommandLine } from '../../../command/io/parse-command-line.ts';
 import { openTarget, type SystemTarget } from '../../../connect/io/open-target.ts';
+import { MAX_REFUSALS } from '../../../connect/report-outages.ts';
 import { findClientConfiguration } from '../../../connect/tls/io/find-server-access.ts';
 import type { ServerAccess } from '../../../connect/tls/io/server-access.ts';
 import { serverVersion } from '../../../io/version.ts';
@@ -173,6 +174,7 @@ function startClient(
     readOnly: args.flag('read-only'),
     maxFrameBytes: MAX_FRAME_BYTES,
     reconnectMaxMs: RECONNECT_MAX_MS,
+    maxRefusals: MAX_REFUSALS,
     tls: access.tls,
     ...(sasl === null ? {} : { sasl }),
     auth: identity === null ? [] : { scheme: identity.scheme, credentials: identity.id },

@@ -22,6 +22,8 @@ export function timeoutOption(args: Arguments): number | null {
 
 /** Returns whether a request has failed for lack of a connection or session. */
 export function isConnectionError(error: unknown): boolean {
+  // The request itself is the cause, and would close the next connection, too.
+  if (isZkError(error) && error.cause instanceof RangeError) return false;
   return [ErrorCode.CONNECTIONLOSS, ErrorCode.SESSIONEXPIRED, ErrorCode.REQUESTTIMEOUT].some(
     (code) => isZkError(error, code),
   );

@@ -140,7 +140,9 @@ class Watcher {
         }
         if (this.#leftCount === 0) return true;
         if (client.state === 'authFailed') {
-          throw new CommandError('cannot watch any longer: a server has rejected the login');
+          throw new CommandError(
+            `cannot watch any longer: a server has rejected the login: ${client.lastFailure}`,
+          );
         }
         if (isFinal(client.state)) return false;
         await this.#wakeup.wait();

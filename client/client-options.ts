@@ -43,7 +43,7 @@ export type ClientOptions<S extends Servers = string> = {
    * How often in a row servers may close the connection in place of the same reply, as they do for
    * the name of another ensemble or an oversized request. Each server is tried at least once. A
    * login then ends the session (`authFailed`), and a request fails with a CONNECTIONLOSS whose
-   * `cause` is a RangeError, which recipes do not retry. By default there is no limit.
+   * `cause` is a RangeError. By default there is no limit.
    */
   readonly maxRefusals?: number;
   /** Upper limit of the random delay before the first attempt to reconnect. Default 200. */

@@ -11,12 +11,16 @@ const MAX_KIND_COUNT = 1000;
 export class Refusals {
   readonly #counts = new Map<string, number>();
 
-  /** Returns how often in a row this has been the first message without a reply. */
-  onClosed(message: SessionRequest | 'login'): number {
-    if (this.#counts.size >= MAX_KIND_COUNT) this.#counts.clear();
-    const count = (this.#counts.get(kindOf(message)) ?? 0) + 1;
-    this.#counts.set(kindOf(message), count);
-    return count;
+  /**
+   * Returns the messages that have had no reply `limit` times in a row. Each counts, because the
+   * replies to those before the refused one can be lost, too.
+   */
+  onClosed<M extends SessionRequest | 'login'>(unanswered: readonly M[], limit: number): M[] {
+    const counts = this.#counts;
+    if (counts.size >= MAX_KIND_COUNT) counts.clear();
+    for (const kind of new Set(unanswered.map(kindOf)))
+      counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    return unanswered.filter((it) => counts.get(kindOf(it))! >= limit);
   }
 
   onAnswered(message: SessionRequest | 'login'): void {

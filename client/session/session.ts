@@ -355,26 +355,26 @@ export class Session<R extends SessionRequest> {
 
   #onSocketClosed(reason: string): void {
     if (!this.#hasSocket()) return;
-    const first = this.#auths.awaitsReply ? 'login' : this.#pending.unanswered[0];
-    if (first !== undefined && this.#isRefused(first)) {
-      if (first === 'login') {
-        this.#refusedLogin = `each connection is closed at the login, as after an ensemble name mismatch (${reason})`;
-        this.#finish({ state: 'authFailed', reason: this.#refusedLogin });
-        return;
-      }
+    if (this.#auths.awaitsReply && this.#refusedOf(['login']).length > 0) {
+      this.#refusedLogin = `each connection is closed at the login, as after an ensemble name mismatch (${reason})`;
+      this.#finish({ state: 'authFailed', reason: this.#refusedLogin });
+      return;
+    }
+    const refused = this.#auths.awaitsReply ? [] : this.#refusedOf(this.#pending.unanswered);
+    for (const request of refused) {
       this.#failForGood(
-        first,
-        `each connection is closed at this request of ${first.frame.length - 4} bytes (${reason}); check jute.maxbuffer and the log of the server`,
+        request,
+        `each connection is closed at this request (${reason}); check jute.maxbuffer and the log of the server`,
       );
     }
     this.#disconnect({ reason, socketIsGone: true });
   }
 
-  /** Counts a connection that was closed in place of a reply; returns whether to give up. */
-  #isRefused(message: R | 'login'): boolean {
+  /** Counts a connection that was closed in place of these replies; returns what to give up. */
+  #refusedOf<M extends R | 'login'>(unanswered: readonly M[]): readonly M[] {
     const { maxRefusals } = this.#options;
-    if (maxRefusals === undefined || this.#closing) return false;
-    return this.#refusals.onClosed(message) >= Math.max(maxRefusals, this.#hosts.count);
+    if (maxRefusals === undefined || this.#closing) return [];
+    return this.#refusals.onClosed(unanswered, Math.max(maxRefusals, this.#hosts.count));
   }
 
   /** @param how `isUnreadable` if a reply is the cause: a retry would get the same one */

@@ -1,4 +1,4 @@
-/** Address of a server for clients. */
+/** Address of a server for clients; or `dns-srv://name` as `host`, with the port 0. */
 export type Endpoint = {
   readonly host: string;
   readonly port: number;
@@ -17,8 +17,8 @@ export class ConnectStringError extends Error {
   override readonly name: string = 'ConnectStringError';
   readonly connectString: string;
 
-  constructor(connectString: string, reason: string) {
-    super(`'${connectString}': ${reason}; write host:port[,host:port...][/chroot]`);
+  constructor(connectString: string, reason: string, form: string = 'host:port[,host:port...]') {
+    super(`'${connectString}': ${reason}; write ${form}[/chroot]`);
     this.connectString = connectString;
   }
 }
@@ -26,20 +26,32 @@ export class ConnectStringError extends Error {
 /** Default port for clients. */
 export const DEFAULT_PORT = 2181;
 
+/** Begins the name of SRV records that list the servers, as in Apache ZooKeeper 3.10. */
+export const SRV_PREFIX = 'dns-srv://';
+
 /**
  * Parses `host:port,host:port/chroot` as ZooKeeper's clients do. The default port is 2181. An IPv6
  * address with a port needs brackets. A chroot of `/` is none. `name=address:port` is one
  * address of a name, whose certificate and Kerberos principal are still found by the name.
+ * `dns-srv://name` can replace the list of hosts.
  *
  * @throws ConnectStringError
  */
 export function parseConnectString(text: string): ConnectString {
-  const slash = text.indexOf('/');
-  const hosts = slash < 0 ? text : text.slice(0, slash);
-  const chroot = slash < 0 || slash === text.length - 1 ? '' : text.slice(slash);
+  const { hosts, chroot: path } = splitChroot(text);
+  const chroot = path === '/' ? '' : path;
+  const isRecords = /^dns-srv:\/\/[\w.-]+$/.test(hosts);
+  if (!isRecords && /dns-srv:\/\//i.test(text)) {
+    throw new ConnectStringError(
+      text,
+      `${SRV_PREFIX} must come first, with one name and no port`,
+      `${SRV_PREFIX}name`,
+    );
+  }
   if (chroot.endsWith('/') || chroot.includes('//')) {
     throw new ConnectStringError(text, `'${chroot}' is not a path`);
   }
+  if (isRecords) return { endpoints: [{ host: hosts, port: 0 }], chroot };
   const endpoints = hosts
     .split(',')
     .map((part) => part.trim())
@@ -49,13 +61,21 @@ export function parseConnectString(text: string): ConnectString {
   return { endpoints, chroot };
 }
 
+function splitChroot(text: string): { readonly hosts: string; readonly chroot: string } {
+  const slash = text.indexOf('/', isSrvName(text) ? SRV_PREFIX.length : 0);
+  const end = slash < 0 ? text.length : slash;
+  return { hosts: text.slice(0, end), chroot: text.slice(end) };
+}
+
+/** Returns whether a host or a connect string names SRV records. */
+export function isSrvName(text: string): boolean {
+  return text.startsWith(SRV_PREFIX);
+}
+
 /** @throws ConnectStringError if the servers of an array have different chroots */
 export function toConnectString(servers: Servers): string {
   if (typeof servers === 'string') return servers;
-  const parts = servers.map((server) => {
-    const slash = server.includes('/') ? server.indexOf('/') : server.length;
-    return { hosts: server.slice(0, slash), chroot: server.slice(slash) };
-  });
+  const parts = servers.map(splitChroot);
   const chroot = parts.at(-1)?.chroot ?? '';
   if (parts.some((part) => part.chroot !== '' && part.chroot !== chroot)) {
     throw new ConnectStringError(
@@ -68,12 +88,14 @@ export function toConnectString(servers: Servers): string {
 
 /** Returns `host:port` or `host=address:port`, with brackets around an IPv6 address. */
 export function endpointToString({ host, port, address }: Endpoint): string {
+  if (isSrvName(host)) return host;
   if (address !== undefined) return `${host}=${endpointToString({ host: address, port })}`;
   return `${isIpv6(host) ? `[${host}]` : host}:${port}`;
 }
 
 /** Returns whether an endpoint is only a name, which may stand for several servers. */
 export function isUnresolved({ host, address }: Endpoint): boolean {
+  if (isSrvName(host)) return true;
   return address === undefined && !isIpv6(host) && !/^[\d.]+$/.test(host);
 }
 
@@ -83,10 +105,12 @@ export function isIpv6(address: string | undefined): boolean {
 
 /**
  * Returns a server for each address of a name. One address of IPv4 and one of IPv6, as `localhost`
- * has, are one server, for which the system chooses the address.
+ * has, are one server, for which the system chooses the address. The addresses of SRV records are
+ * `host:port`.
  */
 export function serversAt(name: Endpoint, addresses: readonly string[]): readonly Endpoint[] {
   const distinct = [...new Set(addresses)];
+  if (isSrvName(name.host)) return distinct.map((it) => parseHostAndPort(it, name.host));
   const isOne = new Set(distinct.map(isIpv6)).size === distinct.length;
   return isOne ? [name] : distinct.map((address) => ({ ...name, address }));
 }

@@ -7,6 +7,7 @@ export type Address = {
 
 /** Returns an address as it is written in a connect string. */
 export function addressText({ host, port, address }: Address): string {
+  if (host.startsWith('dns-srv://')) return host;
   if (address !== undefined) return `${host}=${addressText({ host: address, port })}`;
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

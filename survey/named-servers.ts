@@ -20,6 +20,8 @@ export async function namedServers(
 
 async function serversOf(name: Address, ports: EnsemblePorts): Promise<readonly Address[]> {
   const addresses = (await ports.resolve?.(name)) ?? [];
+  // SRV records name each server.
+  if (addresses.some(({ host }) => host !== name.host)) return addresses;
   if (addresses.length < 2) return [name];
   const seen = await Promise.all(
     addresses.map(async (it) => identifyBySession(await sightServer(it, ports), ports)),

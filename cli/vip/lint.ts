@@ -8,6 +8,7 @@ import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
+import { ensembleOption } from './ensemble-option.ts';
 import { forecastText, groupRemarks, remarkLines, verdictText } from './lint-text.ts';
 import { nameMachines } from './machine-names.ts';
 import { DEFAULT_FILE } from './site.ts';
@@ -74,7 +75,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     ...compareMachines(machines),
     ...(files.length === 1 ? await checkHere(loaded[0]!, ports) : []),
     ...(files.length === 1 ? await checkFence(loaded[0]!, ports) : []),
-    ...(args.text('ensemble') === null ? findMissingEnsemble(machines) : []),
+    ...(ensembleOption(args) === null ? findMissingEnsemble(machines) : []),
   ]);
   const forecasts = forecast(machines);
   const { out } = ports;

@@ -8,6 +8,7 @@ import { CommandError } from '../command/exit.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
 import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
+import { ensembleOption } from './ensemble-option.ts';
 
 export const DEFAULT_FILE = '/etc/keepalived/keepalived.conf';
 
@@ -39,7 +40,7 @@ export async function openSite(
 ): Promise<{ readonly client: OkapiClient; readonly site: string; readonly config: VipConfig }> {
   const file = args.text('f') ?? DEFAULT_FILE;
   const { config, remarks } = await loadConfig(file, ports);
-  const servers = args.text('ensemble') ?? config.okapi.ensemble;
+  const servers = ensembleOption(args) ?? config.okapi.ensemble;
   if (servers === null) {
     const error = remarks.find(({ severity }) => severity === 'error');
     throw new CommandError(

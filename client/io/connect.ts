@@ -3,7 +3,7 @@ import { AbortError } from '../abort-error.ts';
 import { isRecord } from '../argument-checks.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { type ClientOptions, resolveOptions } from '../client-options.ts';
-import { isUnresolved, type Servers, serversAt } from '../connect-string.ts';
+import { isSrvName, isUnresolved, type Servers, serversAt } from '../connect-string.ts';
 import { addCredentials } from '../credentials.ts';
 import { isFinal, OkapiClient } from '../okapi-client.ts';
 import { CONNECT_OPTIONS, MAX_TIMEOUT_MS } from '../option-checks.ts';
@@ -162,7 +162,8 @@ function authenticatedClient(
   );
   const client = new OkapiClient(options, {
     ...ports,
-    dialer,
+    // Without records there is no host to log in at, and the plain dialer reports that.
+    dialer: { dial: (to, events) => (isSrvName(to.host) ? ports.dialer : dialer).dial(to, events) },
     lookUp: async (host) => {
       const addresses = await lookUp(host);
       if (addresses !== null) found.set(host, addresses);

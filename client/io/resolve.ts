@@ -1,6 +1,13 @@
 import dns, { type LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
-import { type Endpoint, isUnresolved, serversAt } from '../connect-string.ts';
+import { recordResolver } from '../../lib/io/dns/system-lookup.ts';
+import {
+  type Endpoint,
+  isSrvName,
+  isUnresolved,
+  SRV_PREFIX,
+  serversAt,
+} from '../connect-string.ts';
 import { clearTimeout, setTimeout } from './real-timers.ts';
 
 type Answer = LookupAddress[] | NodeJS.ErrnoException;
@@ -16,12 +23,26 @@ const KNOWN = new Map<string, LookupAddress[]>();
 
 /** Resolves with all addresses of a name, as the system orders them; null if that has failed. */
 export async function lookUp(host: string): Promise<readonly string[] | null> {
+  if (isSrvName(host)) return lookUpTargets(host.slice(SRV_PREFIX.length)).catch(() => null);
   const answer = await ask(host);
   return Array.isArray(answer) ? answer.map(({ address }) => address) : null;
 }
 
+/** As in Apache's client, priority and weight are ignored. */
+async function lookUpTargets(name: string): Promise<readonly string[] | null> {
+  const records = await recordResolver().resolveSrv(name);
+  const usable = records.filter((it) => /^\w[\w.-]*$/.test(it.name) && it.port > 0);
+  return usable.length === 0 ? null : usable.map((it) => `${it.name}:${it.port}`).sort();
+}
+
 /** The option `lookup` of a socket. It uses the last addresses while DNS is slow or fails. */
 export const lookUpOrRecall: LookupFunction = (host, { all }, done) => {
+  if (isSrvName(host)) {
+    // A socket gets such a name only if its records were not found.
+    const text = 'DNS has returned no SRV record; check DNS, and write the fully qualified name';
+    process.nextTick(done, Object.assign(new Error(text), { syscall: 'querySrv' }), []);
+    return;
+  }
   const known = KNOWN.get(host);
   let timer: NodeJS.Timeout | undefined;
   const recalled = new Promise<Answer>((resolve) => {

@@ -1,3 +1,4 @@
+import { isSrvName } from '../../client/connect-string.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import type { OkapiSettings, VrrpInstance } from './model.ts';
 import type { Remarks } from './remarks.ts';
@@ -10,6 +11,7 @@ const CHOICES: ReadonlyMap<string, readonly string[]> = new Map([
   ['fence', ['nftables', 'none']],
   ['notify', ['once', 'retry']],
 ]);
+export const SRV_REMEDY = 'list the servers, or write one DNS name that has all their addresses';
 const WORDS: readonly string[] = [
   'ensemble',
   'site',
@@ -87,6 +89,9 @@ function checkedValue({ word, values, place }: Statement, remarks: Remarks): str
   // Blanks after the commas of a list of servers do no harm.
   const value = word === 'ensemble' ? values.join('') : (values[0] ?? '');
   if (value === '') return skip(`@okapi ${word} has no value`, 'add the value');
+  if (word === 'ensemble' && isSrvName(value)) {
+    return skip(`@okapi ensemble ${value}: SRV records are not supported here`, SRV_REMEDY);
+  }
   if (word === 'metrics' && metricsAddress(value) === null) {
     return skip(`@okapi metrics ${value} is no port`, 'write 9165, or 10.0.0.1:9165');
   }

@@ -1,4 +1,4 @@
-import { parseConnectString } from '../../../client/connect-string.ts';
+import { isSrvName, parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import type { ApiClient } from '../../command/api-client.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -49,7 +49,12 @@ export async function openTarget(
   const listed = access.defaults?.servers ?? null;
   const variable = process.env[SERVER_VARIABLE]?.trim() || null;
   const preset = variable ?? listed;
-  if (isOneServer && args.text('server') === null && preset?.includes(',')) {
+  if (
+    isOneServer &&
+    args.text('server') === null &&
+    preset !== null &&
+    (preset.includes(',') || isSrvName(preset))
+  ) {
     const source = variable === null ? 'the client configuration' : SERVER_VARIABLE;
     throw new InvocationError(
       `${source} lists several servers (${preset}); name one with --server`,

@@ -57,11 +57,12 @@ export function statusOptions(args: Arguments, preset: string | null = null): St
 
 function operandServers(text: string | undefined): StatusOptions['servers'] {
   if (text === undefined) return null;
-  return CONFIG_FILE.test(withSlashes(text)) ? text : addressesOf(text);
+  return CONFIG_FILE.test(withSlashes(text)) && !text.includes('://') ? text : addressesOf(text);
 }
 
 /** Reads a list of addresses. As in a connect string, a path can follow, which is ignored. */
 function addressesOf(text: string): readonly Address[] {
+  if (text.includes('://')) return parseConnectString(text).endpoints;
   const addresses: Address[] = [];
   for (const part of text.replace(/\/.*$/, '').split(',')) {
     const address = addressOf(part.trim());

@@ -14,6 +14,7 @@ import { catchingSignals, VIP_SERVICES } from '../../run/service/io/vip-services
 import { readUnitName } from '../../run/service/unit-name.ts';
 import { installVip } from '../../run/service/vip-service.ts';
 import { OPTION_FILES, OPTION_VARIABLES, vipUnit } from '../../run/service/vip-unit.ts';
+import { ensembleOption } from '../ensemble-option.ts';
 import { vipInstallText } from '../install-text.ts';
 import { findLostOptions } from '../keepalived-options.ts';
 import { mayBeKeepalived } from './keepalived-process.ts';
@@ -66,7 +67,7 @@ async function run(args: Arguments, { out }: Context): Promise<number> {
 
 function commandOf(args: Arguments): readonly string[] {
   const file = args.text('f');
-  const ensemble = args.text('ensemble');
+  const ensemble = ensembleOption(args);
   const configuration = findClientConfiguration(args.text('client-configuration'));
   return [
     process.execPath,

@@ -7,6 +7,7 @@ import { SYSTEM_MACHINE_FACTS } from '../../../failover/io/system-machine-facts.
 import { checkMachine, needsProcessName } from '../../../failover/machine/check-machine.ts';
 import { usableConfig } from '../../../failover/machine/usable-config.ts';
 import type { Arguments } from '../../command/arguments.ts';
+import { ensembleOption } from '../ensemble-option.ts';
 import { DEFAULT_FILE } from '../site.ts';
 import type { AgentLog } from './agent-log.ts';
 
@@ -40,7 +41,7 @@ export async function loadForAgent(args: Arguments, log: AgentLog): Promise<Agen
     static: args.flag('C') ? { addresses: [], routing: [] } : usable.static,
     virtualServers: args.flag('P') ? [] : usable.virtualServers,
   };
-  const ensemble = args.text('ensemble') ?? config.okapi.ensemble;
+  const ensemble = ensembleOption(args) ?? config.okapi.ensemble;
   // Virtual servers alone have nothing to agree about.
   if (ensemble !== null || config.instances.length === 0) {
     const mistakes = remarks.filter(({ severity }) => severity === 'warning');

@@ -1,5 +1,10 @@
 import { text } from 'node:stream/consumers';
-import { endpointToString, parseConnectString } from '../../../../client/connect-string.ts';
+import {
+  endpointToString,
+  isSrvName,
+  parseConnectString,
+} from '../../../../client/connect-string.ts';
+import { resolveServers } from '../../../../client/io/resolve.ts';
 import { sendHttp } from '../../../../lib/io/send-http.ts';
 import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
@@ -40,7 +45,8 @@ export async function readOverHttp<T>(
   { method, path, login, access, headers = {}, body = null, timeoutMs }: HttpQuestion,
   read: (reply: Download) => Promise<T>,
 ): Promise<T> {
-  const [endpoint] = parseConnectString(servers).endpoints;
+  const { endpoints } = parseConnectString(servers);
+  const [endpoint] = (isSrvName(servers) && (await resolveServers(endpoints[0]!))) || endpoints;
   const { sockets, tls } = access;
   const authorization = await login.authorization();
   const failure = (error: unknown, ifReset: string | null): CommandError => {

@@ -1,10 +1,11 @@
 import {
   type Endpoint,
   endpointToString,
+  isSrvName,
   isUnresolved,
   serversAt,
 } from '../../../../client/connect-string.ts';
-import { lookUpOrRecall } from '../../../../client/io/resolve.ts';
+import { lookUpOrRecall, resolveServers } from '../../../../client/io/resolve.ts';
 import type { HttpLink, ServerLinks } from '../../../command/context.ts';
 import { KeptConnection, type KeptConnectionPorts } from './kept-connection.ts';
 
@@ -14,8 +15,12 @@ const LOOKUP_MS = 1000;
 /** Returns the links to the servers that `named` stand for. A server keeps its link. */
 export function serverLinks(named: readonly Endpoint[], ports: KeptConnectionPorts): ServerLinks {
   let links = new Map<string, HttpLink>();
+  let endpoints = named;
   return async () => {
-    const endpoints = (await Promise.all(named.map(serversOf))).flat();
+    // The last records remain while DNS fails.
+    endpoints = named.some(({ host }) => isSrvName(host))
+      ? ((await resolveServers(named[0]!)) ?? endpoints)
+      : (await Promise.all(named.map(serversOf))).flat();
     links = new Map(
       endpoints.map((endpoint) => {
         const name = endpointToString(endpoint);

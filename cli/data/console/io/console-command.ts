@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
-import { parseConnectString } from '../../../../client/connect-string.ts';
+import { isSrvName, parseConnectString } from '../../../../client/connect-string.ts';
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
 import type { Log } from '../../../../lib/log.ts';
 import { CONSOLE_PATH } from '../../../../server/http/static.ts';
@@ -159,8 +159,11 @@ async function firstSession(
   { hasFiles, note }: { readonly hasFiles: boolean; readonly note: (text: string) => void },
 ): Promise<OkapiClient | null> {
   const { endpoints } = parseConnectString(target.connectString ?? DEFAULT_SERVER);
+  const records = isSrvName(endpoints[0]!.host) && (await target.servers.resolve?.(endpoints[0]!));
   const answers = await Promise.all(
-    endpoints.map((address) => examineMember((word) => target.servers.askWord(address, word))),
+    (records || endpoints).map((address) =>
+      examineMember((word) => target.servers.askWord(address, word)),
+    ),
   );
   const isStarting = answers.some((it) => it.kind === 'unavailable' && it.isStarting === true);
   if (isStarting && !answers.some(({ kind }) => kind === 'serves')) {

@@ -1,4 +1,4 @@
-/** Runs in the namespaces of dns.test.ts, so it can use fixed ports, and sees only its processes. */
+/** Runs in the namespaces of dns.test.ts: it can use fixed ports, and sees only its processes. */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import dns from 'node:dns';

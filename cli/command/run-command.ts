@@ -1,5 +1,6 @@
 import { BackupError } from '../../backup/backup-error.ts';
 import { ConnectStringError } from '../../client/connect-string.ts';
+import { TokenRangeError } from '../../client/recipes/locks/token-range-error.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../lib/text/acl-remedy.ts';
@@ -24,6 +25,7 @@ const EXPLAINED = [
   ApiError,
   ExportError,
   ZkError,
+  TokenRangeError,
   BackupError,
   RecoveryError,
   SnapshotError,

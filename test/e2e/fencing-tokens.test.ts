@@ -68,3 +68,28 @@ test('tokens rise after a move to a new ensemble, and to one that has other data
     assert.equal(await okapiOutput(['get', path, '-s', addressOf(restored)]), 'kept');
   assert.doesNotMatch(await copyTo(restored), /token/);
 });
+
+test('after the eleventh restore, okapi lock fails with a remedy, and runs nothing', async (t) => {
+  const temp = await makeTempDir('tokens');
+  const servers = [await startOkapi({ dataDir: join(temp.path, 'old') })];
+  t.after(async () => {
+    for (const server of servers) await server.stop();
+    await temp.remove();
+  });
+  await okapiOutput(['create', '/app', '-s', addressOf(servers[0]!)]);
+  const dataDir = join(temp.path, 'new');
+  await okapiOutput(['restore', servers[0]!.configFile, dataDir, '--after-epoch', '2000000']);
+  servers.push(await startOkapi({ dataDir }));
+  const address = ['-s', addressOf(servers[1]!)];
+  const { exitCode, stdout, stderr } = await runOkapi([
+    'lock',
+    ...address,
+    '/l',
+    '--',
+    'echo',
+    'a',
+  ]);
+  assert.match(stderr, /^okapi lock: no fencing token: .* new ensemble with okapi cp, .*\n$/);
+  assert.deepEqual([exitCode, stdout], [1, '']);
+  assert.equal(await okapiOutput(['ls', '/l', ...address]), '');
+});

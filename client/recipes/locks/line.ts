@@ -10,6 +10,7 @@ import {
 import { childPath, nullIf, repeat } from '../requests.ts';
 import { acrossSessions } from '../sessions.ts';
 import type { Signal } from '../waiting.ts';
+import { TokenRangeError } from './token-range-error.ts';
 
 /** A process that holds a lock or waits for it, as others see it. */
 export type Contender = {
@@ -210,5 +211,5 @@ export async function readContenders(
 export function tokenOf(stat: NodeStat): number {
   const token = int64ToNumber(stat.czxid);
   if (Number.isSafeInteger(token)) return token;
-  throw new RangeError(`no fencing token: the ensemble's epoch ${stat.czxid.hi} exceeds 21 bits`);
+  throw new TokenRangeError(stat.czxid.hi);
 }

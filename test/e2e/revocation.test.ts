@@ -5,6 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
 import { connect as connectClient } from '../../client/index.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { type Holder, issue, keyStoreOf, listOf } from '../support/pki.ts';
@@ -89,4 +90,43 @@ test('a revocation reaches the secure port, the AdminServer and commands', async
   };
   assert.match(await listRoot(listOf(root)), /zookeeper/);
   await assert.rejects(listRoot(listOf(root, { revoked: [own!] })), /CN=server .* is revoked/);
+});
+
+test("the clients' lists apply to an x509 identity before a reconfig opens their port", async (t) => {
+  const temp = await makeTempDir('revocation');
+  t.after(temp.remove);
+  const root = issue({ name: 'root', isAuthority: true });
+  const [own, good, bad] = ['server', 'good', 'bad'].map((name) => issue({ name, by: root }));
+  const files = { own: keyStoreOf(own!), ca: root.pem, crl: listOf(root, { revoked: [bad!] }) };
+  const at = (name: string): string => path.join(temp.path, name);
+  for (const [name, content] of Object.entries(files)) await writeFile(at(name), content);
+  const port = await freePort();
+  const ensemble = await Ensemble.make(
+    { 1: { kind: 'okapi' } },
+    {
+      config: {
+        reconfigEnabled: 'true',
+        standaloneEnabled: 'false',
+        'admin.enableServer': 'true',
+        'admin.serverPort': String(port),
+        'admin.needClientAuth': 'true',
+        'admin.snapshot.enabled': 'true',
+        'admin.rateLimiterIntervalInMS': '0',
+        'ssl.keyStore.location': at('own'),
+        'ssl.trustStore.location': at('ca'),
+        'ssl.crl.location': at('crl'),
+        'ssl.quorum.keyStore.location': at('own'),
+        'ssl.quorum.trustStore.location': at('ca'),
+      },
+    },
+  );
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const statusOf = async (holder: Holder): Promise<string> => {
+    const [key, servername] = [keyStoreOf(holder), 'localhost'];
+    const socket = connect({ host: HOST, port, ca: root.pem, key, cert: key, servername });
+    socket.write('GET /commands/snapshot HTTP/1.0\r\nAuthorization: x509\r\n\r\n');
+    return String(Buffer.concat(await socket.toArray())).split(' ')[1]!;
+  };
+  assert.deepEqual([await statusOf(good!), await statusOf(bad!)], ['200', '401']);
 });

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { Config, HttpConfig } from '../../../config/config-type.ts';
+import { possibleClientTls } from '../../../config/secure-port.ts';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { Log } from '../../../lib/log.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
@@ -142,15 +143,16 @@ function pastThread(config: Config, log: Log, horizon: () => Promise<Horizon>): 
 /** Returns whether a request authorizes with a certificate that the client ports do not trust. */
 async function hasForeignCertificate(
   { certificate, headers }: HttpRequest,
-  { http, clientTls }: Config,
+  config: Config,
   log: Log,
 ): Promise<boolean> {
-  const tls = http?.adminTls ?? null;
+  const tls = config.http?.adminTls ?? null;
   if (certificate === null || tls === null) return false;
   const credentials = parseCredentials(headers['authorization'] ?? '');
   if (credentials.kind !== 'user' || credentials.scheme !== 'x509') return false;
   try {
-    return !(await isTrustedAsClient(certificate, tls, clientTls?.settings.revocation));
+    const revocation = possibleClientTls(config)?.settings.revocation;
+    return !(await isTrustedAsClient(certificate, tls, revocation));
   } catch (error) {
     log.error({ reason: (error as Error).message }, 'cannot check the certificate of a request');
     return true;

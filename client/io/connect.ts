@@ -92,6 +92,10 @@ export async function connect(
       if (given.retry === false && isRoundOver) fail(reason);
     });
   });
+  // A server that closes the connection at the login is present, too.
+  const endWatch = client.onState((state) => {
+    if (state === 'connected') lastPresentAttempt = attemptCount;
+  });
   try {
     const steps = [client.whenConnected({ signal }), addCredentials(client, given.auth)];
     await Promise.race([Promise.all(steps), failure]);
@@ -102,6 +106,7 @@ export async function connect(
     throw withCallerStack(error);
   } finally {
     clearTimeout(timer);
+    endWatch();
   }
 }
 

@@ -4,6 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { Lock } from '../../client/recipes/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { runOkapi } from '../support/run-okapi.ts';
 import type { ServerOptions, TestServer } from '../support/test-server.ts';
@@ -46,6 +47,13 @@ test('commands fail on the name of another ensemble', async (t) => {
     await fails(server, 'staging', line, MISMATCH);
   }
   await fails(server, 'staging', 'shell ls /', /ConnectionLoss/);
+});
+
+test('they give that reason also if another server is down', async (t) => {
+  const { port } = await start(t, 'production');
+  const servers = `127.0.0.1:${port},127.0.0.1:${await freePort()}`;
+  const run = await runOkapi(['ls', '/', '--server', servers, '--auth', 'ensemble:staging']);
+  assert.match(run.stderr, MISMATCH);
 });
 
 test('commands do not repeat an oversized request for ever', async (t) => {

@@ -140,10 +140,9 @@ export class RevocationCheck {
     return weak === null ? list.whyOutOfTime(Date.now()) : `${weak.reason}; ${weak.remedy}`;
   }
 
-  #pointsOf({ distributionPoints }: Certificate, authority: Certificate): DistributionPoint[] {
-    const urls = this.#options.fetches ? distributionPoints : [];
-    const usable = urls.filter((url) => /^http:/i.test(url)).slice(0, MAX_POINTS_PER_CERTIFICATE);
-    return usable.map((url) => {
+  #pointsOf(certificate: Certificate, authority: Certificate): DistributionPoint[] {
+    const urls = this.#options.fetches ? listUrlsOf(certificate) : [];
+    return urls.map((url) => {
       const key = `${authority.x509.fingerprint256} ${url}`;
       const point = this.#points.get(key) ?? new DistributionPoint(url, authority);
       this.#points.delete(key);
@@ -206,4 +205,10 @@ export class RevocationCheck {
 
 function listsOf({ lists }: Revocation): readonly RevocationList[] {
   return lists.map((der) => new RevocationList(asBuffer(der)));
+}
+
+/** Returns the distribution points of a certificate from which lists can be downloaded. */
+export function listUrlsOf({ distributionPoints }: Certificate): readonly string[] {
+  const usable = distributionPoints.filter((url) => /^http:/i.test(url));
+  return usable.slice(0, MAX_POINTS_PER_CERTIFICATE);
 }

@@ -5,6 +5,7 @@ import type { CertificateUse, Distrust } from '../tls/certificate-rules.ts';
 import { tlsReason } from '../tls/tls-reason.ts';
 import { type TlsContext, toClientContext } from '../tls/tls-settings.ts';
 import { PeerVerifier } from './peer-verifier.ts';
+import { listUrlsOf } from './revocation-check.ts';
 import { useContext } from './tls-acceptor.ts';
 
 export type Trial =
@@ -25,7 +26,8 @@ export async function tryHandshake(context: TlsContext): Promise<Trial> {
 /** @param trust replaces the certificates that OpenSSL trusts */
 async function shakeHands(context: TlsContext, trust: Pick<TlsContext, 'ca'>): Promise<Trial> {
   const { revocation } = context;
-  const verifier = new PeerVerifier({
+  const verifier = new PeerVerifier(context);
+  const offline = new PeerVerifier({
     ...context,
     ...(revocation && { revocation: { lists: revocation.lists, fetches: false } }),
   });
@@ -35,8 +37,14 @@ async function shakeHands(context: TlsContext, trust: Pick<TlsContext, 'ca'>): P
   ): Promise<Distrust | null> => {
     const verdict = verifier.verify(socket, side);
     if (verdict.kind !== 'trusted') return verdict.kind === 'untrusted' ? verdict.distrust : null;
-    const revoked = await verifier.whyRevoked(socket, verdict.path, ignore);
-    return revocation?.fetches === true && revoked?.code === 'UNABLE_TO_GET_CRL' ? null : revoked;
+    const wouldFetch =
+      revocation?.fetches === true && verdict.path.some((it) => listUrlsOf(it).length > 0);
+    const revoked = await (wouldFetch ? offline : verifier).whyRevoked(
+      socket,
+      verdict.path,
+      ignore,
+    );
+    return wouldFetch && revoked?.code === 'UNABLE_TO_GET_CRL' ? null : revoked;
   };
   const server = createServer({ requestCert: true, rejectUnauthorized: false });
   useContext(server, { ca: [], ...context, ...trust });

@@ -55,6 +55,12 @@ export async function checkTls(
     }
     if (settings === peers) found.push(...(await checkAsPeer(config!, facts, machine)));
     else found.push(...checkAsServer(settings, facts));
+    const distrust = facts.own?.server.distrust;
+    const lacksList = settings.revocation?.fetches && distrust?.code === 'UNABLE_TO_GET_CRL';
+    if (settings !== peers && checksOthers && lacksList) {
+      const what = `certificates like ${settings.keyStore?.path} will be refused: ${distrust.text}`;
+      found.push(finding('warning', TOPIC, `for ${whom}: ${what}`, null));
+    }
   }
   return found;
 }

@@ -524,6 +524,19 @@ const CERTIFICATES: readonly Case[] = await Promise.all([
     /^error TLS: members .* serverAuth/,
   ),
   memberWith('early', { days: [1, 100] }, /will refuse .* is valid from .*; compare the clocks/),
+  memberWith(
+    'no-list',
+    {
+      lines: `ssl.quorum.crl.location=\ncom.sun.net.ssl.checkRevocation=true
+secureClientPort=2281\nssl.keyStore.location=FILE\nssl.trustStore.location=FILE.ca`,
+    },
+    /^warning TLS: for clients: certificates like .* names no distribution point/,
+    /^error TLS: .* will refuse .* names no distribution point/,
+  ),
+  memberWith('list-elsewhere', {
+    listUrl: 'http://127.0.0.1:1/list',
+    lines: 'ssl.quorum.crl.location=\nssl.quorum.crl=true',
+  }),
   memberWith('revoked', { isRevoked: true }, /will refuse .* is revoked; issue/),
   memberWith(
     'namesake',

@@ -676,6 +676,15 @@ test('parseConfig warns of enforce.auth.schemes without enforce.auth.enabled', (
   assert.deepEqual(warnings('enforce.auth.schemes=digest\nenforce.auth.enabled=false'), []);
 });
 
+test('parseConfig warns of ensembleAuthName without its provider', () => {
+  const provider =
+    'authProvider.ensemble=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider';
+  assert.deepEqual(warnings('ensembleAuthName=prod'), [
+    `zoo.cfg:3: ensembleAuthName has no effect, and a client that presents any name is rejected; add ${provider}`,
+  ]);
+  assert.deepEqual(warnings(`ensembleAuthName=prod\n${provider}`), []);
+});
+
 test('parseConfig refuses an audit.excludeSetData that is no path', () => {
   assert.deepEqual(problems(`${MINIMAL}audit.enable=true\naudit.excludeSetData=/a,b`), [
     'zoo.cfg:4: audit.excludeSetData: b is not the path of a znode; write paths such as /okapi-vip, separated by commas',

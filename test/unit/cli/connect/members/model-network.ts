@@ -22,6 +22,7 @@ export type ModelServer = {
   settings: SettingValues;
   withholdsKeeperFlags?: true;
   clientPortAddress?: string;
+  hasClientPortKey?: true;
   startedMs: number;
   receivedCount: number;
 };
@@ -189,6 +190,7 @@ function reportOf(server: ModelServer): MemberReport {
       differences: compareSettings(it.settings, settings),
     })),
     settings: { ...settings, observerMasterPort: '0' },
+    ...(server.hasClientPortKey && { hasClientPortKey: true }),
     ...(server.withholdsKeeperFlags && { withholdsKeeperFlags: true }),
   };
 }

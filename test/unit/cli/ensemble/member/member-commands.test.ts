@@ -109,7 +109,8 @@ class Site {
         const code = this.isPermitted ? ErrorCode.BADVERSION : ErrorCode.NOAUTH;
         throw new ZkError({ code, path, operation: 'setData' });
       },
-      reconfig: async ({ joining, leaving }: { joining?: string; leaving?: string }) => {
+      reconfig: async (change: { joining?: string; leaving?: string; newMembers?: string }) => {
+        const { leaving, joining = change.newMembers?.replaceAll(',', '\n') } = change;
         if (leaving === '') return;
         this.#step();
         const lines = joining && QuorumConfig.parse(`${joining}\nserver.99=a:1:2`).servers;
@@ -231,6 +232,21 @@ test('member add says so if the line lifts the clientPortAddress of the new serv
     const site = new Site('okapi');
     site.ensemble.add(4, NEW).clientPortAddress = bound;
     assert.equal(/on all addresses/.test(await site.run(`member add ${operand}`)), isLifted);
+  }
+});
+
+test('member add does not make the new server the only one that Curator knows', async () => {
+  const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`);
+  const printed = await new Site('okapi', lines).run('member add new;2181');
+  assert.match(printed, /^clientPort=2181$[^;]*^server\.4=new:2888:3888:observer$/m);
+  for (const hasKey of [true, false]) {
+    const site = new Site('okapi', lines);
+    Object.assign(site.ensemble.add(4, NEW), hasKey && { hasClientPortKey: true });
+    const output = await site.run('member add new;2181');
+    assert.equal(site.members, '1@zk1,2@zk2,3@zk3,4@new');
+    // Without the key, the server would have no client port after its next start.
+    assert.equal(site.ensemble.config.text.includes(';'), !hasKey);
+    assert.equal(/Curator clients will use no other member/.test(output), !hasKey);
   }
 });
 

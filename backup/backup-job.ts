@@ -3,7 +3,9 @@ import { RecoveryError } from '../storage/recovery-error.ts';
 import { BackupError, isBackupError } from './backup-error.ts';
 import type { CopyContext, Damage, JobPorts, KnownSnapshot } from './copy/copy-context.ts';
 import { checkDatedKinship } from './copy/dated-kinship.ts';
+import { type Claim, standingOf } from './copy/ownership.ts';
 import { Shipment } from './copy/shipment.ts';
+import { takeBack } from './copy/take-back.ts';
 import type { ServerFiles, SourceServer } from './ports.ts';
 import { expire, findExpired, type RetentionOptions } from './retention.ts';
 import { BackupWriter, type IndexLimits } from './store/backup-writer.ts';
@@ -21,6 +23,7 @@ import { findDamage, needsRepair, sweep } from './upkeep.ts';
 export type JobOptions = {
   /** Returns the servers, any of which has the history. */
   readonly servers: () => Promise<readonly SourceServer[]>;
+  readonly claim: Claim;
   readonly store: BackupStore;
   readonly writer: WriterName;
   readonly retention: RetentionOptions;
@@ -49,7 +52,7 @@ export type BackupRun = {
   readonly removed: readonly BackupFile[];
   /** Gaps of history that this run found. */
   readonly gaps: readonly string[];
-  /** Truncations and new generations that it found. */
+  /** Truncations, new generations and new owners that it found. */
   readonly notes: readonly string[];
   /** Damaged files of the server or of the backup. */
   readonly problems: readonly string[];
@@ -112,6 +115,7 @@ export class BackupJob {
       servers.findIndex(({ name }) => name === this.#preferred),
     );
     const queue = [...servers.slice(start), ...servers.slice(0, start)];
+    const serverNames = servers.map(({ name }) => name);
     const findings = { problems: new Set<string>(), gaps: [], notes: [] };
     const failures: Error[] = [];
     this.#writer.written.clear();
@@ -121,7 +125,7 @@ export class BackupJob {
       try {
         const run = await this.#tryServer(
           server,
-          { mayLeaveGap: index >= servers.length - 1 },
+          { serverNames, mayLeaveGap: index >= servers.length - 1 },
           findings,
         );
         if (run !== null) return run;
@@ -156,7 +160,7 @@ export class BackupJob {
   /** Returns null if the server could continue only after a gap, which is not wanted yet. */
   async #tryServer(
     server: SourceServer,
-    wish: { readonly mayLeaveGap: boolean },
+    wish: { readonly serverNames: readonly string[]; readonly mayLeaveGap: boolean },
     findings: Findings,
   ): Promise<BackupRun | null> {
     const writer = this.#writer;
@@ -164,11 +168,18 @@ export class BackupJob {
       const files = await server.open(newestZxid(writer.manifest) ?? INT64_ZERO);
       const state = { writer, known: this.#known, damage: this.#damage, ports: this.#ports };
       const { segmentBytes } = this.#limits;
+      const contextNow = (): CopyContext => {
+        const standing = standingOf(this.#options.claim, wish.serverNames, writer.manifest);
+        return { ...state, ...findings, segmentBytes, serverName: server.name, standing, files };
+      };
       try {
-        return await this.#update(
-          { ...state, ...findings, segmentBytes, serverName: server.name, files },
-          wish,
-        );
+        return await this.#update(contextNow(), wish).catch(async (error: unknown) => {
+          if (!isBackupError(error, 'OTHER_HISTORY')) throw error;
+          await this.#load();
+          if (!(await takeBack(contextNow()))) throw error;
+          await this.#load();
+          return this.#update(contextNow(), wish);
+        });
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'ENOENT' || attempt === MAX_ATTEMPTS)
           throw error;
@@ -184,10 +195,13 @@ export class BackupJob {
     context: CopyContext,
     wish: { readonly mayLeaveGap: boolean },
   ): Promise<BackupRun | null> {
-    const { writer, files, gaps, notes, problems } = context;
+    const { writer, files, standing, gaps, notes, problems } = context;
     const { store, retention } = this.#options;
     const dated = store instanceof FolderStore ? store.dated : null;
     if (dated !== null) await checkDatedKinship(dated, context);
+    const hasNewNames = writer.manifest.owner?.names.join() !== standing.nextOwner.names.join();
+    // Nothing is committed before the server has passed the checks.
+    writer.set({ owner: standing.nextOwner });
     const withLogs = this.#options.isSnapshotsOnly !== true;
     const shipment = new Shipment(context, {
       everyMs: withLogs ? this.#options.everyMs : null,
@@ -202,7 +216,12 @@ export class BackupJob {
     const hasAll = stop === null || (await shipment.bridge(stop));
     if (withLogs) await shipment.copyNewestSnapshot();
     const removed = await this.#retain(problems, () => shipment.renewSnapshot({ withLogs }));
-    await this.#finish();
+    await this.#finish({ hasNewNames });
+    if (standing.otherOwner !== null) {
+      notes.push(
+        `the backup has passed from ${standing.otherOwner} to ${standing.nextOwner.names.join(', ')}`,
+      );
+    }
     // A snapshot of Apache's server is of no use until the logs complete it.
     const isComplete = hasAll && newestRestorable(writer.manifest) === newestZxid(writer.manifest);
     if (isComplete) await this.#report(files, writer.manifest.asOfMs!);
@@ -248,12 +267,13 @@ export class BackupJob {
   }
 
   /**
-   * An idle run writes nothing to a bucket. In a folder it records the time, which scripts read.
+   * An idle run writes nothing to a bucket, unless the owner has new names. In a folder it records
+   * the time, which scripts read.
    */
-  async #finish(): Promise<void> {
+  async #finish({ hasNewNames }: { readonly hasNewNames: boolean }): Promise<void> {
     const writer = this.#writer;
     const { isFolder } = this.#options.store;
-    if (!isFolder && !writer.hasNewFiles && !writer.hasCommitted) return;
+    if (!isFolder && !writer.hasNewFiles && !writer.hasCommitted && !hasNewNames) return;
     const { sequence, sweptSequence } = writer.manifest;
     const isDue = isFolder
       ? this.#isUntidy

@@ -5,7 +5,7 @@ import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
 import { BackupError } from '../backup-error.ts';
 import type { ServerFiles } from '../ports.ts';
 import type { BackupWriter } from '../store/backup-writer.ts';
-import type { BackupFile } from '../store/manifest.ts';
+import type { BackupFile, BackupOwner } from '../store/manifest.ts';
 import type { SnapshotFacts } from './snapshot-facts.ts';
 
 export type JobPorts = {
@@ -22,10 +22,20 @@ export type Damage = { readonly file: BackupFile; readonly problem: string };
 /** What a job has learned of a server's snapshot, so that it does not read it at each run. */
 export type KnownSnapshot = { facts?: SnapshotFacts; problem?: string; isRelated?: boolean };
 
+/** A job's `Claim`, compared with the backup before a run changes it. */
+export type Standing = {
+  /** For messages; null if the claim has one of the owner's names, or the backup is new. */
+  readonly otherOwner: string | null;
+  readonly mayTakeOver: boolean;
+  /** The owner after a run that succeeds. */
+  readonly nextOwner: BackupOwner;
+};
+
 /** One attempt to update a backup from one server. */
 export type CopyContext = {
   readonly writer: BackupWriter;
   readonly serverName: string;
+  readonly standing: Standing;
   readonly files: ServerFiles;
   readonly ports: JobPorts;
   /** Size from which copied txns are committed, although more follow. */

@@ -10,6 +10,7 @@ import { digestAfter, digestBefore, isSameDigest, timeOf } from '../read/txn-fac
 import { checkedChunks } from '../store/checksum.ts';
 import { type BackupFile, fileCount, newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
+import { checkOwner, isOfGeneration } from './ownership.ts';
 import { RecentWrites } from './recent-writes.ts';
 import { serverTxns } from './server-logs.ts';
 import { ServerSnapshot } from './server-snapshot.ts';
@@ -19,15 +20,8 @@ import { SnapshotInspector } from './snapshot-facts.ts';
 type Mark = { readonly zxid: Zxid; readonly ms: number };
 
 /**
- * Checks that a server has its history from the backup's, where no txn of both can be compared.
- * Zxids do not show that, because every ensemble counts from 1. One of these does:
- *
- * - It has the same id for the backup's last epoch.
- * - Its log has the digest with which the backup ends.
- * - It has the snapshot with which the backup ends.
- * - A znode has the zxid and the time of a txn of the backup. A restore keeps these, too.
- *
- * An older copy of the server has the id and such znodes, too; `RecentWrites` tells it apart.
+ * Checks that a server may continue the backup, where no txn of both can be compared: it has the
+ * backup's history, and is its owner.
  *
  * @param isAhead whether the server is known to have a zxid that is not below the backup's newest
  * @throws BackupError OTHER_HISTORY
@@ -43,14 +37,39 @@ export async function checkKinship(
     equalInt64(manifest.digest ?? INT64_ZERO, EMPTY_TREE_DIGEST) &&
     manifest.pieces.at(-1)?.generation === 1;
   // Earlier releases have recorded no digest for a snapshot.
-  const isUnused = equalInt64(end, INT64_ZERO) && (isEmpty || manifest.digest === null);
-  if (fileCount(manifest) === 0 || isUnused) return;
+  const isUnused =
+    fileCount(manifest) === 0 ||
+    (equalInt64(end, INT64_ZERO) && (isEmpty || manifest.digest === null));
   const later = survey.snapshots.filter(({ zxid }) => compareInt64(zxid, end) >= 0);
-  if (!isAhead && later.length === 0) {
+  if (!isUnused && !isAhead && later.length === 0) {
     throw otherHistory(context, `the server does not have txn ${zxidToString(end)} of the backup`);
   }
   // A backup that has never had a znode has nothing to recognize, and nothing to lose.
-  if (isEmpty) return;
+  const isBlank = isEmpty || isUnused;
+  if (!isBlank) await checkLineage(survey, later, context);
+  if (!isBlank || !isOfGeneration(survey, end.hi)) await checkOwner(survey, context);
+}
+
+/**
+ * Checks that a server has its history from the backup's. Zxids do not show that, because every
+ * ensemble counts from 1. One of these does:
+ *
+ * - It has the same id for the backup's last epoch.
+ * - Its log has the digest with which the backup ends.
+ * - It has the snapshot with which the backup ends.
+ * - A znode has the zxid and the time of a txn of the backup. A restore keeps these, too.
+ *
+ * An older copy of the server has the id and such znodes, too; `RecentWrites` tells it apart.
+ *
+ * @param later the server's snapshots that are not below the backup's newest zxid
+ */
+async function checkLineage(
+  survey: ServerSurvey,
+  later: readonly ZxidFile[],
+  context: CopyContext,
+): Promise<void> {
+  const { manifest } = context.writer;
+  const end = newestZxid(manifest)!;
   const [ours, theirs] = [manifest.epochIds.get(end.hi), survey.epochIds.get(end.hi)];
   const isRecovered = isAcrossRecovery(end.hi, survey.epochs.current ?? end.hi);
   if (ours !== undefined && theirs !== undefined && ours !== theirs && !isRecovered) {

@@ -12,6 +12,7 @@ import { type CopyContext, otherHistory } from './copy-context.ts';
 import { dropTail, type Fork } from './drop-tail.ts';
 import { checkKinship } from './kinship.ts';
 import { LogSegment } from './log-segment.ts';
+import { isEntitled } from './ownership.ts';
 import { type LogEntry, serverTxns } from './server-logs.ts';
 import { ServerSnapshot } from './server-snapshot.ts';
 
@@ -60,7 +61,7 @@ export class LogCopier {
    * @throws BackupError OTHER_HISTORY; errors of the server and the store
    */
   async copy(): Promise<LogBreak | null> {
-    if (this.#isUpToDate()) return null;
+    if (this.#isUpToDate() && isEntitled(this.#survey, this.#context)) return null;
     const { files, ports, writer } = this.#context;
     // The log before a snapshot is not needed, and its damage can be the reason for the snapshot.
     const endsWithLog = (await writer.catalog.files(this.#last)).some(({ kind }) => kind === 'log');

@@ -102,7 +102,10 @@ export class LogSegment {
     const merged = [];
     let [bytes, firstZxid] = [this.#bytes, this.#firstZxid];
     const snapshot = catalog.manifest.files.findLast(({ kind }) => kind === 'snapshot');
+    const handover = catalog.manifest.owner?.afterZxid ?? null;
     for (const file of shortLogs(catalog.manifest)) {
+      // The previous owner can take the backup back, with its own files.
+      if (handover !== null && compareInt64(file.lastZxid, handover) <= 0) break;
       // The log before a snapshot is not needed, and its loss can be the reason for the snapshot.
       if (snapshot !== undefined && compareInt64(file.lastZxid, snapshot.firstZxid) <= 0) break;
       if (file.source !== this.log.path || !isSuccessor(file.lastZxid, firstZxid)) break;

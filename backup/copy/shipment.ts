@@ -18,6 +18,7 @@ import { newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
 import { type LogBreak, LogCopier } from './log-copier.ts';
+import { isEntitled } from './ownership.ts';
 import { serverTxns } from './server-logs.ts';
 import { ServerSnapshot, type SnapshotCopy } from './server-snapshot.ts';
 
@@ -87,9 +88,10 @@ export class Shipment {
     const own = context.writer.manifest.digest;
     const isSame = isSameDigest(digest, own);
     // A snapshot can be named after the start of an epoch, which is above the last txn.
-    if (!isSame || order > 0 || (order < 0 && this.#newest?.lo !== 0)) {
+    const isNew = !isSame || order > 0 || (order < 0 && this.#newest?.lo !== 0);
+    if (isNew || !isEntitled(this.#survey, context)) {
       await checkKinship(this.#survey, { isAhead: order >= 0 }, context);
-      if (order === 0 && digest !== null && own !== null) {
+      if (order === 0 && !isSame && digest !== null && own !== null) {
         throw otherHistory(
           context,
           `its state at ${zxidToString(zxid)} differs from that of the backup`,

@@ -77,7 +77,8 @@ export async function loadChain(
 ): Promise<BackupState> {
   const { name } = reader.catalog.store;
   const failure = `cannot restore zxid ${zxidToString(zxid)} from ${name}`;
-  const remedy = 'restore another state (okapi backup --verify lists them), or from another backup';
+  const remedy =
+    'restore an earlier state with --to, or from another backup; okapi backup --verify lists the intact states, but reads the whole backup';
   const options = { directories: reader.directories, tree, trustEmptySnapshot: false, upTo: zxid };
   const disk = reader.disk(files, zxid);
   const loaded = await loadDatabase(options, { ...ports, disk, checkpoints: null }).catch(

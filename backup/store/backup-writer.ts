@@ -1,5 +1,6 @@
 import type { MonotonicClock } from '../../lib/clock.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import { unlessDamaged } from '../backup-error.ts';
 import { Catalog, overlaps } from './catalog.ts';
@@ -149,6 +150,25 @@ export class BackupWriter {
     // In a folder, a new file can have the key of an old one.
     this.#forget(new Set(added.map(({ key }) => key)));
     this.#added.push(...added);
+    this.#hasNewFiles = true;
+  }
+
+  /** Removes the files after `zxid` from the manifest. Unlike `replace`, it writes nothing. */
+  async removeAfter(zxid: Zxid): Promise<void> {
+    const { pages, files, garbage } = this.manifest;
+    const first = pages.findIndex(({ lastZxid }) => compareInt64(lastZxid, zxid) > 0);
+    const opened = first < 0 ? [] : pages.slice(first);
+    const all = [...files];
+    for (const page of opened) all.push(...(await this.catalog.filesIn(page)));
+    // Truncated txns are above the end of their epoch.
+    const stays = ({ kind, lastZxid }: BackupFile): boolean =>
+      kind === 'dropped' ? lastZxid.hi <= zxid.hi : compareInt64(lastZxid, zxid) <= 0;
+    const gone = [...opened, ...all.filter((file) => !stays(file))];
+    this.set({
+      pages: pages.slice(0, pages.length - opened.length),
+      files: all.filter(stays).sort(byZxid),
+      garbage: [...garbage, ...gone.map(({ key }) => key)],
+    });
     this.#hasNewFiles = true;
   }
 

@@ -65,9 +65,18 @@ export type BackupPiece = {
 /** Where the newest txn was in a server's log. It is only a hint. */
 export type LogCursor = { readonly name: string; readonly offset: number };
 
+/** The deployment whose backup it is; see `Claim`. */
+export type BackupOwner = {
+  readonly names: readonly string[];
+  /** The newest zxid that an earlier owner has stored; null if there was none. */
+  readonly afterZxid: Zxid | null;
+};
+
 export type BackupManifest = {
   /** Number of commits so far; 0 if an earlier release has made the last one. */
   readonly sequence: number;
+  /** Null if release 0.4.0 or an earlier one has made the last commit. */
+  readonly owner: BackupOwner | null;
   /** Directories of the server, or its address. */
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -93,6 +102,7 @@ export type BackupManifest = {
 
 export const EMPTY_MANIFEST: BackupManifest = {
   sequence: 0,
+  owner: null,
   dataDir: '',
   dataLogDir: '',
   myid: null,

@@ -217,3 +217,38 @@ test('a job continues when its member is killed or frozen, and when the token ch
   for (const znode of ['/first', '/killed', '/token', '/frozen'])
     assert(tree.includes(znode), znode);
 });
+
+test('a rehearsal needs --take-over, and so does production to get its backup back', async (t) => {
+  const { at, ends, startServer } = await makePlace(t);
+  const production = await startServer();
+  const backUp = ({ port }: { port: number }, ...options: string[]) => {
+    const source = ['--server', `127.0.0.1:${port}`, '--token-file', at('token')];
+    return runOkapi(['backup', at('backup'), ...source, ...options]);
+  };
+  const insist = async (server: { port: number }, refusal: RegExp): Promise<void> => {
+    const { exitCode, stderr } = await backUp(server);
+    assert.match(stderr, refusal);
+    assert.equal(exitCode, 1);
+    const told = await backUp(server, ...stderr.match(/--take-over 0x\w+/)![0].split(' '));
+    assert.equal(told.exitCode, 0, told.stderr);
+    assert.equal((await backUp(server)).exitCode, 0);
+    assert.match(await okapiOutput(['backup', '--verify', at('backup')]), /no problems/);
+  };
+  const create = (name: string, { port }: { port: number }) =>
+    okapiOutput(['create', name, '--server', `127.0.0.1:${port}`]);
+  await create('/orders', production);
+  assert.equal((await backUp(production)).exitCode, 0);
+  await okapiOutput(['restore', at('backup'), at('rehearsal')]);
+  const config = { 'http.tokenFile': at('token'), 'admin.snapshot.enabled': 'true' };
+  const rehearsal = await startOkapi({ dataDir: at('rehearsal'), config });
+  ends.push(() => rehearsal.stop());
+  await create('/only-a-test', rehearsal);
+  await insist(rehearsal, new RegExp(`it belongs to .*:${production.port}, `));
+  await create('/later', production);
+  await insist(production, new RegExp(`:${rehearsal.port} has continued it`));
+  await okapiOutput(['restore', at('backup'), at('restored')]);
+  assert.equal(
+    await okapiOutput(['ls', '/', '--from', at('restored')]),
+    'later\norders\nzookeeper\n',
+  );
+});

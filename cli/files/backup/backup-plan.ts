@@ -6,6 +6,7 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { type DataSource, findDataSource } from '../data-source.ts';
+import { claimFrom } from './backup-claim.ts';
 import { isUrl, openStore } from './backup-place.ts';
 import { localServer } from './local-server.ts';
 import { networkServers } from './network-servers.ts';
@@ -40,12 +41,12 @@ export async function planFrom(
   if (source !== null) checkIsOutside(source, store.name);
   const maxAge = args.count('max-age');
   const staleMs = everyMs === null ? null : Math.max(STALE.intervals * everyMs, STALE.minMs);
+  const from = source ?? (await context.openTarget(args));
   return {
     source,
     servers:
-      source === null
-        ? await networkServers(args, context)
-        : async () => [localServer(source, ports)],
+      'openLinks' in from ? await networkServers(from) : async () => [localServer(from, ports)],
+    claim: claimFrom(args, from, ports),
     store,
     writer: { id: ports.hashSeed.toString(16), host: ports.hostName },
     retention,

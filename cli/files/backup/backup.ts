@@ -21,6 +21,7 @@ import { Exit, InvocationError } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
+import { OWNER_VARIABLE } from './backup-claim.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
 import { openStore } from './backup-place.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
@@ -38,6 +39,9 @@ export const backup: Command = {
       'The source is the data directory of a running or stopped Okapi or Apache ZooKeeper server ' +
       'or, with --server, a running Okapi ensemble. ' +
       `${NEEDS_AUTHORIZATION.replace('It', 'That')}\n\n` +
+      'A backup belongs to the deployment that it was made from: the addresses of its servers, or ' +
+      `the host and path of its data, unless $${OWNER_VARIABLE} names it. A restored copy in ` +
+      'another place is refused without --take-over.\n\n' +
       'For S3, the credentials, region and endpoint come from the standard AWS environment ' +
       'variables and profiles.',
     operands: [
@@ -99,6 +103,12 @@ export const backup: Command = {
         name: 'metrics-file',
         value: 'file',
         describe: 'also write these metrics to a file, for the node_exporter textfile collector',
+      },
+      {
+        name: 'take-over',
+        value: 'zxid',
+        describe:
+          'take the backup from another deployment, or take it back, if it still ends at this zxid; the refusal prints the zxid',
       },
       ...SERVER_OPTIONS,
     ],

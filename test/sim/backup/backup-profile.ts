@@ -19,7 +19,8 @@ export const ACCIDENTS = [
   'quorum lost',
 ] as const;
 
-export type Accident = (typeof ACCIDENTS)[number];
+/** A rehearsal of a restore runs the backup job, too. No profile draws it. */
+export type Accident = (typeof ACCIDENTS)[number] | 'rehearsal';
 
 /** Settings of a run, determined by its seed. An ensemble of one voter is a standalone server. */
 export type BackupProfile = Pick<Profile, 'ensemble' | 'faults' | 'faultMs' | 'thinkMs'> & {

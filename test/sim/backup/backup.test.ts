@@ -1,7 +1,7 @@
 import { deepEqual, fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
-import { ACCIDENTS } from './backup-profile.ts';
+import { ACCIDENTS, type Accident } from './backup-profile.ts';
 import { BackupRun } from './backup-run.ts';
 
 const SEEDS = usualOrFull(20, 150);
@@ -62,6 +62,14 @@ test('they keep them when the ensemble discards txns that the backup has copied'
     if ('tail set aside' in (await new BackupRun({ seed, profile }).run())) return;
   }
   fail('no backup has set a tail aside');
+});
+
+test('they keep them when a rehearsal takes the backup, and its owner takes it back', async () => {
+  for (let seed = 1; seed <= SEEDS / 2; seed++) {
+    const other = ACCIDENTS[seed % ACCIDENTS.length]!;
+    const accidents: Accident[] = seed % 2 === 0 ? ['rehearsal', other] : [other, 'rehearsal'];
+    ok('backup taken back' in (await new BackupRun({ seed, profile: { accidents } }).run()));
+  }
 });
 
 test('the same seed produces the same events', async () => {

@@ -2,6 +2,7 @@ import { BackupError } from '../../../backup/backup-error.ts';
 import { BackupJob, type BackupRun } from '../../../backup/backup-job.ts';
 import { piecesText } from '../../../backup/store/manifest.ts';
 import { type BackupStore, LOCK_NAME } from '../../../backup/store/store.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import { Violation } from '../checkers/violation.ts';
@@ -25,6 +26,7 @@ export class Jobs {
   goodAtMs = -1;
   lastResult = 'no run has ended';
   isSuspended = false;
+  takeOverAt: Zxid | null = null;
   readonly #site: Site;
   readonly #destination: Destination;
   readonly #audit: BackupAudit;
@@ -61,6 +63,7 @@ export class Jobs {
     const job = new BackupJob(
       {
         servers: async () => members.map((member) => sourceOf(member, process, site)),
+        claim: { names: ['production'], takeOverAt: this.takeOverAt },
         store: watched(this.#destination.storeFor(process), writes),
         writer: { id: process.random.next().toString(16), host: 'job' },
         retention,
@@ -157,7 +160,7 @@ function checkHas(newest: Point | null, committed: Point): void {
 }
 
 /** Adds the names of everything but the lock to `writes` when it is changed. */
-function watched(store: BackupStore, writes: string[]): BackupStore {
+export function watched(store: BackupStore, writes: string[]): BackupStore {
   for (const method of ['writeRecord', 'write', 'trim', 'remove'] as const) {
     const change = store[method].bind(store) as (...args: unknown[]) => never;
     store[method] = (name: string, ...rest: unknown[]) => {

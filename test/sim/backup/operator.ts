@@ -11,6 +11,7 @@ import { cleanUp, untilFilesAreWhole } from './cleanup-job.ts';
 import { Commands } from './commands.ts';
 import { Destination } from './destination.ts';
 import { Jobs } from './jobs.ts';
+import { Rehearsal } from './rehearsal.ts';
 import type { Site } from './site.ts';
 
 /**
@@ -119,7 +120,33 @@ export class Operator {
         return this.#runOlderCopies();
       case 'quorum lost':
         return this.#recover();
+      case 'rehearsal':
+        return this.#rehearse();
     }
+  }
+
+  async #rehearse(): Promise<void> {
+    const [site, random, jobs] = [this.#site, this.#random, this.#jobs];
+    const rehearsal = await Rehearsal.restore(site, this.#destination);
+    await site.sleep(random.pick([0, 2 * site.profile.everyMs]));
+    // A job that is running would refuse the other one by its lock alone.
+    jobs.isSuspended = true;
+    jobs.killAll();
+    await rehearsal.backUpUntold();
+    this.#audit.isLent = true;
+    const end = await rehearsal.takeOver();
+    jobs.isSuspended = false;
+    await this.#sufferFaults();
+    await site.until('OneOwner', () =>
+      jobs.lastResult.includes(`--take-over ${zxidToString(end)},`) ? null : jobs.lastResult,
+    );
+    site.note('operator', 'backup taken back');
+    // The option stays in the job's command line.
+    jobs.takeOverAt = end;
+    jobs.killAll();
+    await this.#sufferFaults();
+    await this.#untilWell();
+    this.#audit.isLent = false;
   }
 
   async #replaceDisk(): Promise<void> {

@@ -38,7 +38,7 @@ const USUAL: Partial<BackupProfile> = {
 };
 const STANDALONE = { ...QUIET_ENSEMBLE, voterCount: 1 };
 
-const { write, replace } = BackupWriter.prototype;
+const { load, write, replace } = BackupWriter.prototype;
 const { copyLogs } = Shipment.prototype;
 const { apply } = Database.prototype;
 const { add } = LogSegment.prototype;
@@ -84,6 +84,20 @@ const BUGS: readonly PlantedBug[] = [
           .call(this)
           .catch((error) => (isBackupError(error, 'OTHER_HISTORY') ? null : Promise.reject(error)));
       }),
+  },
+  {
+    what: 'any restored copy counts as the owner',
+    property: 'OneOwner',
+    profile: { accidents: ['rehearsal'] },
+    plant: (mock) =>
+      mock.method(
+        BackupWriter.prototype,
+        'load',
+        async function (this: BackupWriter, ...args: Parameters<typeof load>) {
+          await load.apply(this, args);
+          this.set({ owner: { names: ['production', 'rehearsal'], afterZxid: null } });
+        },
+      ),
   },
   {
     what: 'a backup calls a missing epoch restorable',

@@ -177,6 +177,7 @@ export class Site {
     const id = String(++this.#jobCount);
     const defaults = {
       servers: async () => servers,
+      claim: { names: ['zk'], takeOverAt: null },
       store: new BucketStore(this.bucket),
       writer: { id, host: `host${id}` },
       retention: { snapshotCount: null, keepMs: null },

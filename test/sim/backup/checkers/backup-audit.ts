@@ -2,7 +2,11 @@ import { BackupError } from '../../../../backup/backup-error.ts';
 import { BackupReader, readBackup } from '../../../../backup/read/backup-reader.ts';
 import { loadState } from '../../../../backup/read/load-state.ts';
 import { verifyBackup } from '../../../../backup/read/verify-backup.ts';
-import { type BackupPiece, MANIFEST_NAME } from '../../../../backup/store/manifest.ts';
+import {
+  type BackupPiece,
+  EMPTY_MANIFEST,
+  MANIFEST_NAME,
+} from '../../../../backup/store/manifest.ts';
 import type { BackupStore } from '../../../../backup/store/store.ts';
 import { compareInt64 } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
@@ -31,6 +35,8 @@ import {
  */
 export class BackupAudit {
   newest: Point | null = null;
+  /** Whether a rehearsal was told to take the backup. Its data is not judged. */
+  isLent = false;
   readonly #site: Site;
   readonly #destination: Destination;
   readonly #random: Random;
@@ -72,7 +78,9 @@ export class BackupAudit {
     const { content } = this.#destination;
     const store = this.#destination.storeWith(content);
     const exists = (await store.readRecord(MANIFEST_NAME)) !== null;
-    this.#pieces = exists ? (await BackupReader.open(store)).catalog.manifest.pieces : [];
+    const manifest = exists ? (await BackupReader.open(store)).catalog.manifest : EMPTY_MANIFEST;
+    if (this.isLent && manifest.owner?.names[0] === 'rehearsal') return;
+    this.#pieces = manifest.pieces;
     const summary = JSON.stringify([
       [...content.keys()],
       this.#pieces.map((it) => [it.fromZxid, it.toZxid]),

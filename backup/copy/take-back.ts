@@ -1,0 +1,94 @@
+import { NO_EPOCH_IDS } from '../../election/history-origin.ts';
+import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
+import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
+import type { ServerSurvey } from '../ports.ts';
+import { BackupReader } from '../read/backup-reader.ts';
+import { digestAfter } from '../read/txn-facts.ts';
+import { newestZxid, pieceOf } from '../store/manifest.ts';
+import type { CopyContext } from './copy-context.ts';
+import { checkKinship } from './kinship.ts';
+import { isOfGeneration } from './ownership.ts';
+
+/**
+ * Returns a backup to a server from which a copy of its data has taken it. What the copy has added
+ * is removed, because the server's next zxids are lower, or the same. Returns false if this server
+ * has never had the backup; the caller then loads the manifest again.
+ *
+ * @throws BackupError OTHER_HISTORY, without a change, unless the job was told to take over
+ */
+export async function takeBack(context: CopyContext): Promise<boolean> {
+  const { writer, files, standing, serverName, notes } = context;
+  const { owner, dataDir } = writer.manifest;
+  const end = newestZxid(writer.manifest);
+  const survey = await files.survey();
+  const point = await unlessDamaged(findHandover(survey, context));
+  if (point === null || (await unlessDamaged(rewind(point, context))) === null) return false;
+  const isAhead = compareInt64(survey.committed?.zxid ?? point, point) >= 0;
+  const asOwner = { ...context, known: new Map(), standing: { ...standing, otherOwner: null } };
+  try {
+    await checkKinship(survey, { isAhead }, asOwner);
+  } catch (error) {
+    if (isBackupError(error, 'OTHER_HISTORY')) return false;
+    throw error;
+  }
+  const [from, to] = [zxidToString(point), zxidToString(end!)];
+  const other = owner?.names.join(', ') ?? dataDir;
+  if (!standing.mayTakeOver) {
+    throw new BackupError(
+      'OTHER_HISTORY',
+      `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: after zxid ${from}, ${other} has continued it with data that this server lacks. Nothing was changed; if that data is the right one, this server is out of date; if it is from a rehearsal, stop that job and add --take-over ${to}, which deletes everything after ${from} from the backup`,
+    );
+  }
+  writer.set({ owner: { ...standing.nextOwner, afterZxid: null } });
+  await writer.commit();
+  notes.push(`taken back from ${other}; its txns after ${from}, up to ${to}, are deleted`);
+  return true;
+}
+
+/** Returns the last zxid, in the server's generation, after which the backup went to another. */
+async function findHandover(
+  survey: ServerSurvey,
+  { writer, standing }: CopyContext,
+): Promise<Zxid | null> {
+  const { manifest, catalog } = writer;
+  const { pieces, owner } = manifest;
+  const points = pieces
+    .filter(({ generation }, at) => generation < (pieces[at + 1]?.generation ?? 0))
+    .map(({ toZxid }) => toZxid);
+  if (standing.otherOwner !== null && owner?.afterZxid) points.push(owner.afterZxid);
+  const point = points.findLast(
+    (it) =>
+      isOfGeneration(survey, it.hi) &&
+      pieceOf(manifest, it) !== null &&
+      compareInt64(it, newestZxid(manifest)!) < 0,
+  );
+  if (point === undefined) return null;
+  // A truncation can have removed this txn since.
+  const files = await catalog.files(point, point);
+  return files.some((it) => it.kind !== 'dropped' && equalInt64(it.lastZxid, point)) ? point : null;
+}
+
+/** Ends the manifest at `point`, in memory. */
+async function rewind(point: Zxid, { writer }: CopyContext): Promise<void> {
+  const logged = await unlessDamaged(new BackupReader(writer.catalog).findTxn(point));
+  const { pieces } = writer.manifest;
+  const piece = pieceOf(writer.manifest, point)!;
+  const isWhole = equalInt64(piece.toZxid, point);
+  const isCommitted = piece.committedZxid !== null && compareInt64(piece.committedZxid, point) > 0;
+  const last = {
+    ...piece,
+    toZxid: point,
+    committedZxid: isCommitted ? point : piece.committedZxid,
+    asOfMs: isWhole ? piece.asOfMs : null,
+  };
+  await writer.removeAfter(point);
+  writer.set({
+    pieces: [...pieces.slice(0, pieces.indexOf(piece)), last],
+    asOfMs: last.asOfMs,
+    digest: logged && digestAfter(logged.txn),
+    cursor: null,
+    epochs: { accepted: null, current: null },
+    epochIds: NO_EPOCH_IDS,
+  });
+}

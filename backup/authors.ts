@@ -13,7 +13,7 @@ import {
   firstDamagedLine,
 } from '../storage/timeline/authors.ts';
 import type { FolderStore } from './store/folder-store.ts';
-import type { BackupManifest } from './store/manifest.ts';
+import { type BackupManifest, newestZxid } from './store/manifest.ts';
 
 /**
  * Copies the files of authors that are new or have grown, and removes those whose logs the backup
@@ -23,9 +23,10 @@ import type { BackupManifest } from './store/manifest.ts';
 export async function backUpAuthors(
   source: DataDirectories,
   folder: FolderStore,
-  { pages, files: listed }: BackupManifest,
+  manifest: BackupManifest,
   { disk, log }: { readonly disk: Disk; readonly log: Log },
 ): Promise<void> {
+  const { pages, files: listed } = manifest;
   const from = authorsDirectory(source.snapDir);
   const to = authorsDirectory(folder.version);
   try {
@@ -33,6 +34,11 @@ export async function backUpAuthors(
       (pages[0] ?? listed.find(({ kind }) => kind === 'log'))?.firstZxid ?? INT64_ZERO;
     const copies = await findAuthorFiles(to, disk);
     const files = await findAuthorFiles(from, disk);
+    for (const { name, path, zxid } of copies) {
+      // These are from a copy from which the backup was taken back.
+      const isAhead = compareInt64(zxid, newestZxid(manifest) ?? zxid) > 0;
+      if (isAhead && !files.some((it) => it.name === name)) await removeIfThere(disk, path);
+    }
     const first = files.findLastIndex(({ zxid }) => compareInt64(zxid, firstZxid) <= 0);
     for (const { name, path } of files.slice(Math.max(first, 0))) {
       const copy = copies.find((file) => file.name === name);

@@ -178,7 +178,7 @@ export class BackupJob {
           await this.#load();
           if (!(await takeBack(contextNow()))) throw error;
           await this.#load();
-          return this.#update(contextNow(), wish);
+          return this.#update(contextNow(), { ...wish, isTakenBack: true });
         });
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'ENOENT' || attempt === MAX_ATTEMPTS)
@@ -193,15 +193,15 @@ export class BackupJob {
 
   async #update(
     context: CopyContext,
-    wish: { readonly mayLeaveGap: boolean },
+    wish: { readonly mayLeaveGap: boolean; readonly isTakenBack?: true },
   ): Promise<BackupRun | null> {
     const { writer, files, standing, gaps, notes, problems } = context;
     const { store, retention } = this.#options;
     const dated = store instanceof FolderStore ? store.dated : null;
     if (dated !== null) await checkDatedKinship(dated, context);
-    const hasNewNames = writer.manifest.owner?.names.join() !== standing.nextOwner.names.join();
+    const hasNewNames = writer.manifest.owners.at(-1)?.names.join() !== standing.names.join();
     // Nothing is committed before the server has passed the checks.
-    writer.set({ owner: standing.nextOwner });
+    writer.set({ owners: standing.nextOwners });
     const withLogs = this.#options.isSnapshotsOnly !== true;
     const shipment = new Shipment(context, {
       everyMs: withLogs ? this.#options.everyMs : null,
@@ -216,10 +216,10 @@ export class BackupJob {
     const hasAll = stop === null || (await shipment.bridge(stop));
     if (withLogs) await shipment.copyNewestSnapshot();
     const removed = await this.#retain(problems, () => shipment.renewSnapshot({ withLogs }));
-    await this.#finish({ hasNewNames });
+    await this.#finish({ hasNewOwner: hasNewNames || wish.isTakenBack === true });
     if (standing.otherOwner !== null) {
       notes.push(
-        `the backup has passed from ${standing.otherOwner} to ${standing.nextOwner.names.join(', ')}`,
+        `the backup has passed from ${standing.otherOwner} to ${standing.names.join(', ')}`,
       );
     }
     // A snapshot of Apache's server is of no use until the logs complete it.
@@ -267,13 +267,13 @@ export class BackupJob {
   }
 
   /**
-   * An idle run writes nothing to a bucket, unless the owner has new names. In a folder it records
+   * An idle run writes nothing to a bucket, unless the owner has changed. In a folder it records
    * the time, which scripts read.
    */
-  async #finish({ hasNewNames }: { readonly hasNewNames: boolean }): Promise<void> {
+  async #finish({ hasNewOwner }: { readonly hasNewOwner: boolean }): Promise<void> {
     const writer = this.#writer;
     const { isFolder } = this.#options.store;
-    if (!isFolder && !writer.hasNewFiles && !writer.hasCommitted && !hasNewNames) return;
+    if (!isFolder && !writer.hasNewFiles && !writer.hasCommitted && !hasNewOwner) return;
     const { sequence, sweptSequence } = writer.manifest;
     const isDue = isFolder
       ? this.#isUntidy

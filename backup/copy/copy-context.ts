@@ -24,11 +24,12 @@ export type KnownSnapshot = { facts?: SnapshotFacts; problem?: string; isRelated
 
 /** A job's `Claim`, compared with the backup before a run changes it. */
 export type Standing = {
+  readonly names: readonly string[];
   /** For messages; null if the claim has one of the owner's names, or the backup is new. */
   readonly otherOwner: string | null;
   readonly mayTakeOver: boolean;
-  /** The owner after a run that succeeds. */
-  readonly nextOwner: BackupOwner;
+  /** The owners after a run that succeeds. */
+  readonly nextOwners: readonly BackupOwner[];
 };
 
 /** One attempt to update a backup from one server. */

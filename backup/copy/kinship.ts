@@ -44,10 +44,18 @@ export async function checkKinship(
   if (!isUnused && !isAhead && later.length === 0) {
     throw otherHistory(context, `the server does not have txn ${zxidToString(end)} of the backup`);
   }
+  const [ours, theirs] = [manifest.digest, survey.committed?.digest ?? null];
+  const isAtEnd = survey.committed !== null && equalInt64(survey.committed.zxid, end);
+  if (isAtEnd && ours !== null && theirs !== null && !equalInt64(ours, theirs)) {
+    throw otherHistory(
+      context,
+      `its state at ${zxidToString(end)} differs from that of the backup`,
+    );
+  }
   // A backup that has never had a znode has nothing to recognize, and nothing to lose.
-  const isBlank = isEmpty || isUnused;
-  if (!isBlank) await checkLineage(survey, later, context);
-  if (!isBlank || !isOfGeneration(survey, end.hi)) await checkOwner(survey, context);
+  if (!isEmpty && !isUnused) await checkLineage(survey, later, context);
+  // Without a txn, nothing tells the owner from another new server.
+  if (!isUnused || !isOfGeneration(survey, end.hi)) await checkOwner(survey, context);
 }
 
 /**

@@ -102,7 +102,7 @@ export class LogSegment {
     const merged = [];
     let [bytes, firstZxid] = [this.#bytes, this.#firstZxid];
     const snapshot = catalog.manifest.files.findLast(({ kind }) => kind === 'snapshot');
-    const handover = catalog.manifest.owner?.afterZxid ?? null;
+    const handover = catalog.manifest.owners.at(-1)?.afterZxid ?? null;
     for (const file of shortLogs(catalog.manifest)) {
       // The previous owner can take the backup back, with its own files.
       if (handover !== null && compareInt64(file.lastZxid, handover) <= 0) break;

@@ -4,7 +4,7 @@
  * So the owner is known by the names under which a job reaches it.
  */
 
-import { isAcrossRecovery } from '../../election/history-origin.ts';
+import { isAcrossRecovery, RECOVERY_EPOCH_STEP } from '../../election/history-origin.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
@@ -24,13 +24,17 @@ export type Claim = {
   readonly takeOverAt: Zxid | null;
 };
 
+/** A job whose host name changes is a new owner at each run. */
+const MAX_OWNERS = 16;
+
 /** @param serverNames the `name` of each of the job's servers */
 export function standingOf(
   { names, takeOverAt }: Claim,
   serverNames: readonly string[],
   manifest: BackupManifest,
 ): Standing {
-  const { owner, dataDir } = manifest;
+  const { owners, dataDir } = manifest;
+  const owner = owners.at(-1);
   const end = newestZxid(manifest);
   // Release 0.4.0 records only the last server, as a path or as `name=address:port`.
   const withoutAddress = (name: string): string => name.replace(/^([\w.-]+)=.*:/, '$1:');
@@ -38,11 +42,20 @@ export function standingOf(
     end === null ||
     (owner?.names.some((name) => names.includes(name)) ??
       serverNames.map(withoutAddress).includes(withoutAddress(dataDir)));
+  const known = owner === undefined ? [{ names: [], afterZxid: null }] : owners;
+  const nextOwners = isSame
+    ? [...owners.slice(0, -1), { names, afterZxid: owner === undefined ? end : owner.afterZxid }]
+    : [...known.slice(1 - MAX_OWNERS), { names, afterZxid: end }];
   return {
-    otherOwner: isSame ? null : (owner?.names.join(', ') ?? dataDir),
+    names,
+    otherOwner: isSame ? null : ownerText(manifest),
     mayTakeOver: takeOverAt !== null && end !== null && equalInt64(takeOverAt, end),
-    nextOwner: { names, afterZxid: isSame ? (owner?.afterZxid ?? null) : end },
+    nextOwners,
   };
+}
+
+export function ownerText({ owners, dataDir }: BackupManifest): string {
+  return owners.at(-1)?.names.join(', ') ?? dataDir;
 }
 
 /**
@@ -52,7 +65,8 @@ export function standingOf(
 export function isEntitled(survey: ServerSurvey, { standing, writer }: CopyContext): boolean {
   if (standing.otherOwner === null || standing.mayTakeOver) return true;
   const epoch = newestZxid(writer.manifest)!.hi;
-  const id = survey.epochIds.get(epoch);
+  // All restores of one state give their first epoch the same id.
+  const id = epoch % RECOVERY_EPOCH_STEP === 0 ? undefined : survey.epochIds.get(epoch);
   return (
     id !== undefined && id === writer.manifest.epochIds.get(epoch) && isOfGeneration(survey, epoch)
   );

@@ -15,7 +15,7 @@ import { BackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { digestBefore, isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
-import { type CopyContext, otherHistory } from './copy-context.ts';
+import type { CopyContext } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
 import { type LogBreak, LogCopier } from './log-copier.ts';
 import { isEntitled } from './ownership.ts';
@@ -85,18 +85,11 @@ export class Shipment {
     const context = this.#context;
     const { zxid, digest } = this.#survey.committed!;
     const order = compareInt64(zxid, this.#newest ?? INT64_MINUS_ONE);
-    const own = context.writer.manifest.digest;
-    const isSame = isSameDigest(digest, own);
+    const isSame = isSameDigest(digest, context.writer.manifest.digest);
     // A snapshot can be named after the start of an epoch, which is above the last txn.
     const isNew = !isSame || order > 0 || (order < 0 && this.#newest?.lo !== 0);
     if (isNew || !isEntitled(this.#survey, context)) {
       await checkKinship(this.#survey, { isAhead: order >= 0 }, context);
-      if (order === 0 && !isSame && digest !== null && own !== null) {
-        throw otherHistory(
-          context,
-          `its state at ${zxidToString(zxid)} differs from that of the backup`,
-        );
-      }
     }
     if (order > 0) await this.#commitPiece(await this.#copyFresh(zxid));
     this.#recordServer();

@@ -5,10 +5,10 @@ import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
 import { digestAfter } from '../read/txn-facts.ts';
-import { newestZxid, pieceOf } from '../store/manifest.ts';
+import { type BackupManifest, type BackupOwner, newestZxid, pieceOf } from '../store/manifest.ts';
 import type { CopyContext } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
-import { isOfGeneration } from './ownership.ts';
+import { isOfGeneration, ownerText } from './ownership.ts';
 
 /**
  * Returns a backup to a server from which a copy of its data has taken it. What the copy has added
@@ -19,7 +19,7 @@ import { isOfGeneration } from './ownership.ts';
  */
 export async function takeBack(context: CopyContext): Promise<boolean> {
   const { writer, files, standing, serverName, notes } = context;
-  const { owner, dataDir } = writer.manifest;
+  const other = ownerText(writer.manifest);
   const end = newestZxid(writer.manifest);
   const survey = await files.survey();
   const point = await unlessDamaged(findHandover(survey, context));
@@ -33,40 +33,51 @@ export async function takeBack(context: CopyContext): Promise<boolean> {
     throw error;
   }
   const [from, to] = [zxidToString(point), zxidToString(end!)];
-  const other = owner?.names.join(', ') ?? dataDir;
   if (!standing.mayTakeOver) {
     throw new BackupError(
       'OTHER_HISTORY',
-      `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: after zxid ${from}, ${other} has continued it with data that this server lacks. Nothing was changed; if that data is the right one, this server is out of date; if it is from a rehearsal, stop that job and add --take-over ${to}, which deletes everything after ${from} from the backup`,
+      `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: after zxid ${from}, ${other} has continued it with data that this server lacks. Nothing was changed; if this server is out of date, do not back it up; if the backup's newest data is from a rehearsal, stop that job and add --take-over ${to}, which deletes everything after ${from} from the backup`,
     );
   }
-  writer.set({ owner: { ...standing.nextOwner, afterZxid: null } });
+  const owners = ownersUpTo(point, writer.manifest);
+  const afterZxid = owners.length === 0 ? point : owners.at(-1)!.afterZxid;
+  writer.set({ owners: [...owners.slice(0, -1), { names: standing.names, afterZxid }] });
   await writer.commit();
   notes.push(`taken back from ${other}; its txns after ${from}, up to ${to}, are deleted`);
   return true;
 }
 
-/** Returns the last zxid, in the server's generation, after which the backup went to another. */
+/** Returns the last zxid of the claimant, in its generation, after which a copy can have come. */
 async function findHandover(
   survey: ServerSurvey,
   { writer, standing }: CopyContext,
 ): Promise<Zxid | null> {
   const { manifest, catalog } = writer;
-  const { pieces, owner } = manifest;
-  const points = pieces
+  const { pieces, owners } = manifest;
+  // A copy in an isolated network can have the owner's names, so each restore counts.
+  const restores = pieces
     .filter(({ generation }, at) => generation < (pieces[at + 1]?.generation ?? 0))
     .map(({ toZxid }) => toZxid);
-  if (standing.otherOwner !== null && owner?.afterZxid) points.push(owner.afterZxid);
-  const point = points.findLast(
-    (it) =>
+  const changes =
+    standing.otherOwner === null ? [] : owners.slice(1).flatMap((it) => it.afterZxid ?? []);
+  const point = [...restores, ...changes].sort(compareInt64).findLast((it) => {
+    const names = ownersUpTo(it, manifest).at(-1)?.names ?? [];
+    return (
+      (names.length === 0 || names.some((name) => standing.names.includes(name))) &&
       isOfGeneration(survey, it.hi) &&
       pieceOf(manifest, it) !== null &&
-      compareInt64(it, newestZxid(manifest)!) < 0,
-  );
+      compareInt64(it, newestZxid(manifest)!) < 0
+    );
+  });
   if (point === undefined) return null;
   // A truncation can have removed this txn since.
   const files = await catalog.files(point, point);
   return files.some((it) => it.kind !== 'dropped' && equalInt64(it.lastZxid, point)) ? point : null;
+}
+
+/** Returns the owners up to the one that has stored `zxid`; none if that is not known. */
+function ownersUpTo(zxid: Zxid, { owners }: BackupManifest): readonly BackupOwner[] {
+  return owners.filter(({ afterZxid }) => afterZxid === null || compareInt64(afterZxid, zxid) < 0);
 }
 
 /** Ends the manifest at `point`, in memory. */
@@ -88,6 +99,7 @@ async function rewind(point: Zxid, { writer }: CopyContext): Promise<void> {
     asOfMs: last.asOfMs,
     digest: logged && digestAfter(logged.txn),
     cursor: null,
+    myid: null,
     epochs: { accepted: null, current: null },
     epochIds: NO_EPOCH_IDS,
   });

@@ -141,8 +141,10 @@ export class FolderStore implements BackupStore {
     ] as const;
     for (const [path, value] of files) {
       const bytes = Buffer.from(String(value));
-      if (value === null || (await readSmallFile(this.#disk, path))?.equals(bytes)) continue;
-      await replaceFile(this.#disk, path, bytes);
+      const found = await readSmallFile(this.#disk, path);
+      // A standalone server can take the backup back from an ensemble.
+      if (value === null && found !== null) await this.#disk.remove(path);
+      if (value !== null && !found?.equals(bytes)) await replaceFile(this.#disk, path, bytes);
     }
   }
 

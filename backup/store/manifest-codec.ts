@@ -21,11 +21,10 @@ export const KEY: RegExp = /^(\d+-[0-9a-f]+-\d+\/)?(log|snapshot|dropped|index)\
 
 export function formatManifest(manifest: BackupManifest): Buffer {
   const isPlain = ({ key, name, kind }: BackupFile): boolean => key === name && kind !== 'dropped';
-  const { owner } = manifest;
   const value = {
     format: manifest.pages.length === 0 && manifest.files.every(isPlain) ? 1 : 2,
     sequence: manifest.sequence,
-    owner: owner && { names: owner.names, after: hexOrNull(owner.afterZxid) },
+    owners: manifest.owners.map(({ names, afterZxid }) => ({ names, after: hexOrNull(afterZxid) })),
     dataDir: manifest.dataDir,
     dataLogDir: manifest.dataLogDir,
     myid: manifest.myid,
@@ -65,13 +64,14 @@ export function parseManifest(bytes: Buffer, path: string): BackupManifest {
       `cannot read ${path}: it has format ${format}, and this version of Okapi reads formats 1 and 2; use the version that wrote it, or name another directory`,
     );
   }
-  const [owner, cursor] = [root.find('owner'), root.find('cursor')];
+  const cursor = root.find('cursor');
   return {
     sequence: root.find('sequence')?.count() ?? 0,
-    owner: owner && {
-      names: owner.get('names').list((name) => name.text()),
-      afterZxid: owner.find('after')?.int64() ?? null,
-    },
+    owners:
+      root.find('owners')?.list((owner) => ({
+        names: owner.get('names').list((name) => name.text()),
+        afterZxid: owner.find('after')?.int64() ?? null,
+      })) ?? [],
     dataDir: root.get('dataDir').text(),
     dataLogDir: root.get('dataLogDir').text(),
     myid: root.find('myid')?.text() ?? null,

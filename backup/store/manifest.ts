@@ -65,18 +65,19 @@ export type BackupPiece = {
 /** Where the newest txn was in a server's log. It is only a hint. */
 export type LogCursor = { readonly name: string; readonly offset: number };
 
-/** The deployment whose backup it is; see `Claim`. */
+/** A deployment whose backup it is, or was; see `Claim`. */
 export type BackupOwner = {
+  /** None if they are not known. */
   readonly names: readonly string[];
-  /** The newest zxid that an earlier owner has stored; null if there was none. */
+  /** The newest zxid before its first run; null if it has begun the backup. */
   readonly afterZxid: Zxid | null;
 };
 
 export type BackupManifest = {
   /** Number of commits so far; 0 if an earlier release has made the last one. */
   readonly sequence: number;
-  /** Null if release 0.4.0 or an earlier one has made the last commit. */
-  readonly owner: BackupOwner | null;
+  /** The last owners, ending with the present one. None if release 0.4.0 has committed last. */
+  readonly owners: readonly BackupOwner[];
   /** Directories of the server, or its address. */
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -102,7 +103,7 @@ export type BackupManifest = {
 
 export const EMPTY_MANIFEST: BackupManifest = {
   sequence: 0,
-  owner: null,
+  owners: [],
   dataDir: '',
   dataLogDir: '',
   myid: null,

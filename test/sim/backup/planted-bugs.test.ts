@@ -95,7 +95,7 @@ const BUGS: readonly PlantedBug[] = [
         'load',
         async function (this: BackupWriter, ...args: Parameters<typeof load>) {
           await load.apply(this, args);
-          this.set({ owner: { names: ['production', 'rehearsal'], afterZxid: null } });
+          this.set({ owners: [{ names: ['production', 'rehearsal'], afterZxid: null }] });
         },
       ),
   },

@@ -70,6 +70,7 @@ const OTHER_SERVERS: Readonly<Record<string, () => Member>> = {
   'has continued from an older snapshot': () =>
     new Member().write(5).purge().elect().connect().write(30),
   'has other txns with the same zxids': () => foreign().write(10),
+  'has another state at the same zxid, and no logs': () => new Member().connect().write(9).purge(),
   'has other txns, and more': () => foreign().write(30),
   'has other txns, and only the next ones': () => foreign().write(10).purge().write(5),
   'has other txns, and no logs': () => foreign().write(30).purge(),

@@ -72,7 +72,8 @@ for (const [mode, options] of Object.entries(MODES)) {
 test('a rehearsal does not take a backup that has never had a znode', async () => {
   const site = new Site();
   await site.backUp(new Member().connect());
-  await assertRefused(site, (await restored(site)).write(1), as('test'), /belongs to zk/);
+  for (const copy of [await restored(site), await exactCopy(site)])
+    await assertRefused(site, copy.write(1), as('test'), /belongs to zk/);
 });
 
 test('after a restore, a job continues if it has one of the names of the last run', async () => {
@@ -106,12 +107,35 @@ test('after a gap, another name needs the id of an epoch, or the option', async 
 test('the owner takes its backup back from a copy of its disk', async () => {
   const [site, production, clone] = [new Site(), new Member().write(10), new Member().write(10)];
   await site.backUp(production);
-  await site.backUp(clone.connect().write(2), as('test'));
+  await site.backUp(clone.connect().write(2), as('pod1'));
+  await site.backUp(clone.write(2), as('pod2'));
   production.write(5).purge();
-  await assertRefused(site, production, {}, /after zxid 0x10000000a, test has/);
+  await assertRefused(site, production, {}, /after zxid 0x10000000a, pod2 has/);
   await site.backUp(production, as('zk', clone.last));
   await site.assertSound(production);
   assert.equal((await site.load({ hi: 1, lo: 10 })).isVerified, true);
+});
+
+test('only an earlier owner takes a backup back, also while it is idle', async () => {
+  for (const name of ['zk', 'test']) {
+    const [site, production] = [new Site(), new Member().write(10)];
+    await site.backUp(production);
+    const [exact, copy] = [await exactCopy(site), (await restored(site)).write(5)];
+    await site.backUp(copy, as(name, production.last));
+    await assertRefused(site, exact, as('other', copy.last), /empty, behind, or has other data/);
+    const { manifest } = await site.backUp(production, as('zk', copy.last));
+    assert.deepEqual(manifest.owners, [{ names: ['zk'], afterZxid: null }]);
+    await site.assertSound(production);
+  }
+});
+
+test('the id of the first epoch after a restore does not identify the owner', async () => {
+  const site = new Site();
+  await site.backUp(new Member().write(10));
+  const epochIds = new Map([[200_000, '0000abcd']]);
+  const [server, copy] = [await restored(site), await restored(site)];
+  await site.backUp(Object.assign(server, { epochIds }));
+  await assertRefused(site, Object.assign(copy, { epochIds }).write(1), as('test'), /belongs to/);
 });
 
 test('the option gives the backup to no server that is empty, behind or unrelated', async () => {
@@ -131,7 +155,7 @@ test('the option gives the backup to no server that is empty, behind or unrelate
 test('a backup of release 0.4.0 belongs to the server that it names', async () => {
   const [site, production] = [new Site(), new Member({ name: 'zk=10.0.0.1:2181' }).write(10)];
   const forgetOwner = (): void => {
-    const { owner: _, ...others } = JSON.parse(String(site.bucket.objects.get(MANIFEST_NAME)));
+    const { owners: _, ...others } = JSON.parse(String(site.bucket.objects.get(MANIFEST_NAME)));
     site.bucket.objects.set(MANIFEST_NAME, Buffer.from(JSON.stringify(others)));
   };
   await site.backUp(production);

@@ -79,7 +79,7 @@ export class BackupAudit {
     const store = this.#destination.storeWith(content);
     const exists = (await store.readRecord(MANIFEST_NAME)) !== null;
     const manifest = exists ? (await BackupReader.open(store)).catalog.manifest : EMPTY_MANIFEST;
-    if (this.isLent && manifest.owner?.names[0] === 'rehearsal') return;
+    if (this.isLent && manifest.owners.at(-1)?.names[0] === 'rehearsal') return;
     this.#pieces = manifest.pieces;
     const summary = JSON.stringify([
       [...content.keys()],

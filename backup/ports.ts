@@ -91,7 +91,8 @@ export interface Bucket {
   put(key: string, chunks: Chunks): Promise<void>;
   /**
    * Writes a small object if it has the version `expected`, or does not exist and that is null.
-   * Returns the new version; null if the condition has failed. Some stores ignore the condition.
+   * Returns the new version; null if the condition has failed. Some stores ignore the condition,
+   * and some expect the version without its quotes; it is sent as given.
    */
   putIf(key: string, bytes: Buffer, expected: string | null): Promise<string | null>;
   /** Removes an object, if it exists. */

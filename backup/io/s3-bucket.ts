@@ -105,7 +105,7 @@ export class S3Bucket implements Bucket {
     const condition = expected === null ? { IfNoneMatch: '*' } : { IfMatch: expected };
     const input = { ...this.#object(key), ...withChecksum(bytes), ...condition };
     let unanswered: S3Failure | null = null;
-    return this.#request('PutObject', key, async (client, options) => {
+    return this.#request('PutObjectIf', key, async (client, options) => {
       try {
         return required((await client.send(new PutObjectCommand(input), options)).ETag, 'ETag');
       } catch (error) {

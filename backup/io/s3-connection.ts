@@ -29,6 +29,7 @@ const DEFAULT_REGION = 'us-east-1';
 const VERBS: Readonly<Record<S3Action, string>> = {
   GetObject: 'read',
   PutObject: 'write',
+  PutObjectIf: 'write',
   DeleteObject: 'delete',
   ListBucket: 'list',
   AbortMultipartUpload: 'abort the upload of',

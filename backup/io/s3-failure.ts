@@ -9,10 +9,11 @@ export type S3Failure = Error & {
   readonly $response?: { readonly headers?: Readonly<Record<string, string>> };
 };
 
-/** As named in IAM policies. */
+/** As named in IAM policies, which have PutObject for a conditional write too. */
 export type S3Action =
   | 'GetObject'
   | 'PutObject'
+  | 'PutObjectIf'
   | 'DeleteObject'
   | 'ListBucket'
   | 'AbortMultipartUpload';
@@ -61,7 +62,7 @@ export function explainFailure(failure: S3Failure, action: S3Action, store: stri
   }
   if (status === 401 || status === 403) {
     // Without the right to list, S3 answers 403 for an object that does not exist.
-    const actions = action === 'GetObject' ? 's3:GetObject and s3:ListBucket' : `s3:${action}`;
+    const actions = action === 'GetObject' ? 's3:GetObject and s3:ListBucket' : `s3:${action.replace(/If$/, '')}`;
     return (
       `${store} denies access (${said}); check the credentials, and allow them ${actions}, ` +
       "and the bucket's KMS key if it has one"
@@ -75,6 +76,12 @@ export function explainFailure(failure: S3Failure, action: S3Action, store: stri
   }
   if (status === 501) {
     return `${store} lacks a feature (${said}); use a store that supports conditional writes`;
+  }
+  if (status === 400 && action === 'PutObjectIf' && !isTransient(failure)) {
+    return (
+      `${store} refuses a conditional write (${said}); check the bucket's settings, and that ` +
+      'the store supports If-Match and If-None-Match'
+    );
   }
   const verdict = isTransient(failure) ? 'is unavailable' : 'refuses the request';
   return `${store} ${verdict} (${said}); check the store, the network and AWS_ENDPOINT_URL`;

@@ -1,12 +1,21 @@
 import type { Chunks } from '../../storage/ports.ts';
-import { BackupError } from '../backup-error.ts';
+import { BackupError, type BackupErrorCode } from '../backup-error.ts';
 import type { Bucket, ListedObject, Versioned } from '../ports.ts';
 import { type BackupManifest, MANIFEST_NAME } from './manifest.ts';
 import { type BackupStore, LOCK_NAME, placeOf, sequenceText } from './store.ts';
+import { otherWriter } from './writer-lock.ts';
+
+/** Returns an ETag as a store expects it in If-Match. */
+type Spelling = (version: string) => string;
 
 const DATA = 'data/';
 /** An ETag that no object has. */
 const STALE_VERSION = `"${'0'.repeat(32)}"`;
+/** HTTP requires the quotes, but Ceph 16 compares If-Match with the ETag without them. */
+const SPELLINGS: readonly Spelling[] = [(it) => it, (it) => it.replace(/^"(.*)"$/, '$1')];
+/** The store has rejected a write, although the record has the expected version. */
+const REJECTED = Symbol('rejected');
+const REJECTS = 'rejects conditional writes although their condition holds';
 
 /**
  * A backup in S3. No key of an object is used twice. So a writer that was paused, or a request that
@@ -16,6 +25,8 @@ export class BucketStore implements BackupStore {
   readonly name: string;
   readonly isFolder: boolean = false;
   readonly #bucket: Bucket;
+  /** The one that has passed the probe. The store might ignore a condition in the other. */
+  #spelling: Spelling | null = null;
 
   constructor(bucket: Bucket) {
     this.name = bucket.url;
@@ -67,23 +78,45 @@ export class BucketStore implements BackupStore {
 
   async close(): Promise<void> {}
 
+  /** Returns null only if the record has changed, so a rejection alone never means a rival. */
   async writeRecord(name: string, bytes: Buffer, expected: string | null): Promise<string | null> {
-    const version = await this.#bucket.putIf(name, bytes, expected);
-    if (version !== null) return version;
-    // A proxy can repeat a request, which then fails because the first one has succeeded.
-    const found = await this.#bucket.get(name);
-    return found?.bytes.equals(bytes) === true ? found.version : null;
+    const isProbed = this.#spelling !== null;
+    // Only the lock is written before the probe, and safety does not depend on it.
+    const spellings = this.#spelling === null ? SPELLINGS : [this.#spelling];
+    // Twice, because another job can take and free the lock between a rejection and the read.
+    for (const spell of [...spellings, ...spellings]) {
+      const outcome = await this.#swap(name, bytes, expected, spell);
+      if (outcome !== REJECTED) return outcome;
+    }
+    throw this.#unfit(isProbed ? 'UNAVAILABLE' : 'UNUSABLE', REJECTS);
   }
 
-  /** A store that ignores conditions gives no sign of it, so both kinds are tried. */
+  /**
+   * Probes the store: it must accept a true condition, and reject both kinds of false ones. A store
+   * that ignores conditions gives no other sign of it.
+   */
   async onLocked(lock: Buffer): Promise<void> {
-    for (const expected of [null, STALE_VERSION]) {
-      if ((await this.#bucket.putIf(LOCK_NAME, lock, expected)) === null) continue;
-      throw new BackupError(
+    // After a lost reply, only the content shows whether a write has taken effect.
+    const padded = (spaces: number) => Buffer.concat([lock, Buffer.alloc(spaces, ' ')]);
+    const mustFail = async (header: string, expected: string | null): Promise<void> => {
+      if ((await this.#bucket.putIf(LOCK_NAME, padded(2), expected)) === null) return;
+      throw this.#unfit(
         'UNUSABLE',
-        `cannot back up to ${this.name}: the store ignores conditional writes (${expected === null ? 'If-None-Match' : 'If-Match'}), so two jobs could destroy the backup; use a store that supports them, or a directory`,
+        `ignores conditional writes (${header}), so two jobs could destroy the backup`,
       );
+    };
+    await mustFail('If-None-Match', null);
+    const held = await this.#bucket.get(LOCK_NAME);
+    if (!held?.bytes.equals(lock)) throw otherWriter(this, null);
+    for (const spell of SPELLINGS) {
+      const outcome = await this.#swap(LOCK_NAME, padded(1), held.version, spell);
+      if (outcome === REJECTED) continue;
+      if (outcome === null) throw otherWriter(this, null);
+      await mustFail('If-Match', spell(STALE_VERSION));
+      this.#spelling = spell;
+      return;
     }
+    throw this.#unfit('UNUSABLE', REJECTS);
   }
 
   async onCommitted(): Promise<void> {}
@@ -96,5 +129,27 @@ export class BucketStore implements BackupStore {
 
   remove(key: string): Promise<void> {
     return this.#bucket.remove(placeOf(key));
+  }
+
+  /** Returns the new version; null if the record has changed. */
+  async #swap(
+    name: string,
+    bytes: Buffer,
+    expected: string | null,
+    spell: Spelling,
+  ): Promise<string | null | typeof REJECTED> {
+    const version = await this.#bucket.putIf(name, bytes, expected && spell(expected));
+    if (version !== null) return version;
+    // A proxy can repeat a request, which then fails because the first one has succeeded.
+    const found = await this.#bucket.get(name);
+    if (found?.bytes.equals(bytes)) return found.version;
+    return (found?.version ?? null) === expected ? REJECTED : null;
+  }
+
+  #unfit(code: BackupErrorCode, fault: string): BackupError {
+    return new BackupError(
+      code,
+      `cannot back up to ${this.name}: the store ${fault}; use a store that supports conditional writes, or a directory`,
+    );
   }
 }

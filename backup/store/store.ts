@@ -34,7 +34,11 @@ export interface BackupStore {
   close(): Promise<void>;
   /** As `Bucket.putIf`. An empty record may be removed instead. */
   writeRecord(name: string, bytes: Buffer, expected: string | null): Promise<string | null>;
-  /** Called when this writer has got the lock. @throws BackupError if the store is unsafe */
+  /**
+   * Called when this writer has got the lock.
+   *
+   * @throws BackupError UNUSABLE if the store is unsafe; OTHER_WRITER if the lock has changed
+   */
   onLocked(lock: Buffer): Promise<void>;
   /** Called when a manifest is durable. */
   onCommitted(manifest: BackupManifest): Promise<void>;

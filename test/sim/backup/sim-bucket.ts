@@ -19,6 +19,10 @@ export type BucketRequest = {
  */
 export type Around = <T>(request: BucketRequest, perform: () => T) => Promise<T>;
 
+export type IfMatch = Readonly<Record<'quoted' | 'unquoted', 'obeys' | 'rejects' | 'ignores'>>;
+
+export const AS_CEPH: IfMatch = { quoted: 'rejects', unquoted: 'obeys' };
+
 export class SimBucket implements Bucket {
   readonly url: string = 's3://bucket/prod';
   readonly objects: Map<string, Buffer>;
@@ -27,6 +31,8 @@ export class SimBucket implements Bucket {
   /** Content that the store has received or sent. */
   bytes: Record<RequestKind, number> = zeros();
   ignoresConditions = false;
+  /** What the store does with a version in a condition, by its spelling. */
+  ifMatch: IfMatch = { quoted: 'obeys', unquoted: 'rejects' };
   pageSize = 1000;
   around: Around = async (_request, perform) => perform();
 
@@ -74,7 +80,7 @@ export class SimBucket implements Bucket {
       this.bytes.putIf += sent.length;
       const present = this.objects.get(key);
       const version = present === undefined ? null : versionOf(present);
-      if (version !== expected && !this.ignoresConditions) return null;
+      if (!this.ignoresConditions && !this.#accepts(expected, version)) return null;
       this.objects.set(key, sent);
       return versionOf(sent);
     });
@@ -91,6 +97,14 @@ export class SimBucket implements Bucket {
       if (page.length < this.pageSize) return;
       last = (page.at(-1) as ListedObject).key;
     }
+  }
+
+  #accepts(expected: string | null, version: string | null): boolean {
+    if (expected === null) return version === null;
+    const isQuoted = expected.startsWith('"');
+    const habit = this.ifMatch[isQuoted ? 'quoted' : 'unquoted'];
+    if (habit !== 'obeys') return habit === 'ignores';
+    return version === (isQuoted ? expected : `"${expected}"`);
   }
 
   #page(prefix: string, after: string): ListedObject[] {

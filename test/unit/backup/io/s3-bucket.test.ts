@@ -122,6 +122,17 @@ test('a conditional write returns null only if it has certainly not taken effect
   }
 });
 
+for (const [reply, message] of [
+  [error(400, 'InvalidArgument'), /refuses a conditional write .*; check .* supports If-Match/],
+  [error(501, 'NotImplemented'), /lacks a feature .*; use a store that supports conditional/],
+  [error(403, 'AccessDenied'), /allow them s3:PutObject,/],
+] as const) {
+  test(`a conditional write fails with ${message}`, async (t) => {
+    const { bucket } = await scripted(t, [reply]);
+    await assert.rejects(bucket.putIf('a', BYTES, '"0"'), unavailable(message));
+  });
+}
+
 test('all content has its MD5, and an upload whose completion fails is aborted', async (t) => {
   const begun = ok('<Result><UploadId>u</UploadId></Result>');
   const replies = [ok(), ok(), begun, reset, ok(), ok(), error(200, 'InternalError')];

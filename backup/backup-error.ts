@@ -9,7 +9,7 @@ export type BackupErrorCode =
   | 'OTHER_WRITER'
   /** A file of the backup is missing, or differs from what was written. */
   | 'DAMAGED'
-  /** The destination is not a backup, or cannot hold one. */
+  /** The destination is not a backup, cannot hold one, or needs keys that this process lacks. */
   | 'UNUSABLE'
   /** The backup does not have the requested state. */
   | 'NOT_IN_BACKUP';

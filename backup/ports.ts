@@ -75,7 +75,8 @@ export type Versioned = { readonly bytes: Buffer; readonly version: string };
 
 /**
  * The objects below a prefix of an S3 bucket; keys are relative to it. Every failure is a
- * BackupError UNAVAILABLE, after a bounded time. A write that has failed can still take effect.
+ * BackupError UNAVAILABLE, after a bounded time, or UNUSABLE if the process needs a restart to get
+ * new credentials. A write that has failed can still take effect.
  */
 export interface Bucket {
   /** As in `s3://bucket/prod`. */

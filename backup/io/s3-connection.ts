@@ -1,13 +1,16 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { S3Client } from '@aws-sdk/client-s3';
-import { BackupError } from '../backup-error.ts';
+import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
+import { BackupError, type BackupErrorCode } from '../backup-error.ts';
 import {
   explainFailure,
+  hasInvalidKeys,
   hasTimedOut,
+  isDenied,
   isTransient,
   type S3Action,
   type S3Failure,
   summaryOf,
+  usesEnvironmentKeys,
 } from './s3-failure.ts';
 
 export type S3Limits = {
@@ -17,10 +20,19 @@ export type S3Limits = {
   readonly attemptMs: number;
   /** The pause before each retry. */
   readonly retryMs: readonly number[];
+  /** For which a store may reject the keys in a pod's environment before the job gives up. */
+  readonly rejectedMs: number;
 };
 
+type Keys = Awaited<ReturnType<S3Client['config']['credentials']>>;
+
 /** Five minutes are enough for a part of an upload at 30 kB/s. */
-const LIMITS: S3Limits = { stallMs: 10_000, attemptMs: 300_000, retryMs: [100, 400, 1000] };
+const LIMITS: S3Limits = {
+  stallMs: 10_000,
+  attemptMs: 300_000,
+  retryMs: [100, 400, 1000],
+  rejectedMs: 60_000,
+};
 /** A store that hangs is reported within 30 s. */
 const MAX_TIMEOUTS = 2;
 /** What self-hosted stores expect by default. AWS replies with the bucket's region. */
@@ -43,13 +55,17 @@ export type Attempt<T> = (client: S3Client, options: { abortSignal: AbortSignal 
  * keep the process alive, so it needs no closing.
  */
 export class S3Connection {
+  readonly #settings: S3ClientConfig;
   readonly #client: S3Client;
   /** For messages. */
   readonly #store: string;
   readonly #limits: S3Limits;
+  /** When the store first rejected the keys; null if a request has succeeded since. */
+  #rejectedAtMs: number | null = null;
 
-  private constructor(client: S3Client, store: string, limits: S3Limits) {
-    this.#client = client;
+  private constructor(settings: S3ClientConfig, store: string, limits: S3Limits) {
+    this.#settings = settings;
+    this.#client = new S3Client(settings);
     this.#store = store;
     this.#limits = limits;
   }
@@ -61,7 +77,7 @@ export class S3Connection {
     const { config } = new S3Client({});
     const endpoint = await config.serviceConfiguredEndpoint?.();
     const store = endpoint ? originOf(endpoint) : 'Amazon S3';
-    const client = new S3Client({
+    const settings = {
       region: await config.region().catch(() => DEFAULT_REGION),
       // A self-hosted store rarely has a DNS name for each bucket.
       forcePathStyle: Boolean(endpoint),
@@ -73,36 +89,77 @@ export class S3Connection {
       // The SDK's retries do not cover the body of a reply, and hide that a write was repeated.
       maxAttempts: 1,
       requestHandler: { connectionTimeout: limits.stallMs, socketTimeout: limits.stallMs },
-    });
-    return new S3Connection(client, store, limits);
+      // For the credential providers, which would read each file only once per process.
+      ignoreCache: true,
+    } as const;
+    const connection = new S3Connection(settings, store, limits);
+    // Fixes the endpoint before the files are read again: in a half-written one it could be absent.
+    await connection.#client.config.serviceConfiguredEndpoint?.();
+    return connection;
   }
 
-  /** Repeats `attempt` while its failure is transient. @throws BackupError UNAVAILABLE */
+  /**
+   * Repeats `attempt` while its failure is transient, and once if the credentials were rotated.
+   *
+   * @throws BackupError UNAVAILABLE; UNUSABLE if only a restart can replace the credentials
+   */
   async request<T>(action: S3Action, url: string, attempt: Attempt<T>): Promise<T> {
-    const failed = (why: string, cause: unknown) =>
-      new BackupError('UNAVAILABLE', `cannot ${VERBS[action]} ${url}: ${why}`, { cause });
-    const keys = await this.#inTime((client) => client.config.credentials()).catch((error) => {
+    const failed = (code: BackupErrorCode, why: string, cause: unknown) =>
+      new BackupError(code, `cannot ${VERBS[action]} ${url}: ${why}`, { cause });
+    let keys = await this.#inTime((client) => client.config.credentials()).catch((error) => {
       throw failed(
+        'UNAVAILABLE',
         `there are no credentials (${summaryOf(error)}); set AWS_ACCESS_KEY_ID and ` +
           'AWS_SECRET_ACCESS_KEY, or check AWS_PROFILE or the role of the pod or machine',
         error,
       );
     });
-    for (let retries = 0, timeouts = 0; ; retries += 1) {
+    for (let retries = 0, timeouts = 0, hasReloaded = false; ; ) {
       try {
-        return await this.#inTime(attempt);
+        const result = await this.#inTime(attempt);
+        this.#rejectedAtMs = null;
+        return result;
       } catch (error) {
         const failure = error as S3Failure;
+        if (isDenied(failure) && !hasReloaded) {
+          hasReloaded = true;
+          const rejected = keys;
+          keys = (await this.#reloadKeys()) ?? rejected;
+          if (!isSame(keys, rejected)) continue;
+        }
         if (hasTimedOut(failure)) timeouts += 1;
-        const pauseMs = this.#limits.retryMs[retries];
+        const pauseMs = this.#limits.retryMs[retries++];
         if (pauseMs === undefined || timeouts === MAX_TIMEOUTS || !isTransient(failure)) {
+          if (hasInvalidKeys(failure)) this.#rejectedAtMs ??= performance.now();
+          const code = hasInvalidKeys(failure) && this.#needsRestart() ? 'UNUSABLE' : 'UNAVAILABLE';
           // A store can quote the request, which has the token. The secret key is never sent.
           const why = explainFailure(failure, action, this.#store);
-          throw failed(keys.sessionToken ? why.replaceAll(keys.sessionToken, '***') : why, error);
+          const token = keys.sessionToken;
+          throw failed(code, token ? why.replaceAll(token, '***') : why, error);
         }
         await pause(pauseMs);
       }
     }
+  }
+
+  /**
+   * Finds the credentials as a new process would, because a client caches them until they expire.
+   * Returns null, and keeps the present ones, if there are none: a file can be half-written.
+   */
+  async #reloadKeys(): Promise<Keys | null> {
+    const { credentials } = new S3Client(this.#settings).config;
+    const keys = await this.#inTime(() => credentials()).catch(() => null);
+    if (keys !== null) this.#client.config.credentials = credentials;
+    return keys;
+  }
+
+  /**
+   * Kubernetes restarts a container that exits, with the present values of its Secret. Elsewhere
+   * nothing may restart the job, and the store may yet accept the keys again, so it keeps trying.
+   */
+  #needsRestart(): boolean {
+    if (!usesEnvironmentKeys() || !process.env['KUBERNETES_SERVICE_HOST']) return false;
+    return performance.now() - this.#rejectedAtMs! >= this.#limits.rejectedMs;
   }
 
   async #inTime<T>(attempt: Attempt<T>): Promise<T> {
@@ -122,6 +179,11 @@ export class S3Connection {
       clearTimeout(timer);
     }
   }
+}
+
+function isSame(a: Keys, b: Keys): boolean {
+  const parts = ['accessKeyId', 'secretAccessKey', 'sessionToken'] as const;
+  return parts.every((part) => a[part] === b[part]);
 }
 
 /** Returns the endpoint without a user and password. */

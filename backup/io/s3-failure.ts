@@ -38,6 +38,22 @@ export function isTransient(failure: S3Failure): boolean {
   );
 }
 
+/** Whether the store does not recognize the credentials, as opposed to denying them an action. */
+export function hasInvalidKeys({ name }: S3Failure): boolean {
+  return /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken(Id)?|ExpiredToken)$/.test(name);
+}
+
+/** Whether other credentials could succeed. Some stores answer a revoked key with AccessDenied. */
+export function isDenied(failure: S3Failure): boolean {
+  return hasInvalidKeys(failure) || [401, 403].includes(statusOf(failure));
+}
+
+/** Whether the SDK takes its keys from variables, which cannot change in a running process. */
+export function usesEnvironmentKeys(): boolean {
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_PROFILE } = process.env;
+  return Boolean(AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY && !AWS_PROFILE);
+}
+
 /** Returns `<why>; <what to do>`. */
 export function explainFailure(failure: S3Failure, action: S3Action, store: string): string {
   const { name, code = '' } = failure;
@@ -45,11 +61,11 @@ export function explainFailure(failure: S3Failure, action: S3Action, store: stri
   const said = summaryOf(failure);
   const region = failure.Region ?? failure.$response?.headers?.['x-amz-bucket-region'];
   if (name === 'NoSuchBucket') return `${store} has no such bucket; create it, or correct the URL`;
-  if (/^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|ExpiredToken)$/.test(name)) {
-    return (
-      `${store} rejects the credentials (${name}); check AWS_ACCESS_KEY_ID, ` +
-      'AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile'
-    );
+  if (hasInvalidKeys(failure)) {
+    const remedy = usesEnvironmentKeys()
+      ? 'check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN; new values need a restart'
+      : 'check the profile, or the role of the pod or machine';
+    return `${store} rejects the credentials (${name}); ${remedy}`;
   }
   if (/Redirect$|^AuthorizationHeaderMalformed|^IllegalLocation|^InvalidRegion/.test(name)) {
     return `${store} expects another region (${name}); set AWS_REGION to ${region ?? "the bucket's"}`;
@@ -60,9 +76,10 @@ export function explainFailure(failure: S3Failure, action: S3Action, store: stri
   if (name === 'InvalidObjectState') {
     return 'the object is archived; retrieve it, and remove the lifecycle rule that archives it';
   }
-  if (status === 401 || status === 403) {
+  if (isDenied(failure)) {
     // Without the right to list, S3 answers 403 for an object that does not exist.
-    const actions = action === 'GetObject' ? 's3:GetObject and s3:ListBucket' : `s3:${action.replace(/If$/, '')}`;
+    const actions =
+      action === 'GetObject' ? 's3:GetObject and s3:ListBucket' : `s3:${action.replace(/If$/, '')}`;
     return (
       `${store} denies access (${said}); check the credentials, and allow them ${actions}, ` +
       "and the bucket's KMS key if it has one"

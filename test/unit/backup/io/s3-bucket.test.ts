@@ -50,7 +50,13 @@ async function scripted(t: TestContext, replies: readonly Reply[], setup: Setup 
   const { port } = server.address() as AddressInfo;
   t.after(useS3Settings({ ...s3Settings(port), ...setup.settings?.(port) }));
   const place = { url: 's3://bucket/prod', bucket: 'bucket', prefix: 'prod/' };
-  const limits = { stallMs: 600_000, attemptMs: 600_000, retryMs: [0, 0], ...setup };
+  const limits = {
+    stallMs: 600_000,
+    attemptMs: 600_000,
+    retryMs: [0, 0],
+    rejectedMs: 600_000,
+    ...setup,
+  };
   return { bucket: await S3Bucket.open(place, limits), requests };
 }
 

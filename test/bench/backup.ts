@@ -51,7 +51,7 @@ const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi }, { config 
 await ensemble.startAll();
 const leader = await ensemble.leader();
 const [store] = await Promise.all([
-  ObjectStore.start('weed'),
+  ObjectStore.start('SeaweedFS'),
   fillTree(leader.ports.client, nodes),
 ]);
 const bucket = await openBucket(BACKUP);

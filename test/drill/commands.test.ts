@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { after, before, describe, type TestContext, test } from 'node:test';
+import { ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { LOCK_NAME } from '../../backup/store/store.ts';
 import { openBucket } from '../../cli/files/io/open-bucket.ts';
 import { connect } from '../../client/index.ts';
 import { assertLoopbackOnly, enterLoopbackOnly } from '../apps/loopback-only.ts';
 import { freePort } from '../support/free-port.ts';
+import { readOnlyKeys } from '../support/minio-keys.ts';
 import { ObjectStore, skipWithoutStore } from '../support/object-store.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
@@ -69,11 +71,11 @@ const readersOf = (url: string): string[][] => [
   ['history', '/a', '--from', url],
 ];
 
-describe('on SeaweedFS', { skip: skip || skipWithoutStore('weed') }, () => {
+describe('on SeaweedFS', { skip: skip || skipWithoutStore('SeaweedFS') }, () => {
   let store: ObjectStore;
   before(async () => {
     assertLoopbackOnly();
-    store = await ObjectStore.start('weed');
+    store = await ObjectStore.start('SeaweedFS');
   });
   after(() => store.stop());
 
@@ -193,6 +195,25 @@ describe('on SeaweedFS', { skip: skip || skipWithoutStore('weed') }, () => {
       assert.deepEqual(readdirSync(dataDir), []);
     });
   }
+});
+
+describe('on MinIO', { skip: skip || skipWithoutStore('MinIO') }, () => {
+  test('read-only keys restore and verify a backup, and cannot change it', async (t) => {
+    assertLoopbackOnly();
+    const store = await ObjectStore.start('MinIO');
+    t.after(() => store.stop());
+    const { url, backup, set } = await setUp(t);
+    await set('one');
+    await okapiOutput(backup);
+    await set('two');
+    const list = new ListObjectsV2Command({ Bucket: 'bucket' });
+    const saved = (await store.client.send(list)).Contents;
+    const env = await readOnlyKeys(store);
+    await assertFails(backup, /denies access .* allow them s3:PutObject,/, env);
+    for (const line of readersOf(url)) await okapiOutput(line, { env });
+    assert.deepEqual((await store.client.send(list)).Contents, saved);
+    assert.equal(await restoredValue(url), 'one');
+  });
 });
 
 describe('on rclone', { skip: skip || skipWithoutStore('rclone') }, () => {

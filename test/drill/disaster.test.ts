@@ -8,7 +8,12 @@ import { assertLoopbackOnly, enterLoopbackOnly } from '../apps/loopback-only.ts'
 import { skipWithoutCuratorAndKazoo } from '../interop/recipe-process.ts';
 import { BusyEnsemble } from '../soak/busy-ensemble.ts';
 import { PATIENCE_MS } from '../soak/members.ts';
-import { ObjectStore, skipWithoutStore } from '../support/object-store.ts';
+import {
+  ObjectStore,
+  type StoreName,
+  skipWithoutStore,
+  USABLE_STORES,
+} from '../support/object-store.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
@@ -23,11 +28,16 @@ import { LockHolders } from './lock-holders.ts';
 const BACKUP = 's3://bucket/prod';
 /** What the manual promises for `--every 5`. */
 const MAX_LOSS_MS = 10_000;
-const skip = enterLoopbackOnly() || skipWithoutStore('weed') || skipWithoutCuratorAndKazoo();
+const skip = enterLoopbackOnly() || skipWithoutCuratorAndKazoo();
 
-test('the loss of every machine loses at most ten seconds', { skip }, async (t) => {
+for (const name of USABLE_STORES) {
+  const title = `the loss of every machine loses at most ten seconds, on ${name}`;
+  test(title, { skip: skip || skipWithoutStore(name) }, (t) => drill(t, name));
+}
+
+async function drill(t: TestContext, name: StoreName): Promise<void> {
   assertLoopbackOnly();
-  const store = await ObjectStore.start('weed');
+  const store = await ObjectStore.start(name);
   const link = await TcpProxy.start(store);
   t.after(() => Promise.all([link.stop(), store.stop()]));
   const bucket = await openBucket(BACKUP);
@@ -139,7 +149,7 @@ test('the loss of every machine loses at most ten seconds', { skip }, async (t) 
     );
   });
   await busy.finish({ isBrief: true });
-});
+}
 
 async function open(t: TestContext, servers: string): Promise<OkapiClient> {
   const client = await connect({ servers, sessionTimeoutMs: PATIENCE_MS });

@@ -2,8 +2,19 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { isBackupError } from '../../../backup/backup-error.ts';
 import type { Bucket } from '../../../backup/ports.ts';
 import type { Chunks } from '../../../storage/ports.ts';
+
+/** Deviations of real stores. With none of them can two writers replace the same version. */
+export type Quirks = {
+  /** If-Match must name the ETag without its quotes. */
+  readonly needsUnquoted?: boolean;
+  /** If-Match is ignored if the object does not exist. */
+  readonly matchesMissing?: boolean;
+  /** A write that loses a race can get status 500, which leaves its outcome unknown. */
+  readonly failsLosers?: boolean;
+};
 
 const [ONE, TWO] = [Buffer.from('one'), Buffer.from('two')];
 
@@ -26,7 +37,12 @@ export async function keysOf(bucket: Bucket, prefix = '', after = ''): Promise<s
  * @param open returns an empty bucket
  * @param partBytes size above which an object is uploaded in parts
  */
-export function testBucket(open: () => Promise<Bucket>, partBytes: number): void {
+export function testBucket(
+  open: () => Promise<Bucket>,
+  partBytes: number,
+  quirks: Quirks = {},
+): void {
+  const spell = (version: string) => (quirks.needsUnquoted ? version.replaceAll('"', '') : version);
   const check = (name: string, body: (bucket: Bucket) => Promise<void>): void =>
     void test(name, async () => body(await open()));
 
@@ -77,11 +93,12 @@ export function testBucket(open: () => Promise<Bucket>, partBytes: number): void
     const first = await bucket.putIf('a', ONE, null);
     assert.equal(await bucket.putIf('a', TWO, null), null);
     assert.deepEqual(await bucket.get('a'), { bytes: ONE, version: first });
-    const second = await bucket.putIf('a', TWO, first);
-    assert.equal(await bucket.putIf('a', ONE, first), null);
+    const second = await bucket.putIf('a', TWO, spell(first!));
+    assert.equal(await bucket.putIf('a', ONE, spell(first!)), null);
     assert.deepEqual(await bucket.get('a'), { bytes: TWO, version: second });
+    if (quirks.matchesMissing) return;
     await bucket.remove('a');
-    assert.equal(await bucket.putIf('a', ONE, second), null);
+    assert.equal(await bucket.putIf('a', ONE, spell(second!)), null);
     assert.equal(await bucket.get('a'), null);
   });
 
@@ -90,7 +107,13 @@ export function testBucket(open: () => Promise<Bucket>, partBytes: number): void
       const expected = (await bucket.get('a'))?.version ?? null;
       const writes = Array.from({ length: 4 }, async (_, writer) => {
         const bytes = Buffer.from(`${round} ${writer}`);
-        return { bytes, version: await bucket.putIf('a', bytes, expected) };
+        const version = await bucket
+          .putIf('a', bytes, expected && spell(expected))
+          .catch((error) => {
+            if (quirks.failsLosers && isBackupError(error, 'UNAVAILABLE')) return null;
+            throw error;
+          });
+        return { bytes, version };
       });
       const winners = (await Promise.all(writes)).filter(({ version }) => version !== null);
       assert.deepEqual(winners, [await bucket.get('a')]);

@@ -1,5 +1,6 @@
 import type { MonotonicClock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type { Progress } from '../../storage/ports.ts';
 import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
 import { BackupError } from '../backup-error.ts';
@@ -25,6 +26,7 @@ export type KnownSnapshot = { facts?: SnapshotFacts; problem?: string; isRelated
 /** A job's `Claim`, compared with the backup before a run changes it. */
 export type Standing = {
   readonly names: readonly string[];
+  readonly takeOverAt: Zxid | null;
   /** For messages; null if the claim has one of the owner's names, or the backup is new. */
   readonly otherOwner: string | null;
   readonly mayTakeOver: boolean;

@@ -48,10 +48,16 @@ export function standingOf(
     : [...known.slice(1 - MAX_OWNERS), { names, afterZxid: end }];
   return {
     names,
+    takeOverAt,
     otherOwner: isSame ? null : ownerText(manifest),
     mayTakeOver: takeOverAt !== null && end !== null && equalInt64(takeOverAt, end),
     nextOwners,
   };
+}
+
+export function unchangedText({ takeOverAt }: Standing): string {
+  const why = takeOverAt && `, because the backup does not end at ${zxidToString(takeOverAt)}`;
+  return `Nothing was changed${why ?? ''}`;
 }
 
 export function ownerText({ owners, dataDir }: BackupManifest): string {
@@ -91,7 +97,7 @@ export async function checkOwner(survey: ServerSurvey, context: CopyContext): Pr
   if (isEntitled(survey, context) || (await unlessDamaged(hasLogged(end, survey, context)))) return;
   throw new BackupError(
     'OTHER_HISTORY',
-    `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: it belongs to ${standing.otherOwner}, and this server may be a copy. Nothing was changed; for a rehearsal, name another destination; if this deployment replaces the owner, stop the owner's job and add --take-over ${zxidToString(end)}`,
+    `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: it belongs to ${standing.otherOwner}, and ${standing.names.join(', ')} may be a copy. ${unchangedText(standing)}; for a rehearsal, name another destination; if this deployment replaces the owner, stop the owner's job and add --take-over ${zxidToString(end)}`,
   );
 }
 

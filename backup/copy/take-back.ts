@@ -5,10 +5,10 @@ import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
 import { digestAfter } from '../read/txn-facts.ts';
-import { type BackupManifest, type BackupOwner, newestZxid, pieceOf } from '../store/manifest.ts';
-import type { CopyContext } from './copy-context.ts';
+import { type BackupOwner, generationEnds, newestZxid, pieceOf } from '../store/manifest.ts';
+import type { CopyContext, Standing } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
-import { isOfGeneration, ownerText } from './ownership.ts';
+import { isOfGeneration, ownerText, unchangedText } from './ownership.ts';
 
 /**
  * Returns a backup to a server from which a copy of its data has taken it. What the copy has added
@@ -36,12 +36,15 @@ export async function takeBack(context: CopyContext): Promise<boolean> {
   if (!standing.mayTakeOver) {
     throw new BackupError(
       'OTHER_HISTORY',
-      `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: after zxid ${from}, ${other} has continued it with data that this server lacks. Nothing was changed; if this server is out of date, do not back it up; if the backup's newest data is from a rehearsal, stop that job and add --take-over ${to}, which deletes everything after ${from} from the backup`,
+      `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: after zxid ${from}, ${other} has continued it with data that this server lacks. ${unchangedText(standing)}; if this server is out of date, do not back it up; if the backup's newest data is from a rehearsal, stop that job and add --take-over ${to}, which deletes everything after ${from} from the backup`,
     );
   }
-  const owners = ownersUpTo(point, writer.manifest);
-  const afterZxid = owners.length === 0 ? point : owners.at(-1)!.afterZxid;
-  writer.set({ owners: [...owners.slice(0, -1), { names: standing.names, afterZxid }] });
+  const { owners } = writer.manifest;
+  const at = owners.findLastIndex((it) => hasHeld(point, owners, it) && isNamed(it, standing));
+  const afterZxid = at < 0 ? point : owners[at]!.afterZxid;
+  writer.set({
+    owners: [...owners.slice(0, Math.max(at, 0)), { names: standing.names, afterZxid }],
+  });
   await writer.commit();
   notes.push(`taken back from ${other}; its txns after ${from}, up to ${to}, are deleted`);
   return true;
@@ -55,15 +58,15 @@ async function findHandover(
   const { manifest, catalog } = writer;
   const { pieces, owners } = manifest;
   // A copy in an isolated network can have the owner's names, so each restore counts.
-  const restores = pieces
-    .filter(({ generation }, at) => generation < (pieces[at + 1]?.generation ?? 0))
-    .map(({ toZxid }) => toZxid);
+  const restores = generationEnds(pieces);
   const changes =
     standing.otherOwner === null ? [] : owners.slice(1).flatMap((it) => it.afterZxid ?? []);
   const point = [...restores, ...changes].sort(compareInt64).findLast((it) => {
-    const names = ownersUpTo(it, manifest).at(-1)?.names ?? [];
+    const holders = owners.filter((owner) => hasHeld(it, owners, owner));
+    const isUnknown =
+      owners[0]?.afterZxid !== null && compareInt64(it, owners[0]?.afterZxid ?? it) <= 0;
     return (
-      (names.length === 0 || names.some((name) => standing.names.includes(name))) &&
+      (isUnknown || holders.some((owner) => isNamed(owner, standing))) &&
       isOfGeneration(survey, it.hi) &&
       pieceOf(manifest, it) !== null &&
       compareInt64(it, newestZxid(manifest)!) < 0
@@ -75,9 +78,15 @@ async function findHandover(
   return files.some((it) => it.kind !== 'dropped' && equalInt64(it.lastZxid, point)) ? point : null;
 }
 
-/** Returns the owners up to the one that has stored `zxid`; none if that is not known. */
-function ownersUpTo(zxid: Zxid, { owners }: BackupManifest): readonly BackupOwner[] {
-  return owners.filter(({ afterZxid }) => afterZxid === null || compareInt64(afterZxid, zxid) < 0);
+/** Returns whether the backup ended at `zxid` at some time while it had this owner. */
+function hasHeld(zxid: Zxid, owners: readonly BackupOwner[], owner: BackupOwner): boolean {
+  const until = owners[owners.indexOf(owner) + 1]?.afterZxid ?? zxid;
+  return compareInt64(owner.afterZxid ?? zxid, zxid) <= 0 && compareInt64(zxid, until) <= 0;
+}
+
+/** An owner whose names are not known can be any claimant. */
+function isNamed({ names }: BackupOwner, claimant: Standing): boolean {
+  return names.length === 0 || names.some((name) => claimant.names.includes(name));
 }
 
 /** Ends the manifest at `point`, in memory. */

@@ -151,6 +151,22 @@ export function byZxid(a: BackupFile, b: BackupFile): number {
   return compareInt64(a.firstZxid, b.firstZxid) || (a.name < b.name ? -1 : 1);
 }
 
+/** Returns a line for each generation that a new owner has begun. */
+export function handoversText({ owners, pieces }: BackupManifest): string[] {
+  return generationEnds(pieces).flatMap((end) => {
+    const owner = owners.slice(1).findLast((it) => it.afterZxid && equalInt64(it.afterZxid, end));
+    if (owner === undefined) return [];
+    return `${owner.names.join(', ')} has continued the backup after zxid ${zxidToString(end)}; if that was a rehearsal, restore with --to ${zxidToString(end)}`;
+  });
+}
+
+/** Returns the last zxid of each generation that another one has followed. */
+export function generationEnds(pieces: readonly BackupPiece[]): Zxid[] {
+  return pieces
+    .filter(({ generation }, at) => generation < (pieces[at + 1]?.generation ?? 0))
+    .map(({ toZxid }) => toZxid);
+}
+
 /** Returns a line for each piece of history. */
 export function piecesText({ pieces }: BackupManifest): string[] {
   const loneCount = pieces.filter((it) => equalInt64(it.fromZxid, it.toZxid)).length;

@@ -149,6 +149,6 @@ export function holderOf(record: Buffer): string | null {
 export function otherWriter({ name }: BackupStore, host: string | null): BackupError {
   return new BackupError(
     'OTHER_WRITER',
-    `${name} is in use by another okapi backup${host === null ? '' : `, on ${host}`}; stop that job, or name another destination`,
+    `${name} is in use by another okapi backup${host === null ? '' : `, on ${host}`}; name another destination, or stop that job if this one replaces it`,
   );
 }

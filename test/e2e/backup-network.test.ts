@@ -244,6 +244,8 @@ test('a rehearsal needs --take-over, and so does production to get its backup ba
   ends.push(() => rehearsal.stop());
   await create('/only-a-test', rehearsal);
   await insist(rehearsal, new RegExp(`it belongs to .*:${production.port}, `));
+  const warning = new RegExp(`:${rehearsal.port} has continued .* restore with --to 0x`);
+  assert.match(await okapiOutput(['restore', at('backup'), at('wrong')]), warning);
   await create('/later', production);
   await insist(production, new RegExp(`:${rehearsal.port} has continued it`));
   await okapiOutput(['restore', at('backup'), at('restored')]);

@@ -1,6 +1,11 @@
 import type { BackupRun } from '../../../backup/backup-job.ts';
 import type { Verification } from '../../../backup/read/verify-backup.ts';
-import { fileCount, newestZxid, piecesText } from '../../../backup/store/manifest.ts';
+import {
+  fileCount,
+  handoversText,
+  newestZxid,
+  piecesText,
+} from '../../../backup/store/manifest.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -50,6 +55,7 @@ export function verificationLines({ manifest, files, problems }: Verification): 
     ...fittedTable([['file', 'size', 'first', 'last'], ...rows], { right: [1] }),
     '',
     ...piecesText(manifest),
+    ...handoversText(manifest),
     ...(problems.length === 0 ? [] : ['', 'problems:', ...problems.map((it) => `  ${it}`)]),
     '',
     `${toPlural(files.length, 'file')}: ${verdict}`,

@@ -1,7 +1,12 @@
 import { type BackupReader, readBackup } from '../../../backup/read/backup-reader.ts';
 import { openTimelineAround } from '../../../backup/read/backup-timeline.ts';
 import { loadState } from '../../../backup/read/load-state.ts';
-import { type BackupManifest, highestEpoch, pieceOf } from '../../../backup/store/manifest.ts';
+import {
+  type BackupManifest,
+  handoversText,
+  highestEpoch,
+  pieceOf,
+} from '../../../backup/store/manifest.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
@@ -92,11 +97,12 @@ export async function fromBackup(
   const zxid = point.zxid!;
   const tree = treeOptionsOf({ config: null }, ports);
   const state = await loadState(reader, { zxid, tree, allowsDropped }, ports);
+  const handovers = target.kind === 'newest' ? handoversText(manifest) : [];
   return {
     ...state,
     tree,
     origin: originText({ ...state, mayLackLogs: false }),
-    notes: [...point.notes, ...doubtsOf(manifest, target, zxid)],
+    notes: [...point.notes, ...handovers, ...doubtsOf(manifest, target, zxid)],
     epochs: manifest.epochs,
     highestEpoch: highestEpoch(manifest),
     newestMs: manifest.files.at(-1)?.copiedMs ?? null,

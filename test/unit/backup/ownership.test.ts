@@ -49,7 +49,7 @@ for (const [mode, options] of Object.entries(MODES)) {
       const belongs = /it belongs to zk, .* add --take-over 0x10000000a$/;
       await assertRefused(site, copy, by('test'), belongs);
       await assertRefused(site, copy.write(3), by('test'), belongs);
-      await assertRefused(site, copy, by('test', { hi: 1, lo: 9 }), belongs);
+      await assertRefused(site, copy, by('test', { hi: 1, lo: 9 }), /not end at 0x100000009;/);
 
       const { notes } = await site.backUp(copy, by('test', handover));
       assert.match(notes.join(), /has passed from zk to test/);
@@ -127,6 +127,15 @@ test('only an earlier owner takes a backup back, also while it is idle', async (
     assert.deepEqual(manifest.owners, [{ names: ['zk'], afterZxid: null }]);
     await site.assertSound(production);
   }
+});
+
+test('an owner that was renamed while idle takes its backup back from a copy with that name', async () => {
+  const [site, production] = [new Site(), new Member().write(10)];
+  for (const name of ['zk', 'prod']) await site.backUp(production, as(name));
+  const copy = (await restored(site)).write(1);
+  await site.backUp(copy, as('prod'));
+  await site.backUp(production.write(1), as('prod', copy.last));
+  await site.assertSound(production);
 });
 
 test('the id of the first epoch after a restore does not identify the owner', async () => {

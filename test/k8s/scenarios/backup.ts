@@ -110,16 +110,17 @@ export function continuousBackup(stage: Stage): Promise<void> {
   });
 }
 
-/** Deletes the release with the volumes of its members, and installs it again. */
+/** Follows "Restoring" in docs/helm.md. No client remains, so it omits the session timeout. */
 async function reinstall(
   { namespace, release, writer }: Stage,
   version: Version,
   settings: readonly string[],
 ): Promise<void> {
   await writer.stop();
-  await release.uninstall();
+  await namespace.helm(['uninstall', NAME]);
   const labels = `app.kubernetes.io/instance=${NAME},app.kubernetes.io/name=okapi`;
-  await namespace.kubectl(['delete', 'pvc', '-l', labels]);
+  await namespace.kubectl(['delete', 'pod,pvc', '-l', labels]);
+  assert.deepEqual(await release.members(), []);
   await release.install(version, ...settings);
   await writer.start();
 }

@@ -87,6 +87,9 @@ backup:
   maxAge: 0
   # An S3 URL such as s3://bucket/prod, instead of a claim.
   url: ""
+  # Takes over a backup that has another owner: the zxid from the job's refusal, in quotes, such as
+  # "0x100000005". It has no effect once the backup has advanced.
+  takeOver: ""
   # Default: a new claim <name>-backup, which is kept when the release is uninstalled.
   existingClaim: ""
   size: 10Gi

@@ -58,7 +58,7 @@ async function runJob(container: Manifest, place: JobPlace) {
   const { exitCode, stdout, stderr } = await runProgram({
     command: 'bash',
     args: ['-c', program + adapted(script), 'job', ...command, ...args.map(adapted)],
-    env: Object.fromEntries(env.map((it: Manifest) => [it.name, adapted(it.value)])),
+    env: Object.fromEntries(env.map((it: Manifest) => [it.name, adapted(it.value ?? '')])),
     timeoutMs: 60_000,
   });
   return exitCode === 0 ? stdout : `failed: ${stderr}`;

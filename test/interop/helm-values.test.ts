@@ -181,6 +181,32 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     }
   });
 
+  test('the owner of a backup is the namespace of its pod and the name of the ensemble', async () => {
+    for (const backup of [ON, { ...ON, every: 5, url: 's3://a' }]) {
+      const { all } = await render({ backup, fullnameOverride: 'zk' });
+      const [{ env, args }] = podsOf(all.filter((it) => /CronJob|Deployment/.test(it.kind)))[0].spec
+        .containers;
+      // Kubernetes expands only variables that are defined earlier.
+      assert.deepEqual(env, [
+        {
+          name: 'OKAPI_POD_NAMESPACE',
+          valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } },
+        },
+        { name: 'OKAPI_BACKUP_OWNER', value: '$(OKAPI_POD_NAMESPACE)/zk' },
+      ]);
+      assert.doesNotMatch(args.join(), /take-over/);
+    }
+  });
+
+  test('backup.takeOver reaches the command as text, and a number is refused', async () => {
+    const { named } = await render('backup.enabled=true,backup.takeOver=0x100000005');
+    const [{ args }] = podsOf([named('CronJob', 'zookeeper-backup')])[0].spec.containers;
+    assert.ok(args.includes('--take-over=0x100000005'), args.join());
+    for (const takeOver of [0x100000005, 'yes']) {
+      assert.match((await helm({ backup: { ...ON, takeOver } })).stderr, /backup.takeOver/);
+    }
+  });
+
   test('no default makes a request exceed its limit', async () => {
     const larger = await render('resources.requests.memory=1.25Gi,resources.limits.cpu=1');
     assert.deepEqual(larger.container.resources, {

@@ -20,6 +20,9 @@ spec:
         - --server={{ include "okapi.memberAddresses" $v }}
         - --client-configuration=/client/client.cfg
         - --token-file=/secrets/token/{{ $v.token.key }}
+        {{- with $backup.takeOver }}
+        - --take-over={{ . }}
+        {{- end }}
         - --keep={{ int $backup.keep }}
         {{- with $backup.keepDays }}
         - --keep-days={{ int . }}
@@ -34,9 +37,7 @@ spec:
         {{- else if not $backup.every }}
         - --max-age={{ include "okapi.interval" $backup.schedule | mul 2 }}
         {{- end }}
-      {{- if $backup.url }}
-      {{- include "okapi.s3Fields" $v.s3 | nindent 6 }}
-      {{- end }}
+      {{- include "okapi.backupVariables" $v | nindent 6 }}
       resources: {{ toJson $v.jobResources }}
       terminationMessagePolicy: FallbackToLogsOnError
       volumeMounts:
@@ -52,6 +53,14 @@ spec:
     - name: backup
       persistentVolumeClaim: { claimName: {{ quote $claim }} }
     {{- end }}
+{{- end }}
+
+{{- /* The default owner of a backup is the members' address, which is the same in every namespace. */}}
+{{- define "okapi.backupVariables" -}}
+{{- $fields := empty .backup.url | ternary (dict "env" list) (include "okapi.s3Fields" .s3 | fromYaml) }}
+{{- $namespace := dict "name" "OKAPI_POD_NAMESPACE" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.namespace")) }}
+{{- $owner := dict "name" "OKAPI_BACKUP_OWNER" "value" (print "$(OKAPI_POD_NAMESPACE)/" .name) }}
+{{- set $fields "env" (concat $fields.env (list $namespace $owner)) | toYaml }}
 {{- end }}
 
 {{- /*

@@ -107,6 +107,11 @@ restore:
   # A zxid or a time, in quotes: "0x10000a3b", "2026-03-01T12:00:00Z". Default: the newest state.
   to: ""
 
+recovery:
+  # After permanent quorum loss: the surviving member, such as zookeeper-1. While this is set, that
+  # pod runs no server, so that you can run `okapi recover` in it.
+  pod: ""
+
 # Access to backup.url and restore.url.
 s3:
   # Name of a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without one, the pods use the

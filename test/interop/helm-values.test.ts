@@ -207,6 +207,29 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     }
   });
 
+  test('recovery.pod keeps the configuration, and omits the probes that would kill its pod', async () => {
+    const { startupProbe, livenessProbe, ...usual } = (await render({})).container;
+    const { command, args, ...rest } = (await render('recovery.pod=zookeeper-1')).container;
+    assert.ok(startupProbe && livenessProbe && command);
+    assert.deepEqual(
+      { ...rest, env: rest.env.filter((it: Manifest) => it.name !== 'TMPDIR') },
+      usual,
+    );
+    assert.match(args[0], /^\[ "\$HOSTNAME" = zookeeper-1 \] \|\| exec zkServer.sh/);
+  });
+
+  test('refuses a recovery that could lose the data of the survivor', async () => {
+    for (const [values, refusal] of [
+      ['replicaCount=1', /not a member; set recovery.pod to one of zookeeper-0,/],
+      ['persistence.enabled=false', /would lose its data/],
+      ['staticMembers=true', /remove staticMembers=true until/],
+      ['config.reconfigEnabled=true', /remove reconfigEnabled=true until/],
+      ['restore.claim=a', /remove the values of restore/],
+    ] as const) {
+      assert.match((await helm(`recovery.pod=zookeeper-1,${values}`)).stderr, refusal);
+    }
+  });
+
   test('no default makes a request exceed its limit', async () => {
     const larger = await render('resources.requests.memory=1.25Gi,resources.limits.cpu=1');
     assert.deepEqual(larger.container.resources, {
@@ -319,7 +342,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const schema = JSON.parse(await readFile(`${DEPLOY}/helm/values.schema.json`, 'utf8'));
     // Other names, and values that exclude others.
     const apart =
-      /^\.(global|auth|s3|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|tls.(?!certManager).*)$/;
+      /^\.(global|auth|s3|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|recovery|image.digest|logLevel|tls.(?!certManager).*)$/;
     const marks = new Map<string, string>();
     const fill = (node: Manifest, at: string, given: Manifest): unknown => {
       const kind = node.$ref?.split('/').at(-1) ?? node.type;

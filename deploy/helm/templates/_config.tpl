@@ -68,6 +68,8 @@ standaloneEnabled: false
 {{- $_ := set $config "SERVER_JVMFLAGS" (print "-Djava.security.auth.login.config=/secrets/jaas/" .jaas.key) }}
 {{- end }}
 {{- if not .staticBy }}{{ $_ := set $config "ZOO_CFG_electionAlg" (include "okapi.imageMark" .) }}{{ end }}
+{{- /* `okapi recover` reads the checkpoint through a temporary directory, and /tmp is read-only. */}}
+{{- if .recovery.pod }}{{ $_ := set $config "TMPDIR" "/conf" }}{{ end }}
 {{- $hasOwnLines := false }}
 {{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
 {{- $variables := concat .extraEnvVars (.env | default list) }}

@@ -48,3 +48,29 @@
     - { name: data, mountPath: /data }
     {{- include "okapi.apiMount" . | nindent 4 }}
 {{- end }}
+
+{{- /*
+The command of the members while `recovery.pod` is set. That pod runs no server, so that the operator
+can run `okapi recover` in it. The chart never does: a value that is left set would repeat it.
+*/}}
+{{- define "okapi.recoveryCommand" -}}
+{{- $pods := list }}
+{{- range until (int .replicaCount) }}{{ $pods = append $pods (printf "%s-%d" $.name .) }}{{ end }}
+{{- if not (has .recovery.pod $pods) }}
+{{- fail (printf "cannot recover on %s: it is not a member; set recovery.pod to one of %s, or correct replicaCount" .recovery.pod (join ", " $pods)) }}
+{{- else if not .persistence.enabled }}
+{{- fail "cannot recover with persistence.enabled=false: the survivor would lose its data when its pod is replaced; restore a backup" }}
+{{- else if .staticBy }}
+{{- fail (printf "cannot recover with static members: the emptied ones could start an ensemble of their own; remove %s until all members are ready again, or restore a backup" .staticBy) }}
+{{- else if .restore.source }}
+{{- fail "cannot recover during a restore: emptied members would wait for the backup; remove the values of restore" }}
+{{- end -}}
+command: [bash, -c]
+args:
+  - |
+    [ "$HOSTNAME" = {{ .recovery.pod }} ] || exec zkServer.sh start-foreground
+    okapi container-start --prepare || exit
+    echo 'not starting the server: recovery.pod is set; see "Recovering from quorum loss" in docs/helm.md'
+    trap 'exit 0' TERM
+    sleep infinity & wait
+{{- end }}

@@ -42,6 +42,9 @@ spec:
       containers:
         - name: okapi
           {{- include "okapi.containerFields" $v | nindent 10 }}
+          {{- if $v.recovery.pod }}
+          {{- include "okapi.recoveryCommand" $v | nindent 10 }}
+          {{- end }}
           env:
             {{- include "okapi.variables" $v | nindent 12 }}
             {{- with $v.extraEnvVars }}
@@ -69,7 +72,8 @@ spec:
             - { name: quorum, containerPort: 2888 }
             - { name: election, containerPort: 3888 }
           {{- range $probe, $path := dict "startupProbe" "/livez" "livenessProbe" "/livez" "readinessProbe" "/readyz" }}
-          {{- if (get $v $probe).enabled }}
+          {{- /* The other probes would kill the pod that has no server. */}}
+          {{- if and (get $v $probe).enabled (or (not $v.recovery.pod) (eq $probe "readinessProbe")) }}
           {{ $probe }}:
             httpGet: { path: {{ $path }}, port: {{ ternary "client" "metrics" $v.hasPlainPort }} }
             {{- omit (get $v $probe) "enabled" | toYaml | nindent 12 }}

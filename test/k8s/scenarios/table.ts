@@ -5,6 +5,7 @@ import { renamedDependency } from './dependency.ts';
 import { deleteLeader, deleteVolume, evict } from './disruptions.ts';
 import { anyUser, install } from './install.ts';
 import { loseClaims } from './lost-claims.ts';
+import { recoverDeclared, recoverStatic } from './recover.ts';
 import { killDuringChange, reverseChange, scale, scaleDown, scaleThrough } from './scale.ts';
 import { changeSetting, upgradeAndGrow, upgradeStandalone, upgradeThree } from './upgrade.ts';
 
@@ -39,5 +40,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'backup-old', play: datedBackups },
   { name: 'backup-s3', play: continuousBackup, hasTls: true },
   { name: 'lost-claims', play: loseClaims },
+  { name: 'recover', play: recoverDeclared },
+  { name: 'recover-static', play: recoverStatic, hasTls: true },
   { name: 'any-user', play: anyUser, hasTls: true },
 ];

@@ -56,6 +56,15 @@ export class Release {
     await this.#namespace.helm([...upgrade, ...this.#arguments(version, settings)]);
   }
 
+  /** Does not wait for the pods. */
+  async beginUpgrade(version: Version, ...settings: readonly string[]): Promise<void> {
+    await this.#namespace.helm([
+      'upgrade',
+      '--reuse-values',
+      ...this.#arguments(version, settings),
+    ]);
+  }
+
   async scale(size: number): Promise<void> {
     await this.#namespace.kubectl(['scale', `statefulset/${NAME}`, `--replicas=${size}`]);
   }

@@ -7,7 +7,13 @@ import { anyUser, install } from './install.ts';
 import { loseClaims } from './lost-claims.ts';
 import { recoverDeclared, recoverStatic } from './recover.ts';
 import { killDuringChange, reverseChange, scale, scaleDown, scaleThrough } from './scale.ts';
-import { changeSetting, upgradeAndGrow, upgradeStandalone, upgradeThree } from './upgrade.ts';
+import {
+  changeSetting,
+  unpublish,
+  upgradeAndGrow,
+  upgradeStandalone,
+  upgradeThree,
+} from './upgrade.ts';
 
 /** These run without and with TLS. */
 const PLAYS = Object.entries<Scenario['play']>({
@@ -19,7 +25,7 @@ const PLAYS = Object.entries<Scenario['play']>({
   backup: backUpAndRestore,
 });
 
-const { v2, v3 } = OLD_CHARTS;
+const { v2, v3, v4 } = OLD_CHARTS;
 
 export const SCENARIOS: readonly Scenario[] = [
   ...PLAYS.map(([name, play]) => ({ name, play })),
@@ -33,6 +39,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'setting', play: changeSetting, hasTls: true },
   { name: 'upgrade-v2', play: (stage) => upgradeThree(stage, v2) },
   { name: 'upgrade-v3', play: (stage) => upgradeThree(stage, v3), hasTls: true },
+  { name: 'upgrade-v4', play: (stage) => unpublish(stage, v4) },
   { name: 'standalone-v2', play: (stage) => upgradeStandalone(stage, v2), hasTls: true },
   { name: 'standalone-v3', play: (stage) => upgradeStandalone(stage, v3) },
   { name: 'standalone-grow', play: (stage) => upgradeAndGrow(stage, v3), isRendered: true },

@@ -31,6 +31,27 @@ export async function upgradeThree(stage: Stage, commit: string): Promise<void> 
   await roll(stage, 'roll back to the earlier chart', rollBack, { to: old });
 }
 
+/** Curator keeps the last client addresses that it has seen, so they must be all or none. */
+export async function unpublish(stage: Stage, commit: string): Promise<void> {
+  const { namespace, release, writer, current } = stage;
+  const old = await stage.loadRelease(commit);
+  const checkPublished = async (count: number): Promise<void> => {
+    const counts = await writer.publishedCounts();
+    const isAllOrNone = counts.every((it) => it === 0 || it === 3);
+    assert(isAllOrNone && counts.at(-1) === count, `the client has seen ${counts} addresses`);
+  };
+  await stage.install(old);
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
+  await checkPublished(0);
+  // A leader of 0.4.0 would publish the addresses one by one, so the image goes back last.
+  await roll(stage, 'return to the earlier chart', () =>
+    release.upgrade({ ...old, tag: current.tag }),
+  );
+  const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
+  await roll(stage, 'roll back to the earlier image', rollBack, { to: old });
+  await checkPublished(3);
+}
+
 export async function upgradeStandalone(stage: Stage, commit: string): Promise<void> {
   const { release, current } = stage;
   await stage.install(await stage.loadRelease(commit), { size: 1, isStandalone: true });

@@ -130,6 +130,7 @@ spec:
                 server.7=zookeeper-6.zookeeper-members:2888:3888
                 server.8=zookeeper-7.zookeeper-members:2888:3888
                 server.9=zookeeper-8.zookeeper-members:2888:3888
+            - { name: ZOO_CFG_clientPort, value: "2181" }
             - { name: ZOO_CFG_declaredSize, value: statefulset/zookeeper }
             # An earlier image would count nine voters. It refuses this value.
             - { name: ZOO_CFG_electionAlg, value: needs-an-image-with-declaredSize }

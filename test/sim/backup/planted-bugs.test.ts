@@ -62,7 +62,7 @@ const BUGS: readonly PlantedBug[] = [
   {
     what: 'a truncation ends the backup',
     property: 'BackupFollows',
-    first: 19,
+    first: 24,
     profile: { faults: ['lost write'], faultMs: 500, thinkMs: 100, everyMs: 200, store: 'folder' },
     plant: (mock) =>
       mock.method(

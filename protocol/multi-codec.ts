@@ -36,6 +36,20 @@ export type MultiRequest =
  */
 export const OPS_PER_STEP = 500;
 
+/** Before each operation: int type, boolean done, int err. */
+export const MULTI_HEADER_BYTES = 9;
+
+/** The reads of ClickHouse's multiRead, with the length of each request after its path. */
+export const READ_TAIL_BYTES: ReadonlyMap<number, number> = new Map([
+  [OpCode.exists, 1],
+  [OpCode.getData, 1],
+  [OpCode.getChildren, 1],
+  [OpCode.getChildren2, 1],
+  [OpCode.filteredList, 2],
+  [OpCode.listWithStatAndData, 4],
+  [OpCode.listRecursive, 4],
+]);
+
 /** A multi that can be decoded but is invalid; the whole request is malformed. */
 export class MultiRequestError extends Error {
   override readonly name = 'MultiRequestError';

@@ -43,6 +43,10 @@ export interface Transport {
    * also after a failure, and possibly from within this call.
    */
   write(bytes: Buffer, done: () => void): void;
+  /** Most bytes of unfinished writes of which it holds a copy. Absent if it copies none. */
+  readonly windowBytes?: number;
+  /** Tells whether output waits for `write`, so that a socket thread must not answer reads. */
+  setBehind?(isBehind: boolean): void;
   /** Stops and resumes the delivery of received bytes; some may still arrive after `pause`. */
   pause(): void;
   resume(): void;

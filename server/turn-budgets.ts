@@ -35,6 +35,8 @@ export const TurnBudget = {
 
   /** Time after which output is sent although the turn has not ended. */
   OUTPUT_DELAY_MS: 5,
+  /** Bytes of long replies that are written in a turn. The last one can exceed them. */
+  LONG_REPLY_BYTES: 4_194_304,
   /** Connections that get their watch events in a turn. */
   WATCHERS: 256,
   /** Bytes of a snapshot that are sent to a learner in a turn. */

@@ -32,13 +32,14 @@ import { OPERATIONS } from '../request/table.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
 import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
+import { ConnectionOutput, type OutputOwner } from './connection-output.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
-import { LateReplies } from './late-replies.ts';
+import { type Holder, type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
+import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
-import { ReplyOutput, type SlabPool } from './reply-output.ts';
-import type { RequestBudget, Sender } from './request-budget.ts';
+import { LONG_OUTPUT_BYTES, type ReplyOutput } from './reply-output.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
@@ -57,9 +58,6 @@ const WAITING_REASONS =
   PauseReason.WINDOW;
 
 const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
-
-/** Length from which replies are not kept until the end of the turn, in bytes. */
-const LONG_OUTPUT_BYTES = 64 << 10;
 
 /** Time for which a request that is too long may take to show its operation and path, in ms. */
 const HEAD_WAIT_MS = 500;
@@ -105,7 +103,9 @@ export interface ConnectionHost {
    * later.
    */
   admit(connection: ClientConnection, frames: FrameReader): boolean;
-  readonly budget: Pick<RequestBudget, 'reserve' | 'release'>;
+  readonly budget: MemoryBudget;
+  /** Estimates the length of the reply to the next request, which has arrived as a whole. */
+  replyBytesOf(connection: ClientConnection, frames: FrameReader): number;
   /**
    * Processes one request: `buffer[start, end)`, which starts with the header. The bytes do not
    * change until `releaseRequest`.
@@ -136,18 +136,6 @@ export interface ConnectionHost {
   closed(connection: ClientConnection): void;
 }
 
-export type ConnectionLimits = {
-  /** `jute.maxbuffer`: length of the longest frame that is accepted. */
-  readonly maxFrameBytes: number;
-  /**
-   * Number of unsent bytes above which the server does not read from the client until the client
-   * has received some.
-   */
-  readonly outputHighWaterBytes: number;
-  /** Number of unsent bytes above which the client is disconnected. */
-  readonly outputLimitBytes: number;
-};
-
 /** Objects that all connections of a server share. */
 export type ConnectionContext = {
   readonly host: ConnectionHost;
@@ -156,12 +144,13 @@ export type ConnectionContext = {
     onHandshake(connection: ClientConnection): void;
     onReleased(connection: ClientConnection): void;
   };
-  readonly limits: ConnectionLimits;
+  /** `jute.maxbuffer`: length of the longest frame that is accepted. */
+  readonly maxFrameBytes: number;
   readonly clock: Clock;
   readonly log: Log;
   readonly warnOfRefusal: WarnOfRefusal;
   readonly shares: ShareScheduler;
-  readonly slabs: SlabPool;
+  readonly outputPool: OutputPool;
   /** Memory for long requests. */
   readonly requestBuffers: BufferPool;
   readonly events: EventEncoder;
@@ -175,27 +164,34 @@ export type ConnectionContext = {
  * belongs to the transport.
  */
 export class ClientConnection
-  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring, OutputMarks, Sender
+  implements
+    TransportHandler,
+    InputOwner,
+    OutputOwner,
+    Watcher,
+    SessionConnection,
+    Expiring,
+    OutputMarks,
+    Holder
 {
   readonly transport: Transport;
   readonly stats: ConnectionStats;
   readonly #context: ConnectionContext;
   readonly #input: RequestInput;
-  readonly #output: ReplyOutput;
-  /** Null until the first of them. */
-  #lateReplies: LateReplies | null = null;
+  readonly output: ConnectionOutput;
+  readonly #frames: ReplyOutput;
   /** Runs while a closed connection still sends its late replies. */
   #lingering: Timer | null = null;
   #state: State = 'new';
+  /** Whether the budget has destroyed the transport, and the connection is about to close. */
+  #isDropped = false;
   /**
-   * What the connection has a place in the budget for: a long request, or the late reply to one.
+   * What the connection has or awaits a reservation for: a long request, the reply to the next
+   * request, or a request whose late reply is being written.
    */
-  #reservedFor: 'nothing' | 'request' | 'reply' = 'nothing';
-  /** As in Sender. */
+  #reservedFor: 'nothing' | 'request' | 'reply' | 'late reply' = 'nothing';
+  /** As in Holder. */
   movedBytes = 0;
-  #unsentBytes = 0;
-  /** Length of the longest frame that is not sent yet. */
-  #longestUnsentBytes = 0;
   /**
    * Whether the client's ConnectRequest contained the readOnly byte, so that the response must
    * contain it too.
@@ -255,9 +251,9 @@ export class ClientConnection
   constructor(transport: Transport, context: ConnectionContext, handshakeTimeoutMs: number) {
     this.transport = transport;
     this.#context = context;
-    const { clock, shares, limits } = context;
-    this.#input = new RequestInput(this, clock, shares, limits.maxFrameBytes);
-    this.#output = new ReplyOutput(context.slabs);
+    this.#input = new RequestInput(this, context.clock, context.shares, context.maxFrameBytes);
+    this.output = new ConnectionOutput(this, context.outputPool, context.host.budget);
+    this.#frames = this.output.frames;
     this.idleTimeoutMs = handshakeTimeoutMs;
     const { remoteAddress, tls } = transport;
     this.ids = transport.ids ?? context.access.initialIds(remoteAddress, tls?.certificate ?? null);
@@ -302,16 +298,11 @@ export class ClientConnection
 
   /** Offset of the type in the frame of a request. */
   get typeOffset(): number {
-    return this.#output.wideXids === null ? 8 : 8 + WIDE_XID_EXTRA_BYTES;
+    return this.#frames.wideXids === null ? 8 : 8 + WIDE_XID_EXTRA_BYTES;
   }
 
   get awaitsShare(): boolean {
     return this.#input.awaitsShare;
-  }
-
-  /** Whether a reply takes further turns. All output after it waits. */
-  get hasLateReply(): boolean {
-    return this.#lateReplies?.isEmpty === false;
   }
 
   /** As in SessionConnection; false if the client does not read its replies. */
@@ -319,19 +310,19 @@ export class ClientConnection
     return this.isHeldBack || (!this.queue.isEmpty && this.#readsReplies);
   }
 
-  /** As in Sender. */
+  /** As in Holder. */
   get isHeldBack(): boolean {
     return this.#readsReplies && this.#input.isPausedFor(WAITING_REASONS);
   }
 
   get #readsReplies(): boolean {
     if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
-    return !this.hasLateReply || this.#unsentBytes === 0;
+    return !this.output.hasLateReply || !this.output.isSending;
   }
 
-  /** Size of the replies that were written and are not sent yet, in bytes. */
-  get unsentBytes(): number {
-    return this.#unsentBytes + this.#output.bytes;
+  /** As in Holder. */
+  get owedBytes(): number {
+    return this.output.unsentBytes + this.output.expectedBytes + this.queue.replyBytes;
   }
 
   onData(chunk: Buffer): void {
@@ -360,24 +351,26 @@ export class ClientConnection
   mayRead(aclId: number): boolean {
     const { host, access } = this.#context;
     // Socket threads know only ordinary headers.
-    const isOrdinary = this.#state === 'open' && this.#output.wideXids === null;
+    const isOrdinary = this.#state === 'open' && this.#frames.wideXids === null;
     const acl = isOrdinary ? host.sharedAcl(this, aclId) : null;
     return acl !== null && access.permits(acl, Permission.READ, this.ids);
   }
 
   onClose(): void {
-    this.#dropLateReplies();
+    this.#lingering?.cancel();
     this.processRest();
     if (this.#state !== 'closed') {
       this.#context.metrics.connectionDropCount.add(1);
       this.endReason = 'closed by the client';
       this.#closeState();
     }
+    this.output.end();
     this.#context.listener.onReleased(this);
   }
 
   onHandedOver(): void {
     if (this.#state !== 'closed') this.#closeState();
+    this.output.end();
     this.#context.listener.onReleased(this);
   }
 
@@ -410,75 +403,76 @@ export class ClientConnection
 
   /** Starts a reply and returns the writer for its body. `endReply` must follow. */
   beginReply(xid: number, zxid: Int64): ReturnType<ReplyOutput['begin']> {
-    return this.#output.begin(xid, zxid);
+    return this.#frames.begin(xid, zxid);
   }
 
   /** Completes the reply, which is sent at the end of the turn. */
   endReply(err: number): void {
-    this.#replied(this.#output.end(err));
+    this.#replied(this.#frames.end(err));
   }
 
   /** As `endReply`, for multiRead, whose reply has a body even with an error. */
   endReplyWithBody(err: number): void {
-    this.#replied(this.#output.endWithBody(err));
+    this.#replied(this.#frames.endWithBody(err));
   }
 
   /** Sends a reply without a body. */
   reply(xid: number, zxid: Int64, err: number): void {
-    this.#output.begin(xid, zxid);
+    this.#frames.begin(xid, zxid);
     this.endReply(err);
   }
 
   /** As in Requester. */
   replyLater(xid: number, zxid: Int64, reply: LateReply): void {
-    this.#lateReplies ??= new LateReplies(
-      {
-        send: (bytes, done) => this.#sendLate(bytes, done),
-        onWritten: (frameBytes) => this.#sent(frameBytes),
-        onCaughtUp: () => this.#onCaughtUp(),
-      },
-      this.#output,
-      this.#context.clock,
-    );
     this.pauseFor(PauseReason.LATE_REPLY);
-    this.#lateReplies.add(xid, zxid, reply);
+    this.output.addLate(xid, zxid, reply);
+    this.#context.host.output.onReply(this);
   }
 
-  #sendLate(bytes: Buffer, done: () => void): void {
-    this.#write(bytes, () => {
-      // The client's pings wait unread, but it is alive as long as it receives.
-      this.heardMs = this.#context.clock.monotonicMs();
-      if (this.#state === 'open') this.#context.host.requestDeferred(this);
-      done();
-    });
-  }
-
-  #onCaughtUp(): void {
-    if (this.#state !== 'closed') {
-      if (this.#reservedFor === 'reply') this.#release();
-      this.#context.host.output.onReply(this);
-      this.resumeFor(PauseReason.LATE_REPLY);
+  /** As in OutputOwner, like the next two. */
+  onLateReply(frameBytes: number): void {
+    this.#written(frameBytes);
+    if (this.#state === 'closed') {
+      this.output.flush();
+      if (!this.output.hasLateReply) this.#endTransport();
       return;
     }
-    this.#dropLateReplies();
-    this.#write(this.#output.take(), null);
-    this.transport.end(!this.hasClosedSession);
+    this.#context.host.output.onReply(this);
+    if (this.output.hasLateReply) return;
+    if (this.#reservedFor === 'late reply') this.#release();
+    this.resumeFor(PauseReason.LATE_REPLY);
   }
 
-  #dropLateReplies(): void {
-    this.#lateReplies?.cancel();
+  onSent(bytes: number): void {
+    if (!this.isPaused || this.#state !== 'open') return;
+    this.movedBytes += bytes;
+    if (!this.#input.isPausedFor(PauseReason.BACKLOG | PauseReason.LATE_REPLY)) return;
+    // The client's pings wait unread, but it is alive as long as it receives.
+    this.heardMs = this.#context.clock.monotonicMs();
+    this.#context.host.requestDeferred(this);
+    if (this.output.hasRoom) this.resumeFor(PauseReason.BACKLOG);
+  }
+
+  onDropped(unsentBytes: number): void {
     this.#lingering?.cancel();
+    this.transport.destroy();
+    if (this.#state === 'closed') return;
+    this.#logSlowReader(unsentBytes);
+    this.#isDropped = true;
+    this.stopReading();
+    // Not now: a transaction may be half applied, and closing can resume other connections.
+    this.#context.clock.afterTurn(() => this.destroy());
   }
 
   onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
     if (this.#state === 'closed') return;
     if (acl !== null && !this.#context.access.permits(acl, Permission.READ, this.ids)) return;
     const frame = this.#context.events.encode(type, path, zxid);
-    this.#output.writeShared(frame);
-    const bytes = frame.length - 4;
+    this.#frames.writeEvent(frame);
+    const bytes = frame.end - frame.start - 4;
     this.#context.metrics.watchBytes.add(bytes);
     this.#context.host.output.onEvent(this);
-    this.#sent(bytes);
+    this.#written(bytes);
   }
 
   /** Replies to the handshake after the session was confirmed, and resumes reading. */
@@ -520,24 +514,32 @@ export class ClientConnection
 
   /** Sends the pending output and closes the connection. Nothing more is read. */
   closeAfterReplies(): void {
+    if (this.#isDropped) this.destroy();
     if (this.#state === 'closed') return;
+    const { output } = this;
     const discardsEvents = this.session !== null && this.#context.host.defersEvents;
-    if (this.hasLateReply && !discardsEvents) {
+    // Sending must not resume it.
+    if (this.isPaused) this.stopReading();
+    if (!discardsEvents) output.flush();
+    if (output.hasLateReply && !discardsEvents) {
       this.#lingering = this.#context.clock.setTimer(LINGER_MS, () => {
-        this.#dropLateReplies();
+        output.discard();
         this.transport.destroy();
       });
-    } else {
-      if (discardsEvents) this.#output.release(this.#output.take());
-      else this.flush();
-      this.transport.end(!this.hasClosedSession);
-    }
+    } else this.#endTransport();
     this.#closeState();
+  }
+
+  #endTransport(): void {
+    this.#lingering?.cancel();
+    this.output.end();
+    this.transport.end(!this.hasClosedSession);
   }
 
   /** Closes the connection at once and discards unsent output. */
   destroy(): void {
     if (this.#state === 'closed') return;
+    this.output.discard();
     this.transport.destroy();
     this.#closeState();
   }
@@ -555,19 +557,27 @@ export class ClientConnection
 
   /** Closes the connection because the client does not read its replies. */
   disconnectSlowReader(): void {
-    const { metrics, log } = this.#context;
-    metrics.slowReaderDisconnectCount.add(1);
-    log.warn(
-      { client: this.remote, session: this.sessionHex, unsentBytes: this.unsentBytes },
-      'client does not read its replies; disconnected',
-    );
-    this.endReason = 'the client does not read its replies';
+    if (!this.#isDropped) this.#logSlowReader(this.output.unsentBytes);
     this.destroy();
   }
 
-  /** As in Sender. */
+  #logSlowReader(unsentBytes: number): void {
+    const { metrics, log } = this.#context;
+    metrics.slowReaderDisconnectCount.add(1);
+    log.warn(
+      { client: this.remote, session: this.sessionHex, unsentBytes },
+      'client does not read its replies; disconnected',
+    );
+    this.endReason = 'the client does not read its replies';
+  }
+
+  /** As in Holder. */
   disconnectStalled(requestBytes: number): void {
     if (this.#state === 'closed') return;
+    if (this.#reservedFor === 'reply') {
+      this.disconnectSlowReader();
+      return;
+    }
     this.#context.metrics.stalledRequestCount.add(1);
     this.#warn('stalledRequest', { requestBytes });
     this.endReason = REFUSALS.stalledRequest.reason;
@@ -576,50 +586,29 @@ export class ClientConnection
 
   /** Sends the output of this turn. */
   flush(): void {
-    if (this.#output.bytes === 0 || this.#state === 'closed' || this.hasLateReply) return;
-    this.#write(this.#output.take(), null);
-  }
-
-  /** @param done null for bytes of `#output`, which are returned to it */
-  #write(bytes: Buffer, done: (() => void) | null): void {
-    this.#unsentBytes += bytes.length;
-    this.transport.write(bytes, () => {
-      this.#unsentBytes -= bytes.length;
-      if (this.isPaused) this.movedBytes += bytes.length;
-      if (this.unsentBytes === 0) this.#longestUnsentBytes = 0;
-      if (done === null) this.#output.release(bytes);
-      else done();
-      if (this.#unsentBytes < this.#context.limits.outputHighWaterBytes / 2) {
-        this.resumeFor(PauseReason.BACKLOG);
-      }
-    });
-    if (this.#state !== 'closed') this.#context.host.touch(this);
+    if (this.#state === 'closed' || !this.output.flush()) return;
+    if (this.isOpen) this.#context.host.touch(this);
   }
 
   #replied(frameBytes: number): void {
     this.#context.host.output.onReply(this);
-    this.#sent(frameBytes);
+    this.#written(frameBytes);
   }
 
-  #sent(frameBytes: number): void {
-    const { stats, metrics, limits } = this.#context;
+  #written(frameBytes: number): void {
+    const { stats, metrics } = this.#context;
+    const { output } = this;
     stats.packetsSent += 1;
     this.stats.packetsSent += 1;
     this.lastFrameBytes = frameBytes;
     stats.clientResponse.add(frameBytes);
     metrics.responseBytes.add(frameBytes);
     metrics.okapi.replyBytes.add(frameBytes);
-    this.#longestUnsentBytes = Math.max(this.#longestUnsentBytes, frameBytes);
+    output.onWritten(frameBytes);
     // The next long reply can then use the same memory. Not while changes are applied: `flush` can
     // resume the connection, which processes requests.
-    if (this.#input.isProcessing && this.#output.bytes >= LONG_OUTPUT_BYTES) this.flush();
-    if (this.unsentBytes <= limits.outputHighWaterBytes || this.#state === 'closed') return;
-    this.pauseFor(PauseReason.BACKLOG);
-    // Only bytes that the transport has not sent yet count. A single long reply is not a backlog.
-    const limitBytes = limits.outputLimitBytes + this.#longestUnsentBytes;
-    // Behind a late reply that the client does not read, nothing else reaches the transport.
-    const isStuck = this.hasLateReply && this.#unsentBytes > 0;
-    if ((isStuck ? this.unsentBytes : this.#unsentBytes) > limitBytes) this.disconnectSlowReader();
+    if (this.#input.isProcessing && this.#frames.bytes >= LONG_OUTPUT_BYTES) this.flush();
+    if (output.isFull && this.#state !== 'closed') this.pauseFor(PauseReason.BACKLOG);
   }
 
   processFrame(frames: FrameReader): boolean {
@@ -630,6 +619,7 @@ export class ClientConnection
     }
     if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
     if (frames.bufferedBytes >= 4 && !host.admit(this, frames)) return false;
+    if (host.budget.limitsReplies && !this.#reserveReply(frames)) return false;
     const extended = this.#state === 'new' ? takeExtendedHandshake(frames) : null;
     if (extended === 'more') return false;
     if (extended !== null) {
@@ -642,31 +632,47 @@ export class ClientConnection
     switch (found) {
       case 'more':
         // A mere length reserves nothing.
-        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.#onLongPart(frames.peekInt() ?? 0);
+        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.#onLongPart(frames);
         return false;
       case 'invalid':
         this.#onInvalidLength(frames, frames.peekInt() ?? 0);
         return false;
       case 'frame':
         this.#onFrame(frames);
-        if (this.#reservedFor === 'request') this.#onLongFrameDone(frames);
+        if (this.#reservedFor !== 'nothing') this.#onReservedDone(frames);
         return true;
     }
   }
 
   /** Called with each part of a long frame but the last. */
-  #onLongPart(frameBytes: number): void {
+  #onLongPart(frames: FrameReader): void {
     const { host } = this.#context;
     // The client cannot send a ping before the rest.
     host.requestDeferred(this);
     if (this.#reservedFor !== 'nothing') return;
     this.#reservedFor = 'request';
-    host.budget.reserve(this, frameBytes);
+    // A paused socket holds about as much again.
+    host.budget.reserve(this, frames.peekInt() ?? 0, 2 * frames.bufferedBytes);
   }
 
-  #onLongFrameDone(frames: FrameReader): void {
+  /** Returns false if the next request must wait, because its reply needs memory. */
+  #reserveReply(frames: FrameReader): boolean {
+    if (this.#state !== 'open' || this.#reservedFor === 'reply') return true;
+    const { host } = this.#context;
+    const replyBytes = host.replyBytesOf(this, frames);
+    if (replyBytes <= SHORT_REPLY_BYTES) return true;
+    const inputBytes = this.#reservedFor === 'request' ? 0 : frames.bufferedBytes;
+    this.#reservedFor = 'reply';
+    if (host.budget.reserve(this, replyBytes, inputBytes)) return true;
+    host.requestDeferred(this);
+    return false;
+  }
+
+  /** Called when a frame with a reservation was processed. Its reply counts by itself. */
+  #onReservedDone(frames: FrameReader): void {
+    const isLong = frames.end - frames.start >= POOLED_FRAME_BYTES;
     frames.forgetFrame();
-    if (this.hasLateReply) this.#reservedFor = 'reply';
+    if (isLong && this.output.hasLateReply) this.#reservedFor = 'late reply';
     else this.#release();
   }
 
@@ -693,7 +699,7 @@ export class ClientConnection
 
   /** Called with each piece of the request, until its head has arrived. */
   #onLongRequest(frames: FrameReader, requestBytes: number): void {
-    const { clock, limits, metrics } = this.#context;
+    const { clock, maxFrameBytes, metrics } = this.#context;
     if (this.#longRequest === null) {
       metrics.onTooLong(requestBytes);
       this.endReason = REFUSALS.longRequest.reason;
@@ -702,9 +708,9 @@ export class ClientConnection
     }
     const mostBytes = Math.min(requestBytes, HEAD_BYTES);
     const bytes = frames.peek(4, Math.min(frames.bufferedBytes - 4, mostBytes)) as Buffer;
-    const skippedBytes = this.#output.wideXids === null ? 0 : WIDE_XID_EXTRA_BYTES;
+    const skippedBytes = this.#frames.wideXids === null ? 0 : WIDE_XID_EXTRA_BYTES;
     const { head, isComplete } = readRequestHead(bytes.subarray(skippedBytes));
-    this.#longRequest.facts = { requestBytes, limitBytes: limits.maxFrameBytes, ...head };
+    this.#longRequest.facts = { requestBytes, limitBytes: maxFrameBytes, ...head };
     if (isComplete || bytes.length === mostBytes) this.closeAfterReplies();
   }
 
@@ -713,7 +719,7 @@ export class ClientConnection
       this.reject(extension);
       return;
     }
-    this.#output.wideXids = new WideXids();
+    this.#frames.wideXids = new WideXids();
     this.#onFrame({ buffer: request, start: 0, end: request.length });
   }
 
@@ -722,10 +728,9 @@ export class ClientConnection
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
     // The long requests of ClickHouse are not near their limit.
-    if (end - start <= this.#context.limits.maxFrameBytes)
-      metrics.okapi.requestBytes.add(end - start);
+    if (end - start <= this.#context.maxFrameBytes) metrics.okapi.requestBytes.add(end - start);
     if (this.#state === 'open') {
-      const { wideXids } = this.#output;
+      const { wideXids } = this.#frames;
       host.submit(
         this,
         buffer,
@@ -788,22 +793,22 @@ export class ClientConnection
     this.stats.packetsReceived += 1;
     this.pauseFor(PauseReason.CLOSING);
     const answer = host.fourLetterWord(code, frames.peek(4, argumentBytes));
-    this.#output.writeRaw(Buffer.from(answer, 'utf8'));
+    this.#frames.writeRaw(Buffer.from(answer, 'utf8'));
     stats.packetsSent += 1;
     this.closeAfterReplies();
     return true;
   }
 
   #answerConnect(timeOut: number, sessionId: Int64, passwd: Uint8Array): void {
-    const writer = this.#output.beginPlain();
+    const writer = this.#frames.beginPlain();
     writeConnectResponse(writer, {
-      protocolVersion: this.#output.wideXids === null ? 0 : WIDE_XIDS_VERSION,
+      protocolVersion: this.#frames.wideXids === null ? 0 : WIDE_XIDS_VERSION,
       timeOut,
       sessionId,
       passwd,
       readOnly: this.#sendsReadOnly ? this.#context.host.readOnly : undefined,
     });
-    this.#replied(this.#output.endPlain());
+    this.#replied(this.#frames.endPlain());
   }
 
   /** Closes the connection for a routine reason, such as the silence of the client. */
@@ -843,7 +848,6 @@ export class ClientConnection
     }
     this.#state = 'closed';
     if (this.#reservedFor !== 'nothing') this.#release();
-    if (this.#lingering === null) this.#dropLateReplies();
     this.#context.host.closed(this);
   }
 }

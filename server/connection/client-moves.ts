@@ -157,7 +157,8 @@ export class ClientMoves implements BalancedClients {
    */
   onFlushed(connection: ClientConnection): void {
     if (!this.#moving.has(connection) && !this.#dismissed.has(connection)) return;
-    if (!connection.queue.isEmpty || connection.awaitsShare || connection.hasLateReply) return;
+    if (!connection.queue.isEmpty || connection.awaitsShare || connection.output.hasLateReply)
+      return;
     connection.endReason = this.isStopping
       ? 'this server is stopping'
       : 'the client moves to another server';

@@ -13,8 +13,8 @@ import { ClientListener } from './client-listener.ts';
 import { ClientService, type ClientServiceParts } from './client-service.ts';
 import { EventEncoder } from './event-encoder.ts';
 import { clientsWithin } from './open-file-limit.ts';
+import { OutputPool } from './output-pool.ts';
 import { refusalLog } from './refusal-log.ts';
-import { SlabPool } from './reply-output.ts';
 import { SessionLog } from './session-log.ts';
 import { ShareScheduler } from './share-scheduler.ts';
 
@@ -41,21 +41,8 @@ export type ClientPortParts = {
   readonly openFileLimit: number;
 };
 
-/** Size of the buffers for output. A larger reply needs a buffer of its own. */
-const SLAB_BYTES = 16 * 1024;
-const MAX_FREE_SLABS = 1024;
 /** Memory of long writes that is kept for the next ones. */
 const MAX_FREE_REQUEST_BYTES = 16 << 20;
-/**
- * If a client has more unsent output than this, the server does not read from it until less than
- * half of that is left.
- */
-const OUTPUT_HIGH_WATER_BYTES = 1 << 20;
-/**
- * Watch events are not replies to single requests, so they continue above the high-water mark, up
- * to this limit.
- */
-const OUTPUT_LIMIT_BYTES = 16 << 20;
 
 /** The client port: accepts connections, and passes their messages to the server. */
 export class ClientPort {
@@ -91,7 +78,10 @@ export class ClientPort {
       onConnectionClosed: (connection) => this.#listener.closed(connection),
     });
     const { registry } = metrics;
-    registry.gauge('request_budget_used_bytes', 'integer', () => this.clients.budget.usedBytes);
+    const { budget } = this.clients;
+    registry.gauge('memory_budget_limit_bytes', 'integer', () => budget.limitBytes);
+    registry.gauge('memory_budget_used_bytes', 'integer', () => budget.usedBytes);
+    registry.gauge('request_budget_used_bytes', 'integer', () => budget.requestBytes);
     registry.gauge('backpressured_connections', 'integer', () => this.clients.backpressuredCount);
     this.#listener = new ClientListener({
       maxCnxns: config.maxCnxns,
@@ -107,16 +97,15 @@ export class ClientPort {
     this.#context = {
       host: this.clients,
       listener: this.#listener,
-      limits: {
-        maxFrameBytes: Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES),
-        outputHighWaterBytes: OUTPUT_HIGH_WATER_BYTES,
-        outputLimitBytes: OUTPUT_LIMIT_BYTES,
-      },
+      maxFrameBytes: Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES),
       clock,
       log,
       warnOfRefusal: refusalLog(log, clock),
       shares: new ShareScheduler(clock),
-      slabs: new SlabPool({ slabBytes: SLAB_BYTES, maxFree: MAX_FREE_SLABS }),
+      outputPool: new OutputPool({
+        onUsed: (bytes) => budget.addOutput(bytes),
+        onGarbage: () => {},
+      }),
       requestBuffers: new BufferPool(MAX_FREE_REQUEST_BYTES),
       events: new EventEncoder(),
       access,
@@ -130,9 +119,9 @@ export class ClientPort {
     return this.#listener.accept(transport);
   }
 
-  /** Drops the buffers that are kept for long requests, and returns their size. */
+  /** Drops the buffers that are kept for long requests and replies, and returns their size. */
   releaseBuffers(): number {
-    return this.#context.requestBuffers.clear();
+    return this.#context.requestBuffers.clear() + this.#context.outputPool.clear();
   }
 
   #open(transport: Transport): ClientConnection {

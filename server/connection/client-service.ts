@@ -25,6 +25,7 @@ import type { MemorySource } from '../memory/memory-levels.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
+import { replyBytesOf } from '../request/read/reply-size.ts';
 import type { Session } from '../request/request.ts';
 import type { ServerMode } from '../server-mode.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
@@ -38,9 +39,9 @@ import type { ClientConnection, ConnectionHost } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
 import { KeeperClients } from './keeper-clients.ts';
 import { LeaseGuard } from './lease-guard.ts';
+import { MAX_BUDGET_BYTES, MemoryBudget } from './memory-budget.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
-import { MAX_BUDGET_BYTES, RequestBudget } from './request-budget.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import type { Service } from './service.ts';
 import { SERVICE_TRANSITIONS, type ServiceState } from './service-state.ts';
@@ -89,6 +90,8 @@ const ELECTION_LIMIT_PART = 1 / 8;
 const OF_SERVICE =
   PauseReason.DEFERRED | PauseReason.OUTSTANDING | PauseReason.THROTTLED | PauseReason.WINDOW;
 
+const NO_PIPELINE = { uncommittedBytes: 0, awaitedBytes: 0 };
+
 const REFUSING: ServiceState = { kind: 'refusing', service: null };
 
 /** zxid in the reply to an unknown operation. */
@@ -105,7 +108,7 @@ export class ClientService implements ConnectionHost {
   readonly #idle: ExpiryQueue<ClientConnection>;
   readonly #idleTimer: DeadlineTimer;
   readonly output: TurnOutput<ClientConnection>;
-  readonly budget: RequestBudget;
+  readonly budget: MemoryBudget;
   /** Moves clients to other servers. */
   readonly moves: ClientMoves;
   /** Null without `clickhouse.enabled`. */
@@ -126,9 +129,10 @@ export class ClientService implements ConnectionHost {
       config.keeper === null
         ? null
         : new KeeperClients({ ...parts, connections: this.#connections, moves: this.moves });
-    this.budget = new RequestBudget({
+    this.budget = new MemoryBudget({
       limitBytes: bufferLimit(parts.memory, MAX_BUDGET_BYTES),
-      uncommittedBytes: () => this.current?.pipeline.window.bytes ?? 0,
+      maxOutputBytes: 2 * bufferLimit(parts.memory, parts.memory ? Infinity : MAX_BUDGET_BYTES),
+      pipeline: () => this.current?.pipeline ?? NO_PIPELINE,
       clock,
     });
     this.output = new TurnOutput({
@@ -506,6 +510,15 @@ export class ClientService implements ConnectionHost {
     return isAdmitted;
   }
 
+  replyBytesOf(connection: ClientConnection, frames: FrameReader): number {
+    const { typeOffset } = connection;
+    const bytes = 4 + (frames.peekInt() ?? 0) - typeOffset;
+    const request = bytes < 4 ? undefined : frames.peek(typeOffset, bytes);
+    if (request === undefined) return 0;
+    const read = { type: readInt32(request, 0), buffer: request, start: 4, end: bytes };
+    return replyBytesOf(read, this.#service.database.tree, connection.queue.longestBytes);
+  }
+
   /**
    * Processes one request: int xid, int type, record. The order of the checks is that of Apache's
    * server (ZooKeeperServer.processPacket).
@@ -601,7 +614,7 @@ export class ClientService implements ConnectionHost {
     if (!connection.isOpen || connection.expiresAtMs !== 0) return;
     // A handshake that was read has its own time limit. One that waits unread has only this one.
     const mayWait = connection.hasSession || connection.isConnecting;
-    if (mayWait && connection.hasWaitingRequests && connection.unsentBytes === 0) {
+    if (mayWait && connection.hasWaitingRequests && connection.output.unsentBytes === 0) {
       this.touch(connection);
       return;
     }
@@ -613,7 +626,7 @@ export class ClientService implements ConnectionHost {
     }
     if (connection.session === null) metrics.sessionlessConnectionsExpired.add(1);
     else metrics.connectionDropCount.add(1);
-    if (connection.unsentBytes > 0) connection.disconnectSlowReader();
+    if (connection.output.unsentBytes > 0) connection.disconnectSlowReader();
     else if (connection.hasWaitingRequests) connection.refuse(HANDSHAKE_STUCK);
     else connection.refuse('nothing was received from the client within its timeout');
   }

@@ -16,7 +16,7 @@ export const PauseReason = {
   SHARE: 64,
   /** A reply takes several turns. */
   LATE_REPLY: 128,
-  /** A long request waits for memory; see RequestBudget. */
+  /** A long request or reply waits for memory; see MemoryBudget. */
   BUDGET: 256,
   /** Too many bytes wait for their commit; see ByteWindow. */
   WINDOW: 512,

@@ -1,103 +1,53 @@
 import { type Int64, JuteWriter } from 'jute-ts';
 import { writeInt32 } from '../../lib/int32.ts';
+import { ChunkQueue } from './chunk-queue.ts';
+import type { EventFrame } from './event-encoder.ts';
+import { Block, type Chunk, type OutputPool, SLAB_BYTES } from './output-pool.ts';
 import { WIDE_XID_EXTRA_BYTES, type WideXids } from './wide-xids.ts';
 
 const EMPTY: Buffer = Buffer.alloc(0);
-/** Size of the longest buffer that is kept for long replies, in bytes. */
-const MAX_LONG_BYTES = 2 << 20;
-
-/** Pool of buffers for the replies of connections. */
-export class SlabPool {
-  readonly slabBytes: number;
-  readonly #maxFree: number;
-  readonly #free: Buffer[] = [];
-  /** Buffer for a reply that is longer than a slab. One suffices if each is sent at once. */
-  #long: Buffer = EMPTY;
-  #isLongFree = true;
-  /** The last result of `viewOf` until it is released, and its buffer. */
-  #view: Buffer = EMPTY;
-  #viewed: Buffer = EMPTY;
-
-  constructor(options: { readonly slabBytes: number; readonly maxFree: number }) {
-    this.slabBytes = options.slabBytes;
-    this.#maxFree = options.maxFree;
-  }
-
-  take(): Buffer {
-    return this.#free.pop() ?? Buffer.allocUnsafeSlow(this.slabBytes);
-  }
-
-  /** Returns a buffer of at least this size, which is larger than a slab. */
-  takeLong(bytes: number): Buffer {
-    if (!this.#isLongFree || bytes > MAX_LONG_BYTES) return Buffer.allocUnsafeSlow(bytes);
-    if (this.#long.length < bytes) this.#long = Buffer.allocUnsafeSlow(bytes);
-    this.#isLongFree = false;
-    return this.#long;
-  }
-
-  /**
-   * Returns a buffer to the pool. If the buffer is not from here or the pool is full, the garbage
-   * collector frees it.
-   */
-  give(slab: Buffer): void {
-    if (slab.length === this.slabBytes) {
-      if (this.#free.length < this.#maxFree) this.#free.push(slab);
-    } else if (slab.buffer === this.#long.buffer) {
-      this.#isLongFree = true;
-    }
-  }
-
-  /** Returns the first bytes of a buffer, for `release`. */
-  viewOf(buffer: Buffer, bytes: number): Buffer {
-    this.#viewed = buffer;
-    this.#view = buffer.subarray(0, bytes);
-    return this.#view;
-  }
-
-  /**
-   * Returns the buffer of a view to the pool. Nearly always it is the last view, because the system
-   * accepts the bytes at once. Finding the buffer of another one takes several calls into V8.
-   */
-  release(view: Buffer): void {
-    if (view === this.#view) {
-      this.give(this.#viewed);
-      this.#view = EMPTY;
-      this.#viewed = EMPTY;
-    } else if (view.buffer.byteLength >= this.slabBytes) {
-      this.give(Buffer.from(view.buffer));
-    }
-  }
-}
-
 /** Header of a reply: int32 length, int xid, long zxid, int err. */
 const HEADER_BYTES = 20;
-/** Longest frame that is sent without a copy. Memory of its own could have the size of a slab. */
-const MAX_SHARED_BYTES = 1024;
+/** Length from which on a block gets no further frames, and a reply is shared with equal ones. */
+export const LONG_OUTPUT_BYTES: number = 64 << 10;
 
 /**
- * Unsent replies of one connection. Frames are written one after the other into one buffer, which
- * `take` returns as a whole. A connection without output has no buffer.
+ * The frames of one connection that its transport does not have yet. Short ones are written one
+ * after the other into a block. Long replies and runs of watch events share their bytes with other
+ * connections. A connection without output has no block.
  */
 export class ReplyOutput {
-  readonly #pool: SlabPool;
+  readonly #pool: OutputPool;
+  /** Output before that of `#writer` or `#run`. At most one of those two has any. */
+  readonly #sealed: ChunkQueue;
   readonly #writer: JuteWriter;
+  /** The memory of `#writer`; null if it has none. */
+  #block: Block | null = null;
+  /** Consecutive events in the memory of the EventEncoder, and the sequence of the last one. */
+  #run: Chunk | null = null;
+  #sequence = 0;
   #frameStart = 0;
   #bodyStart = 0;
   /** Null unless the client's xids have eight bytes. */
   wideXids: WideXids | null = null;
-  /** The only output, if it is a frame that other connections send too. */
-  #shared: Buffer | null = null;
 
-  constructor(pool: SlabPool) {
+  constructor(pool: OutputPool) {
     this.#pool = pool;
+    this.#sealed = new ChunkQueue(pool);
     this.#writer = new JuteWriter({
       grow: (current, used, needed) => this.#grow(current, used, needed),
     }).reset(EMPTY);
   }
 
-  /** Number of bytes written since the last `take`. */
+  /** Number of bytes that were written and not taken. */
   get bytes(): number {
-    return this.#shared === null ? this.#writer.offset : this.#shared.length;
+    const run = this.#run;
+    return this.#sealed.bytes + (run === null ? this.#writer.offset : run.end - run.start);
+  }
+
+  /** Whether all output is in one block, to which more can be added. */
+  get isShort(): boolean {
+    return this.#sealed.bytes === 0 && this.bytes < SLAB_BYTES;
   }
 
   /**
@@ -106,11 +56,7 @@ export class ReplyOutput {
    *   reply = int32 length, int xid, long zxid, int err, [body]
    */
   begin(xid: number, zxid: Int64): JuteWriter {
-    if (this.#shared !== null) this.#copyShared(this.#shared);
-    const writer = this.#writer;
-    writer.reserve(HEADER_BYTES);
-    this.#frameStart = writer.offset;
-    writer.writeInt(0);
+    const writer = this.#beginFrame(HEADER_BYTES);
     if (this.wideXids === null) writer.writeInt(xid);
     else writer.writeLong(this.wideXids.widen(xid));
     writer.writeLongParts(zxid.hi, zxid.lo);
@@ -131,92 +77,139 @@ export class ReplyOutput {
   /** Completes the reply and keeps its body, whatever `err` is. */
   endWithBody(err: number): number {
     writeInt32(this.#writer.buffer, this.#bodyStart - 4, err);
-    return this.#endFrame();
+    const length = this.endPlain();
+    if (length >= LONG_OUTPUT_BYTES) this.#shareBody();
+    return length;
+  }
+
+  /** Returns the header of a reply that is sent by other means. */
+  headerOf(xid: number, zxid: Int64): Buffer {
+    const writer = this.begin(xid, zxid);
+    const header = Buffer.from(writer.buffer.subarray(this.#frameStart, writer.offset));
+    writer.offset = this.#frameStart;
+    this.#seal();
+    return header;
   }
 
   /** Starts a frame without a reply header. `endPlain` must follow. */
   beginPlain(): JuteWriter {
-    if (this.#shared !== null) this.#copyShared(this.#shared);
-    this.#writer.reserve(4);
-    this.#frameStart = this.#writer.offset;
-    this.#writer.writeInt(0);
-    return this.#writer;
+    return this.#beginFrame(4);
   }
 
   endPlain(): number {
-    return this.#endFrame();
-  }
-
-  /** Writes bytes unchanged, such as the reply to a four-letter word. */
-  writeRaw(bytes: Uint8Array): void {
-    if (this.#shared !== null) this.#copyShared(this.#shared);
-    this.#writer.writeBytes(bytes);
-  }
-
-  /**
-   * Writes a watch event that many connections send. Its bytes must never change. It needs neither
-   * a copy nor a slab if it is the only output of the turn.
-   */
-  writeShared(frame: Buffer): void {
-    if (this.wideXids !== null) this.#writeWideEvent(frame);
-    else if (this.bytes === 0 && frame.length <= MAX_SHARED_BYTES) this.#shared = frame;
-    else this.writeRaw(frame);
-  }
-
-  /** The xid of an event is −1, in both halves. */
-  #writeWideEvent(frame: Buffer): void {
-    this.#writer.writeInt(frame.length - 4 + WIDE_XID_EXTRA_BYTES);
-    this.#writer.writeInt(-1);
-    this.#writer.writeBytes(frame.subarray(4));
-  }
-
-  /**
-   * Returns the bytes to send. The buffer belongs to the caller until it is returned with
-   * `release`.
-   */
-  take(): Buffer {
-    if (this.#shared !== null) {
-      const frame = this.#shared;
-      this.#shared = null;
-      return frame;
-    }
-    const bytes = this.#pool.viewOf(this.#writer.buffer, this.#writer.offset);
-    this.#writer.reset(EMPTY);
-    return bytes;
-  }
-
-  /** Like `take`, for bytes that must wait long. They need no `release`. */
-  takeCopy(): Buffer {
-    if (this.bytes === 0) return EMPTY;
-    const bytes = this.take();
-    const copy = Buffer.from(bytes);
-    this.release(bytes);
-    return copy;
-  }
-
-  /** Returns the buffer of `take` to the pool, once the bytes are sent. */
-  release(bytes: Buffer): void {
-    this.#pool.release(bytes);
-  }
-
-  #copyShared(frame: Buffer): void {
-    this.#shared = null;
-    this.#writer.writeBytes(frame);
-  }
-
-  #endFrame(): number {
     const writer = this.#writer;
     const length = writer.offset - this.#frameStart - 4;
     writeInt32(writer.buffer, this.#frameStart, length);
     return length;
   }
 
+  /** Writes bytes unchanged, such as the reply to a four-letter word. */
+  writeRaw(bytes: Uint8Array): void {
+    this.#prepare(bytes.length).writeBytes(bytes);
+  }
+
+  /** Writes a watch event. It needs no copy while the connection gets every event. */
+  writeEvent(frame: EventFrame): void {
+    const { block, start, end, sequence } = frame;
+    const run = this.#run;
+    if (this.wideXids !== null) {
+      // The xid of an event is −1, in both halves.
+      const writer = this.#prepare(end - start + WIDE_XID_EXTRA_BYTES);
+      writer.writeInt(end - start - 4 + WIDE_XID_EXTRA_BYTES);
+      writer.writeInt(-1);
+      writer.writeBytes(block.buffer.subarray(start + 4, end));
+      return;
+    }
+    const continuesRun = run !== null && sequence === this.#sequence + 1;
+    this.#sequence = sequence;
+    if (continuesRun && run.block === block) {
+      run.end = end;
+      return;
+    }
+    const fits = this.#writer.offset + end - start <= this.#writer.buffer.length;
+    if (run === null ? fits : !continuesRun) {
+      this.writeRaw(block.buffer.subarray(start, end));
+      return;
+    }
+    this.#seal();
+    this.#pool.retain(block);
+    this.#run = { block, start, end };
+  }
+
+  /** Removes the first bytes, at most `maxBytes`. The caller must release their block. */
+  take(maxBytes: number): Chunk {
+    if (this.#sealed.bytes === 0) this.#seal();
+    return this.#sealed.take(maxBytes);
+  }
+
+  /** Discards all output. */
+  clear(): void {
+    this.#seal();
+    this.#sealed.clear();
+  }
+
+  #beginFrame(bytes: number): JuteWriter {
+    const writer = this.#prepare(bytes);
+    writer.reserve(bytes);
+    this.#frameStart = writer.offset;
+    writer.writeInt(0);
+    return writer;
+  }
+
+  /** Returns the writer, for about `bytes` more. */
+  #prepare(bytes: number): JuteWriter {
+    const writer = this.#writer;
+    const run = this.#run;
+    if (run !== null && 2 * (run.end - run.start) < SLAB_BYTES) {
+      // A few events are copied, so that they need neither a block nor a write of their own.
+      this.#run = null;
+      writer.writeBytes(run.block.buffer.subarray(run.start, run.end));
+      this.#pool.release(run.block);
+    } else if (run !== null || writer.offset + bytes > LONG_OUTPUT_BYTES) {
+      this.#seal();
+    }
+    return writer;
+  }
+
+  /** Lets the next frame begin in another block. */
+  #seal(): void {
+    const block = this.#block;
+    if (block !== null) {
+      const end = this.#writer.offset;
+      if (end > 0) this.#sealed.push({ block, start: 0, end });
+      else this.#pool.release(block);
+      this.#block = null;
+      this.#writer.reset(EMPTY);
+    } else if (this.#run !== null) {
+      this.#sealed.push(this.#run);
+      this.#run = null;
+    }
+  }
+
+  /** Replaces the body that was just written by that of an equal reply, if there is one. */
+  #shareBody(): void {
+    const block = this.#block!;
+    const start = this.#bodyStart;
+    const shared = this.#pool.share({ block, start, end: this.#writer.offset });
+    if (shared !== null) {
+      const head = new Block(Buffer.allocUnsafeSlow(start));
+      block.buffer.copy(head.buffer, 0, 0, start);
+      this.#pool.retain(head);
+      this.#sealed.push({ block: head, start: 0, end: start });
+      this.#sealed.push(shared);
+      this.#writer.offset = 0;
+    }
+    this.#seal();
+  }
+
   #grow(current: Buffer, used: number, needed: number): Buffer {
-    if (current.length === 0 && needed <= this.#pool.slabBytes) return this.#pool.take();
+    const before = this.#block;
+    const isSlab = before === null && needed <= SLAB_BYTES;
     // More may follow, such as the Stat of a node.
-    const grown = this.#pool.takeLong(Math.max(needed + this.#pool.slabBytes, 2 * current.length));
-    current.copy(grown, 0, 0, used);
-    this.#pool.give(current);
-    return grown;
+    this.#block = this.#pool.take(isSlab ? needed : Math.max(needed, 2 * used) + SLAB_BYTES);
+    if (before === null) return this.#block.buffer;
+    current.copy(this.#block.buffer, 0, 0, used);
+    this.#pool.release(before);
+    return this.#block.buffer;
   }
 }

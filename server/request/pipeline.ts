@@ -106,6 +106,7 @@ export class RequestPipeline {
   readonly #ownSyncs = new Map<Request, () => void>();
   readonly #lists: ListRunner;
   #requestCount = 0;
+  #awaitedBytes = 0;
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
@@ -118,6 +119,15 @@ export class RequestPipeline {
   /** Number of requests without a reply: pending writes, and reads that wait for them. */
   get requestCount(): number {
     return this.#requestCount;
+  }
+
+  get uncommittedBytes(): number {
+    return this.window.bytes;
+  }
+
+  /** Expected length of the replies to the reads that wait for writes. */
+  get awaitedBytes(): number {
+    return this.#awaitedBytes;
   }
 
   /**
@@ -158,6 +168,7 @@ export class RequestPipeline {
     if (isWaiting) request.windowBytes += bytesOfIds(origin.ids);
     else request.replyBytes = replyBytesOf(request, database.tree, connection.queue.longestBytes);
     this.window.add(request.windowBytes, connection.heardMs);
+    this.#awaitedBytes += request.replyBytes;
     connection.queue.push(request);
     this.#requestCount += 1;
     if (isWaiting) writes.submit(request, this);
@@ -230,6 +241,7 @@ export class RequestPipeline {
   /** Removes the requests of a closed connection. Its reads are discarded; its writes continue. */
   forget(connection: Requester): void {
     let forwardedBytes = 0;
+    this.#awaitedBytes -= connection.queue.replyBytes;
     for (
       let request = connection.queue.shift();
       request !== null;
@@ -323,6 +335,7 @@ export class RequestPipeline {
       connection.queue.shift();
       this.#requestCount -= 1;
       this.window.remove(request.windowBytes);
+      this.#awaitedBytes -= request.replyBytes;
       const operation = this.#operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);

@@ -10,6 +10,8 @@ import type { Watcher } from '../watch/watch-manager.ts';
 
 /** A reply whose body takes several turns to write. */
 export interface LateReply {
+  /** Expected size of the memory that writing it takes. */
+  readonly expectedBytes: number;
   /** Writes the body, and passes it to `done` in a later turn. Called when its turn has come. */
   write(done: (err: number, body: readonly Buffer[]) => void): void;
   /** Called if the reply can no longer be sent. `done` is not called afterwards. */

@@ -37,6 +37,8 @@ export type SocketListenerEvents = {
 
 /** Interval between two log messages about the same failure. */
 const REPEAT_MS = 60_000;
+/** Input at which a paused socket is no longer read. From Node.js 22 on, the default is 64 KiB. */
+const PAUSED_INPUT_BYTES = 16 << 10;
 
 /** Accepts client connections over TCP, on the thread that creates it. */
 export class SocketListener {
@@ -90,7 +92,10 @@ export class SocketListener {
   /** Listens at an address; null: all interfaces. Rejects with the system's error. */
   open(address: string | null, port: number): Promise<OpenSocket> {
     const { keepAlive, backlog, sharesPort } = this.#options;
-    const server = createServer({ noDelay: true, keepAlive, allowHalfOpen: true }, this.#onSocket);
+    const server = createServer(
+      { noDelay: true, keepAlive, allowHalfOpen: true, highWaterMark: PAUSED_INPUT_BYTES },
+      this.#onSocket,
+    );
     server.on('error', (error) => {
       if (server.listening) this.#onNotAccepted(error);
     });

@@ -14,8 +14,8 @@ export type SocketTurns = {
   readonly readBuffer: Buffer;
 };
 
-/** As much as Node.js reads at a time. */
-const READ_BYTES = 64 << 10;
+/** A connection that must wait holds two reads: the one that stops it, and one in its stream. */
+const READ_BYTES = 32 << 10;
 
 export function createSocketTurns(log: Pick<Log, 'error'>): SocketTurns {
   return {

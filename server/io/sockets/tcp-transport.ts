@@ -12,6 +12,11 @@ const NOTHING: Buffer = Buffer.alloc(0);
 const LINGER_MS = 5000;
 /** Unsent bytes that are no backlog with TLS, whose writes complete at the end of the turn. */
 const TLS_PENDING_BYTES = 16 * 1024;
+/**
+ * Longest write with TLS. Node.js encrypts a write as a whole, and the socket keeps a buffer of that
+ * size for as long as it is open.
+ */
+const TLS_WRITE_BYTES = 32_000;
 
 /**
  * A client's socket. Calls that can no longer have an effect are not passed to it, because Node.js
@@ -21,6 +26,7 @@ export class TcpTransport implements Transport {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly tls?: TransportTls;
+  readonly windowBytes: number = 0;
   readonly #socket: Socket;
   readonly #closer: SocketCloser;
   /** Null without TLS. */
@@ -36,6 +42,7 @@ export class TcpTransport implements Transport {
     this.remotePort = socket.remotePort ?? 0;
     if (!(socket instanceof TLSSocket)) return;
     this.tls = { certificate: certificateOf(socket) };
+    this.windowBytes = TLS_WRITE_BYTES;
     this.#lastFrame = new LastFrame();
     separateTlsRecords(socket);
   }
@@ -58,8 +65,8 @@ export class TcpTransport implements Transport {
       // The last frame has a record of its own, so that the socket is readable until kazoo has read
       // the frames before it; see `separateTlsRecords`.
       const start = this.#lastFrame.startIn(bytes);
-      if (start > 0) socket.write(bytes.subarray(0, start));
-      socket.write(bytes.subarray(start), done);
+      if (start > 0) this.#writeTls(bytes.subarray(0, start));
+      this.#writeTls(bytes.subarray(start), done);
       return;
     }
     socket.write(bytes);
@@ -67,6 +74,14 @@ export class TcpTransport implements Transport {
     // than the write itself.
     if (socket.writableLength === 0) done();
     else socket.write(NOTHING, done);
+  }
+
+  #writeTls(bytes: Buffer, done?: () => void): void {
+    let at = 0;
+    for (; bytes.length - at > TLS_WRITE_BYTES; at += TLS_WRITE_BYTES) {
+      this.#socket.write(bytes.subarray(at, at + TLS_WRITE_BYTES));
+    }
+    this.#socket.write(bytes.subarray(at), done);
   }
 
   pause(): void {

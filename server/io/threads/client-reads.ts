@@ -32,7 +32,7 @@ export class ClientReads implements GrantedClient {
   #isAdmitted = false;
   /** ACL for which the current chunk lacks a grant; null if there is none. */
   #missingAclId: number | null = null;
-  /** Whether bytes for the client wait on the main thread. */
+  /** Whether bytes for the client wait outside its socket. */
   isBehind = false;
   /** Reads since the last report. */
   #count = 0;

@@ -1,10 +1,12 @@
 import type { Socket } from 'node:net';
+import { ChunkBuffer } from '../../../lib/chunk-buffer.ts';
 import { SocketInput } from '../sockets/socket-input.ts';
 import type { SocketTurns } from '../sockets/socket-turns.ts';
 import { TcpTransport } from '../sockets/tcp-transport.ts';
 import { ClientReads } from './client-reads.ts';
+import type { InputWindows } from './input-windows.ts';
 import { encodePeer } from './peer-record.ts';
-import { encodeCount, INPUT_WINDOW_BYTES, RecordKind, WINDOW_BYTES } from './record-kind.ts';
+import { encodeCount, RecordKind, SMALL_WINDOW_BYTES } from './record-kind.ts';
 import type { ThreadLink } from './thread-link.ts';
 import type { ThreadReads } from './thread-reads.ts';
 
@@ -12,9 +14,13 @@ export type ClientSocketParts = {
   readonly link: ThreadLink;
   readonly turns: SocketTurns;
   readonly reads: ThreadReads;
+  readonly windows: InputWindows;
   /** Called when the socket is closed. */
   readonly onClose: () => void;
 };
+
+/** Length below which Node.js cuts a record from a buffer that it shares with others. */
+const COLLECTED_BYTES = Buffer.poolSize / 2;
 
 /** The socket of a client on a socket thread. Its events go to the main thread. */
 export class ClientSocket {
@@ -23,23 +29,29 @@ export class ClientSocket {
   readonly #transport: TcpTransport;
   readonly #link: ThreadLink;
   readonly #reads: ClientReads;
+  readonly #windows: InputWindows;
+  /** Short output behind a backlog. As writes, each piece would keep a whole buffer of Node.js. */
+  #collected: ChunkBuffer | null = null;
+  /** Whether bytes for the client wait on the main thread. */
+  #isBehind = false;
   /** Whether the main thread does not want to receive. */
   #isPaused = false;
   /** Whether the link was congested when this client sent something. */
   #isHeld = false;
   /** Number of bytes of the client that were passed, and not reported as taken. */
   #untakenBytes = 0;
-  /** Number of bytes for the client that the main thread has passed. */
+  /** Number of bytes for the client that the main thread has passed, without `#collected`. */
   #passedBytes = 0;
   /** Number of these bytes that were reported as sent. */
   #reportedBytes = 0;
 
   constructor(id: number, socket: Socket, parts: ClientSocketParts) {
-    const { link, turns, reads, onClose } = parts;
+    const { link, turns, reads, windows, onClose } = parts;
     this.#id = id;
     this.#socket = socket;
     this.#transport = new TcpTransport(socket, turns.closer);
     this.#link = link;
+    this.#windows = windows;
     this.#reads = new ClientReads(id, this.#transport, reads, this.#onSent);
     link.send(id, RecordKind.OPENED, encodePeer(this.#transport));
     new SocketInput(socket, turns, (chunk) => this.#onData(chunk));
@@ -51,6 +63,7 @@ export class ClientSocket {
       this.#transport.onClose();
       reads.reportNow(this.#reads);
       reads.grants.remove(id);
+      windows.onClosed(this);
       link.send(id, RecordKind.CLOSED);
       onClose();
     });
@@ -61,16 +74,16 @@ export class ClientSocket {
     const transport = this.#transport;
     switch (kind) {
       case RecordKind.DATA:
-        this.#passedBytes += bytes.length;
         this.#reads.onReply(bytes);
-        transport.write(bytes, this.#onSent);
+        this.#onOutput(bytes);
         break;
       case RecordKind.READ_GRANTED:
         this.#reads.onGrant(bytes);
         break;
       case RecordKind.BEHIND:
       case RecordKind.CAUGHT_UP:
-        this.#reads.isBehind = kind === RecordKind.BEHIND;
+        this.#isBehind = kind === RecordKind.BEHIND;
+        this.#reads.isBehind = this.#isBehind || this.#collected !== null;
         break;
       case RecordKind.PAUSE:
         // The rest of the input is read and discarded.
@@ -88,6 +101,7 @@ export class ClientSocket {
         break;
       case RecordKind.END:
         this.#isPaused = false;
+        this.#writeCollected();
         transport.end();
         break;
       case RecordKind.DESTROY:
@@ -104,8 +118,8 @@ export class ClientSocket {
   }
 
   #resumeIfFree(): void {
-    if (this.#isPaused || this.#isHeld || this.#untakenBytes > INPUT_WINDOW_BYTES) return;
-    this.#transport.resume();
+    const hasRoom = this.#windows.hasRoom(this, this.#untakenBytes);
+    if (hasRoom && !this.#isPaused && !this.#isHeld) this.#transport.resume();
   }
 
   #onData(chunk: Buffer): void {
@@ -115,13 +129,38 @@ export class ClientSocket {
     this.#link.send(this.#id, RecordKind.DATA, chunk, answeredBytes);
     this.#untakenBytes += chunk.length - answeredBytes;
     if (this.#link.isCongested) this.#isHeld = true;
-    if (this.#isHeld || this.#untakenBytes > INPUT_WINDOW_BYTES) this.#transport.pause();
+    if (!this.#windows.hasRoom(this, this.#untakenBytes) || this.#isHeld) this.#transport.pause();
+  }
+
+  #onOutput(bytes: Buffer): void {
+    if (bytes.length < COLLECTED_BYTES && this.#socket.writableLength > 0) {
+      this.#collected ??= new ChunkBuffer();
+      this.#collected.push(bytes);
+      this.#reads.isBehind = true;
+      return;
+    }
+    this.#writeCollected();
+    this.#write(bytes);
+  }
+
+  #writeCollected(): void {
+    if (this.#collected === null) return;
+    const { buffer, start, end } = this.#collected;
+    this.#collected = null;
+    this.#reads.isBehind = this.#isBehind;
+    this.#write(buffer.subarray(start, end));
+  }
+
+  #write(bytes: Buffer): void {
+    this.#passedBytes += bytes.length;
+    this.#transport.write(bytes, this.#onSent);
   }
 
   readonly #onSent = (): void => {
+    this.#writeCollected();
     const sentBytes = this.#passedBytes - this.#socket.writableLength;
     const newBytes = sentBytes - this.#reportedBytes;
-    if (newBytes < WINDOW_BYTES / 2) return;
+    if (newBytes < SMALL_WINDOW_BYTES / 2) return;
     this.#reportedBytes = sentBytes;
     this.#link.send(this.#id, RecordKind.SENT, encodeCount(newBytes));
   };

@@ -41,11 +41,7 @@ export const RecordKind = {
   FINISH: 11,
 } as const;
 
-/**
- * Largest number of bytes of one connection that a socket thread has not sent yet. They count as
- * sent, as those in the buffers of the operating system do. The others wait on the main thread,
- * where their limits are.
- */
+/** Largest number of bytes of one connection that a socket thread has not sent yet. */
 export const WINDOW_BYTES: number = 128 * 1024;
 
 /**
@@ -53,6 +49,12 @@ export const WINDOW_BYTES: number = 128 * 1024;
  * alone would come too late: each client could fill the whole ring before it.
  */
 export const INPUT_WINDOW_BYTES: number = 96 * 1024;
+
+/**
+ * The part of each window that any connection may use. Output within it counts as sent, as that in
+ * the buffers of the operating system does. SENT and TAKEN are due at half of it.
+ */
+export const SMALL_WINDOW_BYTES: number = 16 * 1024;
 
 /** Returns the content of a SENT or TAKEN. */
 export function encodeCount(bytes: number): Buffer {

@@ -14,6 +14,7 @@ import { ByteRing } from './byte-ring.ts';
 import { ClientSocket } from './client-socket.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { decodeDeadline } from './deadline-record.ts';
+import { InputWindows } from './input-windows.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
   ListenerMessage,
@@ -41,6 +42,7 @@ class SocketThread {
   readonly #sockets = new Map<number, ClientSocket>();
   readonly #ids = new ConnectionIds();
   readonly #window: AcceptWindow;
+  readonly #inputWindows = new InputWindows();
 
   constructor(port: MessagePort, data: SocketThreadData) {
     const { toMain, fromMain, acceptWindow, maxRequestBytes } = data;
@@ -128,6 +130,7 @@ class SocketThread {
       link: this.#link,
       turns: this.#turns,
       reads: this.#reads,
+      windows: this.#inputWindows,
       onClose: () => this.#sockets.delete(id),
     });
     this.#sockets.set(id, client);

@@ -181,7 +181,6 @@ class ThreadHandle implements ReaderThread {
       afterBatch: process.nextTick,
       afterTurn: setImmediate,
       onRecord: (id, kind, bytes) => this.#onRecord(id, kind, bytes),
-      // The limits of unsent bytes are those of each connection.
       onSpace: () => parts.readers?.onSpace(),
     });
     this.#worker.on('message', (message: SocketThreadMessage) => {

@@ -3,7 +3,7 @@ import type { AnsweredReads, Transport, TransportTls } from '../../ports.ts';
 import { decodeReads } from './answered-reads.ts';
 import type { Peer } from './peer-record.ts';
 import { aclIdOfQuery } from './read-grants.ts';
-import { encodeCount, INPUT_WINDOW_BYTES, RecordKind, WINDOW_BYTES } from './record-kind.ts';
+import { encodeCount, RecordKind, SMALL_WINDOW_BYTES, WINDOW_BYTES } from './record-kind.ts';
 import type { ThreadLink } from './thread-link.ts';
 
 /** Receives what a socket thread reports about a connection. */
@@ -22,10 +22,12 @@ export interface ConnectionEvents {
 
 type Write = {
   readonly bytes: Buffer;
-  readonly done: () => void;
   /** Number of bytes that the socket thread has. */
   passedBytes: number;
 };
+
+/** A write that is not done, and the number of bytes of the connection up to its end. */
+type Unfinished = { readonly done: () => void; readonly endBytes: number };
 
 /** Time for which a client may take to accept the last bytes of a closed connection. */
 const LINGER_MS = 5000;
@@ -35,14 +37,22 @@ export class ThreadConnection implements Transport {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly tls?: TransportTls;
+  readonly windowBytes: number = WINDOW_BYTES;
   /** Null if the connection was rejected. */
   events: ConnectionEvents | null = null;
   readonly #id: number;
   readonly #link: ThreadLink;
   /** Writes that the socket thread does not have as a whole. */
   readonly #waiting = new Fifo<Write>();
-  /** Number of bytes that the socket thread has and has not reported as sent. */
+  readonly #unfinished = new Fifo<Unfinished>();
+  /** Numbers of bytes that were written, passed to the socket thread, and reported as sent. */
+  #writtenBytes = 0;
   #passedBytes = 0;
+  #sentBytes = 0;
+  /** Whether the writer has more, and whether the socket thread was told that anything waits. */
+  #hasMore = false;
+  #isBehind = false;
+  #awaitsLink = false;
   /** Number of received bytes that the socket thread was not told of. */
   #takenBytes = 0;
   #isPaused = false;
@@ -65,15 +75,29 @@ export class ThreadConnection implements Transport {
       done();
       return;
     }
-    if (this.#waiting.count === 0 && this.#passedBytes + bytes.length <= WINDOW_BYTES) {
+    this.#writtenBytes += bytes.length;
+    if (this.#writtenBytes - this.#sentBytes <= SMALL_WINDOW_BYTES && this.#waiting.count === 0) {
       this.#link.send(this.#id, RecordKind.DATA, bytes);
       this.#passedBytes += bytes.length;
       process.nextTick(done);
       return;
     }
-    if (this.#waiting.count === 0) this.#link.send(this.#id, RecordKind.BEHIND);
-    this.#waiting.push({ bytes, done, passedBytes: 0 });
+    this.#waiting.push({ bytes, passedBytes: 0 });
+    this.#unfinished.push({ done, endBytes: this.#writtenBytes });
     this.#passWaiting();
+  }
+
+  setBehind(isBehind: boolean): void {
+    this.#hasMore = isBehind;
+    this.#reportBehind();
+  }
+
+  #reportBehind(): void {
+    const isBehind = this.#hasMore || this.#waiting.count > 0;
+    // The session of an ending connection may be over, so its thread must answer no more reads.
+    if (isBehind === this.#isBehind || this.#isOver) return;
+    this.#isBehind = isBehind;
+    this.#link.send(this.#id, isBehind ? RecordKind.BEHIND : RecordKind.CAUGHT_UP);
   }
 
   pause(): void {
@@ -88,7 +112,7 @@ export class ThreadConnection implements Transport {
   }
 
   #reportTaken(): void {
-    if (this.#takenBytes < INPUT_WINDOW_BYTES / 2 || this.#isPaused || this.#isReleased) return;
+    if (this.#takenBytes < SMALL_WINDOW_BYTES / 2 || this.#isPaused || this.#isReleased) return;
     this.#link.send(this.#id, RecordKind.TAKEN, encodeCount(this.#takenBytes));
     this.#takenBytes = 0;
   }
@@ -118,7 +142,7 @@ export class ThreadConnection implements Transport {
         this.#reportTaken();
         break;
       case RecordKind.SENT:
-        this.#passedBytes -= bytes.readInt32LE();
+        this.#sentBytes += bytes.readInt32LE();
         this.#passWaiting();
         break;
       case RecordKind.READS:
@@ -154,33 +178,45 @@ export class ThreadConnection implements Transport {
     this.#discardWaiting();
   }
 
-  /** Passes waiting writes on as far as the window permits. */
+  /** Passes waiting writes on, as far as the window and the link permit. */
   #passWaiting(): void {
-    for (;;) {
-      const first = this.#waiting.first;
-      if (first === undefined) break;
-      const { bytes, done, passedBytes: start } = first;
-      const end = Math.min(bytes.length, start + WINDOW_BYTES - this.#passedBytes);
-      if (end <= start) return;
-      this.#link.send(this.#id, RecordKind.DATA, bytes, start, end);
+    const link = this.#link;
+    for (let first = this.#waiting.first; first !== undefined; first = this.#waiting.first) {
+      const { bytes, passedBytes: start } = first;
+      const roomBytes = WINDOW_BYTES - (this.#passedBytes - this.#sentBytes);
+      if (roomBytes <= 0) break;
+      // The link would copy the bytes, and all other clients would wait behind them.
+      if (link.isCongested) {
+        if (!this.#awaitsLink) link.afterCongestion(this.#onLinkFree);
+        this.#awaitsLink = true;
+        break;
+      }
+      const end = Math.min(bytes.length, start + roomBytes);
+      link.send(this.#id, RecordKind.DATA, bytes, start, end);
       this.#passedBytes += end - start;
       first.passedBytes = end;
-      if (end < bytes.length) return;
-      this.#waiting.shift();
-      // The session of an ending connection may be over, so its thread must answer no more reads.
-      const isCaughtUp = this.#waiting.count === 0 && !this.#isOver;
-      if (isCaughtUp) this.#link.send(this.#id, RecordKind.CAUGHT_UP);
-      process.nextTick(done);
+      if (end === bytes.length) this.#waiting.shift();
     }
-    if (this.#lingerTimer === null) return;
+    this.#reportBehind();
+    const doneBytes = Math.min(this.#passedBytes, this.#sentBytes + SMALL_WINDOW_BYTES);
+    while ((this.#unfinished.first?.endBytes ?? Infinity) <= doneBytes) {
+      process.nextTick(this.#unfinished.shift()!.done);
+    }
+    if (this.#lingerTimer === null || this.#waiting.count > 0) return;
     clearTimeout(this.#lingerTimer);
     this.#lingerTimer = null;
     this.#link.send(this.#id, RecordKind.END);
   }
 
+  readonly #onLinkFree = (): void => {
+    this.#awaitsLink = false;
+    this.#passWaiting();
+  };
+
   #discardWaiting(): void {
     if (this.#lingerTimer !== null) clearTimeout(this.#lingerTimer);
     this.#lingerTimer = null;
-    for (const { done } of this.#waiting.drain()) process.nextTick(done);
+    this.#waiting.clear();
+    for (const { done } of this.#unfinished.drain()) process.nextTick(done);
   }
 }

@@ -40,6 +40,7 @@ const EMPTY: Buffer = Buffer.alloc(0);
 export class ThreadLink {
   readonly #parts: ThreadLinkParts;
   readonly #waiting = new Fifo<Waiting>();
+  readonly #senders = new Fifo<() => void>();
   #willReceive = false;
 
   constructor(parts: ThreadLinkParts) {
@@ -49,6 +50,11 @@ export class ThreadLink {
   /** Whether records wait because the other thread is slower. The sender should pause. */
   get isCongested(): boolean {
     return this.#waiting.count > 0;
+  }
+
+  /** Calls `send` when the link has space again, after the senders that have waited for longer. */
+  afterCongestion(send: () => void): void {
+    this.#senders.push(send);
   }
 
   /** Length above which `send` divides its bytes. */
@@ -81,7 +87,7 @@ export class ThreadLink {
 
   /** Lets the other thread receive what was sent, although this thread's turn does not end. */
   flush(): void {
-    if (this.isCongested && this.#sendWaiting()) this.#parts.onSpace();
+    if (this.isCongested && this.#sendWaiting()) this.#onSpace();
     this.#parts.wake();
   }
 
@@ -108,7 +114,7 @@ export class ThreadLink {
   }
 
   #receive(): void {
-    const { inbound, onSpace, wake } = this.#parts;
+    const { inbound, wake } = this.#parts;
     this.#willReceive = false;
     let bytes = 0;
     let count = 0;
@@ -118,11 +124,16 @@ export class ThreadLink {
       this.#receiveRecord();
     }
     if (inbound.takeAwaitSpace()) wake();
-    if (this.isCongested && this.#sendWaiting()) onSpace();
+    if (this.isCongested && this.#sendWaiting()) this.#onSpace();
     if (count > 0 || !inbound.sleep()) {
       this.#willReceive = true;
       this.#parts.afterTurn(() => this.#receive());
     }
+  }
+
+  #onSpace(): void {
+    this.#parts.onSpace();
+    while (!this.isCongested && this.#senders.count > 0) this.#senders.shift()?.();
   }
 
   /** Passes the current record on. */

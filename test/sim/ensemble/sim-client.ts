@@ -203,6 +203,12 @@ export class SimClient {
     this.#stalledBytes = sentBytes;
   }
 
+  /** Reads nothing more from the present connection. */
+  stopReading(): void {
+    this.#tell('stops reading');
+    this.#link?.pause();
+  }
+
   /**
    * Sends a request on the present connection. `onAnswer` is not called if the connection closes
    * first.

@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { ConnectedLearners } from '../../../election/zab/connected-learners.ts';
 import { LearnerQueue } from '../../../election/zab/learner-queue.ts';
 import { ClientConnection } from '../../../server/connection/client-connection.ts';
-import { RequestBudget } from '../../../server/connection/request-budget.ts';
+import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
 import { History } from '../../../server/history/history.ts';
 import { ProgressWatch } from '../../../server/history/progress-watch.ts';
 import { ReadyDelay } from '../../../server/http/readiness.ts';
@@ -59,7 +59,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'parts of requests are not counted': {
     profile: { burst: STALLERS },
-    plant: (t) => t.mock.method(RequestBudget.prototype, 'reserve', () => {}),
+    plant: (t) => t.mock.method(MemoryBudget.prototype, 'reserve', () => true),
     violation: /QueuesAreBounded.*unanswered requests/,
   },
   'a leader outruns its log': {

@@ -3,7 +3,12 @@ import { readInt32 } from '../../../../lib/int32.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { readMultiHeader, writeErrorResponse } from '../../../../protocol/generated/proto.ts';
 import { MalformedRequestError } from '../../../../protocol/malformed-request-error.ts';
-import { writeMultiEnd, writeMultiResultHeader } from '../../../../protocol/multi-codec.ts';
+import {
+  MULTI_HEADER_BYTES,
+  READ_TAIL_BYTES,
+  writeMultiEnd,
+  writeMultiResultHeader,
+} from '../../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import { exists } from '../../read/exists.ts';
@@ -12,24 +17,11 @@ import { filteredList } from './filtered-list.ts';
 import type { ListRead } from './list-read.ts';
 import { listRecursive } from './list-recursive.ts';
 
-/** int type, boolean done, int err. */
-const HEADER_BYTES = 9;
 /** Largest number of reads. Their form is checked in one turn. ClickHouse inserts blocks of 2²⁰. */
 const MAX_READS = 1 << 20;
 /** Limits of a request that sets watches. They are all set in one turn. */
 const MAX_WATCHES = 25_000;
 const MAX_WATCHING_BYTES = 2 << 20;
-
-/** The reads that can be part of a multiRead, with the length of each request after its path. */
-const TAIL_BYTES: ReadonlyMap<number, number> = new Map([
-  [OpCode.exists, 1],
-  [OpCode.getData, 1],
-  [OpCode.getChildren, 1],
-  [OpCode.getChildren2, 1],
-  [OpCode.filteredList, 2],
-  [OpCode.listWithStatAndData, 4],
-  [OpCode.listRecursive, 4],
-]);
 
 /**
  * Executes multiRead on a server with `clickhouse.enabled`. It takes more kinds of reads than that
@@ -84,7 +76,7 @@ export function setWatchesAhead(read: ListRead): void {
   for (let { type } = read.part; ; ) {
     const start = reader.offset;
     reader.skipBuffer();
-    const next = reader.offset + TAIL_BYTES.get(type)!;
+    const next = reader.offset + READ_TAIL_BYTES.get(type)!;
     if (type !== OpCode.listRecursive && reader.readBool()) {
       reader.offset = start;
       const node = read.readNode('path');
@@ -117,13 +109,13 @@ type Survey = { readonly count: number; readonly watchCount: number; readonly is
 function survey({ buffer, offset, end, maxBufferBytes }: JuteReader): Survey {
   let watchCount = 0;
   let isApaches = true;
-  for (let at = offset, count = 0; at + HEADER_BYTES <= end; count++) {
+  for (let at = offset, count = 0; at + MULTI_HEADER_BYTES <= end; count++) {
     if (buffer[at + 4] !== 0 || count > MAX_READS) return { count, watchCount, isApaches };
     const type = readInt32(buffer, at);
-    const tailBytes = TAIL_BYTES.get(type);
+    const tailBytes = READ_TAIL_BYTES.get(type);
     if (tailBytes === undefined)
       throw new MalformedRequestError(`operation of type ${type} can't be part of a multiRead`);
-    at += HEADER_BYTES + 4;
+    at += MULTI_HEADER_BYTES + 4;
     const pathBytes = at > end ? 0 : readInt32(buffer, at - 4);
     if (pathBytes < 0 || pathBytes > maxBufferBytes)
       throw new MalformedRequestError(`a path has the length ${pathBytes}`);

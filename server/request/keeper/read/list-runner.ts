@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { Clock } from '../../../ports.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { ReadContext } from '../../read/read-context.ts';
+import { replyBytesOf } from '../../read/reply-size.ts';
 import type { LateReply, Requester, Session } from '../../request.ts';
 import type { GrowthLimit } from '../../write/prepare-context.ts';
 import { setWatchesAhead } from './keeper-multi-read.ts';
@@ -54,6 +55,7 @@ export class ListRunner {
     context: ReadContext,
   ): void {
     const { type, xid, zxid } = request;
+    const { buffer, offset: start, end } = context.reader;
     const leftCount = TurnBudget.LIST_TURN_NODES - this.#visitedCount;
     const read = new ListRead(
       context,
@@ -75,6 +77,7 @@ export class ListRunner {
     setWatchesAhead(read);
     const running: Running = { read, steps, session, done: () => {}, isCancelled: false };
     const reply: LateReply = {
+      expectedBytes: replyBytesOf({ type, buffer, start, end }, context.tree, 0),
       write: (done) => {
         running.done = done;
         this.#running.push(running);

@@ -1,112 +1,120 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReplyOutput, SlabPool } from '../../../../server/connection/reply-output.ts';
+import { EventType } from '../../../../protocol/watch-event.ts';
+import { EventEncoder } from '../../../../server/connection/event-encoder.ts';
+import { OutputPool, SLAB_BYTES } from '../../../../server/connection/output-pool.ts';
+import { LONG_OUTPUT_BYTES, ReplyOutput } from '../../../../server/connection/reply-output.ts';
+import { Random } from '../../../support/random.ts';
 
-const SLAB_BYTES = 256;
 const ZXID = { hi: 1, lo: -2 };
+const MIB = 1 << 20;
 
-function output(maxFree = 4): { readonly pool: SlabPool; readonly output: ReplyOutput } {
-  const pool = new SlabPool({ slabBytes: SLAB_BYTES, maxFree });
-  return { pool, output: new ReplyOutput(pool) };
+/** A pool that counts its memory, and outputs on it. */
+class Scene {
+  usedBytes = 0;
+  garbageBytes = 0;
+  readonly events = new EventEncoder();
+  readonly pool = new OutputPool({
+    onUsed: (bytes) => {
+      this.usedBytes += bytes;
+    },
+    onGarbage: (bytes) => {
+      this.garbageBytes += bytes;
+    },
+  });
+  readonly out = new ReplyOutput(this.pool);
+
+  outputs(count: number): ReplyOutput[] {
+    return Array.from({ length: count }, () => new ReplyOutput(this.pool));
+  }
+
+  /** Takes and releases all output, and returns a copy of it. */
+  send(out: ReplyOutput = this.out, maxBytes = Infinity): Buffer {
+    const copies: Buffer[] = [];
+    while (out.bytes > 0) {
+      const { block, start, end } = out.take(maxBytes);
+      copies.push(Buffer.from(block.buffer.subarray(start, end)));
+      this.pool.release(block);
+    }
+    return Buffer.concat(copies);
+  }
+
+  event(path: string) {
+    return this.events.encode(EventType.NodeDeleted, path, { ...ZXID });
+  }
+}
+
+/** Writes a reply with this body, and returns the bytes that the client must get. */
+function reply(out: ReplyOutput, xid: number, body: Buffer = Buffer.alloc(0)): Buffer {
+  out.begin(xid, ZXID).writeBytes(body);
+  assert.equal(out.end(0), 16 + body.length);
+  const header = Buffer.from('000000000000000000000001fffffffe00000000', 'hex');
+  header.writeInt32BE(16 + body.length, 0);
+  header.writeInt32BE(xid, 4);
+  return Buffer.concat([header, body]);
 }
 
 test('a reply consists of a length, a header and a body', () => {
-  const { output: out } = output();
-  out.begin(7, ZXID).writeString('/a');
-  assert.equal(out.end(0), 22);
+  const scene = new Scene();
+  scene.out.begin(7, ZXID).writeString('/a');
+  assert.equal(scene.out.end(0), 22);
   assert.equal(
-    out.take().toString('hex'),
+    scene.send().toString('hex'),
     `${'00000016'}${'00000007'}${'00000001fffffffe'}${'00000000'}${'000000022f61'}`,
   );
 });
 
 test('end omits the body when there is an error', () => {
-  const { output: out } = output();
-  out.begin(7, ZXID).writeString('half of a body');
-  assert.equal(out.end(-101), 16);
+  const scene = new Scene();
+  scene.out.begin(7, ZXID).writeString('half of a body');
+  assert.equal(scene.out.end(-101), 16);
   assert.equal(
-    out.take().toString('hex'),
+    scene.send().toString('hex'),
     `${'00000010'}${'00000007'}${'00000001fffffffe'}${'ffffff9b'}`,
   );
 });
 
 test('endWithBody keeps the body when there is an error', () => {
-  const { output: out } = output();
-  out.begin(7, ZXID).writeInt(5);
-  assert.equal(out.endWithBody(-5), 20);
+  const scene = new Scene();
+  scene.out.begin(7, ZXID).writeInt(5);
+  assert.equal(scene.out.endWithBody(-5), 20);
   assert.equal(
-    out.take().toString('hex'),
+    scene.send().toString('hex'),
     `${'00000014'}${'00000007'}${'00000001fffffffe'}${'fffffffb'}${'00000005'}`,
   );
 });
 
-test('take returns replies, plain frames and raw bytes in order in one buffer', () => {
-  const { output: out } = output();
+test('replies, plain frames and raw bytes are in order in one chunk', () => {
+  const { out } = new Scene();
   out.beginPlain().writeInt(1);
   assert.equal(out.endPlain(), 4);
-  out.begin(2, ZXID);
-  out.end(0);
+  const expected = reply(out, 2).toString('hex');
   out.writeRaw(Buffer.from('raw'));
   assert.equal(out.bytes, 8 + 20 + 3);
-  assert.equal(
-    out.take().toString('hex'),
-    `${'0000000400000001'}${'00000010'}${'00000002'}${'00000001fffffffe'}${'00000000'}${'726177'}`,
-  );
+  const { block, start, end } = out.take(Infinity);
+  assert.equal(block.buffer.toString('hex', start, end), `0000000400000001${expected}726177`);
   assert.equal(out.bytes, 0);
-  assert.equal(out.take().length, 0);
 });
 
-test('a reply gets a separate buffer when it does not fit in a slab', () => {
-  const { output: out } = output();
-  out.begin(1, ZXID);
-  out.end(0);
-  const large = Buffer.alloc(10 * SLAB_BYTES, 7);
-  out.begin(2, ZXID).writeBuffer(large);
-  assert.equal(out.end(0), 16 + 4 + large.length);
-  out.begin(3, ZXID);
-  out.end(0);
-  const bytes = out.take();
-  assert.equal(bytes.length, 20 + 24 + large.length + 20);
-  assert.deepEqual(bytes.subarray(44, 44 + large.length), large);
-  assert.equal(bytes.readInt32BE(20), 20 + large.length);
-  assert.equal(bytes.readInt32BE(bytes.length - 16), 3);
-});
-
-test('the pool reuses a slab when it was released', () => {
-  const { pool, output: out } = output();
-  out.begin(1, ZXID);
-  out.end(0);
-  const first = out.take();
-  out.begin(2, ZXID);
-  out.end(0);
-  const second = out.take();
-  assert.notEqual(second.buffer, first.buffer, 'not while it is being sent');
-  out.release(first);
-  out.begin(3, ZXID);
-  out.end(0);
-  const third = out.take();
-  assert.equal(third.buffer, first.buffer);
-  assert.equal(third.readInt32BE(4), 3);
-  assert.equal(pool.take().length, SLAB_BYTES);
-});
-
-test('long replies use the same memory one after the other, and not while it is being sent', () => {
-  const { output: out } = output();
-  const takeLong = (bytes: number): Buffer => {
-    out.begin(1, ZXID).writeBuffer(Buffer.alloc(bytes));
-    out.end(0);
-    return out.take();
-  };
-  const first = takeLong(10 * SLAB_BYTES);
-  const second = takeLong(SLAB_BYTES);
-  assert.notEqual(second.buffer, first.buffer);
-  out.release(second);
-  out.release(first);
-  assert.equal(takeLong(5 * SLAB_BYTES).buffer, first.buffer);
-});
+for (const [name, bytes] of [
+  ['a slab', 0],
+  ['the memory of a long reply', MIB],
+] as const) {
+  test(`${name} is used again after it was sent, and not before`, () => {
+    const { out, pool } = new Scene();
+    const take = (fill: number) => {
+      reply(out, 1, Buffer.alloc(bytes, fill));
+      return out.take(Infinity).block;
+    };
+    const first = take(1);
+    assert.notEqual(take(2), first);
+    pool.release(first);
+    assert.equal(take(3), first);
+  });
+}
 
 test('a reply with a Stat after long data is written into memory of one size', () => {
-  const { output: out } = output();
+  const { out } = new Scene();
   const writer = out.begin(1, ZXID);
   writer.writeBuffer(Buffer.alloc(10 * SLAB_BYTES));
   const { buffer } = writer;
@@ -116,77 +124,100 @@ test('a reply with a Stat after long data is written into memory of one size', (
 });
 
 test('the output releases its slab immediately when a reply does not fit in it', () => {
-  const { pool, output: out } = output();
-  out.begin(1, ZXID);
-  out.end(0);
-  const slab = out.take();
-  out.release(slab);
-  out.begin(2, ZXID).writeBuffer(Buffer.alloc(SLAB_BYTES));
-  out.end(0);
-  assert.equal(pool.take().buffer, slab.buffer);
+  const scene = new Scene();
+  reply(scene.out, 1, Buffer.alloc(SLAB_BYTES));
+  assert.equal(scene.usedBytes, scene.out.take(Infinity).block.buffer.length);
 });
 
-test('an output holds no slab when it has nothing to send', () => {
-  const pool = new SlabPool({ slabBytes: SLAB_BYTES, maxFree: 1000 });
-  const outputs = Array.from({ length: 100 }, () => new ReplyOutput(pool));
-  const used = new Set<ArrayBufferLike>();
-  for (const out of outputs) {
-    out.begin(1, ZXID);
-    out.end(0);
-    const bytes = out.take();
-    used.add(bytes.buffer);
-    out.release(bytes);
+test('the pool keeps 16 MiB each of slabs and of long blocks, and reports other long ones', () => {
+  for (const bytes of [SLAB_BYTES, MIB]) {
+    const scene = new Scene();
+    const take = () => Array.from({ length: (20 * MIB) / bytes }, () => scene.pool.take(bytes));
+    const blocks = new Set(take());
+    for (const block of blocks) scene.pool.release(block);
+    assert.deepEqual([scene.usedBytes, scene.garbageBytes], [0, bytes === MIB ? 4 * MIB : 0]);
+    assert.equal(take().filter((block) => blocks.has(block)).length, (16 * MIB) / bytes);
   }
-  assert.equal(used.size, 1);
 });
 
-test('the pool keeps free slabs up to its limit, and none of another size', () => {
-  const pool = new SlabPool({ slabBytes: SLAB_BYTES, maxFree: 2 });
-  const slabs = [1, 2, 3].map(() => pool.take());
-  pool.give(Buffer.allocUnsafeSlow(SLAB_BYTES * 2));
-  pool.give(Buffer.allocUnsafeSlow(SLAB_BYTES - 1));
-  for (const slab of slabs) pool.give(slab);
-  const again = [1, 2, 3].map(() => pool.take());
-  assert.equal(again.filter((slab) => slabs.includes(slab)).length, 2);
-  for (const slab of again) assert.equal(slab.length, SLAB_BYTES);
+test('equal long replies take their memory once, until the last one is sent', () => {
+  const scene = new Scene();
+  const body = Buffer.alloc(MIB, 7);
+  const outputs = scene.outputs(100);
+  const expected = outputs.map((out, xid) => reply(out, xid, body));
+  for (const [i, out] of outputs.entries()) {
+    assert.ok(scene.usedBytes > MIB && scene.usedBytes < 1.1 * MIB, `${scene.usedBytes}`);
+    assert.ok(scene.send(out).equals(expected[i]!));
+  }
+  assert.equal(scene.usedBytes, 0);
 });
 
-test('the pool ignores a released buffer when it is not a slab', () => {
-  const { pool, output: out } = output();
-  out.begin(1, ZXID).writeBuffer(Buffer.alloc(SLAB_BYTES));
-  out.end(0);
-  const large = out.take();
-  out.release(large);
-  assert.notEqual(pool.take().buffer, large.buffer);
+test('long replies with the same length and Stat are not shared if one byte differs', () => {
+  const scene = new Scene();
+  const [a, b] = scene.outputs(2) as [ReplyOutput, ReplyOutput];
+  const expected = [Buffer.alloc(MIB), Buffer.alloc(MIB).fill(1, 1000, 1001)].map((body, i) =>
+    reply(i === 0 ? a : b, 1, body),
+  );
+  assert.ok(scene.send(a).equals(expected[0]!) && scene.send(b).equals(expected[1]!));
 });
 
-test('a shared frame is sent without a copy when it is the only output', () => {
-  const { pool, output: out } = output();
-  const frame = Buffer.from('event');
-  out.writeShared(frame);
-  assert.equal(out.bytes, frame.length);
-  assert.equal(out.take(), frame);
-  out.release(frame);
-  assert.notEqual(pool.take().buffer, frame.buffer);
-  assert.deepEqual([out.bytes, out.take().length], [0, 0]);
+test('watchers of the same events share their memory', () => {
+  const scene = new Scene();
+  const outputs = scene.outputs(50);
+  for (let i = 0; i < 10_000; i++) {
+    const frame = scene.event(`/workers/${i}`);
+    for (const out of outputs) out.writeEvent(frame);
+  }
+  assert.ok(scene.usedBytes < outputs[0]!.bytes + 2 * SLAB_BYTES, `${scene.usedBytes}`);
 });
 
-test('shared frames and replies are sent in order when there are several', () => {
-  const frame = Buffer.from('event');
-  const reply = `${'00000010'}${'00000007'}${'00000001fffffffe'}${'00000000'}`;
-  const event = frame.toString('hex');
-  const { output: out } = output();
-  const addReply = (): void => {
-    out.begin(7, ZXID);
-    out.end(0);
-  };
-  out.writeShared(frame);
-  out.writeShared(frame);
-  addReply();
-  assert.equal(out.take().toString('hex'), event + event + reply);
-  out.writeShared(frame);
-  addReply();
-  out.writeShared(frame);
-  assert.equal(out.take().toString('hex'), event + reply + event);
-  assert.equal(frame.toString(), 'event');
+test('events take about their own size when a watcher gets only some of them', () => {
+  for (const [runLength, interval] of [
+    [1, 2],
+    [2, 3],
+    [2, 1000],
+    [300, 301],
+  ] as const) {
+    const scene = new Scene();
+    for (let i = 0; scene.out.bytes < MIB / 4; i++) {
+      const frame = scene.event(`/workers/${i}`);
+      if (i % interval < runLength) scene.out.writeEvent(frame);
+    }
+    assert.ok(scene.usedBytes < 2 * scene.out.bytes, `${runLength} of ${interval}`);
+  }
+});
+
+test('any sequence of replies and events arrives whole, and leaves no memory in use', () => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const random = new Random(seed);
+    const scene = new Scene();
+    const clients = scene.outputs(3).map((out) => ({ out, expected: [] as Buffer[] }));
+    const check = ({ out, expected }: (typeof clients)[number]): void => {
+      const sent = scene.send(out, random.pick([1000, 70_000, Infinity]));
+      assert.ok(sent.equals(Buffer.concat(expected.splice(0))), `seed ${seed}`);
+    };
+    for (let step = 0; step < 200; step++) {
+      const client = random.pick(clients);
+      if (random.chance(5)) check(client);
+      if (random.chance(2)) {
+        client.out.clear();
+        client.expected.length = 0;
+      }
+      if (random.chance(50)) {
+        const bytes = random.pick([0, 100, SLAB_BYTES, LONG_OUTPUT_BYTES - 20, LONG_OUTPUT_BYTES]);
+        client.expected.push(reply(client.out, step, Buffer.alloc(bytes, random.below(2))));
+        continue;
+      }
+      const watchers = clients.filter(() => random.chance(60));
+      for (let left = random.pick([1, 2, 30]); left > 0; left--) {
+        const frame = scene.event('/'.padEnd(random.pick([5, 500, 500, 20_000]), `${step}`));
+        for (const { out, expected } of watchers) {
+          out.writeEvent(frame);
+          expected.push(Buffer.from(frame.block.buffer.subarray(frame.start, frame.end)));
+        }
+      }
+    }
+    clients.forEach(check);
+    assert.equal(scene.usedBytes, 0, `seed ${seed}`);
+  }
 });

@@ -154,7 +154,9 @@ test('a client that does not read a long list delays nobody, and its session end
   assert.equal(ask(other, DETAILS).names?.length, COUNT);
   server.advance(13_000);
   assert.equal(server.session().request(read(OpCode.exists, '/lock')).err, ErrorCode.NONODE);
-  server.advance(20_000);
+  // The server has ended the transport, which limits the time for the unsent bytes.
+  reader.connection.unstall();
+  server.settle();
   assert.equal(reader.connection.isOver, true);
 });
 

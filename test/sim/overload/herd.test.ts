@@ -1,0 +1,36 @@
+import { match, ok, rejects } from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
+import { SlowReaders } from '../../../server/connection/slow-readers.ts';
+import { usualOrFull } from '../../support/full-run.ts';
+import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
+import { herdRun } from './herd-run.ts';
+
+/** Twelve seeds cover all profiles. */
+const SEEDS = usualOrFull(4, 36);
+
+test(`a herd is served within the memory budget (${SEEDS} seeds)`, async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) await herdRun(seed).run();
+});
+
+const BUGS: Readonly<Record<string, readonly [(t: TestContext) => void, RegExp]>> = {
+  'long replies do not wait': [
+    (t) => t.mock.getter(MemoryBudget.prototype, 'limitsReplies', () => false),
+    /MemoryIsBounded/,
+  ],
+  'clients that do not read keep the budget': [
+    (t) => t.mock.method(SlowReaders.prototype, 'dropStalled', () => false),
+    /HerdsComplete/,
+  ],
+};
+
+for (const [name, [plant, violation]] of Object.entries(BUGS)) {
+  test(`the simulation finds that ${name}`, async (t) => {
+    plant(t);
+    await rejects(herdRun(1, { killed: 'none' }).run(), (error) => {
+      ok(error instanceof EnsembleRunFailure);
+      match(String(error.cause), violation, error.message);
+      return true;
+    });
+  });
+}

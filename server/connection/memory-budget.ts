@@ -69,6 +69,8 @@ export class MemoryBudget {
   readonly limitBytes: number;
   readonly readers: SlowReaders = new SlowReaders();
   readonly #parts: MemoryBudgetParts;
+  /** Output that stalled clients may keep: each of them, and all together while others wait. */
+  readonly #shareBytes: number;
   readonly #reservations = new Map<Holder, Reservation>();
   /** The oldest first. */
   readonly #waiting = new Map<Holder, Wait>();
@@ -84,7 +86,7 @@ export class MemoryBudget {
   #isGrantDue = false;
   /** Whether the next grant begins with the newest connection. */
   #isNewestFirst = false;
-  /** Runs while connections wait, or output exceeds the budget. */
+  /** Runs while connections wait, or output exceeds `#shareBytes`. */
   #checkTimer: DeadlineTimer | null = null;
   /** Number of checks for which the same connection has been the first to wait. */
   #stuckCount = 0;
@@ -92,6 +94,7 @@ export class MemoryBudget {
   constructor(parts: MemoryBudgetParts) {
     this.#parts = parts;
     this.limitBytes = parts.limitBytes;
+    this.#shareBytes = parts.limitBytes / 4;
   }
 
   /** The part of `usedBytes` for reservations and uncommitted requests. */
@@ -164,7 +167,7 @@ export class MemoryBudget {
       this.#turnBytes += frameBytes;
       this.#scheduleGrant();
     }
-    if (this.#backlogBytes <= this.limitBytes) return;
+    if (this.#backlogBytes <= this.#shareBytes) return;
     this.#startChecks();
     if (this.#backlogBytes <= this.#parts.maxOutputBytes) return;
     this.readers.dropLongest(() => this.#backlogBytes > this.#parts.maxOutputBytes);
@@ -252,7 +255,7 @@ export class MemoryBudget {
 
   #check(): void {
     const isWaiting = (): boolean => this.#waiting.size > 0;
-    if (!isWaiting() && this.#backlogBytes <= this.limitBytes) {
+    if (!isWaiting() && this.#backlogBytes <= this.#shareBytes) {
       this.#checkTimer?.stop();
       this.#checkTimer = null;
       this.readers.endChecks();
@@ -262,9 +265,8 @@ export class MemoryBudget {
     if (isWaiting()) this.#checkReservations(++this.#stuckCount);
     const isInTheWay = (reader: Reader): boolean =>
       isWaiting()
-        ? 4 * this.#outputBytes > this.limitBytes ||
-          reader === this.#currentOverdraft()?.holder.output
-        : this.#backlogBytes > this.limitBytes;
+        ? this.#outputBytes > this.#shareBytes || reader === this.#currentOverdraft()?.holder.output
+        : this.#backlogBytes > this.limitBytes || reader.backlogBytes > this.#shareBytes;
     // Those that have queued together with stalled clients are likely to stall, too.
     if (this.readers.dropStalled(isInTheWay)) this.#isNewestFirst = true;
     // Commits can have made room.

@@ -46,10 +46,8 @@ const FLOOD_GROWTH_LIMIT_BYTES = 600 << 20;
  * answering them would write 5 GiB.
  */
 const UNREAD_LIMIT_BYTES = 250 << 20;
-/** A server stops answering after 1 MiB and two replies. Otherwise it would keep 16 MiB. */
+/** A server stops answering after 1 MiB and two replies. */
 const KEPT_REPLIES_LIMIT_BYTES = 8 << 20;
-/** A server keeps 16 MiB of events for a watcher. All events of the test have 57 MiB. */
-const KEPT_EVENTS_LIMIT_BYTES = 34 << 20;
 /** Requests of the floods that fit into the largest window of uncommitted bytes. */
 const OUTSTANDING_LIMIT = 170;
 /** Requests of each of three floods, 770 MiB in all. */
@@ -122,8 +120,8 @@ class Scene {
     return this.#witness.stop();
   }
 
-  /** Fails unless the server reports so many slow readers, and has kept little for the first. */
-  async assertSlowReaders(count: number, limitBytes: number): Promise<void> {
+  /** Fails unless the server reports so many slow readers. Returns what it kept for the first. */
+  async assertSlowReaders(count: number): Promise<number> {
     assert.equal(await this.metric('zk_slow_reader_disconnect_count'), count);
     const unsent = (): string | undefined =>
       /"unsentBytes":(\d+).*does not read its replies/.exec(this.server.log())?.[1];
@@ -131,7 +129,7 @@ class Scene {
       () => unsent() !== undefined,
       () => `no log line says so:\n${this.server.log().slice(-2000)}`,
     );
-    assert.ok(Number(unsent()) < limitBytes, `the server kept ${unsent()} bytes`);
+    return Number(unsent());
   }
 
   metric(name: string): Promise<number> {
@@ -180,7 +178,8 @@ for (const { name, usesTls, skip } of SECURITIES) {
         client.send(frame(request(xid, OpCode.getData, GET_BIG)));
     }
     await Promise.all(clients.map((client) => untilDisconnected(client)));
-    await scene.assertSlowReaders(clients.length, KEPT_REPLIES_LIMIT_BYTES);
+    const keptBytes = await scene.assertSlowReaders(clients.length);
+    assert.ok(keptBytes < KEPT_REPLIES_LIMIT_BYTES, `the server kept ${keptBytes} bytes`);
     const repliedBytes = await scene.metric('zk_response_bytes');
     t.diagnostic(`the server wrote ${repliedBytes >> 20} MiB of replies`);
     assert.ok(repliedBytes > clients.length * BIG_BYTES, 'the metric counts these replies');
@@ -212,7 +211,10 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const changes = Array.from({ length: 3000 }, () => owner.setData(longPath, null));
     await Promise.all(changes);
     await untilDisconnected(watcher);
-    await scene.assertSlowReaders(1, KEPT_EVENTS_LIMIT_BYTES);
+    // A stalled client may keep a quarter of the budget. All events of the test have 57 MiB.
+    const shareBytes = (await scene.metric('zk_memory_budget_limit_bytes')) / 4;
+    assert.ok((await scene.assertSlowReaders(1)) > shareBytes);
+    await until(async () => (await scene.metric('zk_memory_budget_used_bytes')) < 1 << 20);
     await owner.close();
     await scene.end();
   });

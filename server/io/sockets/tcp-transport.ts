@@ -13,8 +13,8 @@ const LINGER_MS = 5000;
 /** Unsent bytes that are no backlog with TLS, whose writes complete at the end of the turn. */
 const TLS_PENDING_BYTES = 16 * 1024;
 /**
- * Longest write with TLS. Node.js encrypts a write as a whole, and the socket keeps a buffer of that
- * size for as long as it is open.
+ * Longest write with TLS. Node.js encrypts a write as a whole, and the socket keeps a buffer of
+ * that size for as long as it is open.
  */
 const TLS_WRITE_BYTES = 32_000;
 

@@ -196,6 +196,23 @@ test('events for silent watchers take about their own size', async () => {
   serveAll([]);
 });
 
+test('one silent watcher may keep a quarter of the budget, and no more', async () => {
+  const { server, writer, session } = await start(0);
+  const path = '/'.padEnd(100_000, 'x');
+  writer.request(create(path));
+  const watcher = session();
+  watcher.request(addWatch(path, 0));
+  watcher.connection.stall();
+  for (const [count, ended] of [
+    [40, undefined],
+    [5, 'reset'],
+  ] as const) {
+    for (let i = 0; i < count; i++) writer.request(setData(path, null));
+    server.advance(3000);
+    assert.equal(watcher.ended, ended);
+  }
+});
+
 test('a client that is not read keeps its session while it receives', async () => {
   const { server, metric } = await start(1);
   const client = server.session({ timeOutMs: 4000 });

@@ -9,6 +9,7 @@
 
 import type { MonotonicClock } from '../lib/clock.ts';
 import type { CheckpointsUnavailableError } from './checkpoints-unavailable-error.ts';
+import type { GarbagePolicy } from './garbage-policy.ts';
 
 /**
  * Receives the result of an operation. Never called before the function that started the operation
@@ -328,6 +329,8 @@ export const SILENT_PROGRESS: Progress = { begin() {}, advance() {}, end() {} };
 
 /** The garbage collector of the calling thread. */
 export interface Garbage {
+  /** Is told what becomes garbage on this thread. Absent in a simulation. */
+  readonly garbage?: GarbagePolicy;
   /**
    * Collects garbage, which blocks the thread.
    *

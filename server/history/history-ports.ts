@@ -26,7 +26,7 @@ export type HistoryPorts = {
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** Default: there is as much as is wanted. */
-  readonly memory?: Pick<MemorySource, 'totalBytes' | 'collectGarbage'> | null;
+  readonly memory?: Pick<MemorySource, 'totalBytes' | 'garbage' | 'collectGarbage'> | null;
   readonly stats: ServerStats;
   readonly metrics: ServerMetrics;
   /** Called when the log cannot be written or truncated, so that the server cannot continue. */

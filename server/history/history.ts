@@ -12,7 +12,6 @@ import { encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { Database } from '../../storage/database.ts';
 import { type DataDirectories, dataDirectories } from '../../storage/files/data-directories.ts';
-import { GarbageBudget } from '../../storage/garbage-budget.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import { type Progress, SILENT_PROGRESS } from '../../storage/ports.ts';
 import { type HistoryTrace, keepTrace } from '../../storage/recovery/continues-from.ts';
@@ -510,10 +509,7 @@ export class History {
 
   #openLog(): HistoryLog {
     const { memory } = this.#ports;
-    const garbage = new GarbageBudget(
-      () => memory?.collectGarbage('if quick'),
-      bufferLimit(memory, Infinity),
-    );
+    const garbageBytes = bufferLimit(memory, Infinity);
     return new HistoryLog(
       {
         config: this.#config,
@@ -531,7 +527,7 @@ export class History {
             this.#storage.neededFiles.addLog(file);
             this.#storage.onLogged(txnCount, byteCount);
             // Each logged byte has passed through buffers, and may have replaced one of the tree.
-            garbage.add(byteCount);
+            memory?.garbage?.onProcessed(byteCount, garbageBytes, 'if quick');
           },
           onFailed: (error) => this.#ports.onFatal(error),
           freeDiskSpace: () => this.#freeDiskSpace(),

@@ -2,7 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
-import { GarbageCollector } from '../../storage/io/garbage-collector.ts';
+import type { GarbagePolicy } from '../../storage/garbage-policy.ts';
+import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
 import { LiveHeap } from '../memory/live-heap.ts';
 import {
@@ -18,9 +19,6 @@ import {
 } from '../memory/memory-levels.ts';
 import { KernelFiles } from './kernel-files.ts';
 
-/** Size of the heap above which a garbage collection would take too long. */
-const MAX_COLLECTED_BYTES = 64 << 20;
-
 /**
  * Reads the memory limits of this process: those of its cgroups, of the machine, and of the heap.
  */
@@ -31,12 +29,17 @@ export class ProcessMemory implements MemorySource {
   #trimming: Promise<void> | null = null;
   #cgroups: readonly MemoryCgroup[] | null = null;
 
-  readonly threadHeap: GarbageCollector = new GarbageCollector();
+  readonly garbage: GarbagePolicy;
   readonly totalBytes: number = memoryBytes();
   readonly socketThreadCount: number;
 
   /** @param trim the result of `openCAllocator` */
-  constructor(socketThreadCount = 0, trim: (() => Promise<void>) | null = null) {
+  constructor(
+    socketThreadCount = 0,
+    trim: (() => Promise<void>) | null = null,
+    garbage: GarbagePolicy = createGarbagePolicy(),
+  ) {
+    this.garbage = garbage;
     this.#trim = trim;
     this.socketThreadCount = socketThreadCount;
   }
@@ -60,9 +63,7 @@ export class ProcessMemory implements MemorySource {
   }
 
   collectGarbage(when: 'always' | 'if quick'): void {
-    if (when === 'if quick' && getHeapStatistics().used_heap_size > MAX_COLLECTED_BYTES) return;
-    this.threadHeap.collect();
-    this.#heap.onCollected();
+    if (this.garbage.collect(when)) this.#heap.onCollected();
   }
 }
 

@@ -7,6 +7,7 @@ import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
+import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
 import { type FirstRun, recordFirstRun } from '../../storage/timeline/first-run.ts';
@@ -150,7 +151,9 @@ export async function startServer(
   const readers = new ThreadReaders();
   let metrics = new ServerMetrics();
   const resources = new SystemMachine().resources();
+  const garbage = createGarbagePolicy();
   const { sockets, threadCount } = await startSocketOwner(config, resources, {
+    garbage,
     log,
     accept: (transport) => accept(transport),
     onHttp: http === null ? null : (socket, bytes) => http.take(socket, bytes),
@@ -220,7 +223,7 @@ export async function startServer(
         log,
       ),
       ...(declared ? { readDeclaredSize: declaredSizeReader(declared.source) } : {}),
-      memory: new ProcessMemory(threadCount, openCAllocator(log)),
+      memory: new ProcessMemory(threadCount, openCAllocator(log), garbage),
       system: facts,
       revocations,
       tlsFamilies: () => tls.read(Date.now()),

@@ -2,7 +2,7 @@ import type { Config } from '../../config/config-type.ts';
 import { StartError } from '../start-error.ts';
 import type { ProcessResources } from '../startup/process-resources.ts';
 import { planThreads } from '../startup/thread-plan.ts';
-import type { ClientListenerParts, SocketOwner } from './sockets/client-listener.ts';
+import type { SocketOwner } from './sockets/client-listener.ts';
 import { serveSocket } from './sockets/serve-socket.ts';
 import { SocketListener } from './sockets/socket-listener.ts';
 import { createSocketTurns } from './sockets/socket-turns.ts';
@@ -46,9 +46,9 @@ export async function startSocketOwner(
   }
 }
 
-function mainThread(parts: ClientListenerParts): SocketOwner {
+function mainThread(parts: SocketThreadParts): SocketOwner {
   const { log, accept, onHttp } = parts;
-  const turns = createSocketTurns(log);
+  const turns = createSocketTurns(log, parts.garbage);
   return {
     createAcceptor: (options) =>
       new SocketListener(options, log, {

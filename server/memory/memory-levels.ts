@@ -1,6 +1,5 @@
 import { type Cgroup, cgroupsOf } from '../../lib/cgroups.ts';
 import type { Garbage } from '../../storage/ports.ts';
-import type { ThreadHeap } from './garbage-schedule.ts';
 
 /** A memory limit, and how much memory is available below it. */
 export type MemoryLevel = {
@@ -23,9 +22,7 @@ export interface MemorySource extends Garbage {
    * Returns all limits, because any of them can be reached first. Rejects if they cannot be read.
    */
   levels(): Promise<readonly MemoryLevel[]>;
-  /** Absent in a simulation, like `trim`. */
-  readonly threadHeap?: ThreadHeap;
-  /** Returns the memory of collected buffers to the system. */
+  /** Returns the memory of collected buffers to the system. Absent in a simulation. */
   trim?(): Promise<void>;
 }
 

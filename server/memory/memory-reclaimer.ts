@@ -2,7 +2,6 @@ import type { Timer } from '../../lib/clock.ts';
 import { TimeSlices } from '../../storage/time-slices.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { Clock } from '../ports.ts';
-import { GarbageSchedule } from './garbage-schedule.ts';
 import type { MemorySource } from './memory-levels.ts';
 
 export type CompactedTree = Pick<
@@ -11,7 +10,7 @@ export type CompactedTree = Pick<
 >;
 
 export type MemoryReclaimerPorts = {
-  readonly source: Pick<MemorySource, 'threadHeap' | 'trim'>;
+  readonly source: Pick<MemorySource, 'garbage' | 'trim'>;
   readonly clock: Clock;
   readonly tree: () => CompactedTree;
   /** Drops the buffers that a burst has left in caches, and returns their size. */
@@ -37,7 +36,6 @@ const RETRY_MS = 30_000;
 export class MemoryReclaimer {
   readonly #ports: MemoryReclaimerPorts;
   readonly #slices: TimeSlices;
-  readonly #garbage: GarbageSchedule | null;
   /** Null between passes. */
   #timer: Timer | null = null;
   /** The `freedBytes` that were reported. A tree that was replaced must not be kept alive. */
@@ -49,10 +47,9 @@ export class MemoryReclaimer {
   #cachesMs: number;
 
   constructor(ports: MemoryReclaimerPorts) {
-    const { source, clock } = ports;
+    const { clock } = ports;
     this.#ports = ports;
     this.#slices = new TimeSlices(clock);
-    this.#garbage = source.threadHeap === undefined ? null : new GarbageSchedule(source.threadHeap);
     this.#trimMs = clock.monotonicMs() + TRIM_MS;
     this.#cachesMs = clock.monotonicMs() + CACHES_MS;
   }
@@ -80,10 +77,10 @@ export class MemoryReclaimer {
     if (nowMs >= this.#cachesMs) {
       this.#cachesMs = nowMs + CACHES_MS;
       const releasedBytes = releaseCaches();
-      this.#garbage?.onFreed(releasedBytes);
+      source.garbage?.onFreed(releasedBytes);
     }
     this.#reportFreed();
-    this.#garbage?.onTick(nowMs);
+    source.garbage?.onTick(nowMs);
     if (nowMs >= this.#trimMs || isTight) {
       this.#trimMs = nowMs + TRIM_MS;
       void source.trim?.();
@@ -120,7 +117,7 @@ export class MemoryReclaimer {
     const tree = this.#ports.tree();
     const reportedBytes = this.#reported.get(tree);
     // With a new tree, all of the one before is garbage.
-    this.#garbage?.onFreed(tree.freedBytes - (reportedBytes ?? -this.#treeBytes));
+    this.#ports.source.garbage?.onFreed(tree.freedBytes - (reportedBytes ?? -this.#treeBytes));
     this.#reported.set(tree, tree.freedBytes);
     this.#treeBytes = tree.reservedBytes;
   }

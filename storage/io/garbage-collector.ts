@@ -2,6 +2,7 @@
 
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { GarbagePolicy, type ThreadHeap } from '../garbage-policy.ts';
 import { memoryBytes } from './memory-size.ts';
 
 type Gc = (options?: { readonly type: 'minor' }) => void;
@@ -16,7 +17,7 @@ const INTERVAL_PER_PAUSE = 30;
  * Runs a garbage collection on request. V8 hardly counts the memory of buffers, so tens of
  * megabytes of unused buffers can remain without causing a collection.
  */
-export class GarbageCollector {
+export class GarbageCollector implements ThreadHeap {
   readonly #maxYoungBytes: number = maxYoungBytes(memoryBytes());
   #gc: Gc | null = null;
   #nextMs = 0;
@@ -24,6 +25,11 @@ export class GarbageCollector {
   /** Ballasts that V8 still counts. One can survive the collection that it starts. */
   #ballastCount = 0;
   readonly #ballasts = new FinalizationRegistry<null>(() => this.#ballastCount--);
+
+  /** Size of this thread's objects, including garbage. */
+  get objectBytes(): number {
+    return getHeapStatistics().used_heap_size;
+  }
 
   /** Memory of this thread's heap and its buffers, beyond twice the size of its objects. */
   get slackBytes(): number {
@@ -89,6 +95,11 @@ export class GarbageCollector {
     this.#gc ??= runInNewContext('globalThis.gc ?? (() => {})') as Gc;
     return this.#gc;
   }
+}
+
+/** Returns a policy for the calling thread, all of whose parts must share it. */
+export function createGarbagePolicy(): GarbagePolicy {
+  return new GarbagePolicy(new GarbageCollector(), () => performance.now());
 }
 
 /**

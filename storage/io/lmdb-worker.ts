@@ -11,10 +11,9 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import { DamagedPackError } from '../checkpoint/checkpoint-block.ts';
 import { isListIntact } from '../checkpoint/record-checksum.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
-import { GarbageBudget } from '../garbage-budget.ts';
 import type { CheckpointTable } from '../ports.ts';
 import { syncDirectorySync } from './file-system.ts';
-import { GarbageCollector } from './garbage-collector.ts';
+import { createGarbagePolicy } from './garbage-collector.ts';
 import { ListMemory } from './list-memory.ts';
 import { LmdbCrashGuard } from './lmdb-crash-guard.ts';
 import { systemCodeOf } from './lmdb-error.ts';
@@ -33,6 +32,8 @@ import { memoryBytes } from './memory-size.ts';
 const WRITE_BYTES = 1 << 20;
 /** Maximum part of the memory for changes that are not in the blocks yet. */
 const LIST_MEMORY_PART = 1 / 32;
+/** Size of the garbage after which it is collected, in bytes. */
+const GARBAGE_BYTES = 8 << 20;
 /** Approximate number of bytes that one step of folding reads and writes. */
 const FOLD_STEP_BYTES = 2 << 20;
 /**
@@ -76,13 +77,9 @@ class LmdbWorker {
   #folding: Iterator<void> | null = null;
   readonly #listOptions: LmdbRecordsOptions = {
     maxListBytes: memoryBytes() * LIST_MEMORY_PART,
-    onRead: (bytes) => this.#garbage.add(bytes),
+    onRead: (bytes) => this.#addGarbage(bytes),
   };
-  readonly #collector: GarbageCollector = new GarbageCollector();
-  /** While folding, a full collection would visit all changes in memory. */
-  readonly #garbage: GarbageBudget = new GarbageBudget(() =>
-    this.#folding === null ? this.#collector.collect() : this.#collector.collectYoung(),
-  );
+  readonly #garbage = createGarbagePolicy();
   /**
    * Resolves after the last request was handled. Requests are handled one after the other, even if
    * one has to wait.
@@ -284,7 +281,12 @@ class LmdbWorker {
       this.#failure = toError(error);
     }
     this.#post({ kind: 'written', bytes });
-    this.#garbage.add(bytes);
+    this.#addGarbage(bytes);
+  }
+
+  #addGarbage(bytes: number): void {
+    // While folding, a full collection would visit all changes in memory.
+    this.#garbage.onProcessed(bytes, GARBAGE_BYTES, this.#folding === null ? 'always' : 'young');
   }
 
   async #commit(meta: Buffer): Promise<void> {
@@ -304,7 +306,7 @@ class LmdbWorker {
     }
     this.#done(null);
     if (!this.#open.shouldFold) return;
-    this.#folding = this.#open.fold(() => this.#collector.collect());
+    this.#folding = this.#open.fold(() => this.#garbage.collect('always'));
     this.#continueFolding();
   }
 
@@ -324,13 +326,13 @@ class LmdbWorker {
     try {
       do {
         if (this.#guarded(() => folding.next()).done !== true) {
-          this.#garbage.add(FOLD_STEP_BYTES);
+          this.#addGarbage(FOLD_STEP_BYTES);
           continue;
         }
         this.#folding = null;
         // Folding has read the whole file, which stays mapped. Close it until it is needed again.
         await this.#closeRecords();
-        this.#collector.collect();
+        this.#garbage.collect('always');
         return;
       } while (how === 'whole');
     } catch {

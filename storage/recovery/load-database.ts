@@ -5,7 +5,6 @@ import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts
 import type { Database } from '../database.ts';
 import { type DataDirectories, type DataFiles, findDataFiles } from '../files/data-directories.ts';
 import { namesIn } from '../files/newest-data.ts';
-import { GarbageBudget } from '../garbage-budget.ts';
 import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
@@ -139,7 +138,7 @@ async function loadFrom(
   const { database } = state;
   if (start.kind === 'checkpoint') await checkSameState(start, database, files, ports);
   const replayer = new DatabaseReplayer(database, state.expectation, ports.log);
-  const garbage = new GarbageBudget(() => ports.memory?.collectGarbage('always'), GARBAGE_BYTES);
+  const garbage = ports.memory?.garbage;
   const options = replayOptions(start, context);
   const onSeam = (seam: Seam): void => {
     if (options.mayBeginWith === 'anything' && replay.txnCount === 0) return;
@@ -148,7 +147,7 @@ async function loadFrom(
   const replay: LogReplay = new LogReplay({ ...options, onSeam }, ports, (txn) => {
     const { freedBytes } = database.tree;
     replayer.apply(txn);
-    garbage.add(database.tree.freedBytes - freedBytes);
+    garbage?.onProcessed(database.tree.freedBytes - freedBytes, GARBAGE_BYTES, 'always');
   });
   if (start.kind === 'checkpoint') {
     const problem = `the logs after zxid ${zxidToString(start.zxid)} have other digests than the checkpoint leads to`;

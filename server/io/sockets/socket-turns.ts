@@ -1,7 +1,7 @@
 import type { Log } from '../../../lib/log.ts';
-import { GarbageCollector } from '../../../storage/io/garbage-collector.ts';
+import type { GarbagePolicy } from '../../../storage/garbage-policy.ts';
+import { createGarbagePolicy } from '../../../storage/io/garbage-collector.ts';
 import { SystemClock } from '../system-clock.ts';
-import { InputGarbage } from './input-garbage.ts';
 import { InputQueue } from './input-queue.ts';
 import { SocketCloser } from './socket-closer.ts';
 
@@ -9,7 +9,7 @@ import { SocketCloser } from './socket-closer.ts';
 export type SocketTurns = {
   readonly inputs: InputQueue;
   readonly closer: SocketCloser;
-  readonly garbage: InputGarbage;
+  readonly garbage: GarbagePolicy;
   /** Memory for the current read from a socket. */
   readonly readBuffer: Buffer;
 };
@@ -17,20 +17,15 @@ export type SocketTurns = {
 /** A connection that must wait holds two reads: the one that stops it, and one in its stream. */
 const READ_BYTES = 32 << 10;
 
-export function createSocketTurns(log: Pick<Log, 'error'>): SocketTurns {
+/** @param garbage the policy of the calling thread, if it already has one */
+export function createSocketTurns(
+  log: Pick<Log, 'error'>,
+  garbage: GarbagePolicy = createGarbagePolicy(),
+): SocketTurns {
   return {
     inputs: new InputQueue(new SystemClock()),
     closer: new SocketCloser(log),
-    garbage: createInputGarbage(),
+    garbage,
     readBuffer: Buffer.allocUnsafeSlow(READ_BYTES),
   };
-}
-
-/** Returns an InputGarbage that collects on the calling thread. */
-export function createInputGarbage(): InputGarbage {
-  const collector = new GarbageCollector();
-  return new InputGarbage({
-    monotonicMs: () => performance.now(),
-    collectYoung: () => collector.collectYoung(),
-  });
 }

@@ -60,7 +60,7 @@ class SocketThread {
         for (const socket of this.#sockets.values()) socket.onSpace();
       },
     });
-    this.#reads = new ThreadReads(this.#link, maxRequestBytes);
+    this.#reads = new ThreadReads(this.#link, maxRequestBytes, this.#turns.garbage);
     port.on('message', (message: 0 | TreeMessage | ListenerMessage) => {
       if (message === 0) this.#link.onWake();
       else if (message.kind === 'listener') this.#addListener(message.listenerId, message.options);
@@ -72,7 +72,7 @@ class SocketThread {
   }
 
   start(): void {
-    setInterval(() => this.#reads.garbage.onTick(performance.now()), GARBAGE_TICK_MS).unref();
+    setInterval(() => this.#turns.garbage.onTick(performance.now()), GARBAGE_TICK_MS).unref();
     this.#tell({ kind: 'started' });
     this.#link.onWake();
   }

@@ -3,11 +3,10 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
+import type { GarbagePolicy } from '../../../storage/garbage-policy.ts';
 import { claimPort } from '../sockets/claim-port.ts';
 import type { ClientListenerParts, PortAcceptor, SocketOwner } from '../sockets/client-listener.ts';
-import type { InputGarbage } from '../sockets/input-garbage.ts';
 import type { SocketListenerOptions } from '../sockets/socket-listener.ts';
-import { createInputGarbage } from '../sockets/socket-turns.ts';
 import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
@@ -32,6 +31,8 @@ import { WordAfterReports } from './word-after-reports.ts';
 export type SocketThreadParts = ClientListenerParts & {
   /** Null if the main thread answers all reads. */
   readonly readers: ThreadReaders | null;
+  /** The policy of the main thread, on which the records of all threads cause garbage. */
+  readonly garbage: GarbagePolicy;
 };
 
 /** Capacity of a ring. More waits in the memory of the thread that sends it. */
@@ -49,8 +50,6 @@ const YOUNG_MEGABYTES = 6;
  * their bytes and returns the replies, so that the system calls for sockets do not cost it time.
  */
 export class SocketThreads implements SocketOwner {
-  /** Garbage that the records of all threads cause on the main thread. */
-  readonly garbage: InputGarbage = createInputGarbage();
   readonly #threads: ThreadHandle[] = [];
   #lastId = 0;
 
@@ -283,11 +282,11 @@ class ThreadHandle implements ReaderThread {
     }
     if (kind === RecordKind.OPENED) {
       this.#window.leave();
-      this.#all.garbage.onConnection();
+      this.#parts.garbage.onConnection();
       this.#open(id, decodePeer(bytes));
       return;
     }
-    this.#all.garbage.onInput(bytes.length);
+    this.#parts.garbage.onInput(bytes.length);
     this.#connections.get(id)?.receive(kind, bytes);
     if (kind === RecordKind.CLOSED) this.#connections.delete(id);
   }

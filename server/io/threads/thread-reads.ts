@@ -1,8 +1,7 @@
-import { GarbageCollector } from '../../../storage/io/garbage-collector.ts';
+import type { GarbagePolicy } from '../../../storage/garbage-policy.ts';
 import type { MemoryPart } from '../../../storage/tree/memory/tree-memory.ts';
 import type { SharedTree } from '../../../storage/tree/tree-sharing.ts';
 import { TreeView } from '../../../storage/tree/tree-view.ts';
-import { GarbageSchedule } from '../../memory/garbage-schedule.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import { type GrantedClient, ViewRead } from '../../request/read/view-read.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
@@ -30,8 +29,7 @@ export class ThreadReads {
   readonly #executor = new ReadExecutor();
   readonly grants: ReadGrants = new ReadGrants();
   #grantTimer: NodeJS.Timeout | null = null;
-  readonly #collector = new GarbageCollector();
-  readonly garbage: GarbageSchedule = new GarbageSchedule(this.#collector);
+  readonly #garbage: GarbagePolicy;
   /** Null if the main thread does not share its tree. */
   #read: ViewRead | null = null;
   /** Time of `performance.now` until which the sessions of all clients have leases. */
@@ -41,7 +39,8 @@ export class ThreadReads {
   #hasReportTimer = false;
 
   /** @param maxRequestBytes length above which the main thread rejects a request */
-  constructor(link: ThreadLink, maxRequestBytes: number) {
+  constructor(link: ThreadLink, maxRequestBytes: number, garbage: GarbagePolicy) {
+    this.#garbage = garbage;
     this.#link = link;
     this.#maxRequestBytes = Math.min(maxRequestBytes, longestReportedRequest(link.maxRecordBytes));
   }
@@ -55,13 +54,13 @@ export class ThreadReads {
     // The ids of ACLs have another meaning in another tree.
     this.grants.forget();
     // The main thread may need the memory of the last tree for another one.
-    if (hadTree) this.#collector.collect();
+    if (hadTree) this.#garbage.collect('always');
   }
 
   showPart(part: MemoryPart): void {
     this.#read?.tree.show(part);
     // Shared memory stays allocated until each thread has collected it.
-    this.garbage.onFreed(part.freedBytes);
+    this.#garbage.onFreed(part.freedBytes);
   }
 
   /** Whether this thread may answer the requests that it has received until now. */

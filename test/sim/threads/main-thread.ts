@@ -5,6 +5,7 @@ import { Permission } from '../../../protocol/permission.ts';
 import { SocketThreads } from '../../../server/io/threads/socket-threads.ts';
 import { ThreadReaders } from '../../../server/io/threads/thread-readers.ts';
 import type { Transport, TransportHandler } from '../../../server/ports.ts';
+import { createGarbagePolicy } from '../../../storage/io/garbage-collector.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { SimClock } from '../clock.ts';
 import { ConstantCompaction } from '../constant-compaction.ts';
@@ -41,6 +42,7 @@ export async function startMainThread(
     log,
     readers,
     accept: (transport: Transport) => noteXids(transport, peer.accept(transport), history),
+    garbage: createGarbagePolicy(),
     maxRequestBytes: 0xf_ffff,
     onHttp: null,
     onHandshakeFailed: () => {},

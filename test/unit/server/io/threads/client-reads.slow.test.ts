@@ -13,6 +13,7 @@ import { aclIdOfQuery } from '../../../../../server/io/threads/read-grants.ts';
 import { RecordKind } from '../../../../../server/io/threads/record-kind.ts';
 import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts';
 import { ThreadReads } from '../../../../../server/io/threads/thread-reads.ts';
+import { createGarbagePolicy } from '../../../../../storage/io/garbage-collector.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { handshakeFrame, requestFrame } from '../../../../sim/network-client.ts';
 import { Random } from '../../../../support/random.ts';
@@ -51,7 +52,7 @@ async function start(config: Partial<Config> = {}) {
       if (kind === RecordKind.MAY_READ) onQuery[id]!(bytes);
     },
   };
-  const thread = new ThreadReads(link as unknown as ThreadLink, 0xf_ffff);
+  const thread = new ThreadReads(link as unknown as ThreadLink, 0xf_ffff, createGarbagePolicy());
   const { database } = server.recovery;
   const sharing = database.tree.share({ onMemory: (p) => thread.showPart(p), onChange: () => {} });
   thread.showTree(sharing.shared);

@@ -3,6 +3,7 @@ import { SystemMachine } from '../../../../../server/io/system-machine.ts';
 import type { SocketThreadParts } from '../../../../../server/io/threads/socket-threads.ts';
 import { SocketThreads } from '../../../../../server/io/threads/socket-threads.ts';
 import { ThreadReaders } from '../../../../../server/io/threads/thread-readers.ts';
+import { createGarbagePolicy } from '../../../../../storage/io/garbage-collector.ts';
 
 export const HOST = '127.0.0.1';
 export const PLAIN = { backlog: null, keepAlive: false, tls: null } as const;
@@ -21,6 +22,7 @@ export async function startThreads(
   const threads = await SocketThreads.start(CAN_SHARE_PORT ? count : 1, {
     log: { debug() {}, info() {}, warn() {}, error() {} },
     readers: new ThreadReaders(),
+    garbage: createGarbagePolicy(),
     maxRequestBytes: 0xf_ffff,
     accept: (transport) => void transport.destroy(),
     onHttp: null,

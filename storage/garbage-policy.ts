@@ -1,6 +1,7 @@
 /** The heap of the calling thread; see `GarbageCollector`. */
 export interface ThreadHeap {
   readonly objectBytes: number;
+  readonly bufferBytes: number;
   readonly slackBytes: number;
   collect(): void;
   collectYoung(): void;
@@ -16,6 +17,8 @@ const YOUNG = { bytes: 6 << 20, connectionCount: 128, inputCount: 2048, interval
 /** Freed memory that is collected at once, and at the next tick. */
 const URGENT_BYTES = 32 << 20;
 const MIN_FREED_BYTES = 4 << 20;
+/** Growth of the buffers at which sent ones are taken to have reached the old generation. */
+const MAX_GROWTH_BYTES = 32 << 20;
 const SURVEY_MS = 15_000;
 /** More than a thread has under an everyday load. */
 const MAX_SLACK_BYTES = 24 << 20;
@@ -32,7 +35,7 @@ export class GarbagePolicy {
   readonly #monotonicMs: () => number;
   /** Counts since the last collection of any kind, and since the last one of the whole heap. */
   #young = { bytes: 0, connectionCount: 0, inputCount: 0 };
-  #old = { processedBytes: 0, freedBytes: 0 };
+  #old = { processedBytes: 0, freedBytes: 0, sentBytes: 0, minBufferBytes: Infinity };
   #youngMs = -Infinity;
   /** A collection that was already under way can have missed what was freed. */
   #isRepeatDue = false;
@@ -59,6 +62,21 @@ export class GarbagePolicy {
       // A busy thread is faster if it uses the whole young generation.
       if (this.#monotonicMs() - this.#youngMs >= YOUNG.intervalMs) this.collect('young');
     }
+  }
+
+  /**
+   * Records short-lived buffers that have just become garbage, such as sent replies. A young
+   * collection misses those that were in use for long, which shows as growth of all buffers.
+   */
+  onSent(bytes: number): void {
+    const old = this.#old;
+    old.sentBytes += bytes;
+    if (old.sentBytes < YOUNG.bytes) return;
+    const { bufferBytes } = this.#heap;
+    old.minBufferBytes = Math.min(old.minBufferBytes, Math.max(0, bufferBytes - old.sentBytes));
+    old.sentBytes = 0;
+    // A large heap is left to V8, whose incremental collection a young one would make blocking.
+    this.collect(bufferBytes - old.minBufferBytes < MAX_GROWTH_BYTES ? 'young' : 'if quick');
   }
 
   /** Records the garbage of bulk work, which must not exceed `budgetBytes`. */
@@ -114,6 +132,6 @@ export class GarbagePolicy {
 
   #resetOld(): void {
     if (this.#old.freedBytes >= MIN_FREED_BYTES) [this.#isRepeatDue, this.#surveyMs] = [true, null];
-    this.#old = { processedBytes: 0, freedBytes: 0 };
+    this.#old = { processedBytes: 0, freedBytes: 0, sentBytes: 0, minBufferBytes: Infinity };
   }
 }

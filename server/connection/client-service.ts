@@ -59,7 +59,7 @@ export type ClientServiceParts = {
   readonly readers: TreeReaders | null;
   readonly sessionLog: SessionLog;
   /** Null if the size of the memory is unknown. */
-  readonly memory: Pick<MemorySource, 'totalBytes'> | null;
+  readonly memory: Pick<MemorySource, 'totalBytes' | 'garbage'> | null;
   /** Returns the reply to a four-letter word that is allowed. */
   readonly render: (word: FourLetterWord | OwnWord, argument: Buffer | undefined) => string;
   /** Called when a connection was closed. */

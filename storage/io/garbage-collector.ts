@@ -31,6 +31,11 @@ export class GarbageCollector implements ThreadHeap {
     return getHeapStatistics().used_heap_size;
   }
 
+  /** Size of this thread's buffers, including garbage, without shared ones. */
+  get bufferBytes(): number {
+    return this.#bufferBytes(getHeapStatistics());
+  }
+
   /** Memory of this thread's heap and its buffers, beyond twice the size of its objects. */
   get slackBytes(): number {
     const heap = getHeapStatistics();

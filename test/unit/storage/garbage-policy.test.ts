@@ -10,6 +10,7 @@ class Heap implements ThreadHeap {
   readonly collections: string[] = [];
   nowMs = 0;
   objectBytes = 10 * MIB;
+  bufferBytes = 0;
   slackBytes = 0;
   isTooEarly = false;
 
@@ -78,6 +79,38 @@ for (const [collection, objectMib, expected] of [
     deepEqual(heap.collections, expected);
   });
 }
+
+/** Sends replies beside 100 MiB of buffers in use, and returns the collections. */
+function send(heap: Heap, replies: { count: number; mib: number; survive: boolean }): string {
+  heap.bufferBytes = 100 * MIB;
+  repeat(replies.count, () => {
+    const { length } = heap.collections;
+    heap.bufferBytes += replies.mib * MIB;
+    heap.policy.onSent(replies.mib * MIB);
+    const collection = heap.collections[length];
+    if (collection === 'full' || (collection === 'young' && !replies.survive)) {
+      heap.bufferBytes = 100 * MIB;
+    }
+  });
+  return heap.collections.join();
+}
+
+test('sent buffers that die young cause only young collections', () => {
+  equal(send(new Heap(), { count: 60, mib: 1, survive: false }), Array(10).fill('young').join());
+});
+
+test('sent buffers that survive cause a full collection after 32 MiB', () => {
+  const round = 'young,young,young,young,young,full';
+  equal(send(new Heap(), { count: 72, mib: 1, survive: true }), `${round},${round}`);
+  equal(send(new Heap(), { count: 4, mib: 20, survive: true }), 'young,full,young,full');
+  equal(send(new Heap(), { count: 2, mib: 40, survive: true }), 'full,full');
+});
+
+test('sent buffers that survive in a large heap are left to V8', () => {
+  const heap = new Heap();
+  heap.objectBytes = 100 * MIB;
+  equal(send(heap, { count: 4, mib: 20, survive: true }), 'young');
+});
 
 test('freed buffers are collected twice, and many of them at once', () => {
   const [few, many] = [new Heap(), new Heap()];

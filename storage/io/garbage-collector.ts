@@ -12,6 +12,8 @@ const BALLAST_BYTES = 65 << 20;
 /** Shortest time between two collections of `collectInSteps`, and its ratio to the last pause. */
 const INTERVAL_MS = 900;
 const INTERVAL_PER_PAUSE = 30;
+/** Longer than an incremental collection takes. After that, V8 has ignored the ballast. */
+const OVERDUE_MS = 10_000;
 
 /**
  * Runs a garbage collection on request. V8 hardly counts the memory of buffers, so tens of
@@ -25,6 +27,18 @@ export class GarbageCollector implements ThreadHeap {
   /** Ballasts that V8 still counts. One can survive the collection that it starts. */
   #ballastCount = 0;
   readonly #ballasts = new FinalizationRegistry<null>(() => this.#ballastCount--);
+  /** Runs from a ballast until V8 has collected the whole heap. */
+  #overdueTimer: NodeJS.Timeout | null = null;
+  /** Always holds one unreachable object, which only a collection of the whole heap finalizes. */
+  readonly #sentinels: FinalizationRegistry<null> = new FinalizationRegistry(() => {
+    if (this.#overdueTimer !== null) clearTimeout(this.#overdueTimer);
+    this.#overdueTimer = null;
+    this.#sentinels.register({}, null);
+  });
+
+  constructor() {
+    this.#sentinels.register({}, null);
+  }
 
   /** Size of this thread's objects, including garbage. */
   get objectBytes(): number {
@@ -43,7 +57,7 @@ export class GarbageCollector implements ThreadHeap {
   }
 
   /**
-   * Runs a collection. Takes about 5 ms, plus one millisecond for each megabyte of objects in use,
+   * Runs a collection. Takes about 5 ms, plus 1 to 2 ms for each megabyte of objects in use,
    * and blocks this thread. Has no effect in a process that has not called `setV8Flags`.
    */
   collect(): void {
@@ -51,19 +65,24 @@ export class GarbageCollector implements ThreadHeap {
   }
 
   /**
-   * Starts an incremental collection, whose pauses are those of V8's own. With a small limit of the
-   * heap, runs `collect` instead. Returns false if the last one was too recent.
+   * Starts an incremental collection, whose pauses are those of V8's own. Runs `collect` instead
+   * if the limit of the heap is small, and later if V8 ignores the request. Returns false if the
+   * last one was too recent.
    */
   collectInSteps(): boolean {
     const startMs = performance.now();
     if (startMs < this.#nextMs) return false;
     if (!this.#addBallast()) this.collect();
+    else this.#overdueTimer ??= setTimeout(() => this.collect(), OVERDUE_MS).unref();
     const pauseMs = performance.now() - startMs;
     this.#nextMs = startMs + Math.max(INTERVAL_MS, INTERVAL_PER_PAUSE * pauseMs);
     return true;
   }
 
-  /** V8 has no function that starts an incremental collection, but a large buffer does it. */
+  /**
+   * A large buffer starts an incremental collection. `gc` blocks even with `execution: 'async'`;
+   * `vm.measureMemory` is experimental, and blocks if a collection is under way.
+   */
   #addBallast(): boolean {
     const heap = getHeapStatistics();
     // New buffers of half the old generation's limit cause V8's slowest collection.

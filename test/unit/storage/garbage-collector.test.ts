@@ -26,7 +26,25 @@ test('collectInSteps makes V8 free shared memory, each time', () => {
   equal(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }), 'freed');
 });
 
-test('collectInSteps blocks only if the heap is too small for the ballast', () => {
+test('collectInSteps blocks later if V8 ignores the ballast, and not otherwise', () => {
+  const outputWith = (ballast: string): string => {
+    const program = `
+      import { GarbageCollector } from '${moduleUrl('storage/io/garbage-collector')}';
+      const { setTimeout: original } = globalThis;
+      globalThis.setTimeout = (run, ms) => original(run, ms / 100);
+      const collector = new GarbageCollector();
+      collector.collect = () => process.stdout.write('blocked');
+      globalThis.ArrayBuffer = ${ballast};
+      collector.collectInSteps();
+      original(() => {}, 200);`;
+    const args = ['--expose-gc', '--max-old-space-size=2048', '--input-type=module', '-e', program];
+    return execFileSync(process.execPath, args, { encoding: 'utf8' });
+  };
+  equal(outputWith('function () { gc(); }'), '');
+  equal(outputWith('function () {}'), 'blocked');
+});
+
+test('collectInSteps blocks if the heap is too small for the ballast', () => {
   const program = `
     import { GarbageCollector } from '${moduleUrl('storage/io/garbage-collector')}';
     process.constrainedMemory = () => 512 << 20;

@@ -17,6 +17,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['failover', 'failover', 'time from the failure of a leader to the next write'],
   ['handover', 'handover', 'pauses in a planned leader change and a rolling restart'],
   ['burst', 'burst', 'large writes over a slow link, and the waits of other clients'],
+  ['herd', 'herd', 'thundering herds and a reconnect storm, in 1 GiB; needs root'],
   ['busy', 'busy-machine', 'pauses and elections on a machine that is short of CPU'],
   ['steps', 'long-steps', "a client's longest wait behind another's large request"],
   ['clickhouse', 'clickhouse', 'a KeeperMap, with and without clickhouse.enabled'],

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type MemoryCgroup as Cgroup, memoryCgroups } from '../../server/memory/memory-levels.ts';
 
@@ -9,6 +8,9 @@ const FILES = {
   v1: { limit: 'memory.limit_in_bytes', events: 'memory.oom_control' },
   v2: { limit: 'memory.max', events: 'memory.events' },
 } as const;
+
+/** A test, or a benchmark that runs the cleanups at its end. */
+type Owner = { after(cleanup: () => Promise<void>): void };
 
 /** A separate cgroup whose processes share a small amount of memory. */
 export class MemoryCgroup {
@@ -30,7 +32,7 @@ export class MemoryCgroup {
    * Creates a cgroup with a limit in MiB. At the end of the test its processes are killed, and it
    * is removed.
    */
-  static make(t: TestContext, name: string, mib: number): MemoryCgroup {
+  static make(t: Owner, name: string, mib: number): MemoryCgroup {
     const parent = parentGroup();
     if (parent === null) throw new Error('no cgroup can be made here');
     const directory = path.join(parent.directory, `okapi-test-${process.pid}-${name}`);

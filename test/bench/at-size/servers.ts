@@ -165,6 +165,15 @@ export class BenchServer {
     return this.#output.text;
   }
 
+  get hasEnded(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+  }
+
+  /** The signal or the exit code of a process that has ended. */
+  get exitText(): string {
+    return this.#child.signalCode ?? `exit code ${this.#child.exitCode}`;
+  }
+
   /** Ends it cleanly. */
   async stop(): Promise<void> {
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_TIMEOUT_MS);
@@ -174,7 +183,7 @@ export class BenchServer {
 
   /** Resolves when the process is gone. */
   async kill(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
+    if (this.hasEnded) return;
     const ended = once(this.#child, 'exit');
     this.#child.kill(signal);
     await ended;

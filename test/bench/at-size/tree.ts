@@ -18,7 +18,7 @@ export const DATA_BYTES = 100;
 export type Acl = CreateRequest['acl'];
 
 const TOP = '/size';
-const OPEN_ACL: Acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
+export const OPEN_ACL: Acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
 /**
  * The path of a node's parent. Nodes go to the parents in turn, as in a tree that has grown for a

@@ -73,6 +73,10 @@ export class BenchEnsemble {
     this.#members = members;
   }
 
+  get members(): readonly BenchMember[] {
+    return this.#members;
+  }
+
   get servers(): readonly BenchServer[] {
     return this.#members.map(({ server }) => server);
   }
@@ -149,6 +153,8 @@ export class BenchEnsemble {
 
   async #whenWhole(): Promise<BenchMember> {
     for (;;) {
+      const ended = this.#members.find(({ server }) => server.hasEnded);
+      if (ended) throw new Error(`server ${ended.id} exited with ${ended.server.exitText}`);
       const modes = await Promise.all(this.#members.map(modeOf));
       const leader = this.#members[modes.indexOf('leader')];
       if (leader !== undefined && modes.filter((mode) => mode === 'follower').length === 2) {

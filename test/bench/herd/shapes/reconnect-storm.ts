@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { EventType } from '../../../../protocol/watch-event.ts';
 import { metric } from '../../../support/metric.ts';
 import { inParallel } from '../crowd.ts';
@@ -36,6 +37,7 @@ export async function reconnectStorm(stage: Stage): Promise<void> {
   const writer = (await stage.crowd.open(1, { members }))[0]!;
   const lostPort = writer.port;
   const isBack = (client: LoadClient): boolean => client.isRestored && client.port !== lostPort;
+  const overflowsBefore = acceptOverflowCount();
   await stage.measure(async () => {
     const killedMs = performance.now();
     await stage.kill(leader);
@@ -45,8 +47,15 @@ export async function reconnectStorm(stage: Stage): Promise<void> {
     stage.figures.push({ what: 'first write of one client', unit: 's', value });
     await stage.until(() => clients.every((client) => isBack(client) || client.isExpired));
   });
-  const value = clients.reduce((sum, client) => sum + client.connectTimeoutCount, 0);
-  stage.figures.push({ what: 'connect timeouts', unit: 'count', value });
+  const timeoutCount = clients.reduce((sum, client) => sum + client.connectTimeoutCount, 0);
+  stage.figures.push(
+    { what: 'connect timeouts', unit: 'count', value: timeoutCount },
+    {
+      what: 'accept queue overflows',
+      unit: 'count',
+      value: acceptOverflowCount() - overflowsBefore,
+    },
+  );
   assert.equal(clients.filter((client) => client.isExpired).length, 0, 'sessions have expired');
 
   const counts = others.map(({ server }) => metric(server.port, 'zk_watch_count'));
@@ -64,4 +73,11 @@ export async function reconnectStorm(stage: Stage): Promise<void> {
 function pathsOf(group: number): string[] {
   const prefix = `${PARENT}/service-${String(group).padStart(4, '0')}-instance-`;
   return Array.from({ length: WATCHES_PER_SESSION }, (_, at) => prefix + `${at}`.padStart(10, '0'));
+}
+
+/** Packets that this network namespace has dropped because an accept queue was full. */
+function acceptOverflowCount(): number {
+  const lines = readFileSync('/proc/net/netstat', 'latin1').split('\n');
+  const [names, counts] = lines.filter((it) => it.startsWith('TcpExt:')).map((it) => it.split(' '));
+  return Number(counts![names!.indexOf('ListenOverflows')]);
 }

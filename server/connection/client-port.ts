@@ -104,7 +104,7 @@ export class ClientPort {
       shares: new ShareScheduler(clock),
       outputPool: new OutputPool({
         onUsed: (bytes) => budget.addOutput(bytes),
-        onGarbage: () => {},
+        onGarbage: (bytes) => parts.memory?.garbage?.onSent(bytes),
       }),
       requestBuffers: new BufferPool(MAX_FREE_REQUEST_BYTES),
       events: new EventEncoder(),

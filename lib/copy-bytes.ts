@@ -49,6 +49,17 @@ export function copyToShared(from: Uint8Array, to: Uint8Array, at: number): void
   }
 }
 
+/** Length from which `copyLong` is faster than other copies to or from shared memory. */
+export const LONG_COPY_BYTES = 1024;
+
+/**
+ * Copies at the speed of `memcpy`, however shared memory is aligned. `fill` is the only method that
+ * does so in all versions of Node.js.
+ */
+export function copyLong(from: Uint8Array, to: Buffer, at: number): void {
+  to.fill(from, at, at + from.length);
+}
+
 /** Length up to which `copyShort` is faster than `setBytes`, which needs a view (on Node 20). */
 export const LOOP_COPY_BYTES = 48;
 /** Length up to which it is faster than the `copy` of a Buffer. */

@@ -1,3 +1,5 @@
+import { copyLong, LONG_COPY_BYTES } from '../../../lib/copy-bytes.ts';
+
 /**
  * Positions in the header, as indices of an Int32Array. Each has a cache line of its own, because
  * different threads write them.
@@ -96,7 +98,9 @@ export class ByteRing {
     }
     this.#words[offset >> 2] = (kind << 24) | length;
     this.#words[(offset >> 2) + 1] = id;
-    if (length > 0) {
+    if (length >= LONG_COPY_BYTES) {
+      copyLong(source.subarray(start, end), this.bytes, offset + RECORD_HEADER_BYTES);
+    } else if (length > 0) {
       const whole = start === 0 && end === source.length;
       this.bytes.set(whole ? source : source.subarray(start, end), offset + RECORD_HEADER_BYTES);
     }

@@ -1,3 +1,4 @@
+import { copyLong, LONG_COPY_BYTES } from '../../../lib/copy-bytes.ts';
 import { Fifo } from '../../../lib/fifo.ts';
 import { overwrite } from '../../../lib/reused-buffers.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
@@ -146,7 +147,8 @@ export class ThreadLink {
       return;
     }
     const content = buffer?.subarray(0, length) ?? Buffer.allocUnsafe(length);
-    inbound.bytes.copy(content, 0, start, end);
+    if (length < LONG_COPY_BYTES) inbound.bytes.copy(content, 0, start, end);
+    else copyLong(inbound.bytes.subarray(start, end), content, 0);
     onRecord(id, kind, content);
     if (buffer !== undefined) overwrite(buffer, length);
   }

@@ -1,5 +1,6 @@
 /// <reference lib="es2024.arraybuffer" />
 
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { GarbagePolicy, type ThreadHeap } from '../garbage-policy.ts';
@@ -27,18 +28,8 @@ export class GarbageCollector implements ThreadHeap {
   /** Ballasts that V8 still counts. One can survive the collection that it starts. */
   #ballastCount = 0;
   readonly #ballasts = new FinalizationRegistry<null>(() => this.#ballastCount--);
-  /** Runs from a ballast until V8 has collected the whole heap. */
-  #overdueTimer: NodeJS.Timeout | null = null;
-  /** Always holds one unreachable object, which only a collection of the whole heap finalizes. */
-  readonly #sentinels: FinalizationRegistry<null> = new FinalizationRegistry(() => {
-    if (this.#overdueTimer !== null) clearTimeout(this.#overdueTimer);
-    this.#overdueTimer = null;
-    this.#sentinels.register({}, null);
-  });
-
-  constructor() {
-    this.#sentinels.register({}, null);
-  }
+  /** True from a ballast until the whole heap was collected. */
+  #isWaiting = false;
 
   /** Size of this thread's objects, including garbage. */
   get objectBytes(): number {
@@ -72,8 +63,8 @@ export class GarbageCollector implements ThreadHeap {
   collectInSteps(): boolean {
     const startMs = performance.now();
     if (startMs < this.#nextMs) return false;
-    if (!this.#addBallast()) this.collect();
-    else this.#overdueTimer ??= setTimeout(() => this.collect(), OVERDUE_MS).unref();
+    if (this.#addBallast()) this.#collectIfOverdue();
+    else this.collect();
     const pauseMs = performance.now() - startMs;
     this.#nextMs = startMs + Math.max(INTERVAL_MS, INTERVAL_PER_PAUSE * pauseMs);
     return true;
@@ -102,6 +93,20 @@ export class GarbageCollector implements ThreadHeap {
     return this.#hasAddressSpace;
   }
 
+  /** A finalizer would be no evidence: on Node.js 26, young collections also cause those. */
+  #collectIfOverdue(): void {
+    if (this.#isWaiting) return;
+    this.#isWaiting = true;
+    const timer = setTimeout(() => this.collect(), OVERDUE_MS).unref();
+    const observer = new PerformanceObserver((list) => {
+      if (!list.getEntries().some(isFullCollection)) return;
+      observer.disconnect();
+      clearTimeout(timer);
+      this.#isWaiting = false;
+    });
+    observer.observe({ entryTypes: ['gc'] });
+  }
+
   /**
    * Collects only the young generation. The time depends on the new objects that are still in use,
    * and not on the size of the heap.
@@ -124,6 +129,11 @@ export class GarbageCollector implements ThreadHeap {
 /** Returns a policy for the calling thread, all of whose parts must share it. */
 export function createGarbagePolicy(): GarbagePolicy {
   return new GarbagePolicy(new GarbageCollector(), () => performance.now());
+}
+
+function isFullCollection(entry: object): boolean {
+  const { detail } = entry as { readonly detail: NodeGCPerformanceDetail };
+  return detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 
 /**

@@ -27,21 +27,22 @@ test('collectInSteps makes V8 free shared memory, each time', () => {
 });
 
 test('collectInSteps blocks later if V8 ignores the ballast, and not otherwise', () => {
-  const outputWith = (ballast: string): string => {
+  const outputWith = (collection: string): string => {
     const program = `
       import { GarbageCollector } from '${moduleUrl('storage/io/garbage-collector')}';
       const { setTimeout: original } = globalThis;
       globalThis.setTimeout = (run, ms) => original(run, ms / 100);
       const collector = new GarbageCollector();
       collector.collect = () => process.stdout.write('blocked');
-      globalThis.ArrayBuffer = ${ballast};
+      globalThis.ArrayBuffer = class {};
       collector.collectInSteps();
-      original(() => {}, 200);`;
+      ${collection};
+      setImmediate(() => original(() => {}, 200));`;
     const args = ['--expose-gc', '--max-old-space-size=2048', '--input-type=module', '-e', program];
     return execFileSync(process.execPath, args, { encoding: 'utf8' });
   };
-  equal(outputWith('function () { gc(); }'), '');
-  equal(outputWith('function () {}'), 'blocked');
+  equal(outputWith('gc()'), '');
+  equal(outputWith("gc({ type: 'minor' })"), 'blocked');
 });
 
 test('collectInSteps blocks if the heap is too small for the ballast', () => {

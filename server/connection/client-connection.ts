@@ -406,6 +406,11 @@ export class ClientConnection
     return this.#frames.begin(xid, zxid);
   }
 
+  /** As in Requester. */
+  shareBody(key: string): boolean {
+    return this.#frames.shareBody(key);
+  }
+
   /** Completes the reply, which is sent at the end of the turn. */
   endReply(err: number): void {
     this.#replied(this.#frames.end(err));

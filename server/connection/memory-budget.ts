@@ -231,14 +231,19 @@ export class MemoryBudget {
     this.#isGrantDue = false;
     this.#turnBytes = 0;
     if (this.#waiting.size === 0) return;
-    // A connection that is resumed can wait again, or close another one.
-    const waiting = [...this.#waiting];
-    if (this.#isNewestFirst) waiting.push(...waiting.splice(1).reverse());
+    // A copy, because a connection that is resumed can wait again, or close another one.
+    let holders = [...this.#waiting.keys()];
+    if (this.#isNewestFirst) holders = holders.splice(0, 1).concat(holders.reverse());
     this.#isNewestFirst = false;
-    for (const [holder, wait] of waiting) {
-      if (this.#waiting.get(holder) !== wait || !this.#take(holder, wait.bytes)) continue;
-      this.#endWait(holder);
-      holder.resumeFor(PauseReason.BUDGET);
+    let refusedBytes = Infinity;
+    for (const holder of holders) {
+      const bytes = this.#waiting.get(holder)?.bytes;
+      if (bytes === undefined) continue;
+      if (bytes >= refusedBytes && holder !== this.#overdraft?.holder) continue;
+      if (this.#take(holder, bytes)) {
+        this.#endWait(holder);
+        holder.resumeFor(PauseReason.BUDGET);
+      } else refusedBytes = bytes;
     }
   };
 

@@ -4,8 +4,6 @@ import assert from 'node:assert';
 export const SLAB_BYTES: number = 16 << 10;
 /** Memory that is kept for the next output: in slabs, and again in longer buffers. */
 const MAX_FREE_BYTES = 16 << 20;
-/** Bytes at the end of a reply that tell most replies apart: those of a Stat. */
-const KEY_BYTES = 68;
 
 /** A buffer with output. It counts once, however many connections send it. */
 export class Block {
@@ -40,7 +38,7 @@ export class OutputPool {
   /** Free blocks that are longer than a slab, the most recently used one last. */
   readonly #long: Block[] = [];
   #longBytes = 0;
-  /** Bodies of the long replies that are not sent yet. */
+  /** Bodies of long replies by their key, until their block is overwritten or dropped. */
   readonly #bodies = new Map<string, Chunk>();
 
   constructor(ports: OutputPoolPorts) {
@@ -65,11 +63,8 @@ export class OutputPool {
     if (--block.userCount > 0) return;
     const { length } = block.buffer;
     this.#ports.onUsed(-length);
-    if (block.key !== null) {
-      if (this.#bodies.get(block.key)?.block === block) this.#bodies.delete(block.key);
-      block.key = null;
-    }
     if (!block.isReusable || length > MAX_FREE_BYTES) {
+      this.#forget(block);
       if (length > SLAB_BYTES) this.#ports.onGarbage(length);
     } else if (length > SLAB_BYTES) {
       this.#keepLong(block);
@@ -78,30 +73,26 @@ export class OutputPool {
     }
   }
 
-  /**
-   * Returns an unsent reply whose body equals this one, and makes the caller a user of its block.
-   * If there is none, returns null, and offers this body to later replies. The bytes are compared,
-   * so no rule about versions or permissions can be wrong.
-   */
-  share(body: Chunk): Chunk | null {
-    const { block, start, end } = body;
-    const key = `${end - start} ${block.buffer.toString('latin1', end - KEY_BYTES, end)}`;
-    const known = this.#bodies.get(key);
-    if (known?.block.buffer.compare(block.buffer, start, end, known.start, known.end) === 0) {
-      this.retain(known.block);
-      return { ...known };
-    }
-    assert(block.key === null, 'a block has at most one shared reply');
-    block.key = key;
-    this.#bodies.set(key, { ...body });
-    return null;
+  /** Offers the body of a reply to those with the same key. No more is written to its block. */
+  offer(key: string, body: Chunk): void {
+    assert(body.block.key === null && !this.#bodies.has(key), 'a body is offered once');
+    body.block.key = key;
+    this.#bodies.set(key, body);
+  }
+
+  /** Returns the body with this key, of whose block the caller becomes a user; else null. */
+  find(key: string): Chunk | null {
+    const body = this.#bodies.get(key);
+    if (body === undefined) return null;
+    if (body.block.userCount === 0) this.#removeLong(this.#long.lastIndexOf(body.block));
+    this.retain(body.block);
+    return { ...body };
   }
 
   /** Drops the long blocks that have no user, and returns their size. */
   clear(): number {
     const bytes = this.#longBytes;
-    this.#long.length = 0;
-    this.#longBytes = 0;
+    while (this.#long.length > 0) this.#forget(this.#removeLong(0));
     return bytes;
   }
 
@@ -109,8 +100,9 @@ export class OutputPool {
     const at = this.#long.findLastIndex(
       ({ buffer }) => buffer.length >= bytes && buffer.length <= 1.5 * bytes,
     );
-    const block = at < 0 ? undefined : this.#long.splice(at, 1)[0];
-    this.#longBytes -= block?.buffer.length ?? 0;
+    if (at < 0) return undefined;
+    const block = this.#removeLong(at);
+    this.#forget(block);
     return block;
   }
 
@@ -118,9 +110,21 @@ export class OutputPool {
     this.#long.push(block);
     this.#longBytes += block.buffer.length;
     while (this.#longBytes > MAX_FREE_BYTES) {
-      const { length } = this.#long.shift()!.buffer;
-      this.#longBytes -= length;
-      this.#ports.onGarbage(length);
+      const oldest = this.#removeLong(0);
+      this.#forget(oldest);
+      this.#ports.onGarbage(oldest.buffer.length);
     }
+  }
+
+  #removeLong(at: number): Block {
+    assert(at >= 0, 'a long block without users is in the pool');
+    const block = this.#long.splice(at, 1)[0]!;
+    this.#longBytes -= block.buffer.length;
+    return block;
+  }
+
+  #forget(block: Block): void {
+    if (block.key !== null) this.#bodies.delete(block.key);
+    block.key = null;
   }
 }

@@ -1,4 +1,6 @@
+import assert from 'node:assert';
 import { type Int64, JuteWriter } from 'jute-ts';
+import { unpooledCopy } from '../../lib/copy-bytes.ts';
 import { writeInt32 } from '../../lib/int32.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 import type { EventFrame } from './event-encoder.ts';
@@ -8,7 +10,7 @@ import { WIDE_XID_EXTRA_BYTES, type WideXids } from './wide-xids.ts';
 const EMPTY: Buffer = Buffer.alloc(0);
 /** Header of a reply: int32 length, int xid, long zxid, int err. */
 const HEADER_BYTES = 20;
-/** Length from which on a block gets no further frames, and a reply is shared with equal ones. */
+/** Length from which on a block gets no further frames. */
 export const LONG_OUTPUT_BYTES: number = 64 << 10;
 
 /**
@@ -28,6 +30,8 @@ export class ReplyOutput {
   #sequence = 0;
   #frameStart = 0;
   #bodyStart = 0;
+  /** What `shareBody` has found for the current reply, or else the key under which to offer it. */
+  #body: Chunk | string | null = null;
   /** Null unless the client's xids have eight bytes. */
   wideXids: WideXids | null = null;
 
@@ -70,6 +74,7 @@ export class ReplyOutput {
    * the frame's length.
    */
   end(err: number): number {
+    assert(err === 0 || this.#body === null, 'a shared body belongs to a successful reply');
     if (err !== 0) this.#writer.offset = this.#bodyStart;
     return this.endWithBody(err);
   }
@@ -77,9 +82,19 @@ export class ReplyOutput {
   /** Completes the reply and keeps its body, whatever `err` is. */
   endWithBody(err: number): number {
     writeInt32(this.#writer.buffer, this.#bodyStart - 4, err);
-    const length = this.endPlain();
-    if (length >= LONG_OUTPUT_BYTES) this.#shareBody();
-    return length;
+    const body = this.#body;
+    if (body === null) return this.endPlain();
+    this.#body = null;
+    return typeof body === 'string' ? this.#endOffered(body) : this.#endShared(body);
+  }
+
+  /**
+   * Lets the current reply, which must succeed, share its body with all that have this key. Returns
+   * false if it is the first of them, so that the caller must write the body.
+   */
+  shareBody(key: string): boolean {
+    this.#body = this.#pool.find(key) ?? key;
+    return this.#body !== key;
   }
 
   /** Returns the header of a reply that is sent by other means. */
@@ -186,20 +201,27 @@ export class ReplyOutput {
     }
   }
 
-  /** Replaces the body that was just written by that of an equal reply, if there is one. */
-  #shareBody(): void {
+  #endOffered(key: string): number {
+    const length = this.endPlain();
     const block = this.#block!;
-    const start = this.#bodyStart;
-    const shared = this.#pool.share({ block, start, end: this.#writer.offset });
-    if (shared !== null) {
-      const head = new Block(Buffer.allocUnsafeSlow(start));
-      block.buffer.copy(head.buffer, 0, 0, start);
-      this.#pool.retain(head);
-      this.#sealed.push({ block: head, start: 0, end: start });
-      this.#sealed.push(shared);
-      this.#writer.offset = 0;
-    }
+    assert(block.buffer.length > SLAB_BYTES, 'only long bodies are shared');
+    this.#pool.offer(key, { block, start: this.#bodyStart, end: this.#writer.offset });
     this.#seal();
+    return length;
+  }
+
+  #endShared(body: Chunk): number {
+    const writer = this.#writer;
+    const length = this.endPlain() + body.end - body.start;
+    writeInt32(writer.buffer, this.#frameStart, length);
+    // Each client of a herd would otherwise keep a slab for its header.
+    const head = new Block(unpooledCopy(writer.buffer.subarray(0, writer.offset)));
+    writer.offset = 0;
+    this.#seal();
+    this.#pool.retain(head);
+    this.#sealed.push({ block: head, start: 0, end: head.buffer.length });
+    this.#sealed.push(body);
+    return length;
   }
 
   #grow(current: Buffer, used: number, needed: number): Buffer {

@@ -52,6 +52,8 @@ export interface Requester extends Watcher {
   reply(xid: number, zxid: Int64, err: number): void;
   /** Begins a reply, and returns the writer for its body. */
   beginReply(xid: number, zxid: Int64): JuteWriter;
+  /** Returns whether a reply with this key provides the body. If not, the caller writes it. */
+  shareBody(key: string): boolean;
   /** Ends a reply, which has a body only if there is no error. */
   endReply(err: number): void;
   /** Ends a reply that has a body even if there is an error. */

@@ -19,6 +19,7 @@ function listChildren(read: NodeRead, withStat: boolean): ErrorCode {
   if (!read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
   if (watch) read.watch('children');
   read.recordTraffic(node, 'children');
+  if (read.sharesBody(node, withStat ? 'children and stat' : 'children')) return ErrorCode.OK;
   read.tree.writeChildren(node, read.writer);
   if (withStat) read.tree.writeStat(node, read.writer);
   return ErrorCode.OK;

@@ -13,6 +13,6 @@ export function getData(read: NodeRead<ReadableNodes>): ErrorCode {
   if (!read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
   if (watch) read.watch('data');
   read.recordTraffic(node, 'data');
-  read.tree.writeDataAndStat(node, read.writer);
+  if (!read.sharesBody(node, 'data and stat')) read.tree.writeDataAndStat(node, read.writer);
   return ErrorCode.OK;
 }

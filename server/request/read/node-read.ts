@@ -17,6 +17,9 @@ export interface ReadableTree extends ReadableNodes {
 /** The part of a node that a read returns. */
 export type NodePart = 'stat' | 'data' | 'children';
 
+/** The bodies that can be long. */
+export type SharedBody = 'data and stat' | 'children' | 'children and stat';
+
 /**
  * A read of one node, which the main thread (ReadContext) or a socket thread (ViewRead) executes.
  * An instance is reused for every read, so that a read allocates nothing.
@@ -43,6 +46,14 @@ export abstract class NodeRead<Tree extends ReadableNodes = ReadableTree> {
 
   /** Counts the read in the metrics of the path's namespace. */
   abstract recordTraffic(node: number, part: NodePart): void;
+
+  /**
+   * Returns whether an equal reply provides the whole body, so that it need not be written. Called
+   * last, when the read is known to succeed.
+   */
+  sharesBody(_node: number, _body: SharedBody): boolean {
+    return false;
+  }
 
   /**
    * Reads a path and returns its node; −1 if there is none. The path is not converted to a string.

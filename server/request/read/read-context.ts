@@ -6,8 +6,11 @@ import type { ConnectionTickets } from '../../auth/connection-tickets.ts';
 import type { NamespaceTraffic } from '../../metrics/namespace-traffic.ts';
 import type { Watcher, WatchManager } from '../../watch/watch-manager.ts';
 import { WatchMode } from '../../watch/watch-table.ts';
-import type { Session } from '../request.ts';
-import { type NodePart, NodeRead } from './node-read.ts';
+import type { Requester, Session } from '../request.ts';
+import { type NodePart, NodeRead, type SharedBody } from './node-read.ts';
+
+/** Length from which on equal replies share their body. */
+const SHARED_BYTES = 128 << 10;
 
 /** Why a list is rejected. */
 export type LongListRefusal = 'too long' | 'too many' | 'too slow' | 'no memory';
@@ -26,6 +29,9 @@ export interface KeeperReads {
 
 /** The read that the main thread executes. A server has one instance. */
 export class ReadContext extends NodeRead {
+  static #count = 0;
+  /** Shared bodies outlast a service, and a restore can change data without its Stat. */
+  readonly #id = ReadContext.#count++;
   /** The data; during a read of `/keeper`, the tree of that. */
   tree: DataTree;
   readonly watches: WatchManager;
@@ -38,7 +44,7 @@ export class ReadContext extends NodeRead {
   readonly canRaise: boolean;
   /** Null without `clickhouse.enabled`. */
   readonly keeper: KeeperReads | null;
-  watcher!: Watcher;
+  watcher!: Watcher & Pick<Requester, 'shareBody'>;
   ids: readonly Id[] = [];
   session!: Session;
 
@@ -70,6 +76,18 @@ export class ReadContext extends NodeRead {
   watch(table: 'data' | 'children'): void {
     const { data, children } = this.watches;
     (table === 'data' ? data : children).add(this.path, this.watcher, WatchMode.STANDARD);
+  }
+
+  /** As for the response cache of Apache ZooKeeper, path and Stat determine the content. */
+  override sharesBody(node: number, body: SharedBody): boolean {
+    const { tree, writer } = this;
+    const bytes = body === 'data and stat' ? tree.dataLength(node) : tree.childrenBytes(node);
+    if (bytes < SHARED_BYTES) return false;
+    const { offset } = writer;
+    tree.writeStat(node, writer);
+    const stat = writer.buffer.toString('latin1', offset, writer.offset);
+    writer.offset = offset;
+    return this.watcher.shareBody(`${this.#id} ${body} ${stat}${this.path}`);
   }
 
   recordTraffic(node: number, part: NodePart): void {

@@ -243,8 +243,9 @@ test('long replies of one turn use the same memory when the client receives them
   client.connection.receiveAtOnce(({ buffer }) => memories.push(buffer));
   client.sendTogether(Array.from({ length: 8 }, () => read(OpCode.getData, '/large')));
   server.settle();
-  assert.ok(memories.length >= 8);
-  assert.equal(new Set(memories).size, 1);
+  const long = memories.filter(({ byteLength }) => byteLength > MIB / 2);
+  assert.ok(long.length >= 8);
+  assert.equal(new Set(long).size, 1);
   assert.equal(client.take().length, 8);
 });
 

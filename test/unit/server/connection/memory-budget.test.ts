@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseConfig } from '../../../../config/config.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { TurnBudget } from '../../../../server/turn-budgets.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
-import { addWatch, create, multi, read, setData } from '../../../vectors/requests.ts';
+import { addWatch, create, multi, read, remove, setData } from '../../../vectors/requests.ts';
 
 const MIB = 1 << 20;
 const BUDGET_BYTES = 16 * MIB;
@@ -58,6 +59,33 @@ test('a herd shares one reply, and waits for nothing', async () => {
   assert.ok(metric('memory_budget_used_bytes') < MIB);
   assert.equal(metric('backpressured_connections'), 0);
   serveAll(herd);
+});
+
+test('a shared reply shows each change, and only to clients that may read it', async () => {
+  const { writer, session } = await start(0);
+  const value = (letter: string) => ({ data: letter.repeat(200_000) });
+  const letterOf = (path: string) =>
+    writer.request(read(OpCode.getData, path)).body.readString()?.[0];
+  // Both have the same Stat.
+  writer.request(multi(OpCode.multi, [create('/a', value('a')), create('/b', value('b'))]));
+  assert.deepEqual(['/a', '/a', '/b'].map(letterOf), ['a', 'a', 'b']);
+  writer.request(setData('/b', value('c').data));
+  assert.equal(letterOf('/b'), 'c');
+  const acl = [{ perms: 31, id: { scheme: 'digest', id: 'a:b' } }];
+  writer.request(multi(OpCode.multi, [remove('/b'), create('/b', { ...value('d'), acl })]));
+  assert.equal(session().request(read(OpCode.getData, '/b')).err, ErrorCode.NOAUTH);
+
+  const child = (letter: string) => `/a/${letter.repeat(200_000)}`;
+  const listed = (op: number) => {
+    const { body } = writer.request(read(op, '/a'));
+    return [body.readInt(), body.readString()?.[0], body.remaining];
+  };
+  writer.request(create(child('x')));
+  assert.equal(letterOf('/a'), 'a');
+  assert.deepEqual(listed(OpCode.getChildren), [1, 'x', 0]);
+  assert.deepEqual(listed(OpCode.getChildren2), [1, 'x', 68]);
+  writer.request(multi(OpCode.multi, [remove(child('x')), create(child('y'))]));
+  assert.deepEqual(listed(OpCode.getChildren2), [1, 'y', 68]);
 });
 
 for (const [name, requests] of [

@@ -45,8 +45,14 @@ class Scene {
 }
 
 /** Writes a reply with this body, and returns the bytes that the client must get. */
-function reply(out: ReplyOutput, xid: number, body: Buffer = Buffer.alloc(0)): Buffer {
-  out.begin(xid, ZXID).writeBytes(body);
+function reply(
+  out: ReplyOutput,
+  xid: number,
+  body: Buffer = Buffer.alloc(0),
+  key?: string,
+): Buffer {
+  const writer = out.begin(xid, ZXID);
+  if (key === undefined || !out.shareBody(key)) writer.writeBytes(body);
   assert.equal(out.end(0), 16 + body.length);
   const header = Buffer.from('000000000000000000000001fffffffe00000000', 'hex');
   header.writeInt32BE(16 + body.length, 0);
@@ -144,7 +150,7 @@ test('equal long replies take their memory once, until the last one is sent', ()
   const scene = new Scene();
   const body = Buffer.alloc(MIB, 7);
   const outputs = scene.outputs(100);
-  const expected = outputs.map((out, xid) => reply(out, xid, body));
+  const expected = outputs.map((out, xid) => reply(out, xid, body, 'key'));
   for (const [i, out] of outputs.entries()) {
     assert.ok(scene.usedBytes > MIB && scene.usedBytes < 1.1 * MIB, `${scene.usedBytes}`);
     assert.ok(scene.send(out).equals(expected[i]!));
@@ -152,13 +158,19 @@ test('equal long replies take their memory once, until the last one is sent', ()
   assert.equal(scene.usedBytes, 0);
 });
 
-test('long replies with the same length and Stat are not shared if one byte differs', () => {
+test('a body that was sent is shared until its memory is used for another one', () => {
   const scene = new Scene();
-  const [a, b] = scene.outputs(2) as [ReplyOutput, ReplyOutput];
-  const expected = [Buffer.alloc(MIB), Buffer.alloc(MIB).fill(1, 1000, 1001)].map((body, i) =>
-    reply(i === 0 ? a : b, 1, body),
-  );
-  assert.ok(scene.send(a).equals(expected[0]!) && scene.send(b).equals(expected[1]!));
+  const isShared = (key: string): boolean => {
+    const writer = scene.out.begin(1, ZXID);
+    const isFound = scene.out.shareBody(key);
+    if (!isFound) writer.writeBytes(Buffer.alloc(MIB));
+    scene.out.end(0);
+    scene.send();
+    return isFound;
+  };
+  assert.deepEqual(['a', 'a', 'b', 'b', 'a'].map(isShared), [false, true, false, true, false]);
+  scene.pool.clear();
+  assert.equal(isShared('a'), false);
 });
 
 test('watchers of the same events share their memory', () => {
@@ -205,7 +217,9 @@ test('any sequence of replies and events arrives whole, and leaves no memory in 
       }
       if (random.chance(50)) {
         const bytes = random.pick([0, 100, SLAB_BYTES, LONG_OUTPUT_BYTES - 20, LONG_OUTPUT_BYTES]);
-        client.expected.push(reply(client.out, step, Buffer.alloc(bytes, random.below(2))));
+        const fill = random.below(2);
+        const key = bytes > SLAB_BYTES && random.chance(70) ? `${bytes} ${fill}` : undefined;
+        client.expected.push(reply(client.out, step, Buffer.alloc(bytes, fill), key));
         continue;
       }
       const watchers = clients.filter(() => random.chance(60));

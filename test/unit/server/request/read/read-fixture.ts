@@ -92,6 +92,10 @@ export class ReadFixture implements Watcher {
     ];
   }
 
+  shareBody(): boolean {
+    return false;
+  }
+
   onWatchEvent(type: EventType, path: string): void {
     this.events.push(`${type} ${path}`);
   }

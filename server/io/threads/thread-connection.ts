@@ -185,14 +185,12 @@ export class ThreadConnection implements Transport {
       const { bytes, passedBytes: start } = first;
       const roomBytes = WINDOW_BYTES - (this.#passedBytes - this.#sentBytes);
       if (roomBytes <= 0) break;
-      // The link would copy the bytes, and all other clients would wait behind them.
-      if (link.isCongested) {
-        if (!this.#awaitsLink) link.afterCongestion(this.#onLinkFree);
+      const end = Math.min(bytes.length, start + Math.min(roomBytes, link.maxRecordBytes));
+      if (!link.trySend(this.#id, RecordKind.DATA, bytes, start, end)) {
+        if (!this.#awaitsLink) link.afterSpace(this.#onLinkFree);
         this.#awaitsLink = true;
         break;
       }
-      const end = Math.min(bytes.length, start + roomBytes);
-      link.send(this.#id, RecordKind.DATA, bytes, start, end);
       this.#passedBytes += end - start;
       first.passedBytes = end;
       if (end === bytes.length) this.#waiting.shift();

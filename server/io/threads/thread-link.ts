@@ -41,7 +41,10 @@ const EMPTY: Buffer = Buffer.alloc(0);
 export class ThreadLink {
   readonly #parts: ThreadLinkParts;
   readonly #waiting = new Fifo<Waiting>();
+  /** Callers of `afterSpace`. */
   readonly #senders = new Fifo<() => void>();
+  /** Whether one of them is being called, and the ring has had space for it until now. */
+  #isSendersTurn = false;
   #willReceive = false;
 
   constructor(parts: ThreadLinkParts) {
@@ -51,11 +54,6 @@ export class ThreadLink {
   /** Whether records wait because the other thread is slower. The sender should pause. */
   get isCongested(): boolean {
     return this.#waiting.count > 0;
-  }
-
-  /** Calls `send` when the link has space again, after the senders that have waited for longer. */
-  afterCongestion(send: () => void): void {
-    this.#senders.push(send);
   }
 
   /** Length above which `send` divides its bytes. */
@@ -86,9 +84,27 @@ export class ThreadLink {
     if (outbound.takeSleep()) afterBatch(wake);
   }
 
+  /**
+   * Like `send`, for at most `maxRecordBytes`. Returns false instead of keeping a copy if the ring
+   * is full, or others wait for it. `afterSpace` must follow then.
+   */
+  trySend(id: number, kind: number, bytes: Buffer, start: number, end: number): boolean {
+    if (this.isCongested || (this.#senders.count > 0 && !this.#isSendersTurn)) return false;
+    const { outbound, wake, afterBatch } = this.#parts;
+    const isSent = this.#push(id, kind, bytes, start, end);
+    if (!isSent) this.#isSendersTurn = false;
+    if (outbound.takeSleep()) afterBatch(wake);
+    return isSent;
+  }
+
+  /** Calls `send` when `trySend` may succeed, after the senders that have waited for longer. */
+  afterSpace(send: () => void): void {
+    this.#senders.push(send);
+  }
+
   /** Lets the other thread receive what was sent, although this thread's turn does not end. */
   flush(): void {
-    if (this.isCongested && this.#sendWaiting()) this.#onSpace();
+    if (this.isCongested && this.#sendWaiting()) this.#parts.onSpace();
     this.#parts.wake();
   }
 
@@ -115,7 +131,7 @@ export class ThreadLink {
   }
 
   #receive(): void {
-    const { inbound, wake } = this.#parts;
+    const { inbound, onSpace, wake } = this.#parts;
     this.#willReceive = false;
     let bytes = 0;
     let count = 0;
@@ -125,16 +141,20 @@ export class ThreadLink {
       this.#receiveRecord();
     }
     if (inbound.takeAwaitSpace()) wake();
-    if (this.isCongested && this.#sendWaiting()) this.#onSpace();
+    if (this.isCongested && this.#sendWaiting()) onSpace();
+    if (this.#senders.count > 0) this.#callSenders();
     if (count > 0 || !inbound.sleep()) {
       this.#willReceive = true;
       this.#parts.afterTurn(() => this.#receive());
     }
   }
 
-  #onSpace(): void {
-    this.#parts.onSpace();
-    while (!this.isCongested && this.#senders.count > 0) this.#senders.shift()?.();
+  #callSenders(): void {
+    this.#isSendersTurn = true;
+    while (this.#isSendersTurn && !this.isCongested && this.#senders.count > 0) {
+      this.#senders.shift()?.();
+    }
+    this.#isSendersTurn = false;
   }
 
   /** Passes the current record on. */
@@ -160,15 +180,20 @@ export class ThreadLink {
       const first = this.#waiting.first;
       if (first === undefined) break;
       const { id, kind, bytes } = first;
-      if (!outbound.push(id, kind, bytes, 0, bytes.length)) {
-        // Space that was made before this call is found now, later space by a wake-up.
-        outbound.awaitSpace();
-        if (!outbound.push(id, kind, bytes, 0, bytes.length)) break;
-      }
+      if (!this.#push(id, kind, bytes, 0, bytes.length)) break;
       this.#waiting.shift();
     }
     if (outbound.takeSleep()) afterBatch(wake);
     return !this.isCongested;
+  }
+
+  /** Returns false if the ring is full. The other thread then wakes this one when it has space. */
+  #push(id: number, kind: number, bytes: Buffer, start: number, end: number): boolean {
+    const { outbound } = this.#parts;
+    if (outbound.push(id, kind, bytes, start, end)) return true;
+    // Space that was made before this call is found now, later space by a wake-up.
+    outbound.awaitSpace();
+    return outbound.push(id, kind, bytes, start, end);
   }
 }
 

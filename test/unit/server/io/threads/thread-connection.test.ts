@@ -16,9 +16,11 @@ function connect() {
   const kinds: number[] = [];
   const senders: (() => void)[] = [];
   const link = {
-    isCongested: false,
+    isFull: false,
+    maxRecordBytes: WINDOW_BYTES,
     send: (_id: number, kind: number) => kinds.push(kind),
-    afterCongestion: (send: () => void) => senders.push(send),
+    trySend: (_id: number, kind: number): boolean => !link.isFull && kinds.push(kind) > 0,
+    afterSpace: (send: () => void) => senders.push(send),
   };
   const peer = { remoteAddress: '127.0.0.1', remotePort: 1 };
   const connection = new ThreadConnection(1, peer, link as unknown as ThreadLink);
@@ -62,12 +64,12 @@ test('a write is done when at most the small window of it is left on the thread'
   assert.deepEqual(done, ['short', 'long']);
 });
 
-test('a long reply waits for a congested link, and a short one does not', () => {
+test('a long reply waits for space in the ring, and a short one does not', () => {
   const { kinds, senders, link, connection } = connect();
-  link.isCongested = true;
+  link.isFull = true;
   for (const bytes of [20, 50_000, 20]) connection.write(Buffer.alloc(bytes), () => {});
   assert.deepEqual([kinds.splice(0), senders.length], [[DATA, BEHIND], 1]);
-  link.isCongested = false;
+  link.isFull = false;
   senders[0]!();
   assert.deepEqual(kinds, [DATA, DATA, CAUGHT_UP]);
 });

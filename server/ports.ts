@@ -41,8 +41,10 @@ export interface Transport {
   /**
    * Sends `bytes`, which belong to the transport until `done` is called. `done` is called in order,
    * also after a failure, and possibly from within this call.
+   *
+   * @param key present if other connections write the same bytes; it never stands for other bytes
    */
-  write(bytes: Buffer, done: () => void): void;
+  write(bytes: Buffer, done: () => void, key?: string): void;
   /** Most bytes of unfinished writes of which it holds a copy. Absent if it copies none. */
   readonly windowBytes?: number;
   /** Tells whether output waits for `write`, so that a socket thread must not answer reads. */

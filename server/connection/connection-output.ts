@@ -215,7 +215,9 @@ export class ConnectionOutput implements Reader {
 
   #write(chunk: Chunk): void {
     this.#passed.push(chunk);
-    this.#owner.transport.write(chunk.block.buffer.subarray(chunk.start, chunk.end), this.#onDone);
+    const { block, start, end } = chunk;
+    const key = block.sharedId === 0 ? undefined : `${block.sharedId} ${start} ${end}`;
+    this.#owner.transport.write(block.buffer.subarray(start, end), this.#onDone, key);
   }
 
   readonly #onDone = (): void => {

@@ -14,6 +14,8 @@ export class Block {
   userCount = 0;
   /** Key of the shared reply in it; null if it has none. */
   key: string | null = null;
+  /** Identifies its content from when a second reply uses it; 0 before. */
+  sharedId = 0;
 
   constructor(buffer: Buffer, isReusable: boolean = false) {
     this.buffer = buffer;
@@ -40,6 +42,7 @@ export class OutputPool {
   #longBytes = 0;
   /** Bodies of long replies by their key, until their block is overwritten or dropped. */
   readonly #bodies = new Map<string, Chunk>();
+  #lastSharedId = 0;
 
   constructor(ports: OutputPoolPorts) {
     this.#ports = ports;
@@ -86,6 +89,7 @@ export class OutputPool {
     if (body === undefined) return null;
     if (body.block.userCount === 0) this.#removeLong(this.#long.lastIndexOf(body.block));
     this.retain(body.block);
+    body.block.sharedId ||= ++this.#lastSharedId;
     return { ...body };
   }
 
@@ -126,5 +130,6 @@ export class OutputPool {
   #forget(block: Block): void {
     if (block.key !== null) this.#bodies.delete(block.key);
     block.key = null;
+    block.sharedId = 0;
   }
 }

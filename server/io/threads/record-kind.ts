@@ -24,6 +24,11 @@ export const RecordKind = {
   RESUME: 7,
   END: 8,
   DESTROY: 9,
+  /** Like DATA, and the thread keeps the bytes for other clients: see KeptWriteIndex. */
+  KEPT_DATA: 24,
+  /** Like DATA, with the bytes of a KEPT_DATA: its slot as int32. */
+  SAME_DATA: 25,
+  FORGET_DATA: 26,
   /** Bytes of the client were received, and more are wanted: their number as int32. */
   TAKEN: 23,
   /** Further bytes for the client wait on the main thread, until CAUGHT_UP. */
@@ -41,8 +46,11 @@ export const RecordKind = {
   FINISH: 11,
 } as const;
 
-/** Largest number of bytes of one connection that a socket thread has not sent yet. */
-export const WINDOW_BYTES: number = 128 * 1024;
+/**
+ * Largest number of bytes of one connection that a socket thread has not sent yet: the longest
+ * record, and the small window.
+ */
+export const WINDOW_BYTES: number = 272 * 1024;
 
 /**
  * Number of passed bytes of one client without a TAKEN above which its socket is not read. A PAUSE
@@ -56,7 +64,7 @@ export const INPUT_WINDOW_BYTES: number = 96 * 1024;
  */
 export const SMALL_WINDOW_BYTES: number = 16 * 1024;
 
-/** Returns the content of a SENT or TAKEN. */
+/** Returns the content of a SENT, TAKEN or SAME_DATA. */
 export function encodeCount(bytes: number): Buffer {
   const count = Buffer.alloc(4);
   count.writeInt32LE(bytes);

@@ -15,6 +15,7 @@ import { ClientSocket } from './client-socket.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { decodeDeadline } from './deadline-record.ts';
 import { InputWindows } from './input-windows.ts';
+import { KeptWrites } from './kept-writes.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
   ListenerMessage,
@@ -40,6 +41,7 @@ class SocketThread {
   readonly #turns = createSocketTurns(this.#log);
   readonly #reads: ThreadReads;
   readonly #sockets = new Map<number, ClientSocket>();
+  readonly #kept = new KeptWrites();
   readonly #ids = new ConnectionIds();
   readonly #window: AcceptWindow;
   readonly #inputWindows = new InputWindows();
@@ -148,8 +150,15 @@ class SocketThread {
     else if (kind === RecordKind.FINISH) this.#tell({ kind: 'finished' });
     else if (kind === RecordKind.READ_UNTIL) this.#reads.untilMs = decodeDeadline(bytes);
     else if (kind === RecordKind.MARK) this.#turns.inputs.afterInput(() => this.#returnMark());
+    else if (kind === RecordKind.FORGET_DATA) this.#turns.garbage.onFreed(this.#kept.forget());
+    else if (kind === RecordKind.KEPT_DATA) this.#pass(id, RecordKind.DATA, this.#kept.add(bytes));
+    else if (kind !== RecordKind.SAME_DATA) this.#pass(id, kind, bytes);
+    else this.#pass(id, RecordKind.DATA, this.#kept.at(bytes.readInt32LE()));
+  }
+
+  #pass(id: number, kind: number, bytes: Buffer): void {
     // A socket can be closed before the main thread has learned of it.
-    else this.#sockets.get(id)?.receive(kind, bytes);
+    this.#sockets.get(id)?.receive(kind, bytes);
   }
 }
 

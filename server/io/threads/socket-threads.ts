@@ -11,6 +11,7 @@ import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
 import { encodeDeadline } from './deadline-record.ts';
+import { KeptWriteIndex } from './kept-writes.ts';
 import { Marks } from './marks.ts';
 import { decodePeer, type Peer } from './peer-record.ts';
 import { RecordKind } from './record-kind.ts';
@@ -142,6 +143,7 @@ class ThreadHandle implements ReaderThread {
   #removeReader: () => void = () => {};
   readonly #window: AcceptWindow;
   readonly #marks = new Marks(() => this.#link.send(0, RecordKind.MARK));
+  readonly #kept = new KeptWriteIndex(() => this.#link.send(0, RecordKind.FORGET_DATA));
   #endSupervision: () => void = () => {};
   /** Calls of `listen` that await their result, by the id of the socket. */
   readonly #listens = new Map<number, (result: ListenResult) => void>();
@@ -294,7 +296,7 @@ class ThreadHandle implements ReaderThread {
   #open(id: number, peer: Peer): void {
     const { accept, onHttp } = this.#parts;
     assert(!this.#connections.has(id), 'a new connection must have an id of its own');
-    const connection = new ThreadConnection(id, peer, this.#link);
+    const connection = new ThreadConnection(id, peer, this.#link, this.#kept);
     this.#connections.set(id, connection);
     const handler = accept(connection);
     if (handler === undefined) return;

@@ -1,6 +1,7 @@
 import { Fifo } from '../../../lib/fifo.ts';
 import type { AnsweredReads, Transport, TransportTls } from '../../ports.ts';
 import { decodeReads } from './answered-reads.ts';
+import type { KeptWriteIndex } from './kept-writes.ts';
 import type { Peer } from './peer-record.ts';
 import { aclIdOfQuery } from './read-grants.ts';
 import { encodeCount, RecordKind, SMALL_WINDOW_BYTES, WINDOW_BYTES } from './record-kind.ts';
@@ -22,6 +23,8 @@ export interface ConnectionEvents {
 
 type Write = {
   readonly bytes: Buffer;
+  /** As in `Transport.write`; absent unless the bytes fit into one record. */
+  readonly key: string | undefined;
   /** Number of bytes that the socket thread has. */
   passedBytes: number;
 };
@@ -42,6 +45,7 @@ export class ThreadConnection implements Transport {
   events: ConnectionEvents | null = null;
   readonly #id: number;
   readonly #link: ThreadLink;
+  readonly #kept: KeptWriteIndex;
   /** Writes that the socket thread does not have as a whole. */
   readonly #waiting = new Fifo<Write>();
   readonly #unfinished = new Fifo<Unfinished>();
@@ -62,7 +66,13 @@ export class ThreadConnection implements Transport {
   #isReleased = false;
   #lingerTimer: NodeJS.Timeout | null = null;
 
-  constructor(id: number, { remoteAddress, remotePort, tls }: Peer, link: ThreadLink) {
+  constructor(
+    id: number,
+    { remoteAddress, remotePort, tls }: Peer,
+    link: ThreadLink,
+    kept: KeptWriteIndex,
+  ) {
+    this.#kept = kept;
     this.#id = id;
     this.#link = link;
     this.remotePort = remotePort;
@@ -70,7 +80,7 @@ export class ThreadConnection implements Transport {
     if (tls !== undefined) this.tls = tls;
   }
 
-  write(bytes: Buffer, done: () => void): void {
+  write(bytes: Buffer, done: () => void, key?: string): void {
     if (this.#isOver) {
       done();
       return;
@@ -82,7 +92,9 @@ export class ThreadConnection implements Transport {
       process.nextTick(done);
       return;
     }
-    this.#waiting.push({ bytes, passedBytes: 0 });
+    const isOneRecord =
+      bytes.length <= Math.min(this.#link.maxRecordBytes, WINDOW_BYTES - SMALL_WINDOW_BYTES);
+    this.#waiting.push({ bytes, key: isOneRecord ? key : undefined, passedBytes: 0 });
     this.#unfinished.push({ done, endBytes: this.#writtenBytes });
     this.#passWaiting();
   }
@@ -182,11 +194,11 @@ export class ThreadConnection implements Transport {
   #passWaiting(): void {
     const link = this.#link;
     for (let first = this.#waiting.first; first !== undefined; first = this.#waiting.first) {
-      const { bytes, passedBytes: start } = first;
+      const { bytes, key, passedBytes: start } = first;
       const roomBytes = WINDOW_BYTES - (this.#passedBytes - this.#sentBytes);
-      if (roomBytes <= 0) break;
+      if (roomBytes < (key === undefined ? 1 : bytes.length)) break;
       const end = Math.min(bytes.length, start + Math.min(roomBytes, link.maxRecordBytes));
-      if (!link.trySend(this.#id, RecordKind.DATA, bytes, start, end)) {
+      if (!this.#tryPass(first, end)) {
         if (!this.#awaitsLink) link.afterSpace(this.#onLinkFree);
         this.#awaitsLink = true;
         break;
@@ -204,6 +216,16 @@ export class ThreadConnection implements Transport {
     clearTimeout(this.#lingerTimer);
     this.#lingerTimer = null;
     this.#link.send(this.#id, RecordKind.END);
+  }
+
+  #tryPass({ bytes, key, passedBytes }: Write, end: number): boolean {
+    const link = this.#link;
+    if (key === undefined) return link.trySend(this.#id, RecordKind.DATA, bytes, passedBytes, end);
+    const slot = this.#kept.slotOf(key);
+    if (slot !== undefined) link.send(this.#id, RecordKind.SAME_DATA, encodeCount(slot));
+    else if (link.trySend(this.#id, RecordKind.KEPT_DATA, bytes, 0, end)) this.#kept.add(key);
+    else return false;
+    return true;
   }
 
   readonly #onLinkFree = (): void => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { KeptWriteIndex } from '../../../../../server/io/threads/kept-writes.ts';
 import {
   encodeCount,
   RecordKind,
@@ -12,7 +13,7 @@ import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts
 
 const { BEHIND, CAUGHT_UP, CLOSED, DATA, END, RELEASE, SENT } = RecordKind;
 
-function connect() {
+function connect(kept = new KeptWriteIndex(() => {})) {
   const kinds: number[] = [];
   const senders: (() => void)[] = [];
   const link = {
@@ -23,7 +24,7 @@ function connect() {
     afterSpace: (send: () => void) => senders.push(send),
   };
   const peer = { remoteAddress: '127.0.0.1', remotePort: 1 };
-  const connection = new ThreadConnection(1, peer, link as unknown as ThreadLink);
+  const connection = new ThreadConnection(1, peer, link as unknown as ThreadLink, kept);
   return { kinds, senders, link, connection };
 }
 
@@ -72,6 +73,18 @@ test('a long reply waits for space in the ring, and a short one does not', () =>
   link.isFull = false;
   senders[0]!();
   assert.deepEqual(kinds, [DATA, DATA, CAUGHT_UP]);
+});
+
+test('bytes with a key pass through the ring once, and never in parts', () => {
+  const kept = new KeptWriteIndex(() => {});
+  const [first, second] = [connect(kept), connect(kept)];
+  const bytes = Buffer.alloc(200_000);
+  first.connection.write(bytes, () => {}, 'a');
+  for (const key of ['a', 'b']) second.connection.write(bytes, () => {}, key);
+  assert.deepEqual(first.kinds, [RecordKind.KEPT_DATA]);
+  assert.deepEqual(second.kinds.splice(0), [RecordKind.SAME_DATA, BEHIND]);
+  second.connection.receive(SENT, encodeCount(bytes.length));
+  assert.deepEqual(second.kinds, [RecordKind.KEPT_DATA, CAUGHT_UP]);
 });
 
 test('no record follows the release of an id, which another connection can get', () => {

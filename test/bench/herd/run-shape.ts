@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { heapMib } from '../../../cli/run/container/heap-size.ts';
@@ -46,7 +46,7 @@ export type Outcome = Readonly<Cost> & {
 /** The memory limit of each member, which is the default of the Helm chart. */
 const LIMIT_MIB = 1024;
 const MEMBER_IDS = [1, 2, 3];
-/** Clients that stop reading must keep their sessions for the whole run. */
+/** Some shapes need sessions that last for the whole run. */
 const CONFIG = { maxSessionTimeout: '600000' };
 /** Only turns a hang into a failure. */
 const PATIENCE_MS = 600_000;
@@ -62,10 +62,12 @@ export function okapiOfImage(nodeOptions: readonly string[] = []): ServerKind {
  * a network namespace of its own.
  */
 export async function runShape(shape: Shape, options: RunOptions): Promise<Outcome> {
+  assertLoopbackOnly();
   useEthernetMtu();
   const temp = await makeTempDir('herd');
   const cleanups: (() => Promise<void>)[] = [temp.remove];
   try {
+    if (shape.sendBufferBytes) cleanups.push(limitSendBuffers(shape.sendBufferBytes));
     const owner = { after: (cleanup: () => Promise<void>) => cleanups.unshift(cleanup) };
     const groups = MEMBER_IDS.map((id) => MemoryCgroup.make(owner, `${id}`, LIMIT_MIB));
     const tls = options.hasTls ? await tlsIn(temp.path) : null;
@@ -120,11 +122,18 @@ async function observe(
   return seen;
 }
 
-/** With the loopback's MTU of 64 KiB, the kernel would buffer megabytes for each silent client. */
+/** With the loopback's MTU of 64 KiB, each socket would start with megabytes of buffers. */
 function useEthernetMtu(): void {
-  assertLoopbackOnly();
   const env = { PATH: `${process.env['PATH']}:/usr/sbin:/sbin` };
   execFileSync('ip', ['link', 'set', 'lo', 'mtu', '1500'], { env });
+}
+
+/** Applies to this network namespace only. Returns a function that restores the former limit. */
+function limitSendBuffers(maxBytes: number): () => Promise<void> {
+  const file = '/proc/sys/net/ipv4/tcp_wmem';
+  const former = readFileSync(file, 'latin1');
+  writeFileSync(file, former.replace(/\d+\s*$/, `${maxBytes}`));
+  return async () => writeFileSync(file, former);
 }
 
 function confined(kind: ServerKind, groups: readonly MemoryCgroup[]): ServerKind {

@@ -15,6 +15,8 @@ export type Shape = {
   readonly run: (stage: Stage) => Promise<void>;
   /** It causes one election, which disconnects the bystanders. */
   readonly killsLeader?: true;
+  /** Limit of the kernel's send buffer of each socket, in place of the default of 4 MiB. */
+  readonly sendBufferBytes?: number;
   /** The target for Okapi's duration, as a multiple of Apache ZooKeeper's. */
   readonly durationAtMost?: number;
 };
@@ -27,7 +29,7 @@ export const SHAPES: Readonly<Record<ShapeName, Shape>> = {
     run: readHerd,
     durationAtMost: 0.5,
   },
-  list: { title: '100 clients list 500,000 children', run: listHerd },
+  list: { title: '100 clients of the leader list 500,000 children', run: listHerd },
   failover: {
     title: '3,000 sessions restore a million watches after the leader is killed',
     run: reconnectStorm,
@@ -40,5 +42,7 @@ export const SHAPES: Readonly<Record<ShapeName, Shape>> = {
   silent: {
     title: '120 watchers and 300 readers of large znodes stop reading',
     run: silentClients,
+    // As towards a machine that has lost power. Otherwise the kernel would take most of the events.
+    sendBufferBytes: 65_536,
   },
 };

@@ -6,12 +6,12 @@ import { childCount, type Stage } from '../stage.ts';
 
 const SESSION_COUNT = 1000;
 const EPHEMERALS_PER_SESSION = 100;
-const SESSION_TIMEOUT_MS = 10_000;
+const SESSION_TIMEOUT_MS = 15_000;
 const PARENT = '/workers';
 
 /**
- * Many owners of ephemerals vanish together. The duration includes their session timeout, and ends
- * when a watcher on each member has seen all deletes.
+ * Many owners of ephemerals vanish together. The duration begins after their session timeout, and
+ * ends when a watcher on each member has seen all deletes. Expiry is rounded up to a tick.
  */
 export async function expiry(stage: Stage): Promise<void> {
   const watchers = await stage.crowd.openOnEach();
@@ -49,6 +49,7 @@ export async function expiry(stage: Stage): Promise<void> {
       return deletes.every((paths) => paths.size === total);
     });
   });
+  stage.cost.durationMs -= SESSION_TIMEOUT_MS;
   for (const watcher of watchers) assert.equal(await childCount(watcher, PARENT), 0);
   assert.equal(eventCount, total * watchers.length);
 }

@@ -10,18 +10,20 @@ const CLIENT_COUNT = 100;
 const CHILD_COUNT = 500_000;
 const PARENT = '/queue';
 
-/** Many clients list one very large parent at the same time. */
+/** Many clients list one very large parent at the same time, all on the leader. */
 export async function listHerd(stage: Stage): Promise<void> {
   const childCount = stage.scaled(CHILD_COUNT);
   await stage.fill(PARENT, childCount, (index) => create(`${PARENT}/${nameOf(index)}`));
-  const clients = await stage.crowd.open(CLIENT_COUNT);
+  const { leader } = await stage.ensemble.whenWhole();
+  const members = [stage.ensemble.members.indexOf(leader)];
+  const clients = await stage.crowd.open(CLIENT_COUNT, { members });
   const list = read('getChildren', PARENT);
   let replies: Reply[] = [];
   await stage.measure(async () => {
     replies = await Promise.all(clients.map((client) => client.call(list)));
   });
 
-  // Each member may have its own order.
+  // A client may have moved to another member, whose order can differ.
   const correct = new Set<string>();
   for (const client of await stage.crowd.openOnEach()) {
     const reply = await client.fetchWhole(list);

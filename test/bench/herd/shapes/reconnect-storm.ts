@@ -41,7 +41,7 @@ export async function reconnectStorm(stage: Stage): Promise<void> {
   await stage.measure(async () => {
     const killedMs = performance.now();
     await stage.kill(leader);
-    // Before the new leader commits, a client may not have noticed the failure.
+    // Until the new leader commits, a client of a survivor can still be disconnected.
     await writer.call(setData(PARENT, NO_DATA));
     const value = (performance.now() - killedMs) / 1000;
     stage.figures.push({ what: 'first write of one client', unit: 's', value });

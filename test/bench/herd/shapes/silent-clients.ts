@@ -7,8 +7,8 @@ import type { Stage } from '../stage.ts';
 
 const SILENT_WATCHER_COUNT = 120;
 const SILENT_READER_COUNT = 300;
-/** With two events of 150 bytes each, a watcher gets 1.2 MB, far more than its socket buffers. */
-const WRITE_COUNT = 4000;
+/** With two events of 150 bytes each, a watcher gets 900 KB, thrice what its sockets buffer. */
+const WRITE_COUNT = 3000;
 const WATCHED_PATH_CHARS = 118;
 /** Different values, so that a server cannot answer all silent readers from one buffer. */
 const LARGE_ZNODE_COUNT = 20;

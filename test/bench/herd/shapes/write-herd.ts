@@ -8,13 +8,17 @@ const WRITER_COUNT = 2000;
 const VALUE_BYTES = 500_000;
 /** The writers share a few znodes, since a value for each would not fit into a member. */
 const ZNODE_COUNT = 20;
+/** A writer hears nothing before its turn, and on a busy machine the last turn takes minutes. */
+const SESSION_TIMEOUT_MS = 600_000;
 const PARENT = '/reports';
 /** Offset of version in a Stat. */
 const VERSION_OFFSET = 32;
 
 /** Many clients write one large value each, at the same time. */
 export async function writeHerd(stage: Stage): Promise<void> {
-  const writers = await stage.crowd.open(stage.scaled(WRITER_COUNT));
+  const writers = await stage.crowd.open(stage.scaled(WRITER_COUNT), {
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+  });
   const znodes = Array.from({ length: Math.min(ZNODE_COUNT, writers.length) }, (_, index) => {
     const [path, value] = [`${PARENT}/${index}`, randomBytes(VALUE_BYTES)];
     return { path, value, request: setData(path, value), versions: new Set<number>() };

@@ -64,7 +64,7 @@ export class Stage {
     return Math.max(Math.round(fullSize * this.#options.scale), this.ensemble.members.length);
   }
 
-  /** Bystanders that have expired or got an error, or, unless that is expected, were disconnected. */
+  /** Counts the bystanders that expired, got an error, or were disconnected unexpectedly. */
   failedBystanderCount({ mayDisconnect }: { readonly mayDisconnect: boolean }): number {
     return this.bystanders.filter(
       (it) => it.isExpired || this.#refused.has(it) || (it.disconnectCount > 0 && !mayDisconnect),

@@ -15,7 +15,7 @@ export async function warmUp(stage: Stage): Promise<void> {
   await stage.fill(PARENT, ZNODE_COUNT, (index) => create(paths[index]!));
   const watches = dataWatchLists(paths);
   const large = setData(PARENT, randomBytes(20_000));
-  await inParallel({ count: SESSION_COUNT, width: 30 }, async (index) => {
+  await inParallel({ count: stage.scaled(SESSION_COUNT), width: 30 }, async (index) => {
     const client = (await stage.crowd.open(1, { members: [index % 3] }))[0]!;
     const path = paths[index % ZNODE_COUNT]!;
     await client.call(sync());

@@ -572,7 +572,8 @@ export class QuorumPeer {
     const tree = (): TreeMemory => this.history.database.tree;
     const releaseCaches = (): number =>
       this.history.live.window.releaseOld() + this.#clientPort.releaseBuffers();
-    const ports = { source, clock, log, metrics: this.metrics, tree, releaseCaches };
+    const service = (): object | null => this.#clients.current;
+    const ports = { source, clock, log, metrics: this.metrics, tree, service, releaseCaches };
     return new MemoryGuard({ lowWaterBytes }, ports);
   }
 

@@ -33,6 +33,8 @@ export type MemoryGuardPorts = Pick<MemoryReclaimerPorts, 'releaseCaches'> & {
    * leader.
    */
   readonly tree: () => TreeMemory;
+  /** Returns the identity of the service that runs; null while data is loaded or synchronized. */
+  readonly service: () => object | null;
 };
 
 export type TreeMemory = CompactedTree & Pick<DataTree, 'memory'>;
@@ -52,13 +54,33 @@ const SECOND_TREE_PART = 1 / 2;
 /** Part of the low-water mark that the tree may use until compaction has freed as much. */
 const GAPS_PART = 1 / 2;
 
-/** Evaluation of the available memory. */
-type Reading = {
+/** Evaluation of one limit. */
+type Verdict = {
   readonly level: MarkedLevel;
-  /** Number of bytes by which the tree may grow; negative if it may not. */
+  /** Number of bytes by which what it limits may grow; negative if it may not. */
   readonly growthBytes: number;
   readonly isLow: boolean;
 };
+
+/** Evaluation of all limits. */
+type Reading = {
+  readonly tightest: MarkedLevel;
+  /** The tightest of the limits that contain the tree, which the heap does not. */
+  readonly ofTree: Verdict | null;
+  readonly isLow: boolean;
+};
+
+/** Growth of the tree during one service, in terms of `#neededBytes`. */
+type Trend = {
+  /** Size that the tree may reach before memory is read again. */
+  readonly limitBytes: number;
+  /** Size at the last reading; null if there was none during this service. */
+  readonly readBytes: number | null;
+  /** Growth between the last two readings. */
+  readonly grownBytes: number;
+};
+
+const NO_TREND: Trend = { limitBytes: Infinity, readBytes: null, grownBytes: 0 };
 
 const NO_NEED: MemoryNeed = { heapBytes: 0, bufferBytes: 0 };
 
@@ -81,27 +103,27 @@ const FIRST_CHANGES_BYTES = 2 << 20;
  * process, and again after every restart, because the tree is loaded again.
  *
  * Memory is read once a second. Between two readings, the size of the tree shows how much it has
- * grown. Gaps in the tree count as available, because the MemoryReclaimer frees them.
+ * grown. Sizes are compared only within one service: what a start, a snapshot, a DIFF or a restore
+ * adds before it does not continue, and may be in the last reading already. Gaps in the tree count
+ * as available, because the MemoryReclaimer frees them.
  */
 export class MemoryGuard implements GrowthLimit {
   readonly #options: MemoryGuardOptions;
   readonly #ports: MemoryGuardPorts;
   readonly #reclaimer: MemoryReclaimer;
   #tightest: MarkedLevel | null = null;
+  #ofTree: Verdict | null = null;
   /** The limits of the process at the last reading. */
   #levels: readonly MemoryLevel[] = [];
   /** Memory that was promised to work since `reclaim`. Readings show it late, or not at all. */
   #reserved: MemoryNeed = NO_NEED;
   #isLow = false;
-  /** Value that `#neededBytes` may reach before memory is read again. */
-  #treeLimitBytes: number = Infinity;
+  /** By service. One that has ended must not be kept alive, because it refers to its tree. */
+  readonly #trends = new WeakMap<object, Trend>();
   /** Size of the tree above which `isExhausted` is true while memory is low. */
   #exhaustedBytes: number = Infinity;
   /** Size of the tree when memory became low; null if it is not low and was not a moment ago. */
   #lowTreeBytes: number | null = null;
-  /** Size of the tree at the last reading, and its growth since the reading before. */
-  #lastTreeBytes: number = Infinity;
-  #grownBytes = 0;
   #collectedMs: number = -Infinity;
   #isReading = false;
   #isUnreadable = false;
@@ -126,14 +148,31 @@ export class MemoryGuard implements GrowthLimit {
   get isLow(): boolean {
     if (this.#isLow) return true;
     // Each write asks, and counting the gaps takes longer.
-    const limitBytes = this.#treeLimitBytes;
+    const { limitBytes } = this.#trend();
     return this.#ports.tree().reservedBytes > limitBytes && this.#neededBytes > limitBytes;
+  }
+
+  /** Returns the trend of the current service, which starts from the tree as it finds it. */
+  #trend(): Trend {
+    const service = this.#ports.service();
+    if (service === null) return NO_TREND;
+    let trend = this.#trends.get(service);
+    if (trend === undefined) {
+      trend = { ...NO_TREND, limitBytes: this.#neededBytes + this.#allowedBytes };
+      this.#trends.set(service, trend);
+    }
+    return trend;
+  }
+
+  /** Growth of the tree that the last reading allows. */
+  get #allowedBytes(): number {
+    return Math.max(0, this.#ofTree?.growthBytes ?? Infinity);
   }
 
   /** Size of the tree without the gaps that count as available. */
   get #neededBytes(): number {
     const { reservedBytes, reclaimableBytes } = this.#ports.tree();
-    const maxBytes = (this.#tightest?.lowWaterBytes ?? 0) * GAPS_PART;
+    const maxBytes = (this.#ofTree?.level.lowWaterBytes ?? 0) * GAPS_PART;
     return reservedBytes - Math.min(reclaimableBytes, maxBytes);
   }
 
@@ -148,9 +187,8 @@ export class MemoryGuard implements GrowthLimit {
    * report takes some time to arrive.
    */
   get isLowSoon(): boolean {
-    return (
-      this.isLow || this.#neededBytes + this.#grownBytes * REPORT_READINGS > this.#treeLimitBytes
-    );
+    const { grownBytes, limitBytes } = this.#trend();
+    return this.isLow || this.#neededBytes + grownBytes * REPORT_READINGS > limitBytes;
   }
 
   /**
@@ -159,7 +197,7 @@ export class MemoryGuard implements GrowthLimit {
    * low-water mark.
    */
   get hasSpaceForSecondTree(): boolean {
-    const availableBytes = this.#tightest?.availableBytes ?? Infinity;
+    const availableBytes = this.#ofTree?.level.availableBytes ?? Infinity;
     const { reservedBytes } = this.#ports.tree();
     const lowWaterBytes =
       this.#options.lowWaterBytes ??
@@ -193,10 +231,8 @@ export class MemoryGuard implements GrowthLimit {
   /** Returns whether short-lived work fits into the memory. It may use the low-water mark. */
   hasSpaceFor(need: MemoryNeed): boolean {
     const { heapBytes, bufferBytes } = sumOf(need, this.#reserved);
-    // Only the heap has a mark of its own.
     return this.#levels.every(
-      (level) =>
-        level.availableBytes >= heapBytes + (level.lowWaterBytes === null ? bufferBytes : 0),
+      (level) => level.availableBytes >= heapBytes + (isHeap(level) ? 0 : bufferBytes),
     );
   }
 
@@ -229,12 +265,12 @@ export class MemoryGuard implements GrowthLimit {
   onRefused(): void {
     this.#ports.metrics.memoryLowRefusedCount.add(1);
     // The tree has grown faster than memory is read. The next reading shows the actual state.
-    this.#setLow(true);
+    this.#setLow(true, this.#ofTree?.level ?? null);
   }
 
   start(): void {
     this.#timer = this.#ports.clock.setTimer(READ_MS, () => this.start());
-    const level = this.#tightest;
+    const level = this.#ofTree?.level ?? null;
     this.#reclaimer.onTick(level !== null && headroomOf(level) < level.lowWaterBytes);
     void this.#read();
   }
@@ -271,16 +307,20 @@ export class MemoryGuard implements GrowthLimit {
     }
   }
 
-  /** Evaluates the level that is closest to its low-water mark; null if there is no mark. */
+  /** Compares the levels with their low-water marks; null if there is no mark. */
   #judge(levels: readonly MemoryLevel[]): Reading | null {
     if (this.#options.lowWaterBytes === 0) return null;
     this.#levels = levels;
-    const all = [...levels, ...arenaLevels(this.#ports.tree())];
-    const readings = all.map((level) => this.#judgeLevel(level));
-    return readings.sort((a, b) => a.growthBytes - b.growthBytes)[0] ?? null;
+    const withTree = [...levels.filter((it) => !isHeap(it)), ...arenaLevels(this.#ports.tree())];
+    const ofTree = withTree.map((level) => this.#judgeLevel(level));
+    const all = [...ofTree, ...levels.filter(isHeap).map((level) => this.#judgeLevel(level))];
+    const low = all.filter(({ isLow }) => isLow);
+    const tightest = tightestOf(low) ?? tightestOf(all);
+    if (tightest === null) return null;
+    return { tightest: tightest.level, ofTree: tightestOf(ofTree), isLow: tightest.isLow };
   }
 
-  #judgeLevel(level: MemoryLevel): Reading {
+  #judgeLevel(level: MemoryLevel): Verdict {
     const { reservedBytes, memory } = this.#ports.tree();
     const lowWaterBytes =
       level.lowWaterBytes ??
@@ -295,19 +335,28 @@ export class MemoryGuard implements GrowthLimit {
     return { level: marked, growthBytes, isLow };
   }
 
-  #take({ level, growthBytes, isLow }: Reading): void {
+  #take({ tightest, ofTree, isLow }: Reading): void {
+    this.#tightest = tightest;
+    this.#ofTree = ofTree;
+    this.#updateTrend();
+    this.#setLow(isLow, tightest);
+    if (ofTree === null) return;
+    const { level } = ofTree;
     const tree = this.#ports.tree();
-    this.#tightest = level;
-    const neededBytes = this.#neededBytes;
-    this.#grownBytes = Math.max(0, neededBytes - this.#lastTreeBytes);
-    this.#lastTreeBytes = neededBytes;
-    this.#treeLimitBytes = neededBytes + Math.max(0, growthBytes);
-    this.#setLow(isLow);
     if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#lowTreeBytes = null;
     this.#exhaustedBytes = Math.max(
       tree.reservedBytes + headroomOf(level) + level.lowWaterBytes * FIRST_CHANGES_PART,
       (this.#lowTreeBytes ?? 0) + FIRST_CHANGES_BYTES,
     );
+  }
+
+  #updateTrend(): void {
+    const service = this.#ports.service();
+    if (service === null) return;
+    const readBytes = this.#neededBytes;
+    const grownBytes = Math.max(0, readBytes - (this.#trends.get(service)?.readBytes ?? readBytes));
+    const limitBytes = readBytes + this.#allowedBytes;
+    this.#trends.set(service, { limitBytes, readBytes, grownBytes });
   }
 
   /**
@@ -324,18 +373,18 @@ export class MemoryGuard implements GrowthLimit {
     return Math.max(withGaps, Math.min(freedBytes, headroomBytes + (lowWaterBytes * 3) / 4));
   }
 
-  #setLow(isLow: boolean): void {
+  #setLow(isLow: boolean, level: MarkedLevel | null): void {
     if (this.#isLow === isLow) return;
     this.#isLow = isLow;
     const { log, tree } = this.#ports;
     if (isLow) {
       this.#lowTreeBytes ??= tree().reservedBytes;
       log.error(
-        { ...this.#tightest },
+        { ...level },
         'memory is almost full: clients cannot add data (they get SYSTEMERROR) until there is enough again; reads, deletes and sessions continue; delete znodes, or give the server more memory',
       );
     } else {
-      log.info({ ...this.#tightest }, 'enough memory is available again: clients can add data');
+      log.info({ ...level }, 'enough memory is available again: clients can add data');
     }
   }
 }
@@ -382,6 +431,15 @@ function arenaLevels({ reservedBytes, memory }: TreeMemory): readonly MemoryLeve
       lowWaterBytes: (MAX_SLABS / 8) * MIN_BUFFER_BYTES,
     },
   ];
+}
+
+/** Of the limits of the process, only the heap has a mark of its own. */
+function isHeap(level: MemoryLevel): boolean {
+  return level.lowWaterBytes !== null;
+}
+
+function tightestOf(verdicts: readonly Verdict[]): Verdict | null {
+  return [...verdicts].sort((a, b) => a.growthBytes - b.growthBytes)[0] ?? null;
 }
 
 function sumOf(a: MemoryNeed, b: MemoryNeed): MemoryNeed {

@@ -122,7 +122,7 @@ test('a restore gets no room for its tree from memory that cannot be read', asyn
   const { clock, log, peer } = await source.start(null);
   const tree = () => peer.history.database.tree;
   const ports = { source, clock, log, metrics: new ServerMetrics(), tree, releaseCaches: () => 0 };
-  const guard = new MemoryGuard({ lowWaterBytes: 8 * MIB }, ports);
+  const guard = new MemoryGuard({ lowWaterBytes: 8 * MIB }, { ...ports, service: () => null });
   equal(await guard.limitOfSecondTree(), null);
   source.isUnreadable = true;
   await rejects(guard.limitOfSecondTree(), /EIO/);

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import type { GarbagePolicy } from '../../storage/garbage-policy.ts';
 import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
-import { LiveHeap } from '../memory/live-heap.ts';
+import { LiveHeap, oldGenerationLimitBytes } from '../memory/live-heap.ts';
 import {
   CGROUP_FILES,
   type CgroupFiles,
@@ -25,6 +25,10 @@ import { KernelFiles } from './kernel-files.ts';
 export class ProcessMemory implements MemorySource {
   readonly #files: KernelFiles = new KernelFiles();
   readonly #heap: LiveHeap = new LiveHeap();
+  readonly #heapLimitBytes: number = oldGenerationLimitBytes(
+    getHeapStatistics().heap_size_limit,
+    [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' '),
+  );
   readonly #trim: (() => Promise<void>) | null;
   #trimming: Promise<void> | null = null;
   #cgroups: readonly MemoryCgroup[] | null = null;
@@ -45,8 +49,7 @@ export class ProcessMemory implements MemorySource {
   }
 
   async levels(): Promise<readonly MemoryLevel[]> {
-    const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
-    const heap = this.#heap.level(heapLimit, heapUsed);
+    const heap = this.#heap.level(this.#heapLimitBytes, oldGenerationBytes());
     this.#cgroups ??= await findCgroups();
     const [machine, ...cgroups] = await Promise.all([
       readMachine(),
@@ -65,6 +68,12 @@ export class ProcessMemory implements MemorySource {
   collectGarbage(when: 'always' | 'if quick'): void {
     if (this.garbage.collect(when)) this.#heap.onCollected();
   }
+}
+
+function oldGenerationBytes(): number {
+  return getHeapSpaceStatistics()
+    .filter((space) => !space.space_name.startsWith('new_'))
+    .reduce((bytes, space) => bytes + space.space_used_size, 0);
 }
 
 async function findCgroups(): Promise<readonly MemoryCgroup[]> {

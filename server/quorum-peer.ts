@@ -21,6 +21,7 @@ import type { Database } from '../storage/database.ts';
 import type { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
+import { SlabPool } from '../storage/tree/memory/slab-pool.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
 import { listeningPort } from '../survey/member-report.ts';
 import { limitedLog } from './admin/limited-log.ts';
@@ -75,6 +76,8 @@ import type { Revocations } from './role/revocations.ts';
 import type { ServerMode } from './server-mode.ts';
 import { ConnectionThrottle } from './session/connection-throttle.ts';
 import { SessionIds } from './session/session-tracker.ts';
+import { WatchManager } from './watch/watch-manager.ts';
+import { watchMetricsOf } from './watch/watch-metrics.ts';
 
 export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' | 'onFatal'> & {
   readonly disk: WatchedDisk;
@@ -172,6 +175,8 @@ export class QuorumPeer {
   readonly #prometheus: PrometheusExposition;
   readonly #reporter: StatusReporter;
   readonly #traffic = new RecentTraffic();
+  /** Memory of removed watches. It outlives a service, because clients restore their watches. */
+  readonly #watchSlabs = new SlabPool();
   readonly #longNodes: LongNodeLog;
   readonly #readyDelay: ReadyDelay;
   #isStopped = false;
@@ -521,7 +526,13 @@ export class QuorumPeer {
   /** Returns the parts for a service on the current database. */
   #serviceParts(): ServiceParts {
     const { database } = this.history;
-    return { ...this.#shared, database, watches: this.#clients.retainedWatchesOn(database) };
+    const watches = this.#clients.retainedWatchesOn(database) ?? this.#makeWatches();
+    return { ...this.#shared, database, watches };
+  }
+
+  #makeWatches(): WatchManager {
+    const options = { hashSeed: this.#options.tree.hashSeed ?? 0, slabs: this.#watchSlabs };
+    return new WatchManager(watchMetricsOf(this.metrics), options);
   }
 
   #serveAlone(start: { readonly isRestored?: boolean } = {}): void {
@@ -571,7 +582,9 @@ export class QuorumPeer {
     const { memoryLowWaterBytes: lowWaterBytes } = this.#options.config;
     const tree = (): TreeMemory => this.history.database.tree;
     const releaseCaches = (): number =>
-      this.history.live.window.releaseOld() + this.#clientPort.releaseBuffers();
+      this.history.live.window.releaseOld() +
+      this.#clientPort.releaseBuffers() +
+      this.#watchSlabs.release();
     const service = (): object | null => this.#clients.current;
     const ports = { source, clock, log, metrics: this.metrics, tree, service, releaseCaches };
     return new MemoryGuard({ lowWaterBytes }, ports);

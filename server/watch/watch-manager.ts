@@ -5,7 +5,7 @@ import { MalformedRequestError } from '../../protocol/malformed-request-error.ts
 import { AddWatchMode, EventType, WatcherType } from '../../protocol/watch-event.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { TreeObserver } from '../../storage/tree/tree-observer.ts';
-import { WatchMode, WatchTable } from './watch-table.ts';
+import { WatchMode, WatchTable, type WatchTableOptions } from './watch-table.ts';
 
 /** Owner of watches: a client connection. Its watches are removed with it. */
 export interface Watcher {
@@ -40,11 +40,13 @@ export type WatchesToSet = {
  * reported to its watchers, in the order of Apache's server.
  */
 export class WatchManager implements TreeObserver {
-  readonly data: WatchTable<Watcher> = new WatchTable();
-  readonly children: WatchTable<Watcher> = new WatchTable();
+  readonly data: WatchTable<Watcher>;
+  readonly children: WatchTable<Watcher>;
   readonly #metrics: WatchMetrics;
 
-  constructor(metrics: WatchMetrics) {
+  constructor(metrics: WatchMetrics, options: WatchTableOptions = {}) {
+    this.data = new WatchTable(options);
+    this.children = new WatchTable(options);
     this.#metrics = metrics;
   }
 

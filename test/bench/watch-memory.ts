@@ -3,9 +3,7 @@
  *
  *   npm run bench -- watches [watches]
  *
- * Paths are made as a request makes them: a new string for every watch, cut out of a buffer. Their
- * bytes are told apart, by what an array of such strings takes. Each arrangement is measured in
- * tables of its own.
+ * Each arrangement is measured in a table of its own. The figures include the paths.
  */
 import { WatchMode, WatchTable } from '../../server/watch/watch-table.ts';
 
@@ -45,48 +43,29 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** The path of a number, as a string of its own. */
-function pathOf(number: number): string {
-  const bytes = Buffer.from(`/service/instance-${String(number).padStart(10, '0')}`);
-  return bytes.toString('utf8', 0, bytes.length);
-}
+const PATH_BYTES = 61;
 
-/** Bytes of one path's string. */
-function pathBytes(): number {
-  const COUNT = 100_000;
-  const before = heapBytes();
-  const paths = Array.from({ length: COUNT }, (_, i) => pathOf(i));
-  const bytes = heapBytes() - before - 8 * COUNT;
-  return bytes / paths.length;
-}
-
-function measure(arrangement: Arrangement): { readonly bytes: number; readonly count: number } {
+function measure(arrangement: Arrangement): string {
   const watchers = Array.from({ length: arrangement.watchers }, (_, i) => new Watcher(i));
   const before = heapBytes();
   const table = new WatchTable<Watcher>();
   const perPath = WATCHES / arrangement.paths;
   for (let i = 0; i < WATCHES; i += 1) {
-    const path = Math.floor(i / perPath);
+    const path = `/service/instance-${Math.floor(i / perPath)}-`.padEnd(PATH_BYTES, 'x');
     // The watchers of one path are different ones, and so are the paths of one watcher.
     const watcher = (i + Math.floor(i / arrangement.watchers)) % arrangement.watchers;
-    table.add(pathOf(path), watchers[watcher] as Watcher, WatchMode.STANDARD);
+    table.add(path, watchers[watcher] as Watcher, WatchMode.STANDARD);
   }
-  const bytes = heapBytes() - before;
-  return { bytes, count: table.watchCount };
-}
-
-const ownPathBytes = pathBytes();
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-print(
-  `node ${process.version}, ${WATCHES} watches; a path's string is ${ownPathBytes.toFixed(0)} bytes`,
-);
-print('bytes per watch: all, and without the strings of the paths, one for each path');
-for (const arrangement of ARRANGEMENTS) {
-  const { bytes, count } = measure(arrangement);
-  const perWatch = bytes / count;
-  const beside = perWatch - (ownPathBytes * arrangement.paths) / count;
-  print(
-    `${perWatch.toFixed(0).padStart(5)} ${beside.toFixed(0).padStart(5)}  ${arrangement.what} ` +
-      `(${count} watches, ${arrangement.paths} paths, ${arrangement.watchers} watchers)`,
+  const columns = [heapBytes() - before, table.reservedBytes].map((bytes) =>
+    (bytes / table.watchCount).toFixed(0).padStart(5),
+  );
+  return (
+    `${columns.join(' ')}  ${arrangement.what} ` +
+    `(${table.watchCount} watches, ${table.pathCount} paths, ${watchers.length} watchers)`
   );
 }
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+print(`node ${process.version}, ${WATCHES} watches, paths of ${PATH_BYTES} bytes`);
+print('bytes per watch: on the heap, and outside of it');
+for (const arrangement of ARRANGEMENTS) print(measure(arrangement));

@@ -3,8 +3,8 @@ import type { Variables } from './image-variables.ts';
 
 const MIB = 1 << 20;
 /**
- * Part of the container's memory for V8's heap. The server keeps znodes outside of the heap, which
- * has only sessions, connections, watches and garbage.
+ * Part of the container's memory for V8's heap. The server keeps znodes and watches outside of the
+ * heap, which has only sessions, connections and garbage.
  */
 const HEAP_PART = 1 / 4;
 /** Part that the heap can have if a variable asks for more: the znodes need the other half. */

@@ -142,6 +142,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #effects(): LearnerEffects {
     const { history, epochs, server, serviceParts, clients, host, log, metrics, clock } =
       this.#parts;
+    const { memory } = serviceParts();
     const onFailed = (error: Error): void =>
       server.fatal(error, 'cannot store the history of the leader');
     return {
@@ -177,7 +178,6 @@ export class LearningRole implements Role, LogListener, CommitListener {
           epochs: { leader: this.#learner.epoch, current: epochs.current },
           progress: this.#learner.progress,
         };
-        const { memory } = serviceParts();
         if (memory !== null && !memory.hasSpaceForSecondTree) {
           history.release(snapshot.epochs, () => memory.collectGarbage());
         }
@@ -206,7 +206,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       activate: (designatedLeader) => this.#endFor(this.#members.onActivated(designatedLeader)),
       configure: (text) => this.#members.onNewLeader(text),
       serve: () => this.#serve(),
-      isMemoryLow: () => serviceParts().memory?.isLowSoon === true,
+      isMemoryLow: () => memory?.isLowSoon === true,
       diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
       takeTouched: () => this.#running.sessions.takeTouched(),
       onReported: () => this.#running.sessions.lease.ask(),

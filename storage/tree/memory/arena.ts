@@ -2,6 +2,7 @@ import assert from 'node:assert';
 import { copyWords, WORD_COPY_BYTES } from '../../../lib/copy-bytes.ts';
 import { RELEASED_BYTE } from '../../../lib/reused-buffers.ts';
 import { BLOCK_UNITS, LARGEST_CLASS_UNITS, sizeClassOf, UNIT_BYTES } from './size-class.ts';
+import type { SlabPool } from './slab-pool.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 
 /** Size of a slab: large enough that a million znodes need a few hundred buffers. */
@@ -69,6 +70,7 @@ export type ArenaStats = {
  */
 export class Arena {
   readonly #memory: TreeMemory;
+  readonly #pool: SlabPool | null;
   readonly #buffers: (Buffer | undefined)[] = [];
   readonly #views: (DataView | undefined)[] = [];
   readonly #memories: (SharedArrayBuffer | undefined)[] = [];
@@ -87,8 +89,10 @@ export class Arena {
   #blocks = 0;
   #drainingCount = 0;
 
-  constructor(memory: TreeMemory = new TreeMemory()) {
+  /** @param pool takes and supplies empty slabs; only for an arena that no other thread reads */
+  constructor(memory: TreeMemory = new TreeMemory(), pool: SlabPool | null = null) {
     this.#memory = memory;
+    this.#pool = pool;
   }
 
   get stats(): ArenaStats {
@@ -347,7 +351,7 @@ export class Arena {
   #openSlab(sizeClass: number): number {
     const isSmall = this.#liveUnits(sizeClass) < SLAB_UNITS;
     const units = isSmall ? smallSlabUnits(sizeClass) : SLAB_UNITS;
-    const spare = isSmall ? undefined : this.#spare.pop();
+    const spare = isSmall ? undefined : (this.#spare.pop() ?? this.#slabOfPool());
     const slab = spare ?? this.#newSlab(new SharedArrayBuffer(units * UNIT_BYTES));
     const record = slab * SLAB_FIELDS;
     const capacity = Math.floor(units / BLOCK_UNITS[sizeClass]!);
@@ -359,13 +363,19 @@ export class Arena {
     return slab;
   }
 
+  #slabOfPool(): number | undefined {
+    const memory = this.#pool?.take();
+    return memory === undefined ? undefined : this.#newSlab(memory);
+  }
+
   #closeSlab(slab: number): void {
     const records = this.#records;
     const record = slab * SLAB_FIELDS;
     this.#freeCounts[records[record + CLASS]!]! -= records[record + CAPACITY]!;
     this.#drainingCount -= records[record + IS_DRAINING]!;
     records[record + IS_DRAINING] = 0;
-    if (this.#spare.length >= SPARE_SLABS || this.#isSmall(slab)) {
+    if (!this.#isSmall(slab)) this.#pool?.put(this.#memories[slab]!);
+    if (this.#pool !== null || this.#spare.length >= SPARE_SLABS || this.#isSmall(slab)) {
       this.#vacate(slab);
       return;
     }

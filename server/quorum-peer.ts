@@ -298,6 +298,7 @@ export class QuorumPeer {
       member: this.member,
       throttle,
       clients: this.#clients,
+      memory: this.#memory,
       clock,
       stats,
       metrics,

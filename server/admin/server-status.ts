@@ -204,6 +204,8 @@ export type WatchStatus = {
   readonly connectionCount: number;
   readonly pathCount: number;
   readonly totalCount: number;
+  /** Why the two lists must not be read, with the remedy; absent if they may. */
+  readonly listProblem?: string | undefined;
   readonly bySession: Iterable<{ readonly session: Int64; readonly paths: Iterable<string> }>;
   readonly byPath: Iterable<{ readonly path: string; readonly sessions: Iterable<Int64> }>;
 };

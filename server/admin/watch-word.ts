@@ -14,6 +14,7 @@ export function wchsWord(watches: WatchStatus): string {
  * Renders `wchc`: the watched paths of each session. Its length grows with the number of watches.
  */
 export function wchcWord(watches: WatchStatus): string {
+  if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
   const lines: string[] = [];
   for (const { session, paths } of watches.bySession) {
     lines.push(`0x${int64ToHex(session)}\n`);
@@ -26,6 +27,7 @@ export function wchcWord(watches: WatchStatus): string {
  * Renders `wchp`: the watching sessions of each path. Its length grows with the number of watches.
  */
 export function wchpWord(watches: WatchStatus): string {
+  if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
   const lines: string[] = [];
   for (const { path, sessions } of watches.byPath) {
     lines.push(`${escapeUnprintable(path)}\n`);

@@ -1,6 +1,5 @@
 import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
-import { EventType } from '../../protocol/watch-event.ts';
 import type { Database } from '../../storage/database.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { ConnectionTickets } from '../auth/connection-tickets.ts';
@@ -24,7 +23,7 @@ import type { HandshakeParts } from '../session/handshake.ts';
 import { LocalSessions } from '../session/local-sessions.ts';
 import type { SessionIds } from '../session/session-tracker.ts';
 import type { Sessions } from '../session/sessions.ts';
-import { WatchManager } from '../watch/watch-manager.ts';
+import type { WatchManager } from '../watch/watch-manager.ts';
 import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
 import { Admission } from './admission.ts';
 import type { KeeperClients } from './keeper-clients.ts';
@@ -45,8 +44,8 @@ export type ServiceParts = {
   readonly keeper: KeeperClients | null;
   readonly observer: RequestObserver;
   readonly sampler: ReplySampler;
-  /** Watches of clients that have stayed connected since the last service; null if none have. */
-  readonly watches: WatchManager | null;
+  /** Has the watches of clients that have stayed connected since the last service. */
+  readonly watches: WatchManager;
   readonly clock: Clock;
   readonly log: Log;
   readonly stats: ServerStats;
@@ -86,7 +85,7 @@ export class Service implements PipelineOwner {
     this.startedMs = clock.monotonicMs();
     this.database = database;
     this.sessions = role.sessions;
-    this.watches = parts.watches ?? new WatchManager({ onTriggered: countTriggered(metrics) });
+    this.watches = parts.watches;
     database.tree.observe(this.watches);
     const maxBufferBytes = config.juteMaxBufferBytes;
     this.pipeline = new RequestPipeline({
@@ -173,23 +172,4 @@ export function handshakeParts(parts: ServiceParts): HandshakeParts {
 export function newLocalSessions(parts: ServiceParts): LocalSessions {
   const { config, sessionIds: ids, clock, log, metrics } = parts;
   return new LocalSessions({ tickTimeMs: config.tickTimeMs, ids, clock, log, metrics });
-}
-
-function countTriggered(metrics: ServerMetrics): (type: EventType, watcherCount: number) => void {
-  return (type, watcherCount) => {
-    switch (type) {
-      case EventType.NodeCreated:
-        metrics.nodeCreatedWatchCount.add(watcherCount);
-        break;
-      case EventType.NodeDeleted:
-        metrics.nodeDeletedWatchCount.add(watcherCount);
-        break;
-      case EventType.NodeDataChanged:
-        metrics.nodeChangedWatchCount.add(watcherCount);
-        break;
-      case EventType.NodeChildrenChanged:
-        metrics.nodeChildrenWatchCount.add(watcherCount);
-        break;
-    }
-  };
 }

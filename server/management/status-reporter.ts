@@ -20,6 +20,7 @@ import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { History } from '../history/history.ts';
 import type { ProgressWatch } from '../history/progress-watch.ts';
+import type { MemoryGuard } from '../memory/memory-guard.ts';
 import { registerServerGauges, type ServerGaugeSource } from '../metrics/server-gauges.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
@@ -56,6 +57,8 @@ export type StatusReporterParts = {
   readonly member: Pick<Member, 'status' | 'quorumStatus' | 'membership' | 'position'> | null;
   readonly throttle: ConnectionThrottle;
   readonly clients: ClientService;
+  /** Null if the memory is not limited. */
+  readonly memory: Pick<MemoryGuard, 'hasSpaceFor'> | null;
   readonly clock: Clock;
   readonly disk: WatchedDisk;
   readonly stats: ServerStats;
@@ -137,7 +140,7 @@ export class StatusReporter {
       get conf() {
         return self.#conf();
       },
-      watches: watchStatus(service.watches),
+      watches: watchStatus(service.watches, this.#parts.memory),
       get sessionExpiry() {
         return self.#expiryOf(sessions.globalPlaces);
       },
@@ -294,12 +297,20 @@ export class StatusReporter {
   }
 }
 
-function watchStatus(watches: WatchManager): WatchStatus {
+/** Heap that listing a watch takes. The watch itself is outside the heap, and much smaller. */
+const LISTED_WATCH_BYTES = 512;
+
+function watchStatus(watches: WatchManager, memory: StatusReporterParts['memory']): WatchStatus {
   const table: WatchTable<Watcher> = watches.data;
   return {
     connectionCount: table.watcherCount,
     pathCount: table.pathCount,
     totalCount: table.watchCount,
+    get listProblem() {
+      const need = { heapBytes: table.watchCount * LISTED_WATCH_BYTES, bufferBytes: 0 };
+      if (memory?.hasSpaceFor(need) !== false) return undefined;
+      return `cannot list ${table.watchCount} watches: the server has too little memory for that; use wchs, or okapi clients`;
+    },
     get bySession() {
       return [...table.watchersWithPaths()].map(([watcher, paths]) => ({
         session: sessionOf(watcher),

@@ -1,9 +1,10 @@
-import { doesNotMatch, equal, ok } from 'node:assert/strict';
+import { doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { heapMib } from '../../cli/run/container/heap-size.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { freePort } from '../support/free-port.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
@@ -87,6 +88,7 @@ async function assertFits(t: TestContext, server: Server, client: WireClient): P
   // The last reading of the server may be too old to show it.
   ok(usedMib(server) < LIMIT_MIB * 0.75, `${usedMib(server)} MiB`);
   equal(await isLow(server), false);
+  match(await fourLetterWord(server.port, 'wchp'), /^cannot list 3000000 watches/);
   equal(await call(client, create('/fits')), 0);
   doesNotMatch(server.run.output, /memory is almost full/);
 }

@@ -24,14 +24,22 @@ export const TREE_COMMANDS: readonly AdminCommand[] = [
     zxid: int64ToHex(lastSnapshot?.zxid ?? INT64_MINUS_ONE),
     timestamp: lastSnapshot === null ? -1 : Math.floor(lastSnapshot.writtenAtMs / 1000),
   })),
-  readingCommand(['watches', 'wchc'], ({ watches }) => ({
-    session_id_to_watched_paths: bySession(watches.bySession),
-  })),
-  readingCommand(['watches_by_path', 'wchp'], ({ watches }) => ({
-    path_to_session_ids: new Map(
-      [...watches.byPath].map(({ path, sessions }) => [path, ids(sessions)]),
-    ),
-  })),
+  readingCommand(
+    ['watches', 'wchc'],
+    ({ watches }) => ({
+      session_id_to_watched_paths: bySession(watches.bySession),
+    }),
+    watchListProblem,
+  ),
+  readingCommand(
+    ['watches_by_path', 'wchp'],
+    ({ watches }) => ({
+      path_to_session_ids: new Map(
+        [...watches.byPath].map(({ path, sessions }) => [path, ids(sessions)]),
+      ),
+    }),
+    watchListProblem,
+  ),
   readingCommand(['watch_summary', 'wchs'], ({ watches }) => ({
     num_connections: watches.connectionCount,
     num_paths: watches.pathCount,
@@ -54,6 +62,10 @@ function expiryTimes(status: ServingStatus): ReadonlyMap<string, JsonValue> {
     times.set(time, [...(times.get(time) ?? []), ...members]);
   }
   return new Map([...times].map(([time, sessions]) => [time, ids(sessions)]));
+}
+
+function watchListProblem({ watches }: ServingStatus): string | undefined {
+  return watches.listProblem;
 }
 
 function ids(sessions: Iterable<Int64>): readonly JsonValue[] {

@@ -37,7 +37,7 @@ async function start(t: TestContext, socketThreads: number): Promise<Server> {
     cgroup: MemoryCgroup.make(t, 'watches', LIMIT_MIB),
     env: { NODE_OPTIONS: `--max-old-space-size=${HEAP_MIB}` },
     config: {
-      '4lw.commands.whitelist': 'srvr, mntr',
+      '4lw.commands.whitelist': 'srvr, mntr, wchp',
       maxClientCnxns: '0',
       maxSessionTimeout: String(SESSION_TIMEOUT_MS),
       socketThreads: String(socketThreads),

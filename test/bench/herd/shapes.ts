@@ -40,7 +40,7 @@ export const SHAPES: Readonly<Record<ShapeName, Shape>> = {
   write: { title: '2,000 clients write 500 KB each', run: writeHerd },
   join: { title: 'an empty member receives 120 MB while clients create znodes', run: join },
   silent: {
-    title: '300 watchers and 300 readers of large znodes stop reading',
+    title: '120 watchers and 300 readers of large znodes stop reading',
     run: silentClients,
     // As towards a machine that has lost power. Otherwise the kernel would take most of the events.
     sendBufferBytes: 65_536,

@@ -5,7 +5,7 @@ import type { LoadClient } from '../load-client.ts';
 import { create, multi, NO_DATA, read, setData, sync, watchRecursively } from '../requests.ts';
 import type { Stage } from '../stage.ts';
 
-const SILENT_WATCHER_COUNT = 300;
+const SILENT_WATCHER_COUNT = 120;
 const SILENT_READER_COUNT = 300;
 /** With two events of 150 bytes each, a watcher gets 900 KB, thrice what its sockets buffer. */
 const WRITE_COUNT = 3000;

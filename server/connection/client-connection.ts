@@ -552,7 +552,8 @@ export class ClientConnection
   closeForSession(): void {
     // If a client does not read its replies, the server does not read its requests either, so its
     // session expires first.
-    if (this.#input.isPausedFor(PauseReason.BACKLOG)) {
+    const isBacklogged = this.#input.isPausedFor(PauseReason.BACKLOG) && this.output.isSending;
+    if (isBacklogged && !this.hasClosedSession) {
       this.disconnectSlowReader();
       return;
     }

@@ -269,6 +269,6 @@ export class ConnectionOutput implements Reader {
 
   #expect(late: Late, bytes: number): void {
     late.expectedBytes += bytes;
-    this.#budget.addOutput(bytes);
+    this.#budget.expect(bytes);
   }
 }

@@ -14,6 +14,9 @@ const STALL_BYTES = 16 << 10;
 /** The same as a part of its reservation, so that none takes more than about a minute. */
 const STALL_PART = 1 / 32;
 
+/** Growth of all output between two searches for the longest backlogs. */
+const SEARCH_BYTES = 1 << 20;
+
 /** A connection with a long request, or with a request for a long reply. */
 export interface Holder {
   /** Number of bytes that the client has sent, or has received while it was not read. */
@@ -78,6 +81,10 @@ export class MemoryBudget {
   /** Input that the waiting connections have read ahead. */
   #inputBytes = 0;
   #outputBytes = 0;
+  /** Expected size of the late replies that are not written yet. A guess disconnects nobody. */
+  #expectedBytes = 0;
+  /** `#backlogBytes` after clients were last disconnected for `maxOutputBytes`. */
+  #droppedToBytes = 0;
   /** Longest reply or block that may be part of `#outputBytes`. A single one is no backlog. */
   #longestBytes = 0;
   /** Length of the long replies that were written in this turn. */
@@ -109,7 +116,8 @@ export class MemoryBudget {
   /** Memory that becomes free without a further grant. */
   get #activeBytes(): number {
     const { uncommittedBytes, awaitedBytes } = this.#parts.pipeline();
-    return this.#reservedBytes + this.#outputBytes + uncommittedBytes + awaitedBytes;
+    const requestBytes = this.#reservedBytes + uncommittedBytes;
+    return requestBytes + this.#outputBytes + this.#expectedBytes + awaitedBytes;
   }
 
   get waitingCount(): number {
@@ -160,6 +168,12 @@ export class MemoryBudget {
     if (bytes < 0) this.onFreed();
   }
 
+  /** The same for a late reply that is not written yet. */
+  expect(bytes: number): void {
+    this.#expectedBytes += bytes;
+    if (bytes < 0) this.onFreed();
+  }
+
   /** Called after each reply or event. It can discard the output of any connection. */
   onWritten(frameBytes: number): void {
     if (frameBytes > SHORT_REPLY_BYTES) {
@@ -169,8 +183,12 @@ export class MemoryBudget {
     }
     if (this.#backlogBytes <= this.#shareBytes) return;
     this.#startChecks();
-    if (this.#backlogBytes <= this.#parts.maxOutputBytes) return;
-    this.readers.dropLongest(() => this.#backlogBytes > this.#parts.maxOutputBytes);
+    const { maxOutputBytes } = this.#parts;
+    this.#droppedToBytes = Math.min(this.#droppedToBytes, this.#backlogBytes);
+    // Each search visits all connections.
+    if (this.#backlogBytes <= Math.max(maxOutputBytes, this.#droppedToBytes + SEARCH_BYTES)) return;
+    this.readers.dropLongest(() => this.#backlogBytes > maxOutputBytes);
+    this.#droppedToBytes = this.#backlogBytes;
   }
 
   /** Called when memory may have become free. */

@@ -1,9 +1,12 @@
 import assert from 'node:assert';
 
-/** Size of the buffers for short output. */
+/** Sizes of the buffers for short output. Thousands of connections can each have a frame. */
+const SMALL_BYTES = 1 << 10;
 export const SLAB_BYTES: number = 16 << 10;
-/** Memory that is kept for the next output: in slabs, and again in longer buffers. */
+/** Memory that is kept for the next output, in buffers that are longer than a slab. */
 const MAX_FREE_BYTES = 16 << 20;
+/** The same as a number of small buffers, and again of slabs. */
+const MAX_FREE_COUNT = 1024;
 
 /** A buffer with output. It counts once, however many connections send it. */
 export class Block {
@@ -36,6 +39,7 @@ export type OutputPoolPorts = {
 /** Memory for the replies and watch events of all connections. */
 export class OutputPool {
   readonly #ports: OutputPoolPorts;
+  readonly #small: Block[] = [];
   readonly #slabs: Block[] = [];
   /** Free blocks that are longer than a slab, the most recently used one last. */
   readonly #long: Block[] = [];
@@ -50,8 +54,9 @@ export class OutputPool {
 
   /** Returns a block of at least `bytes`, with any content, of which the caller is a user. */
   take(bytes: number): Block {
-    const free = bytes <= SLAB_BYTES ? this.#slabs.pop() : this.#takeLong(bytes);
-    const block = free ?? new Block(Buffer.allocUnsafeSlow(Math.max(bytes, SLAB_BYTES)), true);
+    const size = bytes <= SMALL_BYTES ? SMALL_BYTES : Math.max(bytes, SLAB_BYTES);
+    const free = size > SLAB_BYTES ? this.#takeLong(size) : this.#freeOf(size).pop();
+    const block = free ?? new Block(Buffer.allocUnsafeSlow(size), true);
     this.retain(block);
     return block;
   }
@@ -71,8 +76,8 @@ export class OutputPool {
       if (length > SLAB_BYTES) this.#ports.onGarbage(length);
     } else if (length > SLAB_BYTES) {
       this.#keepLong(block);
-    } else if (this.#slabs.length < MAX_FREE_BYTES / SLAB_BYTES) {
-      this.#slabs.push(block);
+    } else if (this.#freeOf(length).length < MAX_FREE_COUNT) {
+      this.#freeOf(length).push(block);
     }
   }
 
@@ -98,6 +103,10 @@ export class OutputPool {
     const bytes = this.#longBytes;
     while (this.#long.length > 0) this.#forget(this.#removeLong(0));
     return bytes;
+  }
+
+  #freeOf(size: number): Block[] {
+    return size === SMALL_BYTES ? this.#small : this.#slabs;
   }
 
   #takeLong(bytes: number): Block | undefined {

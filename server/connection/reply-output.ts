@@ -141,7 +141,8 @@ export class ReplyOutput {
       run.end = end;
       return;
     }
-    const fits = this.#writer.offset + end - start <= this.#writer.buffer.length;
+    const { offset, buffer } = this.#writer;
+    const fits = offset > 0 && offset + end - start <= Math.max(buffer.length, SLAB_BYTES);
     if (run === null ? fits : !continuesRun) {
       this.writeRaw(block.buffer.subarray(start, end));
       return;
@@ -226,9 +227,9 @@ export class ReplyOutput {
 
   #grow(current: Buffer, used: number, needed: number): Buffer {
     const before = this.#block;
-    const isSlab = before === null && needed <= SLAB_BYTES;
     // More may follow, such as the Stat of a node.
-    this.#block = this.#pool.take(isSlab ? needed : Math.max(needed, 2 * used) + SLAB_BYTES);
+    const bytes = needed <= SLAB_BYTES ? needed : Math.max(needed, 2 * used) + SLAB_BYTES;
+    this.#block = this.#pool.take(bytes);
     if (before === null) return this.#block.buffer;
     current.copy(this.#block.buffer, 0, 0, used);
     this.#pool.release(before);

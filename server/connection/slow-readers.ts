@@ -2,7 +2,10 @@
 export const CHECK_MS = 250;
 /** Number of checks without progress after which a client has stalled. */
 export const STALL_CHECKS = 8;
-/** The same while other backlogs advance: they may fill the network, and starve this client. */
+/**
+ * The same for a backlog that has advanced before, because the system takes bytes in large steps.
+ * Also while others advance: they may fill the network, and starve this client.
+ */
 const BUSY_STALL_CHECKS = 24;
 /** Bytes of all backlogs that are sent between two checks if they advance. */
 const BUSY_BYTES = 1 << 20;
@@ -20,8 +23,12 @@ export interface Reader {
   drop(): void;
 }
 
-/** `Reader.sentBytes` at the last check, and the number of checks for which it has not changed. */
-type Progress = { readonly sentBytes: number; readonly stalledCount: number };
+type Progress = {
+  /** `Reader.sentBytes` at the last check, and the number of checks since it has changed. */
+  readonly sentBytes: number;
+  readonly stalledCount: number;
+  readonly hasAdvanced: boolean;
+};
 
 /** Chooses the clients that are disconnected when the MemoryBudget needs their unsent output. */
 export class SlowReaders {
@@ -42,8 +49,8 @@ export class SlowReaders {
 
   /** Disconnects clients while `isOver`, those with the longest backlog first. */
   dropLongest(isOver: () => boolean): void {
-    for (const reader of longestFirst([...this.#all])) {
-      if (!isOver() || reader.unsentBytes === 0) return;
+    for (const reader of longestFirst([...this.#all].filter(hasBacklog))) {
+      if (!isOver()) return;
       reader.drop();
     }
   }
@@ -61,12 +68,13 @@ export class SlowReaders {
     const stalled: Reader[] = [];
     this.#progress = new Map();
     for (const reader of this.#all) {
-      const { sentBytes, unsentBytes } = reader;
-      if (unsentBytes <= MIN_BACKLOG_BYTES) continue;
+      if (!hasBacklog(reader)) continue;
+      const { sentBytes } = reader;
       const last = before.get(reader);
       const stalledCount = last?.sentBytes === sentBytes ? last.stalledCount + 1 : 0;
-      this.#progress.set(reader, { sentBytes, stalledCount });
-      if (stalledCount >= maxCount) stalled.push(reader);
+      const hasAdvanced = last !== undefined && (last.hasAdvanced || stalledCount === 0);
+      this.#progress.set(reader, { sentBytes, stalledCount, hasAdvanced });
+      if (stalledCount >= (hasAdvanced ? BUSY_STALL_CHECKS : maxCount)) stalled.push(reader);
     }
     let hasDropped = false;
     for (const reader of longestFirst(stalled)) {
@@ -82,6 +90,10 @@ export class SlowReaders {
     this.#progress.clear();
     this.#idleCount = 0;
   }
+}
+
+function hasBacklog({ unsentBytes }: Reader): boolean {
+  return unsentBytes > MIN_BACKLOG_BYTES;
 }
 
 function longestFirst(readers: Reader[]): Reader[] {

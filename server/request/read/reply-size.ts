@@ -7,7 +7,9 @@ import type { Request } from '../request.ts';
 /** Assumed length of what a list of ClickHouse has for each child besides its name. */
 const DETAIL_BYTES = 256;
 /** Assumed length of a recursive list, at least. */
-const RECURSIVE_BYTES = 1 << 20;
+const RECURSIVE_BYTES = 256 << 10;
+/** The same for a multiRead that waits for writes. */
+const MULTI_READ_BYTES = 16 << 10;
 /** Reads of a multiRead that are looked up. The others are assumed to be alike. */
 const SAMPLED_READS = 1000;
 
@@ -20,7 +22,10 @@ type Read = Pick<Request, 'type' | 'buffer' | 'start' | 'end'>;
  */
 export function replyBytesOf(read: Read, tree: DataTree, writtenBytes: number): number {
   const { type, start } = read;
-  if (type === OpCode.multiRead) return multiReadBytes(read, tree);
+  if (type === OpCode.multiRead) {
+    const minBytes = writtenBytes === 0 ? 0 : Math.max(writtenBytes, MULTI_READ_BYTES);
+    return Math.max(minBytes, multiReadBytes(read, tree));
+  }
   if (type === OpCode.exists || !READ_TAIL_BYTES.has(type)) return 0;
   return Math.max(writtenBytes, resultBytes(type, read, start, tree));
 }

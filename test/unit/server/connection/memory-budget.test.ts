@@ -7,6 +7,7 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import { TurnBudget } from '../../../../server/turn-budgets.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
+import { encodeRequest } from '../../../support/keeper-requests.ts';
 import { addWatch, create, multi, read, remove, setData } from '../../../vectors/requests.ts';
 
 const MIB = 1 << 20;
@@ -222,6 +223,81 @@ test('events for silent watchers take about their own size', async () => {
     assert.equal(watcher.take().length, count);
   }
   serveAll([]);
+});
+
+test('two short events for each of many clients take little memory', async () => {
+  const { server, writer, metric, stalled } = await start(0);
+  const paths = ['/a', '/b', '/c'];
+  for (const path of paths) writer.request(create(path));
+  writer.request(addWatch('/b', 0));
+  const herd = stalled(300);
+  for (const client of herd) {
+    client.connection.unstall();
+    client.sendTogether([addWatch('/a', 0), addWatch('/c', 0)]);
+  }
+  server.settle();
+  for (const { connection } of herd) connection.stall();
+  writer.send(
+    multi(
+      OpCode.multi,
+      paths.map((path) => setData(path, null)),
+    ),
+  );
+  server.settle();
+  assert.equal(metric('memory_budget_used_bytes'), herd.length * 1024);
+});
+
+test('a list that is expected to be very long disconnects nobody', async () => {
+  const { server, writer, session, serveAll } = await start(0, 'clickhouse.enabled=true');
+  writer.request(multi(OpCode.multi, [create('/p'), create('/p/child')]));
+  const list = { kind: 'listRecursive', path: '/p', limit: -1 } as const;
+  const clients = [session(), session(), session()];
+  for (const client of clients.slice(1)) {
+    client.send(encodeRequest({ kind: 'multiRead', ops: new Array(5000).fill(list) }));
+  }
+  server.turn();
+  clients[0]!.send(read(OpCode.exists, '/'));
+  serveAll(clients);
+});
+
+test('multiReads of what a pending write creates are not all answered at once', async () => {
+  const { session, serveAll } = await start(0);
+  const client = session();
+  const reads = new Array(NODE_COUNT).fill(multi(OpCode.multiRead, [get(0)]));
+  const xids = client.sendTogether([create('/n0', { data: 'x'.repeat(VALUE_BYTES) }), ...reads]);
+  serveAll(
+    [client],
+    xids.map((xid) => `reply ${xid} 0`),
+  );
+});
+
+test('a client that closes its session gets its replies while the budget is tight', async () => {
+  const { server, writer, session, stalled } = await start(10);
+  writer.request(create('/medium', { data: 'x'.repeat(20_000) }));
+  for (const [i, client] of stalled(10).entries()) client.send(get(i));
+  const client = session();
+  const requests = [setData('/', null), read(OpCode.getData, '/medium')];
+  client.sendTogether([...requests, { op: OpCode.closeSession }]);
+  server.settle();
+  assert.deepEqual([client.take().length, client.ended], [3, 'closed']);
+});
+
+test('a slow reader that has advanced has longer before it counts as stalled', async () => {
+  const { server, writer, session } = await start(0);
+  const path = '/'.padEnd(100_000, 'x');
+  writer.request(create(path));
+  const watcher = session();
+  watcher.request(addWatch(path, 0));
+  watcher.connection.stall();
+  for (let i = 0; i < 60; i++) writer.request(setData(path, null));
+  server.advance(1000);
+  watcher.connection.unstall();
+  watcher.connection.step();
+  watcher.connection.stall();
+  server.advance(5000);
+  assert.equal(watcher.ended, undefined);
+  server.advance(2000);
+  assert.equal(watcher.ended, 'reset');
 });
 
 test('one silent watcher may keep a quarter of the budget, and no more', async () => {

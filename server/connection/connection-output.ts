@@ -188,9 +188,7 @@ export class ConnectionOutput implements Reader {
     if (this.#isPassing || this.#state !== 'open') return;
     const sentBefore = this.sentBytes;
     this.#isPassing = true;
-    while (this.#passed.bytes < WRITE_BYTES) {
-      // Each write keeps its whole block, so short output waits for more.
-      if (this.isSending && this.frames.isShort && this.#lateBytes === 0) break;
+    while (!this.isSending || this.#mayPassMore) {
       const chunk = this.#takeNext();
       if (chunk === null) break;
       this.#write(chunk);
@@ -200,6 +198,14 @@ export class ConnectionOutput implements Reader {
     this.#onPassed();
     this.#startLate();
     if (this.sentBytes > sentBefore) this.#owner.onSent(this.sentBytes - sentBefore);
+  }
+
+  /** Whether the transport gets another write before it has finished the earlier ones. */
+  get #mayPassMore(): boolean {
+    // Its copies take memory even where the output itself is shared.
+    if (this.#passed.bytes >= WRITE_BYTES || this.#budget.isTight) return false;
+    // Each write keeps its whole block, so short output waits for more.
+    return !this.frames.isShort || this.#lateBytes > 0;
   }
 
   /** Returns the next bytes that may be sent; null if there are none. */

@@ -309,7 +309,7 @@ function watchStatus(watches: WatchManager, memory: StatusReporterParts['memory'
     get listProblem() {
       const need = { heapBytes: table.watchCount * LISTED_WATCH_BYTES, bufferBytes: 0 };
       if (memory?.hasSpaceFor(need) !== false) return undefined;
-      return `cannot list ${table.watchCount} watches: the server has too little memory for that; use wchs, or okapi clients`;
+      return `cannot list ${table.watchCount} watches: the heap has too little space; use wchs or okapi clients, or raise --max-old-space-size`;
     },
     get bySession() {
       return [...table.watchersWithPaths()].map(([watcher, paths]) => ({

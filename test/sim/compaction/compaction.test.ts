@@ -8,7 +8,7 @@ import { usualOrFull } from '../../support/full-run.ts';
 import { wrap } from '../checkers/wrap.ts';
 import { runCompactionSeed } from './compaction-run.ts';
 
-const SEEDS = usualOrFull(2, 20);
+const SEEDS = usualOrFull(3, 20);
 
 test(`clients receive the same bytes with and without compaction (${SEEDS} seeds)`, async (t) => {
   const total = { passes: 0, packedChunks: 0, freedSegments: 0 };

@@ -11,11 +11,11 @@ import {
   TEXT,
 } from '../lib/json-shape.ts';
 import { MEMBERS } from '../protocol/admin-words.ts';
+import { isLogWorking, NO_FACTS } from '../protocol/word-replies.ts';
 import type { Address } from './address.ts';
 import type { EnsemblePorts } from './ensemble-ports.ts';
-import { examineMember, type MemberAnswer, NO_FACTS } from './member-answer.ts';
+import { examineMember, type MemberAnswer, NO_LEADER } from './member-answer.ts';
 import { type MemberReport, parseMemberReport } from './member-report.ts';
-import { LOG_WORKS } from './srvr-answer.ts';
 
 /** What the server at one address says of itself. A field is null if the server does not tell. */
 export type ProbeResult = {
@@ -41,15 +41,19 @@ export function roleOf({ answer }: ProbeResult): string | null {
 }
 
 /** Returns why a server makes no progress, to complete a sentence about it; else null. */
-export function stallOf({ answer, report }: ProbeResult): string | null {
-  const stall = report?.stall ?? (answer.kind === 'serves' ? answer.facts.stall : undefined);
+export function stallOf(seen: ProbeResult): string | null {
+  const stall = reportedStall(seen);
   return stall === undefined ? null : `is stalled: ${stall}`;
 }
 
 /** Returns whether a server is stalled, but says that it still takes part in writes. */
 export function logsDespiteStall(seen: ProbeResult): boolean {
   const role = roleOf(seen);
-  return role !== null && role !== 'read-only' && stallOf(seen)?.includes(LOG_WORKS) === true;
+  return role !== null && role !== 'read-only' && isLogWorking(reportedStall(seen) ?? '');
+}
+
+function reportedStall({ answer, report }: ProbeResult): string | undefined {
+  return report?.stall ?? (answer.kind === 'serves' ? answer.facts.stall : undefined);
 }
 
 /** Returns a probe result without an identity. */
@@ -69,7 +73,7 @@ export async function sightServer(address: Address, ports: EnsemblePorts): Promi
   const isRunning = answer.kind === 'serves' || answer.isStarting === true;
   if (!isRunning || roleOf(seen) === 'standalone') return seen;
   // Apache's server logs a warning for each word that it does not know.
-  const isApache = answer.kind === 'serves' && answer.facts.version?.startsWith('okapi') === false;
+  const isApache = answer.kind === 'serves' && answer.facts.isOkapi === false;
   const report = isApache ? null : parseMemberReport(await textOf(MEMBERS));
   if (report !== null) return withReport(seen, report);
   if (answer.kind !== 'serves') return (await sightLeaderWithoutClients(seen, ports)) ?? seen;
@@ -108,10 +112,7 @@ function withReport(seen: ProbeResult, report: MemberReport): ProbeResult {
   const identity = { id: toServerId(id), config: configIn(members), report, settings };
   const { answer } = seen;
   // The report is the later answer. A leader without clients (leaderServes=no) answers only it.
-  if (mode === null && answer.kind === 'serves') {
-    const why = 'runs, but has no leader yet';
-    return { ...seen, ...identity, answer: { kind: 'unavailable', why, isStarting: true } };
-  }
+  if (mode === null && answer.kind === 'serves') return { ...seen, ...identity, answer: NO_LEADER };
   if (answer.kind === 'unavailable' && mode !== 'leader') return { ...seen, ...identity };
   const facts = { ...(answer.kind === 'serves' ? answer.facts : NO_FACTS), role: mode };
   return { ...seen, ...identity, answer: { kind: 'serves', facts } };

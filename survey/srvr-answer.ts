@@ -1,17 +1,17 @@
+import { LOADING, NOT_SERVING } from '../protocol/admin-words.ts';
+import { parseRefusal, parseSrvr, type SrvrReply } from '../protocol/word-replies.ts';
+
 /** Result of asking a server for `srvr`. */
 export type SrvrAnswer =
-  | {
-      readonly kind: 'serving';
-      readonly mode: string;
-      readonly readOnly: boolean;
-      /** Why it makes no progress; absent if it does. */
-      readonly stall?: string;
-    }
-  /** The server replied, but without its mode. */
-  | { readonly kind: 'notServing'; readonly text: string }
+  | Exclude<SrvrReply, { kind: 'notServing' }>
+  /** `obstacle` is the result of `askObstacle`, if the caller has added it. */
+  | { readonly kind: 'notServing'; readonly obstacle?: string }
   /** The server is starting; `what` describes the progress. */
   | { readonly kind: 'loading'; readonly what: string }
   | NoReply;
+
+/** Sends a four-letter word to a server. Never rejects. */
+export type Ask = (word: string) => Promise<string | NoReply>;
 
 /** Reason why a server has not replied to a four-letter word. */
 export type NoReply =
@@ -23,16 +23,25 @@ export type NoReply =
 
 export const NO_DNS_ANSWER: NoReply = { kind: 'unknownHost', isUnanswered: true };
 
-/** Begins the text of a stall that only a separate `dataDir` has. Other releases search for it. */
-export const LOG_WORKS = 'its transaction log works, but ';
+/** Asks a server what it does. Only one that does not serve gets a second word. */
+export async function probeServer(ask: Ask): Promise<SrvrAnswer> {
+  const text = await ask('srvr');
+  const reply = typeof text === 'string' ? parseSrvr(text) : text;
+  if (reply.kind !== 'notServing') return reply;
+  // Apache's server has no such word, and closes the connection.
+  const what = await ask(LOADING);
+  const isLoading = typeof what === 'string' && what !== '' && parseRefusal(what) === null;
+  return isLoading ? { kind: 'loading', what } : reply;
+}
 
-/** Parses the reply to `srvr`, of this server or Apache ZooKeeper's. */
-export function parseSrvrAnswer(text: string): SrvrAnswer {
-  const mode = /^Mode: (.+)$/m.exec(text)?.[1];
-  if (mode === undefined) return { kind: 'notServing', text: text.trim() };
-  const stall = /^Stalled: (.+)$/m.exec(text)?.[1];
-  const readOnly = /^READ-ONLY mode/m.test(text);
-  return { kind: 'serving', mode, readOnly, ...(stall !== undefined && { stall }) };
+/** Returns whether some server has taken the question, and neither serves nor loads its data. */
+export function runsWithoutServing({ kind }: SrvrAnswer): boolean {
+  return (
+    kind === 'notServing' ||
+    kind === 'notWhitelisted' ||
+    kind === 'closed' ||
+    kind === 'unrecognized'
+  );
 }
 
 /** The message of zkServer.sh, for scripts that search for it. */
@@ -48,46 +57,42 @@ export function statusReport(
   answer: SrvrAnswer,
   address: string,
 ): { readonly text: string; readonly exitCode: 0 | 1 } {
+  const failure = (text: string) => ({ text, exitCode: 1 }) as const;
+  const notServing = (why: string) =>
+    failure(`The server at ${address} runs, but does not serve clients: ${why}`);
   switch (answer.kind) {
-    case 'serving':
-      if (answer.stall === undefined) return { text: `Mode: ${answer.mode}`, exitCode: 0 };
-      return {
-        text: `Mode: ${answer.mode}\nThe server at ${address} is stalled: ${answer.stall}.`,
-        exitCode: 1,
-      };
+    case 'serving': {
+      const { role, stall } = answer.facts;
+      if (stall === undefined) return { text: `Mode: ${role}`, exitCode: 0 };
+      return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
+    }
     case 'notServing':
-      return { text: notServing(answer.text, address), exitCode: 1 };
+      return notServing(answer.obstacle === undefined ? NOT_SERVING : `it ${answer.obstacle}`);
+    case 'unrecognized':
+      return notServing(answer.firstLine);
+    case 'notWhitelisted':
+      return failure(
+        `The server at ${address} does not answer srvr; add it to 4lw.commands.whitelist.`,
+      );
+    case 'closed':
+      return failure(
+        `${address} closed the connection without an answer. It may be another kind of server, or expect TLS.`,
+      );
     case 'loading':
-      return {
-        text: `The server at ${address} is loading its data: ${answer.what}. It does not serve clients yet.`,
-        exitCode: 1,
-      };
+      return failure(
+        `The server at ${address} is loading its data: ${answer.what}. It does not serve clients yet.`,
+      );
     case 'refused':
-      return {
-        text: `No server listens at ${address}. It is probably not running, or on another port.`,
-        exitCode: 1,
-      };
+      return failure(
+        `No server listens at ${address}. It is probably not running, or on another port.`,
+      );
     case 'unknownHost':
-      return {
-        text: `The host of ${address} is not known.${answer.isUnanswered ? ' DNS does not answer.' : ''}`,
-        exitCode: 1,
-      };
+      return failure(
+        `The host of ${address} is not known.${answer.isUnanswered ? ' DNS does not answer.' : ''}`,
+      );
     case 'timeout':
-      return {
-        text: `The server at ${address} did not answer within ${answer.afterMs} ms.`,
-        exitCode: 1,
-      };
+      return failure(`The server at ${address} did not answer within ${answer.afterMs} ms.`);
     case 'failed':
-      return { text: `The server at ${address} cannot be asked: ${answer.reason}`, exitCode: 1 };
+      return failure(`The server at ${address} cannot be asked: ${answer.reason}`);
   }
-}
-
-function notServing(text: string, address: string): string {
-  if (text === '') {
-    return `${address} closed the connection without an answer. It may be another kind of server, or expect TLS.`;
-  }
-  if (text.includes('not in the whitelist')) {
-    return `The server at ${address} does not answer srvr; add it to 4lw.commands.whitelist.`;
-  }
-  return `The server at ${address} runs, but does not serve clients: ${text.split('\n', 1)[0]}`;
 }

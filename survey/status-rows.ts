@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../protocol/int64.ts';
+import { type MemberFacts, NO_FACTS } from '../protocol/word-replies.ts';
 import { type Address, addressText } from './address.ts';
 import { saysItServes, unlocatedMembers } from './ensemble-verdict.ts';
 import {
@@ -8,7 +9,6 @@ import {
   nameOf,
   type OtherAddress,
 } from './learned-ensemble.ts';
-import { type MemberFacts, NO_FACTS } from './member-answer.ts';
 import { type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 /** A server as `okapi status` and the console show it. */

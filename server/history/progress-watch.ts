@@ -3,11 +3,11 @@ import { isWitness } from '../../config/read-witnesses.ts';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
+import { LOG_WORKS } from '../../protocol/word-replies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { isVolumeFailure } from '../../storage/disk/disk-full.ts';
 import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
-import { LOG_WORKS } from '../../survey/srvr-answer.ts';
 
 export type ProgressWatchOptions = {
   /** Time after which pending work counts as stalled, in ms. */

@@ -1,4 +1,5 @@
 import { parseShaped, type Shape } from '../../lib/json-shape.ts';
+import { parseRefusal } from '../../protocol/word-replies.ts';
 import { type Address, addressText } from '../address.ts';
 import type { EnsemblePorts } from '../ensemble-ports.ts';
 import { learnEnsemble } from '../learn-ensemble.ts';
@@ -87,11 +88,10 @@ export class MemberSurvey {
   /** Resolves with the reply to a four-letter word; null if it is refused or not answered. */
   async askWord({ address }: Member, word: string): Promise<string | null> {
     const reply = await this.#servers.askWord(address, word);
-    if (typeof reply !== 'string' || reply.startsWith('This ZooKeeper instance is not'))
-      return null;
-    if (!reply.startsWith(`${word} is not executed`)) return reply;
-    this.#refusedWords.add(word);
-    return null;
+    if (typeof reply !== 'string') return null;
+    const refusal = parseRefusal(reply);
+    if (refusal === 'notWhitelisted') this.#refusedWords.add(word);
+    return refusal === null ? reply : null;
   }
 
   /** Resolves with a report of Okapi's that needs a proof; null if the member refuses it. */
@@ -160,6 +160,6 @@ export function shortNameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
 }
 
 function memberOf({ address, id, answer }: ProbeResult): Member {
-  const isOkapi = answer.kind === 'serves' && answer.facts.version?.startsWith('okapi') === true;
+  const isOkapi = answer.kind === 'serves' && answer.facts.isOkapi === true;
   return { name: addressText(address), id, address, isOkapi };
 }

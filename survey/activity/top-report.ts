@@ -1,4 +1,4 @@
-import type { MemberFacts } from '../member-answer.ts';
+import type { MemberFacts } from '../../protocol/word-replies.ts';
 import type { CountersReport, TrafficReport, TrafficSlice } from './blame-report.ts';
 import { perSecond, plainAddress, requestRates } from './member-sessions.ts';
 import type { AbsentMember, Member } from './member-survey.ts';

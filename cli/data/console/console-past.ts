@@ -79,9 +79,8 @@ export class ConsolePast {
   async #openServers(client: OkapiClient, address: Address): Promise<Past> {
     const { args, context, target } = this.#parts;
     const answer = await examineMember((word) => target.servers.askWord(address, word));
-    const version = answer.kind === 'serves' ? answer.facts.version : null;
     // Apache's server closes the connection of a client that asks for its API.
-    if (version !== null && !version.startsWith('okapi')) {
+    if (answer.kind === 'serves' && answer.facts.isOkapi === false) {
       const problem = `${addressText(address)} is Apache ZooKeeper, which serves no history`;
       throw new ApiError('NOT_SUPPORTED', problem, FROM_FILES);
     }

@@ -106,10 +106,9 @@ export class ServerConsole {
     const known = this.#known.get(addressText(address));
     if (known !== undefined && clock.monotonicMs() < known.endMs) return known.has;
     const has = sightServer(address, servers).then(({ answer, report }) => {
-      const version = answer.kind === 'serves' ? answer.facts.version : null;
-      const isOkapi = report !== null || version?.startsWith('okapi') === true;
-      entry.endMs = clock.monotonicMs() + (isOkapi || version !== null ? KNOWN_MS : SILENT_MS);
-      return isOkapi;
+      const isOkapi = report !== null || (answer.kind === 'serves' ? answer.facts.isOkapi : null);
+      entry.endMs = clock.monotonicMs() + (isOkapi === null ? SILENT_MS : KNOWN_MS);
+      return isOkapi === true;
     });
     const entry = { has, endMs: Number.POSITIVE_INFINITY };
     this.#known.set(addressText(address), entry);

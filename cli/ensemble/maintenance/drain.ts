@@ -1,7 +1,8 @@
 import { toCountText } from '../../../lib/text/quantities.ts';
+import type { MemberFacts } from '../../../protocol/word-replies.ts';
 import { type Address, addressText } from '../../../survey/address.ts';
 import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
-import { examineMember, type MemberFacts } from '../../../survey/member-answer.ts';
+import { examineMember } from '../../../survey/member-answer.ts';
 import { isLastForClients } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';

@@ -1,6 +1,6 @@
 import type { ServerId } from '../../../election/server-id.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { NOT_SERVING } from '../../../protocol/admin-words.ts';
+import { parseSrvr } from '../../../protocol/word-replies.ts';
 import { type Address, addressText } from '../../../survey/address.ts';
 import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
 import { keepsQuorumWithout } from '../../../survey/fault-tolerance.ts';
@@ -208,7 +208,8 @@ async function untilReturned(
     } else if (!wasAway) {
       // A time-out says nothing about the process.
       const reply = await ports.servers.askWord(before.address, 'srvr');
-      wasAway = typeof reply === 'string' ? reply.trim() === NOT_SERVING : reply.kind === 'refused';
+      const { kind } = typeof reply === 'string' ? parseSrvr(reply) : reply;
+      wasAway = kind === 'notServing' || kind === 'refused';
     }
     if (ports.nowMs() - startedMs >= limitMs) {
       return problem === NOT_RESTARTED

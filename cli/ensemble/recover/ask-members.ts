@@ -12,9 +12,10 @@ import {
 import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
 import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
-import { int64FromHex } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
+import { parsePosition } from '../../../protocol/word-replies.ts';
 import { parseReport } from '../../../server/role/declared/peer-report.ts';
+import { runsWithoutServing } from '../../../survey/srvr-answer.ts';
 import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 
@@ -186,17 +187,15 @@ export async function askClientPort(
 ): Promise<Answer> {
   const place = formatEndpoint(address);
   const answer = await machine.askServer(address);
-  if (answer.kind === 'serving' && !answer.readOnly && answer.mode !== 'standalone') {
-    throw new CommandError(`${place} serves as ${answer.mode}: ${NEEDS_NO_RECOVERY}`);
+  const mode = answer.kind === 'serving' ? answer.facts.role : null;
+  if (mode !== null && mode !== 'read-only' && mode !== 'standalone') {
+    throw new CommandError(`${place} serves as ${mode}: ${NEEDS_NO_RECOVERY}`);
   }
   if (answer.kind === 'loading') {
     throw new CommandError(`${place} loads its data; run the command again when it has finished`);
   }
-  const runs = answer.kind === 'notServing' || (answer.kind === 'serving' && answer.readOnly);
+  const runs = runsWithoutServing(answer) || mode === 'read-only';
   if (!runs) return { ...UNTOLD, id: null, place, absence: NO_ANSWER };
-  const text = (await machine.askWord(address, POSITION)) ?? '';
-  const [, epoch, hex = ''] = /^epoch=(\d+)\nzxid=0x([0-9a-f]+)$/m.exec(text) ?? [];
-  const zxid = int64FromHex(hex);
-  const position = zxid === undefined ? null : { epoch: Number(epoch), zxid };
+  const position = parsePosition((await machine.askWord(address, POSITION)) ?? '');
   return { ...UNTOLD, id: null, place, absence: null, position };
 }

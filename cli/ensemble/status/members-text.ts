@@ -1,6 +1,6 @@
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
-import { NO_FACTS } from '../../../survey/member-answer.ts';
+import { NO_FACTS } from '../../../protocol/word-replies.ts';
 import type { StatusRow } from '../../../survey/status-rows.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';

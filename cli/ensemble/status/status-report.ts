@@ -17,11 +17,11 @@ import {
   serverOf,
   withholdsKeeperFlags,
 } from '../../../survey/learned-ensemble.ts';
-import { type Ask, askObstacle, examineMember } from '../../../survey/member-answer.ts';
+import { askObstacle, examineMember } from '../../../survey/member-answer.ts';
 import { namedServers } from '../../../survey/named-servers.ts';
 import { anonymousProbeResult, roleOf } from '../../../survey/probe-result.ts';
 import { areDifferentLines } from '../../../survey/same-ensemble.ts';
-import { NOT_RUNNING } from '../../../survey/srvr-answer.ts';
+import { type Ask, NOT_RUNNING } from '../../../survey/srvr-answer.ts';
 import { rowsOf, type StatusRow } from '../../../survey/status-rows.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { membersTable, rowJson } from './members-text.ts';

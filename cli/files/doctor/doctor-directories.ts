@@ -126,8 +126,8 @@ async function writerOf(logDir: string, ports: DiskPorts): Promise<string | null
 
 /** Returns the state that a ZooKeeper server reports; null if there is none. */
 function stateOf(answer: SrvrAnswer): string | null {
-  if (answer.kind === 'serving') return `Mode: ${answer.mode}`;
+  if (answer.kind === 'serving') return `Mode: ${answer.facts.role}`;
   if (answer.kind === 'loading') return 'loading its data';
-  const isServer = answer.kind === 'notServing' && /zookeeper|whitelist/i.test(answer.text);
+  const isServer = answer.kind === 'notServing' || answer.kind === 'notWhitelisted';
   return isServer ? 'not serving clients' : null;
 }

@@ -1,6 +1,8 @@
 import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
-import { LOADING, NOT_SERVING, POSITION } from '../../../protocol/admin-words.ts';
+import { LOADING, POSITION } from '../../../protocol/admin-words.ts';
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
+import { type MemberFacts, parsePosition, parseSrvr } from '../../../protocol/word-replies.ts';
 import { BUILT_IN_COUNT } from '../../../storage/database.ts';
 
 /** What a voter reports of its data. */
@@ -25,26 +27,26 @@ export type VoterPorts = {
 
 /** Asks a voter on both ports, because a standalone server has no election port. */
 export async function askVoter({ probe, word }: VoterPorts): Promise<VoterReport> {
-  const [vote, srvr] = [probe(), word('srvr')];
+  const [vote, srvr] = [probe(), word('srvr').then(parseSrvr)];
   const byBoth = async (): Promise<VoterReport> => {
-    const served = reportOfSrvr(await srvr);
+    const answer = await srvr;
+    const facts = answer.kind === 'serving' ? answer.facts : null;
+    const served = facts && reportOfFacts(facts);
     // A firewall may drop connections to the election port of a standalone server.
-    if (served !== null && STANDALONE.test(await srvr)) return served;
+    if (served !== null && facts?.role === 'standalone') return served;
     const reply = await vote;
     if (reply !== null) return reportOfOrigin(reply) ?? served ?? reportOfVote(reply);
     if (served !== null) return served;
-    if (!(await srvr).startsWith(NOT_SERVING)) return { kind: 'silent' };
+    if (answer.kind !== 'notServing') return { kind: 'silent' };
     if ((await word(LOADING)) !== '') return { kind: 'loading' };
-    const position = await word(POSITION);
-    if (position === '') return { kind: 'not serving' };
-    return { kind: /^zxid=0x(0|f{16})$/m.test(position) ? 'empty member' : 'txns' };
+    const zxid = parsePosition(await word(POSITION))?.zxid;
+    if (zxid === undefined) return { kind: 'not serving' };
+    return { kind: compareInt64(zxid, INT64_ZERO) > 0 ? 'txns' : 'empty member' };
   };
   const both = byBoth();
   // A firewall may also keep members from each other's client ports.
   return Promise.race([both, vote.then((reply) => (reply && reportOfOrigin(reply)) ?? both)]);
 }
-
-const STANDALONE = /^Mode: standalone$/m;
 
 function reportOfOrigin(reply: Notification): VoterReport | null {
   const origin = parseOrigin(reply.origin ?? '');
@@ -56,11 +58,9 @@ function reportOfVote({ zxid }: Notification): VoterReport {
   return { kind: zxid.hi >= 0 && zxid.lo !== 0 ? 'txns' : 'empty member' };
 }
 
-/** Returns null if the server does not serve. */
-function reportOfSrvr(text: string): VoterReport | null {
-  const count = /^Node count: (\d+)$/m.exec(text)?.[1];
-  if (count === undefined) return null;
-  if (Number(count) > BUILT_IN_COUNT) return { kind: 'znodes', origin: null };
-  if (!/^Zxid: 0x(0|\w+0{8})$/m.test(text)) return { kind: 'txns' };
-  return { kind: STANDALONE.test(text) ? 'empty standalone' : 'empty member' };
+function reportOfFacts({ nodeCount, zxid, role }: MemberFacts): VoterReport | null {
+  if (nodeCount === null) return null;
+  if (nodeCount > BUILT_IN_COUNT) return { kind: 'znodes', origin: null };
+  if (zxid?.lo !== 0) return { kind: 'txns' };
+  return { kind: role === 'standalone' ? 'empty standalone' : 'empty member' };
 }

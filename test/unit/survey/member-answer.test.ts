@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Ask, examineMember } from '../../../survey/member-answer.ts';
+import { examineMember } from '../../../survey/member-answer.ts';
+import type { Ask } from '../../../survey/srvr-answer.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-okapi.0.1.0, built on 2026-02-11 20:18 UTC
 Latency min/avg/max: 0/0.4211/17
@@ -28,6 +29,7 @@ test('examineMember reads the facts of a serving member from srvr alone', async 
     nodeCount: 5,
     latencyMs: { min: 0, avg: 0.4211, max: 17 },
     version: 'okapi 0.1.0',
+    isOkapi: true,
     isDraining: false,
     receivedCount: 1,
     permitsSrvr: true,

@@ -1,14 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { PLAIN_SOCKETS, type Sockets } from '../../../../client/io/sockets.ts';
-import { LOADING, MEMBERS, NOT_SERVING } from '../../../../protocol/admin-words.ts';
+import { MEMBERS } from '../../../../protocol/admin-words.ts';
 import { askWord, opened } from '../../../../server/io/ask-word.ts';
 import { type Address, addressText } from '../../../../survey/address.ts';
 import { askObstacle } from '../../../../survey/member-answer.ts';
 import {
+  type Ask,
   NO_DNS_ANSWER,
   type NoReply,
-  parseSrvrAnswer,
+  probeServer,
   type SrvrAnswer,
   statusReport,
 } from '../../../../survey/srvr-answer.ts';
@@ -32,16 +33,10 @@ const LIST_WORDS: readonly string[] = ['cons', 'dump', 'wchc', 'wchp'];
 
 /** Sends `srvr` to a server. Never rejects: errors are part of the result. */
 export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
-  const answer = await ask(address, 'srvr', options);
-  if (typeof answer !== 'string') return answer;
-  if (answer.trim() === NOT_SERVING) {
-    // Apache's server has no such command, and closes the connection.
-    const loading = await ask(address, LOADING, options);
-    if (typeof loading === 'string' && loading !== '') return { kind: 'loading', what: loading };
-    const why = await askObstacle((word) => ask(address, word, options));
-    if (why !== null) return { kind: 'notServing', text: `it ${why}` };
-  }
-  return parseSrvrAnswer(answer);
+  const send: Ask = (word) => ask(address, word, options);
+  const answer = await probeServer(send);
+  const obstacle = answer.kind === 'notServing' ? await askObstacle(send) : null;
+  return obstacle === null ? answer : { kind: 'notServing', obstacle };
 }
 
 /** Asks all addresses of a name. The first server that serves counts, or else the first of all. */
@@ -76,7 +71,7 @@ export function reportOn(
   { openEvent, silentReasons, refusal = silentReasons }: Sockets,
 ): ReturnType<typeof statusReport> {
   const report = statusReport(answer, address);
-  const isSilent = answer.kind === 'notServing' && answer.text === '';
+  const isSilent = answer.kind === 'closed';
   if (openEvent === 'trusted') {
     if (!isSilent) return report;
     return { ...report, text: `${address} closed the connection: ${refusal}.` };

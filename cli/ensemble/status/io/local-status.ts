@@ -1,5 +1,10 @@
 import type { Config } from '../../../../config/config-type.ts';
-import { NOT_RUNNING, type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
+import {
+  NOT_RUNNING,
+  runsWithoutServing,
+  type SrvrAnswer,
+  statusReport,
+} from '../../../../survey/srvr-answer.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { clientPlaceOf } from '../../../connect/tls/client-place.ts';
 import { askServerAt } from '../../../connect/words/io/ask-place.ts';
@@ -10,10 +15,10 @@ const TIMEOUT_MS = 5000;
 /** Whether a server serves clients, has loaded its data, or answers at all. */
 export type LocalQuestion = 'status' | 'health' | 'live';
 
-const FINE_ANSWERS: Readonly<Record<LocalQuestion, readonly SrvrAnswer['kind'][]>> = {
-  status: ['serving'],
-  health: ['serving', 'notServing'],
-  live: ['serving', 'notServing', 'loading'],
+const IS_FINE: Readonly<Record<LocalQuestion, (answer: SrvrAnswer) => boolean>> = {
+  status: ({ kind }) => kind === 'serving',
+  health: (it) => IS_FINE.status(it) || runsWithoutServing(it),
+  live: (it) => IS_FINE.health(it) || it.kind === 'loading',
 };
 
 /**
@@ -30,7 +35,7 @@ export async function printLocalStatus(
   const answer = await askServerAt(place, TIMEOUT_MS);
   const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
   // A stall is only printed: scripts restart the server after a failure, which repairs no disk.
-  const isFine = FINE_ANSWERS[question].includes(answer.kind);
+  const isFine = IS_FINE[question](answer);
   out.line(isFine ? text : `${text}\n${NOT_RUNNING}`);
   return isFine ? Exit.FINE : exitCode;
 }

@@ -1,4 +1,5 @@
 import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
+import { NO_FACTS } from '../../../../protocol/word-replies.ts';
 import {
   askBlameFacts,
   type BlameFacts,
@@ -16,7 +17,6 @@ import { readOwners } from '../../../../survey/activity/read-owners.ts';
 import { COUNTERS, SESSION_DETAIL } from '../../../../survey/activity/report-shapes.ts';
 import { type Reading, type Sample, topView } from '../../../../survey/activity/top-report.ts';
 import { parseCons, parseGroups } from '../../../../survey/activity/word-replies.ts';
-import { NO_FACTS } from '../../../../survey/member-answer.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type {
   ApiBlame,

@@ -1,10 +1,10 @@
 import { toServerId } from '../../../../election/server-id.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
+import { NO_FACTS } from '../../../../protocol/word-replies.ts';
 import { addressText } from '../../../../survey/address.ts';
 import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../../survey/ensemble-verdict.ts';
 import { keepsQuorumWithout } from '../../../../survey/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
-import { NO_FACTS } from '../../../../survey/member-answer.ts';
 import { logsDespiteStall } from '../../../../survey/probe-result.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
 import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
@@ -44,7 +44,7 @@ export function ensembleJson(
 function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): readonly string[] {
   const addresses = round.ensemble.members.flatMap(({ address }) => address ?? []);
   const address = addresses.find((it) => addressText(it) === name);
-  if (address === undefined || facts?.version?.startsWith('okapi') === false) return [];
+  if (address === undefined || facts?.isOkapi === false) return [];
   return source.originsOf?.(address) ?? [`http${source.servers.usesTls ? 's' : ''}://${name}`];
 }
 
@@ -105,7 +105,7 @@ function memberJson(
     ...(row.isStalled && { isStalled: true }),
     ...(row.waitsFor && { waitsFor: row.waitsFor }),
     version,
-    isOkapi: version?.startsWith('okapi') === true,
+    isOkapi: row.facts?.isOkapi === true,
     isDrained: isDraining,
     zxid: zxid === null ? null : `0x${int64ToHex(zxid)}`,
     lagTxns: lag,

@@ -9,6 +9,7 @@ import {
   TEXT,
 } from '../../../../lib/json-shape.ts';
 import { LOADING, MEMBERS, notWhitelisted } from '../../../../protocol/admin-words.ts';
+import { type MemberFacts, parseSrvr } from '../../../../protocol/word-replies.ts';
 import type { Address } from '../../../../survey/address.ts';
 import type { SessionFacts } from '../../../../survey/ensemble-ports.ts';
 import type { NoReply } from '../../../../survey/srvr-answer.ts';
@@ -135,11 +136,12 @@ export class MemberProbe {
     const srvr = await this.#send('srvr');
     this.usedBytes = this.resources === null && typeof srvr === 'string' ? this.usedBytes : null;
     this.resources = null;
-    if (typeof srvr !== 'string' || !/^Mode: /m.test(srvr)) return { srvr, vitals: null };
-    this.#isOkapi = /^Zookeeper version: [\d.]+-okapi/.test(srvr);
+    const reply = typeof srvr === 'string' ? parseSrvr(srvr) : srvr;
+    if (reply.kind !== 'serving') return { srvr, vitals: null };
+    this.#isOkapi = reply.facts.isOkapi === true;
     const second = this.#isOkapi && this.#isDue('vitals') ? await this.#askVitals() : null;
     if (second !== null) return second;
-    await this.#sampleByWords(srvr);
+    await this.#sampleByWords(reply.facts);
     return { srvr, vitals: null };
   }
 
@@ -165,19 +167,19 @@ export class MemberProbe {
   }
 
   /** Samples the traffic and the disk of a server without vitals. */
-  async #sampleByWords(srvr: string): Promise<void> {
+  async #sampleByWords({ receivedCount, clientCount }: MemberFacts): Promise<void> {
     const figure = (text: string | NoReply, name: string): number =>
       Number(
         typeof text === 'string' ? new RegExp(`^${name}([\\d.]+)`, 'm').exec(text)?.[1] : text,
       );
-    const requestCount = figure(srvr, 'Received: ') - this.#wordCount;
+    const requestCount = (receivedCount ?? Number.NaN) - this.#wordCount;
     const wallMs = this.#source.nowMs();
     const mntr = this.#isDue('mntr') ? await this.#send('mntr') : '';
     const sumOf = (prefix: string): number =>
       figure(mntr, `zk_${prefix}_readlatency\t`) + figure(mntr, `zk_${prefix}_updatelatency\t`);
     const hasLatencies = Number.isFinite(sumOf('cnt') + sumOf('sum'));
     if (hasLatencies) this.#notBeforeMs.mntr = 0;
-    const connections = Math.max(0, figure(srvr, 'Connections: ') - 1);
+    const connections = clientCount ?? Number.NaN;
     if (Number.isFinite(requestCount + connections)) {
       const [latencyCount, latencySumMs] = hasLatencies ? [sumOf('cnt'), sumOf('sum')] : [0, 0];
       const counters = { requestCount, latencyCount, latencySumMs, connections };

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { askServer } from '../../../../cli/connect/words/io/status-client.ts';
-import { parseSrvrAnswer, type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
+import { parseSrvr } from '../../../../protocol/word-replies.ts';
+import { type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-okapi.0.1.0, built on 2026-02-11 20:18 UTC
 Latency min/avg/max: 0/0.0/0
@@ -30,35 +31,27 @@ async function ask(handle: (socket: Socket) => void, timeoutMs: number): Promise
   }
 }
 
-test('parseSrvrAnswer returns the mode of the server', () => {
-  const cases: readonly [text: string, answer: SrvrAnswer][] = [
-    [SRVR, { kind: 'serving', mode: 'standalone', readOnly: false }],
-    [
-      `Zookeeper version: 3.9.5\nREAD-ONLY mode; serving only read-only clients\nMode: read-only\n`,
-      { kind: 'serving', mode: 'read-only', readOnly: true },
-    ],
-    ['', { kind: 'notServing', text: '' }],
-    ['Not serving.\n', { kind: 'notServing', text: 'Not serving.' }],
-  ];
-  for (const [text, answer] of cases) assert.deepEqual(parseSrvrAnswer(text), answer);
-});
-
 test('the report is the line of zkServer.sh when the server serves, otherwise the reason and a remedy', () => {
   const cases: readonly [answer: SrvrAnswer, text: string, exitCode: 0 | 1][] = [
-    [{ kind: 'serving', mode: 'leader', readOnly: false }, 'Mode: leader', 0],
+    [parseSrvr('Mode: leader\n'), 'Mode: leader', 0],
     [
-      parseSrvrAnswer('This ZooKeeper instance is not currently serving requests\n'),
+      parseSrvr('This ZooKeeper instance is not currently serving requests\n'),
       'The server at zk:2181 runs, but does not serve clients: This ZooKeeper instance is not currently serving requests',
       1,
     ],
     [
-      parseSrvrAnswer('srvr is not executed because it is not in the whitelist.\n'),
+      parseSrvr('srvr is not executed because it is not in the whitelist.\n'),
       'The server at zk:2181 does not answer srvr; add it to 4lw.commands.whitelist.',
       1,
     ],
     [
-      parseSrvrAnswer(''),
+      parseSrvr(''),
       'zk:2181 closed the connection without an answer. It may be another kind of server, or expect TLS.',
+      1,
+    ],
+    [
+      { kind: 'notServing', obstacle: 'waits: for 2' },
+      'The server at zk:2181 runs, but does not serve clients: it waits: for 2',
       1,
     ],
     [
@@ -81,7 +74,7 @@ test('the status query sends srvr over TCP', async () => {
       socket.end(request.toString() === 'srvr' ? SRVR : 'what?');
     });
   }, 5000);
-  assert.deepEqual(answer, { kind: 'serving', mode: 'standalone', readOnly: false });
+  assert.deepEqual(answer, parseSrvr(SRVR));
 });
 
 test('the status query ends with a timeout when the server sends nothing', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NO_FACTS } from '../../../../protocol/word-replies.ts';
 import { type Reading, type Sample, topView } from '../../../../survey/activity/top-report.ts';
-import { NO_FACTS } from '../../../../survey/member-answer.ts';
 
 /** @param slices the reads of /a, by the start of the slice */
 function reading(id: number, nowMs: number, slices: Record<number, number>): Reading {

@@ -80,15 +80,15 @@ export class HandOver {
    */
   start(wanted: ServerId | null): HandOverRefusal | null {
     const { sid, learners, isStable } = this.#parts;
-    if (wanted === sid) return 'this server leads already';
-    if (this.#isPreparing || !isStable()) return 'the leader or the members are changing already';
+    if (wanted === sid) return 'ALREADY_LEADER';
+    if (this.#isPreparing || !isStable()) return 'CHANGING';
     const voters = learners.votersThat(({ state }) => state === 'active');
     const capable = learners.votersThat((it) => it.state === 'active' && it.knowsHandOver);
     if (wanted !== null && !voters.has(wanted)) {
-      return 'that server is not a voter that follows this leader';
+      return 'NOT_A_FOLLOWER';
     }
-    if (voters.size === 0) return 'no other voter can lead';
-    if (capable.size < voters.size) return 'some voters are not Okapi servers';
+    if (voters.size === 0) return 'NO_CANDIDATE';
+    if (capable.size < voters.size) return 'UNSUPPORTED';
     this.#wanted = wanted;
     this.#isPreparing = true;
     this.#ask();
@@ -125,7 +125,7 @@ export class HandOver {
     if (answers.some(([, canLead]) => canLead === null)) return;
     const candidates = answers.filter(([it, canLead]) => canLead === true && this.#mayLead(it));
     if (candidates.length === 0) {
-      this.cancel('no other voter can lead');
+      this.cancel('NO_CANDIDATE');
       return;
     }
     const next = candidates.find(([learner]) => learner.hasAcknowledgedAll)?.[0].sid ?? null;

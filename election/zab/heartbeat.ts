@@ -2,7 +2,7 @@ import { RecentMax } from '../../lib/recent-max.ts';
 import { encodeInt } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
-import type { LeaderEnd, LeaderOptions } from './leader-effects.ts';
+import type { LeaderOptions } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
 import { MAX_RESERVE_MS, pingsOfHalfTick } from './silence.ts';
 
@@ -14,7 +14,7 @@ export type HeartbeatParts = {
   readonly round: () => number;
   /** Called twice in each tick, after the learners that timed out were disconnected. */
   readonly onHalfTick: () => void;
-  readonly end: (why: LeaderEnd) => void;
+  readonly onQuorumLost: () => void;
 };
 
 /** A silence limit in ms, and the time of the step whose PINGs contain it. */
@@ -153,7 +153,7 @@ export class Heartbeat {
     const limitSteps = Math.floor(limitMs / this.#stepMs);
     const isHeard = (learner: LearnerHandler): boolean =>
       learner.isSynchronized && !learner.isSilent(limitSteps);
-    if (!this.#parts.learners.isQuorum(isHeard)) this.#parts.end('the quorum is lost');
+    if (!this.#parts.learners.isQuorum(isHeard)) this.#parts.onQuorumLost();
   }
 
   /** Determines the silence limit for the next PINGs. */

@@ -83,10 +83,16 @@ export type LeaderProposal = Proposal & {
   readonly packet: Buffer;
 };
 
-/** Reason for which a server has stopped leading. */
+/** The ends of a leader that change its next election, with their texts for the log. */
+export const QUORUM_FAILURES = {
+  NOT_CONNECTED: 'no quorum connected in time',
+  LOST: 'the quorum is lost',
+} as const;
+
+export type QuorumFailure = keyof typeof QUORUM_FAILURES;
+
+/** Any other reason for which a server has stopped leading. It is only logged. */
 export type LeaderEnd =
-  | 'no quorum connected in time'
-  | 'the quorum is lost'
   | 'a voter has a later history'
   | 'a voter has accepted a later epoch'
   | 'a voter has data, and this ensemble has none'
@@ -97,15 +103,18 @@ export type LeaderEnd =
   | 'its disk is stalled or full'
   | 'stopped';
 
-/** Reason for which a leader does not hand over. */
-export type HandOverRefusal =
-  | 'the leader or the members are changing already'
-  | 'this server leads already'
-  | 'no other voter can lead'
-  | 'that server is not a voter that follows this leader'
+/** Reasons for which a leader does not hand over, with their texts for the operator. */
+export const HAND_OVER_REFUSALS = {
+  CHANGING: 'the leader or the members are changing already',
+  ALREADY_LEADER: 'this server leads already',
+  NO_CANDIDATE: 'no other voter can lead',
+  NOT_A_FOLLOWER: 'that server is not a voter that follows this leader',
   /** Only an election can replace this leader, and it decides who is next. */
-  | 'some voters are not Okapi servers'
-  | 'requests are still pending';
+  UNSUPPORTED: 'some voters are not Okapi servers',
+  REQUESTS_PENDING: 'requests are still pending',
+} as const;
+
+export type HandOverRefusal = keyof typeof HAND_OVER_REFUSALS;
 
 /**
  * Operations that a leader requests from its driver. A write is durable when its completion is
@@ -205,5 +214,5 @@ export interface LeaderEffects<P extends LeaderProposal> {
   /**
    * Reports that this server has stopped leading. All connections are closed, and no call follows.
    */
-  ended(why: LeaderEnd): void;
+  ended(why: string, failure?: QuorumFailure): void;
 }

@@ -22,7 +22,14 @@ import { ConnectedLearners } from './connected-learners.ts';
 import { HandOver } from './hand-over.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
-import type { LeaderEffects, LeaderEnd, LeaderOptions, LeaderProposal } from './leader-effects.ts';
+import {
+  type LeaderEffects,
+  type LeaderEnd,
+  type LeaderOptions,
+  type LeaderProposal,
+  QUORUM_FAILURES,
+  type QuorumFailure,
+} from './leader-effects.ts';
 import { LeaderStart } from './leader-start.ts';
 import { type Greeting, LearnerHandler, type LearnerMaster } from './learner-handler.ts';
 import { PendingSyncs } from './pending-syncs.ts';
@@ -121,7 +128,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       lastProposed: () => this.#lastProposed,
       round: () => this.#pendingSyncs.round,
       onHalfTick: () => this.#onHalfTick(),
-      end: (why: LeaderEnd) => this.end(why),
+      onQuorumLost: () => this.fail('LOST'),
     };
     this.#heartbeat = new Heartbeat(options, heartbeat, nowMs);
   }
@@ -417,12 +424,12 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#halfTicks++;
     this.#learners.keepWaiting();
     if (!this.isEstablished) {
-      if (this.#start.onHalfTick()) this.end('no quorum connected in time');
+      if (this.#start.onHalfTick()) this.fail('NOT_CONNECTED');
     } else if (this.isLeaving) {
       // At the first, the packets that name the next leader may not be sent yet.
       if (++this.#leavingHalfTicks > 1) this.end(this.#whyLeaving);
     } else if (this.#halfTicks % 2 === 0) {
-      if (!this.hasQuorum) this.end('the quorum is lost');
+      if (!this.hasQuorum) this.fail('LOST');
       else this.#recount();
     }
   }
@@ -435,6 +442,15 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   /** Stops leading and closes all connections. */
   end(why: LeaderEnd): void {
+    this.#end(why);
+  }
+
+  /** The same for want of a quorum. */
+  fail(failure: QuorumFailure): void {
+    this.#end(QUORUM_FAILURES[failure], failure);
+  }
+
+  #end(why: string, failure?: QuorumFailure): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.handOver.end();
@@ -445,7 +461,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     }
     this.#learners.clear();
     this.#pendingSyncs.forget(() => true);
-    this.#effects.ended(why);
+    this.#effects.ended(why, failure);
   }
 
   // -- LearnerMaster ------------------------------------------------------------------------------

@@ -6,7 +6,7 @@ import { listeningPlacesOfLine } from '../../election/server-line.ts';
 import type { ConfigVersions } from '../../election/vote/config-versions.ts';
 import { ElectionService, type EnsembleFacts } from '../../election/vote/election-service.ts';
 import type { Outcome } from '../../election/vote/poll.ts';
-import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
+import type { QuorumFailure } from '../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Timer } from '../../lib/clock.ts';
 import {
@@ -442,12 +442,12 @@ export class Member implements RoleHost {
     this.handOvers.end({ refusal });
   }
 
-  ended(why: string): void {
+  ended(why: string, failure?: QuorumFailure): void {
     // The other servers may be unable to connect to this one, which wins each election.
-    if (why === 'no quorum connected in time' && this.#retries.hasFailed) this.cannotLead();
+    if (failure === 'NOT_CONNECTED' && this.#retries.hasFailed) this.cannotLead();
     const role = this.#caller;
     const isHandingOver = this.#state.kind === 'handing over';
-    const delayMs = this.#designated === null ? this.#takeBackoff(role, why) : 0;
+    const delayMs = this.#designated === null ? this.#takeBackoff(role, failure) : 0;
     if (isHandingOver) this.#parts.log.info({ why }, 'following the next leader');
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
     const hasLeft = 'learner' in role && role.learner.hasLeftSilentLeader;
@@ -480,10 +480,10 @@ export class Member implements RoleHost {
   }
 
   /** Returns how long to wait after a role, in ms. */
-  #takeBackoff(role: MemberRole, why: string): number {
+  #takeBackoff(role: MemberRole, failure?: QuorumFailure): number {
     const isLeader = role instanceof LeadingRole;
     const delayMs = this.#retries.onEnded(isLeader);
-    if (why === ('the quorum is lost' satisfies LeaderEnd)) return Math.max(delayMs, LISTEN_MS);
+    if (failure === 'LOST') return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
   }

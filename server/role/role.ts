@@ -2,6 +2,7 @@ import type { Config, EnsembleConfig } from '../../config/config-type.ts';
 import type { Oracle } from '../../election/oracle.ts';
 import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
+import type { QuorumFailure } from '../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -125,5 +126,5 @@ export interface RoleHost {
    */
   rejected(why: Rejection): void;
   /** Called when the role has ended by itself. It reports nothing more. */
-  ended(why: string): void;
+  ended(why: string, failure?: QuorumFailure): void;
 }

@@ -44,8 +44,6 @@ export type RollingRestartOptions = {
 /** A server to restart, and the answer with which it has proven its id. */
 type Target = { readonly id: ServerId; readonly seen: ProbeResult };
 
-/** Result of a command that has succeeded, while the previous process still serves. */
-const NOT_RESTARTED = 'the old process still runs';
 const LOOK_INTERVAL_MS = 200;
 /** Time for the other members to serve again after a change of the leader. */
 const SETTLING_MS = 10_000;
@@ -96,7 +94,7 @@ export async function rollingRestart(
       exitCode === 0
         ? await untilReturned(target, { learn, startedMs, limitMs }, ports)
         : `the command ended with exit code ${exitCode}`;
-    if (result === NOT_RESTARTED) {
+    if (result === null) {
       throw new CommandError(
         `${name}: the old process still runs after ${limitMs / 1000} s. Check that --with restarts this server; then ${continuation(left, options)}`,
       );
@@ -180,7 +178,7 @@ function nextTarget(left: readonly Target[], ensemble: LearnedEnsemble): Target 
 
 /**
  * Waits until a new process of a server follows the leader. Resolves with the ensemble at that
- * time, or with the reason why it does not.
+ * time, with the reason why it does not, or with null if the old process still runs.
  */
 async function untilReturned(
   { id, seen: before }: Target,
@@ -190,7 +188,7 @@ async function untilReturned(
     readonly limitMs: number;
   },
   ports: RollingRestartPorts,
-): Promise<LearnedEnsemble | string> {
+): Promise<LearnedEnsemble | string | null> {
   const { learn, startedMs, limitMs } = wait;
   let wasAway = false;
   for (;;) {
@@ -201,10 +199,11 @@ async function untilReturned(
       problem: why = 'it is not a member',
     } = serverOf(ensemble, id) ?? {};
     let problem = why;
+    let isOld = false;
     if (state === 'serves' && probeResult !== null) {
-      const isNew = await isNewProcess({ before, now: probeResult, wasAway, startedMs }, ports);
-      problem = isNew ? await whyNotReady(probeResult.address, ports) : NOT_RESTARTED;
-      if (problem === null) return ensemble;
+      isOld = !(await isNewProcess({ before, now: probeResult, wasAway, startedMs }, ports));
+      if (!isOld) problem = await whyNotReady(probeResult.address, ports);
+      if (!isOld && problem === null) return ensemble;
     } else if (!wasAway) {
       // A time-out says nothing about the process.
       const reply = await ports.servers.askWord(before.address, 'srvr');
@@ -212,9 +211,7 @@ async function untilReturned(
       wasAway = kind === 'notServing' || kind === 'refused';
     }
     if (ports.nowMs() - startedMs >= limitMs) {
-      return problem === NOT_RESTARTED
-        ? problem
-        : `it does not serve after ${limitMs / 1000} s: ${problem}`;
+      return isOld ? null : `it does not serve after ${limitMs / 1000} s: ${problem}`;
     }
     await ports.pause(LOOK_INTERVAL_MS);
   }

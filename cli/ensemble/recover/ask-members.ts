@@ -28,7 +28,7 @@ export type Answer = {
   readonly id: ServerId | null;
   readonly place: string;
   /** Null if it runs. */
-  readonly absence: string | null;
+  readonly absence: 'NO_ANSWER' | 'DECLARED_LOST' | null;
   /** End of its own history; null if it does not tell. */
   readonly position: Position | null;
   /** Whether `position` is known to be its present one; otherwise it has at least that. */
@@ -52,9 +52,6 @@ export type Question = {
   /** Servers that the operator has declared lost, which are not asked. */
   readonly lost: ReadonlySet<ServerId>;
 };
-
-/** The absence of a server that may still serve elsewhere. */
-export const NO_ANSWER = 'does not answer';
 
 const UNTOLD = { position: null, isExact: false, vote: null, origin: null, members: null } as const;
 const NEEDS_NO_RECOVERY =
@@ -112,7 +109,7 @@ async function askMember(
   const client = line.client && { host: line.client.host ?? host, port: line.client.port };
   const electionPlace = formatEndpoint({ host, port: electionPort });
   const place = client === null ? electionPlace : formatEndpoint(client);
-  if (lost.has(id)) return { ...UNTOLD, id, place, absence: 'was not asked, because of --lost' };
+  if (lost.has(id)) return { ...UNTOLD, id, place, absence: 'DECLARED_LOST' };
   const result = await probeLine(line, ensemble, ports);
   if (result.kind === 'silent') {
     throw new CommandError(
@@ -121,7 +118,7 @@ async function askMember(
   }
   const told = result.kind === 'answered' ? answerIn(result.notification, id, place) : null;
   if (told?.isExact === true || client === null) {
-    return told ?? { ...UNTOLD, id, place, absence: NO_ANSWER };
+    return told ?? { ...UNTOLD, id, place, absence: 'NO_ANSWER' };
   }
   const other = await askClientPort({ ...client, tls: null }, ports);
   if (told === null) return { ...other, id, isExact: false };
@@ -195,7 +192,7 @@ export async function askClientPort(
     throw new CommandError(`${place} loads its data; run the command again when it has finished`);
   }
   const runs = runsWithoutServing(answer) || mode === 'read-only';
-  if (!runs) return { ...UNTOLD, id: null, place, absence: NO_ANSWER };
+  if (!runs) return { ...UNTOLD, id: null, place, absence: 'NO_ANSWER' };
   const position = parsePosition((await machine.askWord(address, POSITION)) ?? '');
   return { ...UNTOLD, id: null, place, absence: null, position };
 }

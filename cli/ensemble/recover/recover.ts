@@ -23,7 +23,7 @@ import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { askMembers, NO_ANSWER, type Question } from './ask-members.ts';
+import { askMembers, type Question } from './ask-members.ts';
 import { type Loss, lossOf, serversText } from './loss.ts';
 import {
   CHANGEABLE,
@@ -33,7 +33,7 @@ import {
   prepareRecovery,
   type Recovery,
 } from './new-ensemble.ts';
-import { type Survey, type Survivor, survey } from './survivors.ts';
+import { MISSING_REASONS, type Survey, type Survivor, survey } from './survivors.ts';
 
 export const recover: Command = {
   text: {
@@ -225,11 +225,12 @@ function textOf(
   const why = hasLaterHistory
     ? 'a later history than theirs is known to have existed'
     : `${servers} could acknowledge writes without these survivors`;
-  const isUnasked = missing.some(({ why }) => why === NO_ANSWER);
+  const isUnasked = missing.some(({ why }) => why === 'NO_ANSWER');
   return [
     ...fittedTable([heading, ...rows], { right: [0, 2] }),
     ...missing.map(
-      ({ id, place, why }) => `${id === null ? '' : `server ${id}, `}${place}: ${why}`,
+      ({ id, place, why }) =>
+        `${id === null ? '' : `server ${id}, `}${place}: ${MISSING_REASONS[why]}`,
     ),
     '',
     isPossible
@@ -262,7 +263,7 @@ function jsonOf(
       zxid: hexText(zxid),
       time: ms === null ? null : time.format(ms),
     })),
-    missing,
+    missing: missing.map((it) => ({ ...it, why: MISSING_REASONS[it.why] })),
     lostVoters: lost,
     mayLoseWrites: isPossible,
   };

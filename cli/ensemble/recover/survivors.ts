@@ -39,8 +39,20 @@ export type Survivor = Position & {
   readonly origin: HistoryOrigin | null;
 };
 
-/** A member that contributes no data, and the reason. */
-export type Missing = Pick<Survivor, 'id' | 'place'> & { readonly why: string };
+/** Reasons for which a member contributes no data, with their texts. */
+export const MISSING_REASONS = {
+  /** It may still serve elsewhere. */
+  NO_ANSWER: 'does not answer',
+  DECLARED_LOST: 'was not asked, because of --lost',
+  WITNESS: 'is a witness, and has no data',
+  EMPTY: 'has no data',
+  FOREIGN: 'has the data of another ensemble',
+  UNTOLD: 'runs, but does not report how new its data is; name a copy of its dataDir',
+} as const;
+
+export type Missing = Pick<Survivor, 'id' | 'place'> & {
+  readonly why: keyof typeof MISSING_REASONS;
+};
 
 export type Survey = {
   /** The newest first, in the order in which an election prefers them. */
@@ -136,17 +148,17 @@ function sorted(
   const isOfEnsemble = ({ place }: { readonly place: string }): boolean =>
     !foreign.some((it) => it.place === place);
   const survivors = withData.filter(isOfEnsemble).sort(byAge);
-  const whyUseless = (it: Survivor): string => {
-    if (isWitness(it.id)) return 'is a witness, and has no data';
-    return isOfEnsemble(it) ? 'has no data' : 'has the data of another ensemble';
+  const whyUseless = (it: Survivor): Missing['why'] => {
+    if (isWitness(it.id)) return 'WITNESS';
+    return isOfEnsemble(it) ? 'EMPTY' : 'FOREIGN';
   };
   const unknown = answers.filter(
     ({ id, position }) => position === null && (id === null || !all.some((it) => it.id === id)),
   );
-  const whyUnknown = ({ id, absence, origin }: Answer): string => {
-    if (isWitness(id)) return 'is a witness, and has no data';
+  const whyUnknown = ({ id, absence, origin }: Answer): Missing['why'] => {
+    if (isWitness(id)) return 'WITNESS';
     if (absence !== null) return absence;
-    return isEmpty(origin) ? 'has no data' : UNTOLD;
+    return isEmpty(origin) ? 'EMPTY' : 'UNTOLD';
   };
   const missing = [
     ...all.filter((it) => !survivors.includes(it)).map((it) => ({ ...it, why: whyUseless(it) })),
@@ -165,7 +177,7 @@ function sorted(
     witnesses: told
       .filter((it) => it.isComplete && it.origin?.hasZnodes === true && isOfEnsemble(it))
       .flatMap(({ id, epoch, zxid }) => (isWitness(id) ? [{ id, epoch, zxid }] : [])),
-    untold: missing.flatMap(({ id, why }) => (id !== null && why === UNTOLD ? [id] : [])),
+    untold: missing.flatMap(({ id, why }) => (id !== null && why === 'UNTOLD' ? [id] : [])),
     committed,
     proposed,
     votes: ownAnswers.flatMap(({ vote }) => vote ?? []),
@@ -176,8 +188,6 @@ function sorted(
     ),
   };
 }
-
-const UNTOLD = 'runs, but does not report how new its data is; name a copy of its dataDir';
 
 function isEmpty(origin: HistoryOrigin | null): boolean {
   return origin !== null && !origin.hasZnodes;

@@ -6,7 +6,12 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { listeningPlacesOfLine } from '../../../election/server-line.ts';
 import { Leader } from '../../../election/zab/leader.ts';
-import type { HandOverRefusal, LeaderEffects } from '../../../election/zab/leader-effects.ts';
+import {
+  HAND_OVER_REFUSALS,
+  type HandOverRefusal,
+  type LeaderEffects,
+  type QuorumFailure,
+} from '../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import { listenQuorum } from '../../../election/zab/quorum-link.ts';
 import { silenceLimitOf } from '../../../election/zab/silence.ts';
@@ -265,7 +270,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   stop(): void {
-    this.#end('stopped');
+    this.#end(null);
   }
 
   /**
@@ -281,7 +286,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;
     this.#parts.metrics.quitLeadingDueToDisloyalVoter.add(1);
-    this.#leader.end('no quorum connected in time');
+    this.#leader.fail('NOT_CONNECTED');
   }
 
   /** Starts to hand over to a voter; null for any. Returns why it cannot; else null. */
@@ -291,7 +296,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     const { clients, clock } = this.#parts;
     clients.deferRequests();
     this.#handOverLimit = clock.setTimer(HAND_OVER_LIMIT_MS, () =>
-      this.#leader.handOver.cancel('requests are still pending'),
+      this.#leader.handOver.cancel('REQUESTS_PENDING'),
     );
     return null;
   }
@@ -391,7 +396,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
       handOverCancelled: (why) => {
         this.#handOverLimit?.cancel();
-        host.handOverCancelled(why);
+        host.handOverCancelled(HAND_OVER_REFUSALS[why]);
         const late = this.#late;
         this.#late = [];
         for (const run of late) run();
@@ -409,7 +414,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         log.info({ learner: learner.name, why }, 'learner disconnected');
         this.#connections.close(learner);
       },
-      ended: (why) => this.#end(why),
+      ended: (why, failure) => this.#end(why, failure),
     };
   }
 
@@ -552,7 +557,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
     host.membership.whenStored(zxid, () => this.#leader.onDurable(zxid));
   }
 
-  #end(why: string): void {
+  /** @param why null if the host has stopped this role, and expects no call */
+  #end(why: string | null, failure?: QuorumFailure): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#handOverLimit?.cancel();
@@ -562,6 +568,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#leader.end('stopped');
     this.#parts.history.unsubscribe(this);
     this.#parts.history.live.addUncommitted(this.#leader.outstanding());
-    if (why !== 'stopped') this.#parts.host.ended(why);
+    if (why !== null) this.#parts.host.ended(why, failure);
   }
 }

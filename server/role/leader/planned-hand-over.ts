@@ -1,4 +1,5 @@
 import type { ServerId } from '../../../election/server-id.ts';
+import { HAND_OVER_REFUSALS } from '../../../election/zab/leader-effects.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import type { Clock } from '../../ports.ts';
 import type { LeadingRole } from './leading-role.ts';
@@ -45,7 +46,7 @@ export class PlannedHandOver {
     if (role === null) return { refusal: 'this server does not lead' };
     const refusal = role.handOver(to);
     if (refusal === null) return this.#start(LIMIT_MS);
-    if (refusal !== 'some voters are not Okapi servers' || to !== null) return { refusal };
+    if (refusal !== 'UNSUPPORTED' || to !== null) return { refusal: HAND_OVER_REFUSALS[refusal] };
     const result = this.#start(LIMIT_MS);
     this.#parts.standAside();
     role.leader.end('another server must take over');

@@ -121,7 +121,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   stop(): void {
-    this.#end('stopped');
+    this.#end(null);
   }
 
   onDurable(zxid: Zxid): void {
@@ -341,14 +341,15 @@ export class LearningRole implements Role, LogListener, CommitListener {
     if (why !== null) this.#end(why);
   }
 
-  #end(why: string): void {
+  /** @param why null if the host has stopped this role, and expects no call */
+  #end(why: string | null): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#connection.close();
     this.#observers?.stop();
-    this.#learner.end(why);
+    this.#learner.end(why ?? 'stopped');
     this.#parts.history.unsubscribe(this);
     this.#parts.history.restore();
-    if (why !== 'stopped') this.#parts.host.ended(why);
+    if (why !== null) this.#parts.host.ended(why);
   }
 }

@@ -80,7 +80,7 @@ export class WitnessRole implements Role {
   }
 
   stop(): void {
-    this.#end('stopped');
+    this.#end(null);
   }
 
   #effects(): LearnerEffects {
@@ -167,11 +167,12 @@ export class WitnessRole implements Role {
     if (why !== null) this.#end(why);
   }
 
-  #end(why: string): void {
+  /** @param why null if the host has stopped this role, and expects no call */
+  #end(why: string | null): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#connection.close();
-    this.learner.end(why);
-    if (why !== 'stopped') this.#parts.host.ended(why);
+    this.learner.end(why ?? 'stopped');
+    if (why !== null) this.#parts.host.ended(why);
   }
 }

@@ -44,9 +44,9 @@ export class ServerProbe {
       serve(service, epoch);
     };
     const ended = member.ended.bind(member);
-    member.ended = (why) => {
+    member.ended = (why, failure) => {
       this.#service = null;
-      ended(why);
+      ended(why, failure);
     };
     this.look();
   }

@@ -50,15 +50,12 @@ test('the next leader is told when all clients wait, and everything is committed
 
 test('only a server that can lead is chosen, and the operator may name it', () => {
   const script = leading();
-  assert.equal(
-    script.leader.handOver.start(toServerId(7)),
-    'that server is not a voter that follows this leader',
-  );
+  assert.equal(script.leader.handOver.start(toServerId(7)), 'NOT_A_FOLLOWER');
   assert.equal(script.leader.handOver.start(toServerId(2)), null);
   script.says(3, PacketType.HANDOVER, '0:0', CAN_LEAD);
   script.says(2, PacketType.HANDOVER, '0:0', CANNOT_LEAD);
   assert.deepEqual(without(script.take(), /HANDOVER 0:0$/), [
-    'leads on: no other voter can lead',
+    'leads on: NO_CANDIDATE',
     'to 2: HANDOVER 0:0 ffffffffffffffff',
     'to 3: HANDOVER 0:0 ffffffffffffffff',
   ]);
@@ -73,7 +70,7 @@ test('a leader with followers of Apache’s does not hand over by itself', () =>
   const script = leading();
   script.leader.disconnected(script.learner(3));
   script.joins(3, '1:1', false);
-  assert.equal(script.leader.handOver.start(null), 'some voters are not Okapi servers');
+  assert.equal(script.leader.handOver.start(null), 'UNSUPPORTED');
 });
 
 for (const halfTicksBefore of [0, 1]) {

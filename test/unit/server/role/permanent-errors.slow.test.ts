@@ -120,7 +120,7 @@ test('a leader whose own name can no longer be resolved follows another one', as
     const { role } = script.ensemble.member(3).peer?.member ?? {};
     assert(role instanceof LeadingRole);
     script.ensemble.network.setResolvable('zk3', false);
-    role.leader.end('the quorum is lost');
+    role.leader.fail('LOST');
     await script.until(() => script.sids.every((sid) => script.modeOf(sid) !== null));
     assert.equal(script.inMode('leader'), 2);
     await script.run(20_000);

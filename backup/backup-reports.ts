@@ -10,6 +10,7 @@ import { INTEGER, nullable, objectOf, parseShaped, TEXT } from '../lib/json-shap
 import { removeIfThere } from '../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../storage/disk/read-small-file.ts';
 import { replaceFile } from '../storage/disk/replace-file.ts';
+import { METADATA } from '../storage/metadata/metadata-names.ts';
 import type { Disk } from '../storage/ports.ts';
 import type { BackupReport } from './ports.ts';
 
@@ -44,7 +45,6 @@ export const BACKUP_GAUGES: readonly BackupGauge[] = [
 /** Limits files and time series if each run has a new destination. */
 export const MAX_DESTINATIONS = 16;
 
-const PREFIX = 'lastBackup.';
 const VERSION = 1;
 const MAX_FILE_BYTES = 64 << 10;
 const STORED = objectOf<BackupRecord & { readonly version: number }>({
@@ -90,7 +90,7 @@ export async function recordBackup(
 export async function readBackupRecords(snapDir: string, disk: Disk): Promise<BackupRecord[]> {
   const records: BackupRecord[] = [];
   for (const { name, kind } of (await disk.listDirectory(snapDir)) ?? []) {
-    if (kind !== 'file' || !name.startsWith(PREFIX)) continue;
+    if (kind !== 'file' || !name.startsWith(METADATA.snapDir.lastBackup)) continue;
     const record = await readRecord(`${snapDir}/${name}`, disk);
     if (record !== null && name === fileNameOf(record)) records.push(record);
   }
@@ -127,5 +127,8 @@ function toRecord({ destination, ageMs, maxAgeMs }: BackupReport, nowMs: number)
 }
 
 function fileNameOf({ destination }: { readonly destination: string }): string {
-  return PREFIX + createHash('sha256').update(destination).digest('hex').slice(0, 16);
+  return (
+    METADATA.snapDir.lastBackup +
+    createHash('sha256').update(destination).digest('hex').slice(0, 16)
+  );
 }

@@ -4,8 +4,8 @@ import type { Int64 } from 'jute-ts';
 import type { EpochIds } from '../election/history-origin.ts';
 import type { Zxid } from '../protocol/zxid.ts';
 import type { DataFiles, ZxidFile } from '../storage/files/data-directories.ts';
+import type { Epochs } from '../storage/metadata/epoch-files.ts';
 import type { Chunks, ReadableFile } from '../storage/ports.ts';
-import type { Epochs } from '../storage/recovery/epoch-files.ts';
 
 /** A data directory, or a member of an ensemble that is reached over the network. */
 export interface SourceServer {

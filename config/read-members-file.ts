@@ -1,11 +1,12 @@
 import type { DecodedText } from '../lib/decode-text.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import { namesIn } from '../storage/files/newest-data.ts';
+import { METADATA } from '../storage/metadata/metadata-names.ts';
 import type { Disk } from '../storage/ports.ts';
 import type { MembersFile } from './choose-members.ts';
 import { ConfigError, type ConfigTextOptions, parseConfigOfData } from './config.ts';
 import { settleDirectories } from './settle-directories.ts';
-import { MEMBERS_FILE, membersFileOf } from './stored-members.ts';
+import { membersFileOf } from './stored-members.ts';
 
 /**
  * Reads the members that are stored with the data of a zoo.cfg. Returns null if there are none, or
@@ -31,7 +32,7 @@ export async function readMembersFile(
   }
   // The checks of a start report a directory that cannot be read.
   const { snapDir } = dataDirectories({ dataDir, dataLogDir: dataDir });
-  if (!(await namesIn(snapDir, disk)).includes(MEMBERS_FILE)) return null;
+  if (!(await namesIn(snapDir, disk)).includes(METADATA.snapDir.members)) return null;
   const path = membersFileOf(dataDir);
   try {
     const content = await readText(path);

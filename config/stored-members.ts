@@ -2,6 +2,7 @@ import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
 import type { ServerLine } from '../election/server-line.ts';
 import { formatEndpoint } from '../protocol/election-handshake.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
+import { METADATA } from '../storage/metadata/metadata-names.ts';
 
 /**
  * The members that a server has last learned, in `<dataDir>/version-2/members`. Apache's server
@@ -22,14 +23,11 @@ export type StoredMembers = {
   readonly firstAddresses: readonly string[];
 };
 
-/** Name of the file in `version-2`. */
-export const MEMBERS_FILE = 'members';
-
 const FORMAT = 1;
 
 /** Returns the path of the file with the stored members. */
 export function membersFileOf(dataDir: string): string {
-  return `${dataDirectories({ dataDir, dataLogDir: dataDir }).snapDir}/${MEMBERS_FILE}`;
+  return `${dataDirectories({ dataDir, dataLogDir: dataDir }).snapDir}/${METADATA.snapDir.members}`;
 }
 
 /** Returns the content of the file. */

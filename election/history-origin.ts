@@ -1,5 +1,6 @@
 import { compareInt64 } from '../protocol/int64.ts';
 import { epochOf, type Zxid } from '../protocol/zxid.ts';
+import { splitEpochIds } from '../storage/metadata/epoch-files.ts';
 
 /**
  * Ids of the epochs in a history, by epoch. The leader of an epoch chooses its id at random, and
@@ -90,17 +91,13 @@ export function formatEpochIds(ids: EpochIds): string {
 
 /** Parses the result of `formatEpochIds`; returns null if the text is invalid. */
 export function parseEpochIds(text: string): EpochIds | null {
-  const entries: Entry[] = [];
+  const entries = splitEpochIds(text);
+  if (entries === null) return null;
   const bases = new Map<number, Zxid>();
   const half = ([, word]: Entry): number => Number.parseInt(word, 16) | 0;
-  for (const part of text.split(' ')) {
-    if (part === '') continue;
-    const [, digits, word] = /^(\d{1,10}):([0-9a-f]{8})$/.exec(part) ?? [];
-    if (digits === undefined || word === undefined) return null;
-    const epoch = Number(digits);
-    const [hi, lo] = entries.slice(-2);
+  for (const [index, [epoch]] of entries.entries()) {
+    const [hi, lo] = [entries[index - 2], entries[index - 1]];
     if (hi?.[0] === epoch && lo?.[0] === epoch) bases.set(epoch, { hi: half(hi), lo: half(lo) });
-    entries.push([epoch, word]);
   }
   return toEpochIds(entries, bases);
 }

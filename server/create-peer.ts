@@ -1,11 +1,11 @@
 import { normalize } from 'node:path';
-import { pendingRestore } from '../backup/restore/restore-record.ts';
 import { ConfigFiles } from '../config/config-files.ts';
 import type { Config } from '../config/config-type.ts';
 import { isWitness } from '../config/read-witnesses.ts';
 import { pathFrom, withSlashes } from '../lib/file-path.ts';
 import { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
+import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type Recovery, recover } from '../storage/recovery/recovery.ts';
 import { openEpochs } from './history/open-epochs.ts';

@@ -3,6 +3,7 @@ import {
   formatEpochIds,
   NO_EPOCH_IDS,
   newEpochId,
+  parseEpochIds,
   RECOVERY_EPOCH_STEP,
   withEpochId,
 } from '../../election/history-origin.ts';
@@ -10,8 +11,9 @@ import { INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
+import { writeEpoch, writeEpochIds } from '../../storage/metadata/epoch-files.ts';
+import { readValue } from '../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../storage/ports.ts';
-import { writeEpoch, writeEpochIds } from '../../storage/recovery/epoch-files.ts';
 import { crc32Long, crc32View } from '../../storage/tree/crc32.ts';
 import { isExcluded } from '../../storage/tree/digest.ts';
 import { PersistedOffset, STAT_PERSISTED_BYTES } from '../../storage/tree/node-record.ts';
@@ -94,6 +96,15 @@ export type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {
   /** The last zxid before `epoch`; absent if the history continues no other one. */
   readonly base?: Zxid;
 };
+
+/**
+ * Returns the ids of a directory; none if they are invalid.
+ *
+ * @throws the disk's errors
+ */
+export async function readEpochIds(snapDir: string, disk: Disk): Promise<EpochIds> {
+  return parseEpochIds((await readValue(snapDir, 'epochIds', disk)) ?? '') ?? NO_EPOCH_IDS;
+}
 
 /** Writes the epoch files of a history that begins with `epoch`. */
 export async function writeNewEpochs(

@@ -1,4 +1,3 @@
-import { decodeText } from '../../lib/decode-text.ts';
 import { withoutSlash } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import { unlockDirectory } from '../../storage/disk/disk-promises.ts';
@@ -6,13 +5,10 @@ import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import { replaceFile, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { dataDirectories, zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../storage/files/newest-data.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
+import { readMyid, readValue } from '../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../storage/ports.ts';
-import { EPOCH_FILES, EPOCH_IDS_FILE } from '../../storage/recovery/epoch-files.ts';
 import { BackupError } from '../backup-error.ts';
-import { COMPLETE_RESTORE, PENDING_RESTORE, readRestoreRecord } from './restore-record.ts';
-
-/** A file in `dataDir` with only the request, as Helm chart 0.3.0 and `recordJoin` write it. */
-const REQUEST_FILE = 'restored-from';
 
 /** The server that a restore is for. */
 export type RestoreTarget = {
@@ -70,20 +66,27 @@ export async function withFreeTarget<T>(
 export async function wasRestored(dataDir: string, request: string, disk: Disk): Promise<boolean> {
   const { snapDir } = dataDirectories({ dataDir, dataLogDir: dataDir });
   const names = (await list(snapDir, disk))?.filter((name) => name !== 'lost+found') ?? [];
-  const pending = [PENDING_RESTORE, temporaryPath(PENDING_RESTORE)];
+  const pending = [METADATA.snapDir.pendingRestore, temporaryPath(METADATA.snapDir.pendingRestore)];
   if (names.length === 0 || pending.some((name) => names.includes(name))) return false;
-  const record = await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk);
+  const record = await readValue(snapDir, 'completeRestore', disk);
   if (record !== null)
     return record.request === request && (await newestZxidIn(dataDir, disk)) !== null;
   // A member that has joined can be stopped before it has any snapshot.
-  const bytes = await readSmallFile(disk, `${dataDir}/${REQUEST_FILE}`);
+  const bytes = await readSmallFile(disk, `${dataDir}/${METADATA.dataDir.restoredFrom}`);
   return bytes !== null && withoutSlash(bytes.toString().trim()) === request;
 }
 
-/** Records for `wasRestored` that a member gets the result of a request from its ensemble. */
+/**
+ * Records for `wasRestored` that a member gets the result of a request from its ensemble, in the
+ * file that Helm chart 0.3.0 also writes.
+ */
 export async function recordJoin(dataDir: string, request: string, disk: Disk): Promise<void> {
   await disk.makeDirectory(dataDir);
-  await replaceFile(disk, `${dataDir}/${REQUEST_FILE}`, Buffer.from(`${request}\n`));
+  await replaceFile(
+    disk,
+    `${dataDir}/${METADATA.dataDir.restoredFrom}`,
+    Buffer.from(`${request}\n`),
+  );
 }
 
 /** Refuses a `version-2` in place of its parent, where no server would find the result. */
@@ -97,9 +100,10 @@ async function checkPlace(dir: string, disk: Disk): Promise<void> {
 async function examine(target: RestoreTarget, disk: Disk): Promise<FreeTarget> {
   const { dataDir } = target;
   const { snapDir, logDir } = dataDirectories(target);
-  const record = `${snapDir}/${PENDING_RESTORE}`;
-  const pending = await readRestoreRecord(record, disk);
-  const written = pending === null ? [] : [pending.snapshot, EPOCH_IDS_FILE, ...EPOCH_FILES];
+  const record = `${snapDir}/${METADATA.snapDir.pendingRestore}`;
+  const pending = await readValue(snapDir, 'pendingRestore', disk);
+  const { epochIds, acceptedEpoch, currentEpoch } = METADATA.snapDir;
+  const written = pending === null ? [] : [pending.snapshot, epochIds, acceptedEpoch, currentEpoch];
   const own = written.map((name) => `${snapDir}/${name}`).flatMap((it) => [it, temporaryPath(it)]);
   const leftovers: string[] = [];
   const used = new Map<string, string>();
@@ -118,8 +122,7 @@ async function examine(target: RestoreTarget, disk: Disk): Promise<FreeTarget> {
       `it has data (${[...used.values()].join(', ')}); name a new directory, or keep its server stopped, move the data away (${moves.join(' && ')}), also in any other dataLogDir, and run the command again`,
     );
   }
-  const bytes = await readSmallFile(disk, `${dataDir}/myid`);
-  const myid = (bytes === null ? '' : decodeText(bytes).text.trim()) || null;
+  const myid = (await readMyid(dataDir, disk))?.trim() || null;
   // An interrupted restore may have written the id itself.
   if (pending === null && myid !== null && target.myid !== null && Number(myid) !== target.myid) {
     throw refusal(

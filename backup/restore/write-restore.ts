@@ -1,13 +1,14 @@
 import type { Database } from '../../storage/database.ts';
 import { replaceFile } from '../../storage/disk/replace-file.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
+import { type Epochs, writeEpoch } from '../../storage/metadata/epoch-files.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
+import { formatRestoreRecord } from '../../storage/metadata/restore-record.ts';
 import type { Disk } from '../../storage/ports.ts';
-import { type Epochs, writeEpoch } from '../../storage/recovery/epoch-files.ts';
 import type { SnapshotFile } from '../../storage/snapshot/snapshot-file.ts';
 import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { type WritePorts, writeCheckedSnapshot } from './checked-snapshot.ts';
 import { beginNewHistory, branchEpochOf, type NewHistory, writeNewEpochs } from './new-history.ts';
-import { COMPLETE_RESTORE, formatRestoreRecord, PENDING_RESTORE } from './restore-record.ts';
 import { type RestoreTarget, withFreeTarget } from './restore-target.ts';
 
 export type RestoreOptions = RestoreTarget & {
@@ -64,7 +65,7 @@ export async function writeRestore(
   return withFreeTarget(options, disk, async (free) => {
     // Only the previous record shows that these files are leftovers.
     for (const path of free.leftovers) await disk.remove(path);
-    await replaceFile(disk, `${dir}/${PENDING_RESTORE}`, record);
+    await replaceFile(disk, `${dir}/${METADATA.snapDir.pendingRestore}`, record);
     const ownId = options.myid === null ? free.myid : `${options.myid}\n`;
     const myid = ownId ?? options.originalMyid;
     const copied = myid === ownId ? [] : ['myid'];
@@ -77,7 +78,10 @@ export async function writeRestore(
       await writeNewEpochs(dir, { ...history, earlier: [branchEpochOf(history.epoch)] }, disk);
     if (wanted.kind === 'exact')
       copied.push(...(await copyEpochs(dir, wanted.epochs, zxid.hi, disk)));
-    await disk.rename(`${dir}/${PENDING_RESTORE}`, `${dir}/${COMPLETE_RESTORE}`);
+    await disk.rename(
+      `${dir}/${METADATA.snapDir.pendingRestore}`,
+      `${dir}/${METADATA.snapDir.completeRestore}`,
+    );
     return { file, history, myid: myid?.trim() ?? null, copied };
   });
 }

@@ -1,8 +1,6 @@
-import { epochIdsUpTo, NO_EPOCH_IDS, parseEpochIds } from '../../election/history-origin.ts';
-import { decodeText } from '../../lib/decode-text.ts';
+import { epochIdsUpTo } from '../../election/history-origin.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import {
   checkpointDirectory,
   type DataDirectories,
@@ -10,8 +8,9 @@ import {
   findDataFiles,
   type ZxidFile,
 } from '../../storage/files/data-directories.ts';
+import { readEpochs, readMyid, readValue } from '../../storage/metadata/replica-metadata.ts';
+import { pendingRestore } from '../../storage/metadata/restore-record.ts';
 import type { CheckpointStore, ReadableFile } from '../../storage/ports.ts';
-import { readEpochIds, readEpochs } from '../../storage/recovery/epoch-files.ts';
 import { type LoadPorts, loadDatabase } from '../../storage/recovery/load-database.ts';
 import {
   loadCandidate,
@@ -23,7 +22,7 @@ import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
 import { recordBackup } from '../backup-reports.ts';
 import type { BackupReport, ServerFiles, ServerSurvey, SourceServer } from '../ports.ts';
-import { COMPLETE_RESTORE, pendingRestore, readRestoreRecord } from '../restore/restore-record.ts';
+import { readEpochIds } from '../restore/new-history.ts';
 import { MemorySnapshot } from './memory-snapshot.ts';
 
 export type DirectoryOptions = {
@@ -106,8 +105,8 @@ class DirectoryFiles implements ServerFiles {
     const { snapDir } = this.#directories;
     // A member writes its current epoch after that epoch's history, so the files are not older.
     const epochs = await readEpochs(snapDir, disk);
-    const ids = parseEpochIds(await readEpochIds(snapDir, disk)) ?? NO_EPOCH_IDS;
-    const myid = await readSmallFile(disk, `${dataDir}/myid`);
+    const ids = await readEpochIds(snapDir, disk);
+    const myid = await readMyid(dataDir, disk);
     // The logs must have the txns of the snapshots, so they are listed later.
     const { snapshots } = await findDataFiles(this.#directories, disk);
     const later = await findDataFiles(this.#directories, disk);
@@ -124,7 +123,7 @@ class DirectoryFiles implements ServerFiles {
       committed: null,
       epochs,
       epochIds: epochIdsUpTo(ids, epochs.current ?? -1),
-      directory: { dataDir, dataLogDir, myid: myid === null ? null : decodeText(myid).text },
+      directory: { dataDir, dataLogDir, myid },
     };
   }
 
@@ -203,7 +202,7 @@ class DirectoryFiles implements ServerFiles {
     const { snapDir } = this.#directories;
     if ((await pendingRestore(snapDir, disk)) === null) {
       if (unusedEpoch === null) return;
-      const record = await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk);
+      const record = await readValue(snapDir, 'completeRestore', disk);
       if (record?.history == null || unusedEpoch > record.history.epoch) return;
     }
     throw new BackupError(

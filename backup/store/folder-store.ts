@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { decodeText } from '../../lib/decode-text.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { removeIfThere, unlockDirectory } from '../../storage/disk/disk-promises.ts';
@@ -7,8 +6,8 @@ import { firstBytes, writeNewFile } from '../../storage/disk/new-file.ts';
 import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
+import { readEpochs, readMyid } from '../../storage/metadata/replica-metadata.ts';
 import type { Chunks, Disk, ReadableFile } from '../../storage/ports.ts';
-import { readEpochs } from '../../storage/recovery/epoch-files.ts';
 import { BackupError } from '../backup-error.ts';
 import type { ListedObject, Versioned } from '../ports.ts';
 import { Checksum } from './checksum.ts';
@@ -82,9 +81,9 @@ export class FolderStore implements BackupStore {
   }
 
   async migrate(manifest: BackupManifest): Promise<BackupManifest> {
-    const myid = await readSmallFile(this.#disk, `${this.name}/myid`);
+    const myid = await readMyid(this.name, this.#disk);
     const epochs = await readEpochs(this.version, this.#disk);
-    return { ...manifest, epochs, myid: myid === null ? null : decodeText(myid).text };
+    return { ...manifest, epochs, myid };
   }
 
   async open(): Promise<void> {

@@ -3,7 +3,7 @@ import { type EpochIds, NO_EPOCH_IDS } from '../../election/history-origin.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import type { Epochs } from '../../storage/recovery/epoch-files.ts';
+import type { Epochs } from '../../storage/metadata/epoch-files.ts';
 
 /** Name of the record that describes a backup. A file is part of the backup only through it. */
 export const MANIFEST_NAME = 'okapi-backup.json';

@@ -9,8 +9,9 @@ import {
   writeBytes,
 } from '../../storage/disk/disk-promises.ts';
 import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
+import { encodeCommitRecord } from '../../storage/metadata/commit-record.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import type { Disk, WritableFile } from '../../storage/ports.ts';
-import { COMMIT_FILES, encodeCommitRecord } from '../../storage/recovery/commit-record.ts';
 import type { Clock } from '../ports.ts';
 
 type CurrentEpoch = { readonly current: number; readonly ids: EpochIds };
@@ -48,7 +49,7 @@ export class CommitMark {
     epochs: CurrentEpoch,
     ports: MarkPorts,
   ) {
-    this.#path = `${start.snapDir}/${COMMIT_FILES.member}`;
+    this.#path = `${start.snapDir}/${METADATA.snapDir.committed}`;
     this.#zxid = start.zxid;
     this.#epochs = epochs;
     this.#ports = ports;

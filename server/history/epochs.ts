@@ -10,14 +10,14 @@ import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { temporaryCause } from '../../storage/disk/disk-full.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
-import type { Disk } from '../../storage/ports.ts';
 import {
   type EpochFile,
   type StartEpochs,
   writeEpoch,
   writeEpochIds,
   writeSpareEpoch,
-} from '../../storage/recovery/epoch-files.ts';
+} from '../../storage/metadata/epoch-files.ts';
+import type { Disk } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
 import { CommitMark } from './commit-mark.ts';
 

@@ -3,7 +3,8 @@ import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { Database } from '../../storage/database.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { newReplacedFolder } from '../../storage/files/replaced-folder.ts';
-import type { StartEpochs } from '../../storage/recovery/epoch-files.ts';
+import type { StartEpochs } from '../../storage/metadata/epoch-files.ts';
+import { readValue } from '../../storage/metadata/replica-metadata.ts';
 import type { Recovery } from '../../storage/recovery/recovery.ts';
 import {
   type ReplaceHistoryPorts,
@@ -11,7 +12,7 @@ import {
 } from '../../storage/recovery/replace-history.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import type { EpochsPorts } from './epochs.ts';
-import { readWitnessPosition, WitnessPosition } from './witness-position.ts';
+import { WitnessPosition } from './witness-position.ts';
 
 export type WitnessStart = {
   readonly config: Config;
@@ -37,7 +38,7 @@ export async function openWitness(
   const directories = dataDirectories(config);
   const { snapDir } = directories;
   const { lastZxid, database } = recovery;
-  const stored = await readWitnessPosition(snapDir, ports.disk);
+  const stored = await readValue(snapDir, 'witness', ports.disk);
   const first = stored ?? { epoch: epochs.current, zxid: lastZxid };
   const position = await WitnessPosition.open(snapDir, first, ports);
   if (compareInt64(lastZxid, INT64_ZERO) <= 0 && !database.hasZnodes) return { position, database };

@@ -1,13 +1,4 @@
-import { crc32 } from 'node:zlib';
-import { compareHistories } from '../../election/vote/vote.ts';
-import {
-  compareInt64,
-  INT64_ZERO,
-  int64FromHex,
-  int64FromNumber,
-  int64ToHex,
-} from '../../protocol/int64.ts';
-import type { Zxid } from '../../protocol/zxid.ts';
+import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import {
   closeFile,
   createFile,
@@ -15,23 +6,21 @@ import {
   syncDirectoryOf,
   writeBytes,
 } from '../../storage/disk/disk-promises.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
+import {
+  BLOCK_BYTES,
+  BLOCK_COUNT,
+  blockOf,
+  comparePositions,
+  findWitnessFiles,
+} from '../../storage/metadata/witness-files.ts';
 import type { Disk, WritableFile } from '../../storage/ports.ts';
 import type { HistoryPosition } from '../admin/server-status.ts';
 import type { EpochsPorts } from './epochs.ts';
 
-/** The position is written to two blocks in turn, so that a power failure damages only one. */
-const BLOCK_BYTES = 4096;
-const BLOCK_COUNT = 2;
-const FILE_NAME = /^witness\.(\d{1,9})$/;
 const CANNOT_STORE =
   'cannot store what this witness acknowledges yet: the disk is full, or too many files are open';
-
-/** No position can be read from the files of a witness. */
-export class WitnessFileError extends Error {
-  override readonly name: string = 'WitnessFileError';
-}
 
 /**
  * Position of a witness, on disk. A witness writes nothing else while it follows a leader: one
@@ -70,8 +59,8 @@ export class WitnessPosition {
     ports: EpochsPorts,
   ): Promise<WitnessPosition> {
     const { disk } = ports;
-    const earlier = await findFiles(snapDir, disk);
-    const path = `${snapDir}/witness.${Math.max(0, ...earlier.keys()) + 1}`;
+    const earlier = await findWitnessFiles(snapDir, disk);
+    const path = `${snapDir}/${METADATA.snapDir.witness}${Math.max(0, ...earlier.keys()) + 1}`;
     const file = await retryWhileDiskFull(
       () => createPositionFile(path, position, disk),
       ports.clock,
@@ -166,81 +155,4 @@ async function createPositionFile(
     await closeFile(file).catch(() => {});
     throw error;
   }
-}
-
-/**
- * Returns the position in the files of a witness; null if there is none.
- *
- * @param snapDir the `version-2` directory of the snapshots
- * @throws WitnessFileError; the disk's errors
- */
-export async function readWitnessPosition(
-  snapDir: string,
-  disk: Pick<Disk, 'listDirectory' | 'openForReading'>,
-): Promise<HistoryPosition | null> {
-  const files = await findFiles(snapDir, disk);
-  let last: HistoryPosition | null = null;
-  let damaged: string | null = null;
-  for (const path of files.values()) {
-    const bytes = (await readSmallFile(disk, path, BLOCK_COUNT * BLOCK_BYTES)) ?? Buffer.alloc(0);
-    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
-      const [line, ...rest] = bytes.toString('latin1', at, at + BLOCK_BYTES).split('\n', 2);
-      const position = parseLine(line ?? '');
-      if (position !== null && (last === null || comparePositions(position, last) > 0)) {
-        last = position;
-      }
-      // A file whose first write was interrupted has no complete line, and an earlier file remains.
-      if (position === null && rest.length > 0) damaged = path;
-    }
-  }
-  if (last !== null || damaged === null) return last;
-  throw new WitnessFileError(
-    `${damaged} is damaged, and with it what this witness has acknowledged; if all other servers are running and have a leader, remove the directory ${snapDir} and restart this one`,
-  );
-}
-
-/** Returns whether a file in the `version-2` directory contains the position of a witness. */
-export function isWitnessFile(name: string): boolean {
-  return FILE_NAME.test(name);
-}
-
-/** Returns the paths of the files, by number. */
-async function findFiles(
-  snapDir: string,
-  disk: Pick<Disk, 'listDirectory'>,
-): Promise<ReadonlyMap<number, string>> {
-  const files = new Map<number, string>();
-  for (const { name } of (await disk.listDirectory(snapDir)) ?? []) {
-    const number = FILE_NAME.exec(name)?.[1];
-    if (number !== undefined) files.set(Number(number), `${snapDir}/${name}`);
-  }
-  return files;
-}
-
-function comparePositions(a: HistoryPosition, b: HistoryPosition): number {
-  return compareHistories(historyOf(a), historyOf(b));
-}
-
-function historyOf({ epoch, zxid }: HistoryPosition): { peerEpoch: Zxid; zxid: Zxid } {
-  return { peerEpoch: int64FromNumber(epoch), zxid };
-}
-
-/** Encodes `epoch zxid checksum`, the first two for people, in a block of its own. */
-function blockOf({ epoch, zxid }: HistoryPosition): Buffer {
-  const text = `${epoch} 0x${int64ToHex(zxid)}`;
-  const block = Buffer.alloc(BLOCK_BYTES);
-  block.write(`${text} ${checksumOf(text)}\n`);
-  return block;
-}
-
-function parseLine(line: string): HistoryPosition | null {
-  const [, text, epoch, hex, checksum] =
-    /^((\d{1,10}) 0x([0-9a-f]{1,16})) ([0-9a-f]{8})$/.exec(line) ?? [];
-  if (text === undefined || checksumOf(text) !== checksum) return null;
-  const zxid = int64FromHex(hex ?? '');
-  return zxid === undefined ? null : { epoch: Number(epoch), zxid };
-}
-
-function checksumOf(text: string): string {
-  return crc32(text).toString(16).padStart(8, '0');
 }

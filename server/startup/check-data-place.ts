@@ -4,6 +4,7 @@ import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../storage/files/log-file-name.ts';
 import { namesIn, newestZxidIn } from '../../storage/files/newest-data.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 
@@ -23,7 +24,7 @@ export async function checkDataPlace(
   const { dataDir, dataLogDir, config } = subject;
   const { disk } = ports;
   const inLogDir = await namesIn(dataLogDir, disk);
-  if (inLogDir.includes('initialize')) return [];
+  if (inLogDir.includes(METADATA.dataLogDir.initialize)) return [];
   const newest = await newestZxidIn(dataDir, disk);
   if (newest !== null) {
     const elsewhere = await logsNearby(subject, ports);

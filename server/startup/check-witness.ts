@@ -1,7 +1,7 @@
 import { isWitness } from '../../config/read-witnesses.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { namesIn } from '../../storage/files/newest-data.ts';
-import { isWitnessFile } from '../history/witness-position.ts';
+import { isWitnessFile } from '../../storage/metadata/witness-files.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 

@@ -6,17 +6,12 @@ import type { CheckpointMeta } from '../checkpoint/checkpoint-codec.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import type { LogReplay } from '../log/log-replay.ts';
 import { TXN_TIME_OFFSET } from '../log/txn-log-format.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import type { CheckpointStore } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { longAt } from '../txn/long-view.ts';
 import { UnsupportedTxnError } from '../txn/txn-codec.ts';
 import { TxnScanner } from '../txn/txn-scanner.ts';
-
-/**
- * A file beside the checkpoint with which the operator confirms, for one start, that the logs are
- * lost. The files alone do not distinguish that from a restore of older ones.
- */
-export const USE_CHECKPOINT_FILE = 'use-checkpoint';
 
 /**
  * Checks that the log continues from the checkpoint: it contains the checkpoint's last transaction,
@@ -27,7 +22,8 @@ export const USE_CHECKPOINT_FILE = 'use-checkpoint';
  * If there is a snapshot of the same zxid, no log before it is needed, because a learner receives
  * its history as a snapshot. The next transaction may then be of a later epoch.
  *
- * @param isTrusted whether there is a USE_CHECKPOINT_FILE.
+ * @param isTrusted whether the operator has confirmed with the file `use-checkpoint` that the logs
+ *   are lost. The files alone do not distinguish that from a restore of older ones.
  * @param hasSnapshot whether the newest snapshot has the checkpoint's zxid.
  * @throws RecoveryError CHECKPOINT_MISMATCH
  */
@@ -57,7 +53,7 @@ export function checkContinuity(
   throw checkpointMismatch(
     store,
     `the checkpoint ends at zxid ${zxidToString(zxid)}, but the logs in ${logDir} ${end}: files are missing`,
-    `restore the newest log files; if they are lost, and all writes after the checkpoint with them, create the file ${snapDir}/${USE_CHECKPOINT_FILE}`,
+    `restore the newest log files; if they are lost, and all writes after the checkpoint with them, create the file ${snapDir}/${METADATA.snapDir.useCheckpoint}`,
   );
 }
 

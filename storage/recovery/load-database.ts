@@ -6,16 +6,12 @@ import type { Database } from '../database.ts';
 import { type DataDirectories, type DataFiles, findDataFiles } from '../files/data-directories.ts';
 import { namesIn } from '../files/newest-data.ts';
 import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { findUnresolvedAcl } from '../snapshot/snapshot-loader.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
-import {
-  checkContinuity,
-  checkpointMismatch,
-  compareLastTxn,
-  USE_CHECKPOINT_FILE,
-} from './checkpoint-continuity.ts';
+import { checkContinuity, checkpointMismatch, compareLastTxn } from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
 import { findLaterNode } from './node-ahead.ts';
 import { hasOtherState } from './same-state.ts';
@@ -159,7 +155,7 @@ async function loadFrom(
   replayer.end();
   if (start.kind === 'checkpoint') {
     const isTrusted = (await namesIn(directories.snapDir, ports.disk)).includes(
-      USE_CHECKPOINT_FILE,
+      METADATA.snapDir.useCheckpoint,
     );
     // Only the newest snapshot is certain to have what removed logs had: no digest shows sessions.
     const hasSnapshot = files.snapshots.slice(-1).some(({ zxid }) => equalInt64(zxid, start.zxid));

@@ -13,6 +13,7 @@ import {
 import { logFileName } from '../files/log-file-name.ts';
 import { namesIn } from '../files/newest-data.ts';
 import type { TornTail } from '../log/log-replay.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import {
   type CheckpointStore,
   type Disk,
@@ -25,7 +26,6 @@ import { RecoveryError } from '../recovery-error.ts';
 import { writeSnapshotFile } from '../snapshot/snapshot-file.ts';
 import type { CompressionPorts } from '../snapshot/snapshot-stream.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
-import { USE_CHECKPOINT_FILE } from './checkpoint-continuity.ts';
 import { type LoadedDatabase, loadDatabase } from './load-database.ts';
 import { completeReplacement } from './replace-history.ts';
 import { setAside } from './set-aside.ts';
@@ -105,11 +105,6 @@ export type Recovery = {
   readonly digestMismatchCount: number;
   readonly elapsedMs: number;
 };
-
-/**
- * A file `initialize` beside `version-2` of the logs confirms that the database should be empty.
- */
-const INITIALIZE_FILE = 'initialize';
 
 /**
  * Loads the database from disk, and prepares the logs so that a new file can follow: see
@@ -232,20 +227,21 @@ async function adoptCheckpoint(
   ports: RecoveryPorts,
 ): Promise<void> {
   const { disk, log } = ports;
-  if (!(await namesIn(snapDir, disk)).includes(USE_CHECKPOINT_FILE)) return;
+  if (!(await namesIn(snapDir, disk)).includes(METADATA.snapDir.useCheckpoint)) return;
   // Transactions after the checkpoint need not be committed, and show that no log is missing.
   if (start.kind === 'checkpoint' && equalInt64(start.zxid, database.lastTxnZxid)) {
     const options = { dir: snapDir, compression: 'none', namesLastZxid: false } as const;
     const { path } = await writeSnapshotFile(database, options, ports);
     log.warn({ snapshot: path }, 'using the checkpoint as requested; any later writes are lost');
   }
-  await disk.remove(`${snapDir}/${USE_CHECKPOINT_FILE}`);
+  await disk.remove(`${snapDir}/${METADATA.snapDir.useCheckpoint}`);
 }
 
 /** Removes the file `initialize`, so that it is used only once. Returns whether it existed. */
 async function removeInitialize(options: RecoveryOptions, disk: Disk): Promise<boolean> {
   const entries = await disk.listDirectory(options.dataLogDir);
-  if (entries?.some((entry) => entry.name === INITIALIZE_FILE) !== true) return false;
-  await disk.remove(`${options.dataLogDir}/${INITIALIZE_FILE}`);
+  if (entries?.some((entry) => entry.name === METADATA.dataLogDir.initialize) !== true)
+    return false;
+  await disk.remove(`${options.dataLogDir}/${METADATA.dataLogDir.initialize}`);
   return true;
 }

@@ -14,6 +14,7 @@ import {
   replacedFolder,
   restoreCommand,
 } from '../files/replaced-folder.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
 import {
   type SnapshotFileOptions,
@@ -50,7 +51,7 @@ export type ReplaceHistoryPorts = SnapshotFilePorts &
  * File that records which files are being replaced. It exists only during the replacement. Apache's
  * server ignores it.
  */
-const PLAN_FILE = 'replaced-by';
+const PLAN_FILE = METADATA.snapDir.replacedBy;
 /** Directory of the new snapshot until it is moved into place. */
 const STAGE = 'new.history';
 

@@ -5,6 +5,7 @@ import { compareInt64, INT64_ZERO, int64FromHex, int64ToHex } from '../../protoc
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, LogClock } from '../ports.ts';
 
 /**
@@ -24,7 +25,7 @@ import type { Disk, LogClock } from '../ports.ts';
  * must first place its hold and then list the files. If one of them is gone (ENOENT), it must list
  * them again.
  */
-const HOLD_PREFIX = 'hold.';
+const HOLD_PREFIX = METADATA.snapDir.hold;
 /** Default and maximum time for which a hold is valid, in ms. */
 export const DEFAULT_HOLD_MS: number = 10 * 60_000;
 export const MAX_HOLD_MS: number = 24 * 3_600_000;

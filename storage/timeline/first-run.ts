@@ -4,11 +4,13 @@
  *
  *     ["okapi-first-run",1,zxid,wallMs]
  */
+
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
+import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk } from '../ports.ts';
 import { authorsDirectory, findAuthorFiles } from './authors.ts';
 import { previousZxid } from './old-values.ts';
@@ -32,7 +34,7 @@ export async function recordFirstRun(
   present: FirstRun,
   { disk, log }: { readonly disk: Disk; readonly log: Log },
 ): Promise<FirstRun> {
-  const file = `${snapDir}/first-run`;
+  const file = `${snapDir}/${METADATA.snapDir.firstRun}`;
   try {
     const stored = (await readSmallFile(disk, file, MAX_BYTES))?.toString();
     const known = stored === undefined ? await ofAuthors(snapDir, present, disk) : parse(stored);

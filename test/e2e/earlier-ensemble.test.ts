@@ -1,4 +1,5 @@
 /** An ensemble continues with all files that an earlier version of Okapi has left. */
+
 import assert from 'node:assert/strict';
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,8 +7,8 @@ import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { decodeRecord } from '../../failover/lease/lease-record.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
-import { readWitnessPosition } from '../../server/history/witness-position.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
+import { readValue } from '../../storage/metadata/replica-metadata.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -46,7 +47,7 @@ for (const { version, directory, states } of ENSEMBLES) {
     const snapDir = (root: string, sid: number) => path.join(root, `${sid}/data/version-2`);
 
     // The witness knows of writes that only server 1 has.
-    const position = await readWitnessPosition(snapDir(temp.path, 3), new FileDisk());
+    const position = await readValue(snapDir(temp.path, 3), 'witness', new FileDisk());
     const logs = (await readdir(snapDir(directory, 1))).filter((name) => name.startsWith('log.'));
     const lastLog = Math.max(...logs.map((name) => Number.parseInt(name.slice(4), 16)));
     assert(position !== null && position.zxid.hi * 2 ** 32 + position.zxid.lo >= lastLog);

@@ -1,6 +1,7 @@
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
 import {
   beginNewHistory,
+  readEpochIds,
   tokenWarningOf,
   writeNewEpochs,
 } from '../../../backup/restore/new-history.ts';
@@ -12,17 +13,16 @@ import {
   formatStoredMembers,
   membersFileOf,
 } from '../../../config/stored-members.ts';
-import { newEpochId, parseEpochIds } from '../../../election/history-origin.ts';
+import { newEpochId } from '../../../election/history-origin.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';
 import { compactUtcTime } from '../../../lib/utc-time.ts';
-import { PENDING_RECOVERY } from '../../../server/startup/check-recovery.ts';
 import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../../storage/disk/read-small-file.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { readEpochIds } from '../../../storage/recovery/epoch-files.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { DataSource } from '../../files/data-source.ts';
@@ -66,7 +66,6 @@ export type KeptFiles = {
   readonly directories: readonly string[];
 };
 
-const UNFINISHED = 'recovery.new';
 const PLAN_FILE = 'plan';
 const PLAN = objectOf<Recovery>({
   suffix: TEXT,
@@ -88,7 +87,7 @@ export async function prepareRecovery(
 ): Promise<Recovery> {
   const { disk } = ports;
   const { dataDir } = ensemble.target;
-  const work = `${dataDir}/${UNFINISHED}`;
+  const work = `${dataDir}/${METADATA.dataDir.unfinishedRecovery}`;
   await removeFolder(work, disk);
   let recovery: Recovery;
   try {
@@ -100,7 +99,7 @@ export async function prepareRecovery(
     await removeFolder(work, disk).catch(() => {});
     throw error;
   }
-  await disk.rename(work, `${dataDir}/${PENDING_RECOVERY}`);
+  await disk.rename(work, `${dataDir}/${METADATA.dataDir.pendingRecovery}`);
   return recovery;
 }
 
@@ -124,8 +123,8 @@ async function writeState(
   // Two recoveries form two ensembles, even from the same state.
   const id = newEpochId(ports.hashSeed / 0x1_0000_0000);
   // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
-  const ids = parseEpochIds(await readEpochIds(dataDirectoriesOf(source).snapDir, disk));
-  await writeNewEpochs(dir, { epoch, id, earlier: [...(ids?.keys() ?? [])] }, disk);
+  const ids = await readEpochIds(dataDirectoriesOf(source).snapDir, disk);
+  await writeNewEpochs(dir, { epoch, id, earlier: [...ids.keys()] }, disk);
   // The line replaces `clientPortAddress`, so it must not open the port on all addresses.
   const host = own.client?.host ?? target.config?.clientPortAddress ?? null;
   const client = own.client === null ? null : { ...own.client, host };
@@ -152,7 +151,7 @@ async function writeState(
  * @throws CommandError if its plan cannot be read
  */
 export async function pendingRecovery(dataDir: string, ports: DiskPorts): Promise<Recovery | null> {
-  const folder = `${dataDir}/${PENDING_RECOVERY}`;
+  const folder = `${dataDir}/${METADATA.dataDir.pendingRecovery}`;
   if ((await ports.disk.listDirectory(folder)) === null) return null;
   const plan = parseShaped((await ports.readText(`${folder}/${PLAN_FILE}`))?.text ?? '', PLAN);
   if (plan !== null) return plan;
@@ -175,7 +174,7 @@ export async function completeRecovery(
   { disk }: DiskPorts,
 ): Promise<{ readonly kept: KeptFiles; readonly configProblem: string | null }> {
   const { dataDir, dataLogDir } = target;
-  const pending = `${dataDir}/${PENDING_RECOVERY}`;
+  const pending = `${dataDir}/${METADATA.dataDir.pendingRecovery}`;
   const places = [...new Set([dataLogDir, dataDir])];
   if (await has(pending, 'version-2', disk)) {
     for (const dir of places) await moveAside(dir, recovery.suffix, disk);
@@ -199,7 +198,7 @@ export async function completeRecovery(
     );
   }
   const hasCopy = (await readSmallFile(disk, keptFile, 1)) !== null;
-  const work = `${dataDir}/${UNFINISHED}`;
+  const work = `${dataDir}/${METADATA.dataDir.unfinishedRecovery}`;
   await disk.rename(pending, work);
   await removeFolder(work, disk);
   return { kept: { configFile: hasCopy ? keptFile : null, directories }, configProblem };

@@ -1,16 +1,16 @@
+import { readEpochIds } from '../../../backup/restore/new-history.ts';
 import {
   conflictingEpoch,
   epochIdsUpTo,
   type HistoryOrigin,
   isAcrossRecovery,
-  NO_EPOCH_IDS,
-  parseEpochIds,
 } from '../../../election/history-origin.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { configIn } from '../../../server/role/membership.ts';
-import { readEpochIds, readEpochs, startEpochs } from '../../../storage/recovery/epoch-files.ts';
+import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
+import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import { loggedFacts } from '../../files/backup/restore-point.ts';
@@ -217,7 +217,7 @@ async function localIn(
   const { lastProcessedZxid: zxid, hasZnodes } = database;
   const { snapDir } = dataDirectoriesOf(source);
   const { current, accepted } = startEpochs(await readEpochs(snapDir, ports.disk), zxid);
-  const ids = parseEpochIds(await readEpochIds(snapDir, ports.disk)) ?? NO_EPOCH_IDS;
+  const ids = await readEpochIds(snapDir, ports.disk);
   const ensemble = source.config?.ensemble ?? null;
   const logged = withChanges ? configIn(database.tree) : null;
   return {

@@ -1,6 +1,7 @@
 import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import type { SrvrAnswer } from '../../../survey/srvr-answer.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
@@ -76,7 +77,7 @@ async function examineInitialize(
   diagnosis: Diagnosis,
 ): Promise<void> {
   const names = await namesIn(dataLogDir, ports);
-  if (names?.includes('initialize') !== true) return;
+  if (names?.includes(METADATA.dataLogDir.initialize) !== true) return;
   const what = `${dataLogDir}/initialize allows a start with an empty database; the next start removes it`;
   diagnosis.note({ topic: 'files', what, remedy: null });
 }

@@ -1,5 +1,6 @@
 import { toPlural } from '../../../lib/text/quantities.ts';
-import { EpochFileError, type Epochs, readEpochs } from '../../../storage/recovery/epoch-files.ts';
+import { EpochFileError, type Epochs } from '../../../storage/metadata/epoch-files.ts';
+import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { hexText } from '../../output/value-text.ts';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
-import { EPOCH_FILES } from '../../../storage/recovery/epoch-files.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
@@ -68,9 +68,12 @@ async function copySmallFiles(
   ports: DiskPorts,
 ): Promise<readonly string[]> {
   const { snapDir } = dataDirectoriesOf(source);
+  const { acceptedEpoch, currentEpoch } = METADATA.snapDir;
   const files: readonly (readonly [from: string, name: string])[] = [
     [`${source.dataDir}/myid`, 'myid'],
-    ...EPOCH_FILES.map((name) => [`${snapDir}/${name}`, `version-2/${name}`] as const),
+    ...[acceptedEpoch, currentEpoch].map(
+      (name) => [`${snapDir}/${name}`, `version-2/${name}`] as const,
+    ),
   ];
   const copied: string[] = [];
   for (const [from, name] of files) {

@@ -1,9 +1,6 @@
 import { ErrorCode, isZkError, type OkapiClient } from '../../../client/index.ts';
 import { Permission } from '../../../protocol/permission.ts';
 
-/** File in the data directory that exists from the first start until {@link protectRoot} ends. */
-export const UNPROTECTED_MARK = 'root-unprotected';
-
 /** The znodes of every new ensemble. `/` is the last, because its ACL shows that all are done. */
 const PATHS: readonly string[] = ['/zookeeper/quota', '/zookeeper', '/'];
 

@@ -5,8 +5,9 @@ import type { Zxid } from '../../../protocol/zxid.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../../storage/files/newest-data.ts';
+import { writeEpoch } from '../../../storage/metadata/epoch-files.ts';
+import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { readEpochs, writeEpoch } from '../../../storage/recovery/epoch-files.ts';
 
 /**
  * Makes a server forget its members if the volume of its log is empty. Stored members say that a

@@ -6,6 +6,7 @@ import { JAAS_FILE } from '../../../../config/sasl/build-sasl.ts';
 import { exists } from '../../../../lib/io/exists.ts';
 import { ProcessMemory } from '../../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
+import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
@@ -23,7 +24,6 @@ import { containerAction, containerStartText } from '../container-start.ts';
 import { isUneditedDraft, toDraft } from '../draft-config.ts';
 import { heapMib } from '../heap-size.ts';
 import { isYes, readVariables, VariableError, type Variables } from '../image-variables.ts';
-import { UNPROTECTED_MARK } from '../protect-root.ts';
 import { giveTo, writeNewFile } from './container-files.ts';
 import { findContainer } from './find-container.ts';
 
@@ -115,7 +115,7 @@ async function writeFiles(configFile: string, plan: ContainerPlan): Promise<void
   const isFirst = newId !== null || (config !== null && !(await exists(`${dataDir}/version-2`)));
   // Before `myid` and the data, with which the next start is no longer the first.
   if (isFirst && plan.rootOwners.length > 0) {
-    await writeNewFile(`${dataDir}/${UNPROTECTED_MARK}`, '');
+    await writeNewFile(`${dataDir}/${METADATA.dataDir.rootUnprotected}`, '');
   }
   if (newId !== null) await writeNewFile(`${dataDir}/myid`, `${newId}\n`);
 }
@@ -156,7 +156,7 @@ async function startServer(
   // Health checks do without the server's modules. The other user may be unable to read them.
   const { runServer } = await import('../../server/io/run-server.ts');
   const { systemProperties, rootOwners, dataDirs, logLevel } = plan;
-  const mark = `${dataDirs[0]}/${UNPROTECTED_MARK}`;
+  const mark = `${dataDirs[0]}/${METADATA.dataDir.rootUnprotected}`;
   const isUnprotected = rootOwners.length > 0 && dataDirs.length > 0 && (await exists(mark));
   const prepare = isUnprotected
     ? (await import('./protect-znodes.ts')).protectZnodes(rootOwners, mark)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginNewHistory, epochsForAge } from '../../../../backup/restore/new-history.ts';
-import { pendingRestore, readRestoreRecord } from '../../../../backup/restore/restore-record.ts';
 import { isAcrossRecovery } from '../../../../election/history-origin.ts';
-import { readEpochs } from '../../../../storage/recovery/epoch-files.ts';
+import { readEpochs, readValue } from '../../../../storage/metadata/replica-metadata.ts';
+import { pendingRestore } from '../../../../storage/metadata/restore-record.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
 import { restoring, stateWith } from './restore-fixtures.ts';
@@ -83,11 +83,11 @@ test('the record and the first zxid are stable, and a damaged record is ignored'
   const text =
     '{"version":1,"request":"/backup","snapshot":"snapshot.30d40025fa368","history":{"epoch":200000,"backupMs":1700000000000}}';
   assert.equal(disk.contentOf(path)?.toString(), `${text}\n`);
-  assert.deepEqual(await readRestoreRecord(path, disk), JSON.parse(text));
+  assert.deepEqual(await readValue(DIR, 'completeRestore', disk), JSON.parse(text));
   const cut = Array.from({ length: 50 }, () => text.slice(0, random.below(text.length)));
   for (const other of [...cut, text.replace(':1,', ':2,'), text.replace('200000', '"x"')]) {
     disk.putFile(path, Buffer.from(other));
-    assert.equal(await readRestoreRecord(path, disk), null, other);
+    assert.equal(await readValue(DIR, 'completeRestore', disk), null, other);
   }
 });
 

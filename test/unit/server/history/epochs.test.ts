@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_EPOCH_IDS } from '../../../../election/history-origin.ts';
 import { Epochs } from '../../../../server/history/epochs.ts';
-import { readEpochs } from '../../../../storage/recovery/epoch-files.ts';
+import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';

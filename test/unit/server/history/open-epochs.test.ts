@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openEpochs } from '../../../../server/history/open-epochs.ts';
-import { readEpochIds } from '../../../../storage/recovery/epoch-files.ts';
+import { readValue } from '../../../../storage/metadata/replica-metadata.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { simConfig } from '../../../sim/in-process-server.ts';
 import { Random } from '../../../support/random.ts';
@@ -23,10 +23,12 @@ async function restored() {
 test('a standalone server skips epochs by the age of its backup, until its first txn', async () => {
   assert.equal(await (await restored()).start(0), 200_001);
   const { disk, start } = await restored();
-  const [, id] = /^199999:(\w+) 200000:\1$/.exec(await readEpochIds('/data/version-2', disk))!;
+  const [, id] = /^199999:(\w+) 200000:\1$/.exec(
+    (await readValue('/data/version-2', 'epochIds', disk)) ?? '',
+  )!;
   assert.equal(await start(60_000), 200_118);
   assert.equal(
-    await readEpochIds('/data/version-2', disk),
+    (await readValue('/data/version-2', 'epochIds', disk)) ?? '',
     `199999:80000000 200000:${id} 200118:80000000`,
   );
   assert.equal(await start(-60_000), 200_119, 'the clock was set back');

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HistoryPosition } from '../../../../server/admin/server-status.ts';
-import {
-  readWitnessPosition,
-  WitnessFileError,
-  WitnessPosition,
-} from '../../../../server/history/witness-position.ts';
+import { WitnessPosition } from '../../../../server/history/witness-position.ts';
+import { readValue } from '../../../../storage/metadata/replica-metadata.ts';
+import { WitnessFileError } from '../../../../storage/metadata/witness-files.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
@@ -47,7 +45,7 @@ test('WitnessPosition keeps what it has reported, wherever a power failure inter
         }
       }
       disk = disk.crash();
-      const stored = await disk.run(readWitnessPosition(DIR, disk));
+      const stored = await disk.run(readValue(DIR, 'witness', disk));
       assert.ok(stored !== null && stored.zxid.lo >= reported.zxid.lo, `seed ${seed}`);
     }
   }
@@ -67,7 +65,7 @@ test('WitnessPosition never goes back, and stores positions that arrive during a
 
 test('readWitnessPosition rejects a damaged file, because nothing else knows the position', async () => {
   const disk = await emptyDisk(1);
-  assert.equal(await disk.run(readWitnessPosition(DIR, disk)), null);
+  assert.equal(await disk.run(readValue(DIR, 'witness', disk)), null);
   disk.putFile(`${DIR}/witness.1`, Buffer.from('2 0x200000007 00000000\n'));
-  await assert.rejects(disk.run(readWitnessPosition(DIR, disk)), WitnessFileError);
+  await assert.rejects(disk.run(readValue(DIR, 'witness', disk)), WitnessFileError);
 });

@@ -2,6 +2,7 @@
  * Data of earlier versions of Okapi can be opened completely: data directories, single checkpoints,
  * and backups.
  */
+
 import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,7 +13,8 @@ import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
-import { readEpochs, startEpochs } from '../../../../storage/recovery/epoch-files.ts';
+import { startEpochs } from '../../../../storage/metadata/epoch-files.ts';
+import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { recordFirstRun } from '../../../../storage/timeline/first-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import {
   EpochFileError,
   type Epochs,
-  readEpochs,
   startEpochs,
   writeEpoch,
-} from '../../../../storage/recovery/epoch-files.ts';
+} from '../../../../storage/metadata/epoch-files.ts';
+import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
 import { DIR, zxid } from '../txn-log-fixtures.ts';

@@ -1,17 +1,14 @@
 import { INTEGER, nullable, objectOf, parseShaped, TEXT } from '../../lib/json-shape.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
-import { namesIn } from '../../storage/files/newest-data.ts';
-import type { Disk } from '../../storage/ports.ts';
-import { RecoveryError } from '../../storage/recovery-error.ts';
+import { namesIn } from '../files/newest-data.ts';
+import type { Disk } from '../ports.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import { METADATA } from './metadata-names.ts';
+import { optional, type Stored } from './stored.ts';
 
 /**
- * Names of the record in `version-2`. A restore writes it first, as `PENDING_RESTORE`, with which
- * no server starts, and renames it last.
+ * What a restore has written into a data directory. It writes the record first, as
+ * `restore.pending`, with which no server starts, and renames it last, to `restore.done`.
  */
-export const PENDING_RESTORE = 'restore.pending';
-export const COMPLETE_RESTORE = 'restore.done';
-
-/** What a restore has written into a data directory. */
 export type RestoreRecord = {
   readonly version: 1;
   /** The backup and the options that selected the state. */
@@ -33,17 +30,8 @@ export function formatRestoreRecord(record: RestoreRecord): Buffer {
   return Buffer.from(`${JSON.stringify(record)}\n`);
 }
 
-/**
- * Returns the record in a file; null if that is missing, damaged or of a later version.
- *
- * @throws the disk's errors
- */
-export async function readRestoreRecord(
-  path: string,
-  disk: Pick<Disk, 'openForReading'>,
-): Promise<RestoreRecord | null> {
-  const bytes = await readSmallFile(disk, path);
-  return bytes === null ? null : parseShaped(bytes.toString(), RECORD);
+export function decodeRestoreRecord(bytes: Buffer): Stored<RestoreRecord> {
+  return optional(parseShaped(bytes.toString(), RECORD));
 }
 
 /** Returns why no server may start if a restore into `snapDir` is not complete; else null. */
@@ -51,10 +39,10 @@ export async function pendingRestore(
   snapDir: string,
   disk: Pick<Disk, 'listDirectory'>,
 ): Promise<RecoveryError | null> {
-  if (!(await namesIn(snapDir, disk)).includes(PENDING_RESTORE)) return null;
+  if (!(await namesIn(snapDir, disk)).includes(METADATA.snapDir.pendingRestore)) return null;
   return new RecoveryError({
     code: 'PENDING_RESTORE',
-    file: `${snapDir}/${PENDING_RESTORE}`,
+    file: `${snapDir}/${METADATA.snapDir.pendingRestore}`,
     offset: null,
     problem: 'okapi restore has not completed',
     remedy: 'wait for it, or run it again if it was interrupted',

@@ -1,8 +1,9 @@
 import { decodeText } from '../../lib/decode-text.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import type { Disk } from '../ports.ts';
+import { METADATA } from './metadata-names.ts';
+import type { Stored } from './stored.ts';
 
 /**
  * The epochs that a member of an ensemble has recorded (`acceptedEpoch` and `currentEpoch` beside
@@ -12,39 +13,20 @@ import type { Disk } from '../ports.ts';
  */
 export type Epochs = { readonly accepted: number | null; readonly current: number | null };
 
-/** File names. Only servers write these files, so anything other than a number is damage. */
-export const EPOCH_FILES: readonly string[] = ['acceptedEpoch', 'currentEpoch'];
-
-/** Enough for a 64-bit number and a newline. */
-const MAX_BYTES = 32;
-
-/**
- * File beside the epochs that distinguishes the histories of different ensembles. Apache's server
- * does not use it.
- */
-export const EPOCH_IDS_FILE = 'epochIds';
-const MAX_IDS_BYTES = 64 * 1024;
-
 /** A file exists, but does not contain an epoch. */
 export class EpochFileError extends Error {
   override readonly name: string = 'EpochFileError';
 }
 
-/**
- * Reads the epochs.
- *
- * @param snapDir the `version-2` directory of the snapshots.
- * @throws EpochFileError; the disk's errors
- */
-export async function readEpochs(
-  snapDir: string,
-  disk: Pick<Disk, 'openForReading'>,
-): Promise<Epochs> {
-  const [accepted, current] = [
-    await readEpoch(`${snapDir}/acceptedEpoch`, disk),
-    await readEpoch(`${snapDir}/currentEpoch`, disk),
-  ];
-  return { accepted, current };
+/** Only servers write the epochs, so anything other than a number is damage. */
+export function decodeEpoch(bytes: Buffer, path: string): Stored<number> {
+  const { text } = decodeText(bytes);
+  const epoch = /^\s*(\d{1,10})\s*$/.exec(text)?.[1];
+  if (epoch !== undefined) return { kind: 'valid', value: Number(epoch) };
+  const error = new EpochFileError(
+    `${path}: expected a decimal number, found ${JSON.stringify(text)}; restore the file from a backup, or write the epoch of the newest txn, which is the upper half of its zxid`,
+  );
+  return { kind: 'invalid', error };
 }
 
 /** Which of the two files to write. */
@@ -60,7 +42,7 @@ export function writeEpoch(
   epoch: number,
   disk: Disk,
 ): Promise<void> {
-  return replaceFile(disk, `${snapDir}/${name}`, Buffer.from(String(epoch)));
+  return replaceFile(disk, `${snapDir}/${METADATA.snapDir[name]}`, Buffer.from(String(epoch)));
 }
 
 /**
@@ -70,31 +52,26 @@ export function writeEpoch(
  * and continues with the epoch in it (QuorumPeer.loadDataBase).
  */
 export function writeSpareEpoch(snapDir: string, epoch: number, disk: Disk): Promise<void> {
-  return replaceFile(disk, `${snapDir}/currentEpoch.tmp`, Buffer.from(String(epoch)));
+  return replaceFile(disk, `${snapDir}/${METADATA.snapDir.spareEpoch}`, Buffer.from(String(epoch)));
 }
 
-/**
- * Reads the text with the ids of epochs; '' if there is none.
- *
- * @throws the disk's errors
- */
-export async function readEpochIds(
-  snapDir: string,
-  disk: Pick<Disk, 'openForReading'>,
-): Promise<string> {
-  return (await readText(`${snapDir}/${EPOCH_IDS_FILE}`, MAX_IDS_BYTES, disk)) ?? '';
+/** Splits the text of `epochIds` into its `epoch:word` pairs; returns null if it is invalid. */
+export function splitEpochIds(text: string): (readonly [epoch: number, word: string])[] | null {
+  const parts = text.split(' ').filter((part) => part !== '');
+  if (!parts.every((part) => /^\d{1,10}:[0-9a-f]{8}$/.test(part))) return null;
+  return parts.map((part) => [Number.parseInt(part, 10), part.slice(-8)]);
 }
 
 /** Writes the text with the ids of epochs, atomically like `writeEpoch`. */
 export function writeEpochIds(snapDir: string, text: string, disk: Disk): Promise<void> {
-  return replaceFile(disk, `${snapDir}/${EPOCH_IDS_FILE}`, Buffer.from(text));
+  return replaceFile(disk, `${snapDir}/${METADATA.snapDir.epochIds}`, Buffer.from(text));
 }
 
 /** The epochs with which a member of an ensemble starts. */
 export type StartEpochs = {
   readonly accepted: number;
   readonly current: number;
-  /** See `readEpochIds`. */
+  /** Text of the file `epochIds`. */
   readonly ids?: string;
 };
 
@@ -128,23 +105,4 @@ export function startEpochs({ accepted, current }: Epochs, lastZxid: Zxid): Star
     );
   }
   return start;
-}
-
-async function readEpoch(path: string, disk: Pick<Disk, 'openForReading'>): Promise<number | null> {
-  const text = await readText(path, MAX_BYTES, disk);
-  if (text === null) return null;
-  const epoch = /^\s*(\d{1,10})\s*$/.exec(text)?.[1];
-  if (epoch !== undefined) return Number(epoch);
-  throw new EpochFileError(
-    `${path}: expected a decimal number, found ${JSON.stringify(text)}; restore the file from a backup, or write the epoch of the newest txn, which is the upper half of its zxid`,
-  );
-}
-
-async function readText(
-  path: string,
-  maxBytes: number,
-  disk: Pick<Disk, 'openForReading'>,
-): Promise<string | null> {
-  const bytes = await readSmallFile(disk, path, maxBytes);
-  return bytes === null ? null : decodeText(bytes).text;
 }

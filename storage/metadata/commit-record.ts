@@ -2,8 +2,6 @@ import { int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { crc32View } from '../tree/crc32.ts';
 
-/** Files beside the epochs, by kind of record. Apache's server and earlier releases ignore them. */
-export const COMMIT_FILES = { member: 'committed', standalone: 'standaloneEpoch' } as const;
 /** All records have one size, so that each overwrites the previous one. */
 export const COMMIT_RECORD_BYTES = 64;
 
@@ -16,6 +14,8 @@ export type CommitRecord = { readonly epoch: number; readonly id: string | undef
   /** A standalone server has begun the epoch, after `previous`. All its txns are committed. */
   | { readonly kind: 'standalone'; readonly previous: number }
 );
+
+export type CommitRecordOf<Kind> = CommitRecord & { readonly kind: Kind };
 
 const FORMAT = /^1 (\d{1,10}) ([0-9a-f]{8}|-) (?:member ([0-9a-f]{1,16})|standalone (\d{1,10})) /;
 

@@ -5,7 +5,7 @@ import {
   type CommitRecord,
   decodeCommitRecord,
   encodeCommitRecord,
-} from '../../../../storage/recovery/commit-record.ts';
+} from '../../../../storage/metadata/commit-record.ts';
 import { Random } from '../../../support/random.ts';
 
 test('records of format 1 are read, and those of a later format are ignored', () => {

@@ -1,0 +1,32 @@
+/**
+ * Names of the small files that a replica keeps beside its data, by the directory that has them;
+ * `snapDir` is `<dataDir>/version-2`. A name that ends with a dot is the prefix of several files,
+ * and `recovery.*` are folders. docs/reference/data-directory.md describes each of them.
+ */
+export const METADATA = {
+  dataDir: {
+    myid: 'myid',
+    restoredFrom: 'restored-from',
+    unfinishedRecovery: 'recovery.new',
+    pendingRecovery: 'recovery.pending',
+    rootUnprotected: 'root-unprotected',
+  },
+  dataLogDir: { initialize: 'initialize' },
+  snapDir: {
+    acceptedEpoch: 'acceptedEpoch',
+    currentEpoch: 'currentEpoch',
+    spareEpoch: 'currentEpoch.tmp',
+    epochIds: 'epochIds',
+    committed: 'committed',
+    standaloneEpoch: 'standaloneEpoch',
+    members: 'members',
+    witness: 'witness.',
+    pendingRestore: 'restore.pending',
+    completeRestore: 'restore.done',
+    replacedBy: 'replaced-by',
+    useCheckpoint: 'use-checkpoint',
+    firstRun: 'first-run',
+    lastBackup: 'lastBackup.',
+    hold: 'hold.',
+  },
+} as const;

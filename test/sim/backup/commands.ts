@@ -126,10 +126,11 @@ export class Commands {
     work: (ports: DiskPorts, process: ToolProcess) => Promise<void>,
   ): Promise<void> {
     const site = this.#site;
-    for (;;) {
+    for (let attempt = 1; ; attempt++) {
       const process = site.spawn(command, member);
       const { random } = process;
-      process.trap(random.below(200), () => {
+      // The range grows, so that a command with any number of steps completes at last.
+      process.trap(random.below(200 * attempt), () => {
         site.note(process.name, `${command} interrupted`);
         if (random.chance(50)) member.cutPower();
         process.end();

@@ -16,6 +16,7 @@ jobs:
           - e2e interop differential console
           - fault vip soak drill apps
           - package macos wine arm64
+          - seeds
           - k8s
     uses: ./.github/workflows/debian.yml
     with:

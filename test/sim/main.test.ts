@@ -27,3 +27,13 @@ for (const [name, options, seeds] of RUNS) {
     assert.match(stdout, new RegExp(`^${seeds} seeds in .*":[1-9]`));
   });
 }
+
+test('--seed new prints a command that repeats the run', async () => {
+  const run = async (...args: readonly string[]): Promise<string[]> => {
+    const { stdout } = await promisify(execFile)(process.execPath, [MAIN, ...args]);
+    return stdout.replace(/ in [\d.]+ s/, '').split('\n');
+  };
+  const [command, ...result] = await run('--seed', 'new', '--filter', 'election-calm');
+  assert.match(command!, /^new seeds at commit .*: npm run sim -- --seed \d{7,} /);
+  assert.deepEqual(await run(...command!.split(' -- ')[1]!.split(' ')), result);
+});

@@ -2,16 +2,19 @@
  * Runs simulations from the command line: `npm run sim -- [--seed S] [--seeds N] [--filter kind of
  * faults]`.
  *
- * Runs N seeds, starting with S (both default to 1). The filter selects a kind of faults or a
- * simulation: `ensemble` simulates whole ensembles, `zab` those with wrong elections,
- * `keeper` those with the requests of ClickHouse Keeper, `election-all` and similar ones elections,
- * `failover` leases of virtual addresses, `recipes` the client's recipes, `backup` an operator with
- * backups and accidents, `overload` bursts and sick disks, `declared` changes of `declaredSize`,
- * and `threads` a server with socket threads. Stops at the first failure, prints how to reproduce
- * it, and exits with code 1.
+ * Runs N seeds, starting with S (both default to 1). `--seed new` draws S, and prints it.
+ *
+ * The filter selects a kind of faults or a simulation: `ensemble` simulates whole ensembles, `zab`
+ * those with wrong elections, `keeper` those with the requests of ClickHouse Keeper, `election-all`
+ * and similar ones elections, `failover` leases of virtual addresses, `recipes` the client's
+ * recipes, `backup` an operator with backups and accidents, `overload` bursts and sick disks,
+ * `declared` changes of `declaredSize`, and `threads` a server with socket threads. Stops at the
+ * first failure, prints how to reproduce it, and exits with code 1.
  */
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { BackupRun } from './backup/backup-run.ts';
+import { commitOfSeed } from './commit-of-seed.ts';
 import { DeclaredRun } from './declared/declared-run.ts';
 import { FAULTS as ELECTION_FAULTS } from './election/election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
@@ -72,17 +75,25 @@ const FAILURES = [
 /** Interval between progress lines if the output is not a terminal, in ms. */
 const PROGRESS_MS = 10_000;
 const EXIT_USAGE = 2;
+/** Range of a drawn seed: above those of the tests, and within the 32 bits that count. */
+const NEW_SEEDS = [1_000_000, 2_000_000_000] as const;
 
 async function main(): Promise<number> {
   const values = readOptions();
   if (values === null) return EXIT_USAGE;
-  const first = Number(values.seed);
+  const first = values.seed === 'new' ? randomInt(...NEW_SEEDS) : Number(values.seed);
   const count = Number(values.seeds);
   const faults = FAULTS.find((name) => name === values.filter);
   const runEnsemble = ENSEMBLES.get(values.filter ?? '');
   if (values.filter !== undefined && faults === undefined && runEnsemble === undefined) {
     process.stderr.write(`--filter is one of ${[...FAULTS, ...ENSEMBLES.keys()].join(', ')}\n`);
     return EXIT_USAGE;
+  }
+  if (values.seed === 'new') {
+    // Before the run, so that the seeds are also known if it hangs or crashes.
+    const filter = values.filter === undefined ? '' : ` --filter ${values.filter}`;
+    const command = `npm run sim -- --seed ${first} --seeds ${count}${filter}`;
+    process.stdout.write(`new seeds at commit ${commitOfSeed()}: ${command}\n`);
   }
   const startMs = performance.now();
   const progress = new ProgressLine(count);

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
-import { compareInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import type { Notification } from '../../protocol/notification.ts';
 import type { QuorumConfig } from '../quorum-config.ts';
 import type { ServerId } from '../server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
@@ -13,9 +14,12 @@ import { parseNotifiedConfig } from './notified-config.ts';
 export class ConfigVersions {
   /** The configuration of this server, with the latest version. */
   #latest: QuorumConfig;
-  readonly #texts = new Map<ServerId, string>();
+  /** Identifies what each server has sent last. */
+  readonly #keys = new Map<ServerId, string>();
   /** Only of servers whose configuration has the same members. */
   readonly #versions = new Map<ServerId, Int64>();
+  /** The server lines of Apache's servers whose configuration has no version. */
+  readonly #unversioned = new Map<ServerId, QuorumConfig>();
 
   constructor(own: QuorumConfig) {
     this.#latest = own;
@@ -33,12 +37,37 @@ export class ConfigVersions {
     return this.#versions.get(id);
   }
 
+  /**
+   * Returns whether a server runs Apache ZooKeeper with the members of `config`, and without a
+   * version. Unless it has `reconfigEnabled`, it never adopts one.
+   */
+  isUnversioned(id: ServerId, config: QuorumConfig): boolean {
+    return this.#unversioned.get(id)?.hasSameMembers(config) === true;
+  }
+
+  /**
+   * Returns the configuration for a notification: without its version, if `isUnversioned`. Such a
+   * server restarts its election at each later version with other lines, and its own line differs
+   * as soon as it has added its `clientPort`.
+   */
+  textFor(to: ServerId, text: string): string {
+    const config = this.#unversioned.has(to) ? parseNotifiedConfig(text) : null;
+    const hidesVersion = config !== null && this.isUnversioned(to, config);
+    return hidesVersion ? config.withVersion(INT64_ZERO).text : text;
+  }
+
   /** Takes note of the configuration that a server has sent. */
-  note(from: ServerId, text: string | null): void {
-    if (text === null || this.#texts.get(from) === text) return;
-    this.#texts.set(from, text);
+  note(from: ServerId, { config: text, origin }: Pick<Notification, 'config' | 'origin'>): void {
+    // Only Okapi's servers send an origin.
+    const key = `${origin === null} ${text}`;
+    if (text === null || this.#keys.get(from) === key) return;
+    this.#keys.set(from, key);
     this.#versions.delete(from);
+    this.#unversioned.delete(from);
     const config = parseNotifiedConfig(text);
+    if (config !== null && origin === null && equalInt64(config.version, INT64_ZERO)) {
+      this.#unversioned.set(from, config);
+    }
     if (config === null || !config.hasSameMembers(this.#latest)) return;
     const { version } = config;
     this.#versions.set(from, version);

@@ -40,6 +40,8 @@ import type { Candidate, Vote } from './vote.ts';
 export type ElectionServiceOptions = ElectionOptions & {
   /** Line of this server, if neither `committed` nor `lastSeen` has it. */
   readonly line?: ServerLine | undefined;
+  /** Whether members that can change must work with static ones, as `declaredSize` requires. */
+  readonly allowsStaticMembers?: boolean;
   /** Endpoints on which this server listens for election connections. */
   readonly listen: readonly ListenEndpoint[];
   /**
@@ -281,8 +283,12 @@ export class ElectionService {
   #doOne(output: ElectionOutput | ConnectionOutput): void {
     switch (output.kind) {
       case 'send': {
-        const body = encodeNotification(output.notification);
-        this.#stepConnections({ kind: 'send', to: output.to, body });
+        const { to, notification } = output;
+        const config = this.#options.allowsStaticMembers
+          ? this.#configVersions.textFor(to, notification.config)
+          : notification.config;
+        const body = encodeNotification({ ...notification, config });
+        this.#stepConnections({ kind: 'send', to, body });
         break;
       }
       case 'connectAll':
@@ -348,7 +354,7 @@ export class ElectionService {
         'ignored an election message: it is not a notification',
       );
     } else {
-      this.#configVersions.note(from, notification.config);
+      this.#configVersions.note(from, notification);
       this.#stepElection({ kind: 'notification', from, notification });
     }
   }

@@ -155,6 +155,7 @@ export class Member implements RoleHost {
         oracle: parts.oracle,
         line: this.membership.own,
         reconfigEnabled: this.membership.isChangeable,
+        allowsStaticMembers: ensemble.declared !== null,
         onProbe: () => this.declared?.onProbe() ?? '',
         isWitness: parts.position !== null,
         origin: () => this.#foreignData.origin,

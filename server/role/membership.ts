@@ -28,7 +28,7 @@ export type MembershipParts = {
   readonly isChangeable: boolean;
   /** Null if this server has no configuration file. */
   readonly files: ConfigFiles | null;
-  /** Versions of the unchangeable configuration, which only Apache's servers count. */
+  /** The versions under which other servers know the members. */
   readonly versions: () => ConfigVersions;
   readonly log: Pick<Log, 'warn'>;
   /** Called when the committed or the proposed configuration has changed. */
@@ -186,10 +186,12 @@ export class Membership {
 
   /** Returns the version that a leader must know to accept this server. */
   versionFor(leader: ServerId | undefined): Int64 {
-    const { versions } = this.#parts;
-    const known =
-      this.isChangeable || leader === undefined ? undefined : versions().versionOf(leader);
-    return known ?? this.#committed.version;
+    const { version } = this.#committed;
+    if (leader === undefined) return version;
+    const versions = this.#parts.versions();
+    if (!this.isChangeable) return versions.versionOf(leader) ?? version;
+    // The stored members outlast a rollback to Apache's server, whose static lines have no version.
+    return versions.isUnversioned(leader, this.#committed) ? INT64_ZERO : version;
   }
 
   /**

@@ -1,8 +1,9 @@
-import { equal } from 'node:assert/strict';
+import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { ConfigVersions } from '../../../../election/vote/config-versions.ts';
+import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { Membership } from '../../../../server/role/membership.ts';
 import { ensemble } from '../../election/vote/election-scenario.ts';
@@ -15,6 +16,7 @@ function membershipOf(
   quorum: QuorumConfig,
   logged: QuorumConfig,
   { proposed = null, lastLogged = logged.version }: Proposed = {},
+  versions = new ConfigVersions(quorum),
 ): Membership {
   return new Membership({
     serverId: toServerId(1),
@@ -31,7 +33,7 @@ function membershipOf(
     isChangeable: true,
     files: null,
     log: { warn: () => {} },
-    versions: () => new ConfigVersions(quorum),
+    versions: () => versions,
     onChanged: () => {},
   });
 }
@@ -58,5 +60,24 @@ test('a server forgets a proposed change whose transaction it has not logged', (
   ] as const) {
     const membership = membershipOf(quorum, quorum, { proposed, lastLogged });
     equal(membership.isChanging, isChanging);
+  }
+});
+
+test('a member hides its version only from a static Apache leader with the same members', () => {
+  const first = ensemble([1], { version: '100000000' });
+  const grown = ensemble([1, 2, 3], { version: '100000007' });
+  const versions = new ConfigVersions(first);
+  const membership = membershipOf(first, first, {}, versions);
+  membership.commit(grown);
+  const leader = toServerId(3);
+  const cases = [
+    [ensemble([1, 2, 3]), null, INT64_ZERO],
+    [ensemble([1, 2, 3]), 'empty ', grown.version],
+    [ensemble([1, 2, 3, 4]), null, grown.version],
+    [ensemble([1, 2, 3], { version: '100000002' }), null, grown.version],
+  ] as const;
+  for (const [{ text }, origin, version] of cases) {
+    versions.note(leader, { config: text, origin });
+    deepEqual(membership.versionFor(leader), version, `${text} ${origin}`);
   }
 });

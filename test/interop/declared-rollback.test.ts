@@ -1,0 +1,71 @@
+/** An ensemble with `declaredSize` is rolled back to Apache ZooKeeper, and upgraded again. */
+import { writeFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { QuorumConfig } from '../../election/quorum-config.ts';
+import { parseMemberReport } from '../../survey/member-report.ts';
+import { skipWithoutApache } from '../support/apache-server.ts';
+import { Ensemble, type StartOptions } from '../support/ensemble.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
+import { SteadyWriter } from '../support/steady-clients.ts';
+import { makeFolder } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { assertMembersAgree, COMPARABLE_CONFIG } from './ensemble/members-agree.ts';
+
+const OKAPI = { kind: 'okapi' } as const;
+const SIDS = [1, 2, 3];
+const APACHE: StartOptions = { kind: 'apache', config: {}, servers: SIDS };
+
+/** Resolves when each running member knows that exactly the running members vote. */
+async function untilAllVote({ running }: Ensemble): Promise<void> {
+  for (const { ports } of running) {
+    let text = '';
+    await until(
+      async () => {
+        text = await fourLetterWord(ports.client, 'memb');
+        const report = parseMemberReport(text);
+        if (report === null || report.mode === null) return false;
+        return QuorumConfig.parse(report.members).voters.size === running.length;
+      },
+      () => text,
+    );
+  }
+}
+
+for (const firstSize of [3, 1]) {
+  for (const order of ['first', 'last']) {
+    test(`members bootstrapped at size ${firstSize} roll to Apache and back, the leader ${order}`, {
+      skip: skipWithoutApache(),
+    }, async (t) => {
+      const plans = { 1: OKAPI, 2: OKAPI, 3: OKAPI, 4: OKAPI };
+      const ensemble = await Ensemble.make(plans, { config: COMPARABLE_CONFIG });
+      t.after(() => ensemble.remove());
+      const sizeFile = `${makeFolder('size')}/size`;
+      const declared: StartOptions = { ...OKAPI, config: { declaredSize: sizeFile } };
+      const grow = async (size: number): Promise<void> => {
+        await writeFile(sizeFile, `${size}\n`);
+        const added = [...ensemble.members.keys()].slice(ensemble.running.length, size);
+        await Promise.all(added.map((sid) => ensemble.start(sid, declared)));
+        await untilAllVote(ensemble);
+      };
+      await grow(firstSize);
+      await grow(3);
+      const servers = ensemble.running.map(({ address }) => address).join();
+      const writer = await SteadyWriter.begin(servers, '/orders');
+      t.after(() => writer.client.close());
+
+      for (const next of [APACHE, declared]) {
+        const leader = (await ensemble.leader()).sid;
+        const followers = SIDS.filter((sid) => sid !== leader);
+        for (const sid of order === 'first' ? [leader, ...followers] : [...followers, leader]) {
+          await ensemble.member(sid).end('SIGTERM');
+          await writer.untilWritten(10);
+          await ensemble.start(sid, next);
+        }
+      }
+
+      await grow(4);
+      await writer.stop();
+      await assertMembersAgree(ensemble);
+    });
+  }
+}

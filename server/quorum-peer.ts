@@ -1,15 +1,6 @@
 import type { Int64 } from 'jute-ts';
-import { BackupError } from '../backup/backup-error.ts';
-import {
-  beginNewHistory,
-  epochsForAge,
-  type NewHistory,
-  tokenWarningOf,
-  writeNewEpochs,
-} from '../backup/restore/new-history.ts';
 import type { ConfigFiles } from '../config/config-files.ts';
 import type { Config } from '../config/config-type.ts';
-import { newEpochId, RECOVERY_EPOCH_STEP } from '../election/history-origin.ts';
 import type { Network } from '../election/ports.ts';
 import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
 import { SaslNetwork } from '../election/sasl/sasl-network.ts';
@@ -17,7 +8,6 @@ import { type PeerKerberos, type PeerPort, saslPeersOf } from '../election/sasl/
 import { toServerId } from '../election/server-id.ts';
 import { settledInTime } from '../lib/settled-in-time.ts';
 import { INT64_ZERO, int64Key } from '../protocol/int64.ts';
-import type { Database } from '../storage/database.ts';
 import type { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
@@ -51,7 +41,7 @@ import { type ReportedMember, reportMember } from './management/report-member.ts
 import { ServerBackups } from './management/server-backups.ts';
 import { ServerCommands } from './management/server-commands.ts';
 import { ServerPast } from './management/server-past.ts';
-import { ServerTransfers } from './management/server-transfers.ts';
+import { type RestorableServer, ServerTransfers } from './management/server-transfers.ts';
 import { StatusReporter, type SystemFacts } from './management/status-reporter.ts';
 import { MemoryGuard, type TreeMemory } from './memory/memory-guard.ts';
 import type { MemorySource } from './memory/memory-levels.ts';
@@ -324,7 +314,7 @@ export class QuorumPeer {
         config,
         history: this.history,
         guard: this.#memory,
-        replaceDatabase: member === null ? (database) => this.#replaceDatabase(database) : null,
+        standalone: member === null ? this.#restorable() : null,
         metrics,
       }),
     });
@@ -474,45 +464,15 @@ export class QuorumPeer {
     await this.history.stop(limit);
   }
 
-  /**
-   * Replaces the data of a standalone server. That starts a new history, without the sessions.
-   * Returns why nothing was replaced; else null.
-   */
-  async #replaceDatabase(database: Database): Promise<string | null> {
-    if (this.#isStopped) return 'the server is stopping';
-    if (this.mode === null) return 'another snapshot is being restored';
-    const { clock, disk, random } = this.#ports;
-    const { config, epochs } = this.#options;
-    const highestEpoch = Math.max(this.history.lastZxid.hi, epochs.accepted);
-    let begun: NewHistory;
-    try {
-      begun = beginNewHistory(database, { highestEpoch, isAlone: true });
-    } catch (error) {
-      if (error instanceof BackupError) return error.message;
-      throw error;
-    }
-    // This server may have been emptied since it last received the same snapshot.
-    const first = begun.epoch - (begun.epoch % RECOVERY_EPOCH_STEP);
-    const skipped = first + epochsForAge(clock.wallMs() - begun.changedMs);
-    // No txn is of the first epoch; see `isFirstState`.
-    const epoch = Math.max(begun.epoch, skipped, first + 1);
-    database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
-    const warning = tokenWarningOf(epoch);
-    if (warning !== null) this.#ports.log.warn({ epoch }, warning);
-    this.#clients.disconnectClients();
-    try {
-      await this.history.replaceByOperator(database);
-      await writeNewEpochs(
-        dataDirectories(config).snapDir,
-        { epoch, id: newEpochId(random()) },
-        disk,
-      );
-    } catch (error) {
-      this.#fatal(error as Error, 'the restored data can’t be written');
-      throw error;
-    }
-    if (!this.#isStopped) this.#serveAlone({ isRestored: true });
-    return null;
+  /** Returns what a restore over HTTP needs from a standalone server. */
+  #restorable(): RestorableServer {
+    return {
+      acceptedEpoch: this.#options.epochs.accepted,
+      isStopped: () => this.#isStopped,
+      clients: this.#clients,
+      serve: () => this.#serveAlone({ isRestored: true }),
+      onFatal: (error) => this.#fatal(error, 'the restored data can’t be written'),
+    };
   }
 
   #announceMembers(): void {

@@ -83,6 +83,26 @@ export function beginNewHistory(database: Database, options: NewHistoryOptions):
   };
 }
 
+/**
+ * `beginNewHistory` for a running standalone server, which serves the result at once and therefore
+ * skips epochs now. Returns the epoch.
+ *
+ * @throws as `beginNewHistory`
+ */
+export function beginServedHistory(
+  database: Database,
+  { highestEpoch, nowMs }: { readonly highestEpoch: number; readonly nowMs: number },
+): number {
+  const begun = beginNewHistory(database, { highestEpoch, isAlone: true });
+  // The server may have been emptied since it last received the same snapshot.
+  const first = begun.epoch - (begun.epoch % RECOVERY_EPOCH_STEP);
+  const skipped = first + epochsForAge(nowMs - begun.changedMs);
+  // No txn is of the first epoch; see `isFirstState`.
+  const epoch = Math.max(begun.epoch, skipped, first + 1);
+  database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
+  return epoch;
+}
+
 /** Returns whether a database is as `beginNewHistory` has left it, without sessions. */
 export function isFirstState({ lastTxnZxid, sessions }: Database): boolean {
   return sessions.size === 0 && lastTxnZxid.hi > 0 && lastTxnZxid.hi % RECOVERY_EPOCH_STEP === 0;

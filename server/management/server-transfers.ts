@@ -1,7 +1,15 @@
+import { BackupError } from '../../backup/backup-error.ts';
+import {
+  beginServedHistory,
+  tokenWarningOf,
+  writeNewEpochs,
+} from '../../backup/restore/new-history.ts';
 import type { Config } from '../../config/config-type.ts';
+import { newEpochId } from '../../election/history-origin.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
+import { dataDirectories } from '../../storage/files/data-directories.ts';
 import type { Disk } from '../../storage/ports.ts';
 import { loadReceivedSnapshot } from '../../storage/snapshot/received-snapshot.ts';
 import { fileChunks, type GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
@@ -10,26 +18,39 @@ import type {
   SnapshotDownload,
   TransferRefusal,
 } from '../admin/command-host.ts';
+import type { ClientService } from '../connection/client-service.ts';
 import type { History } from '../history/history.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import { RateLimiter } from './rate-limiter.ts';
 
+/** A standalone server, whose data can be replaced while it runs. */
+export type RestorableServer = {
+  /** The accepted epoch at its start. */
+  readonly acceptedEpoch: number;
+  readonly isStopped: () => boolean;
+  readonly clients: Pick<ClientService, 'mode' | 'disconnectClients'>;
+  /** Serves clients from the new database. */
+  readonly serve: () => void;
+  readonly onFatal: (error: Error) => void;
+};
+
 export type ServerTransfersParts = {
   readonly config: Config;
-  readonly history: Pick<History, 'takeSnapshot' | 'emptyDatabase'>;
-  /**
-   * Replaces the data of this server, or returns why it cannot at present. Null for a member of an
-   * ensemble.
-   */
-  readonly replaceDatabase: ((database: Database) => Promise<string | null>) | null;
+  readonly history: Pick<
+    History,
+    'takeSnapshot' | 'emptyDatabase' | 'lastZxid' | 'replaceByOperator'
+  >;
+  /** Null for a member of an ensemble. */
+  readonly standalone: RestorableServer | null;
   /** Null if memory is not monitored. */
   readonly guard: Pick<MemoryGuard, 'limitOfSecondTree'> | null;
   readonly disk: Disk;
   readonly gzip: GzipCodec;
   readonly clock: Clock;
   readonly log: Log;
+  readonly random: () => number;
   readonly metrics: ServerMetrics;
 };
 
@@ -75,10 +96,10 @@ export class ServerTransfers implements DatabaseTransfers {
   async restore(
     file: AsyncIterable<Uint8Array>,
   ): Promise<{ readonly zxid: Zxid } | TransferRefusal> {
-    const { config, clock, metrics, history, gzip, log, replaceDatabase } = this.#parts;
+    const { config, clock, metrics, history, gzip, log, standalone } = this.#parts;
     const refusal = this.#refusal('admin.restore.enabled', config.http?.restoreEnabled);
     if (refusal !== null) return refusal;
-    if (replaceDatabase === null) return MEMBER;
+    if (standalone === null) return MEMBER;
     const startMs = clock.monotonicMs();
     if (!this.#restores.allows(startMs)) {
       metrics.restoreRateLimitedCount.add(1);
@@ -95,7 +116,7 @@ export class ServerTransfers implements DatabaseTransfers {
       const status = error instanceof MemoryLimitError ? 507 : 500;
       return { status, reason: `nothing has changed: ${reason}` };
     }
-    const obstacle = await replaceDatabase(database);
+    const obstacle = await this.#install(database, standalone);
     if (obstacle !== null) return { status: 503, reason: `nothing has changed: ${obstacle}` };
     const ms = Math.round(clock.monotonicMs() - startMs);
     metrics.restoreTime.add(ms);
@@ -104,6 +125,34 @@ export class ServerTransfers implements DatabaseTransfers {
       'the data was replaced by a snapshot: all sessions have expired; versions and sequential numbers issued after it can repeat',
     );
     return { zxid };
+  }
+
+  /** Begins a new history with the database. Returns why nothing was replaced; else null. */
+  async #install(database: Database, server: RestorableServer): Promise<string | null> {
+    if (server.isStopped()) return 'the server is stopping';
+    if (server.clients.mode === null) return 'another snapshot is being restored';
+    const { config, history, clock, disk, log, random } = this.#parts;
+    const highestEpoch = Math.max(history.lastZxid.hi, server.acceptedEpoch);
+    let epoch: number;
+    try {
+      epoch = beginServedHistory(database, { highestEpoch, nowMs: clock.wallMs() });
+    } catch (error) {
+      if (error instanceof BackupError) return error.message;
+      throw error;
+    }
+    const warning = tokenWarningOf(epoch);
+    if (warning !== null) log.warn({ epoch }, warning);
+    server.clients.disconnectClients();
+    try {
+      await history.replaceByOperator(database);
+      const { snapDir } = dataDirectories(config);
+      await writeNewEpochs(snapDir, { epoch, id: newEpochId(random()) }, disk);
+    } catch (error) {
+      server.onFatal(error as Error);
+      throw error;
+    }
+    if (!server.isStopped()) server.serve();
+    return null;
   }
 
   async #checkMemory(): Promise<void> {

@@ -15,8 +15,10 @@ function transfersOf(serializeLastProcessedZxid: boolean): ServerTransfers {
     history: {
       takeSnapshot: () => Promise.reject(new Error('ENOSPC')),
       emptyDatabase: () => assert.fail('the file was loaded'),
+      lastZxid: { hi: 1, lo: 1 },
+      replaceByOperator: () => assert.fail('the data was replaced'),
     },
-    replaceDatabase: null,
+    standalone: null,
     clock: new SimClock(),
   };
   return new ServerTransfers(parts as ServerTransfersParts);

@@ -8,8 +8,25 @@ import {
 import type { SnapshotCompression } from '../../storage/snapshot/snapshot-format.ts';
 import { scanSnapshotFile } from '../../storage/snapshot/snapshot-scan.ts';
 import { BackupError } from '../backup-error.ts';
+import { type NewEpochs, writeNewEpochs } from './new-history.ts';
 
 export type WritePorts = SnapshotFilePorts & { readonly progress?: Progress };
+
+/**
+ * Writes a database into a `version-2` without data, and then any epochs of a new history. Apache's
+ * server knows no crash marker, and with epochs but no data it could win an election.
+ *
+ * @throws as `writeCheckedSnapshot`
+ */
+export async function writeFirstState(
+  database: Database,
+  { dir, epochs }: { readonly dir: string; readonly epochs: NewEpochs | null },
+  ports: WritePorts,
+): Promise<SnapshotFile> {
+  const file = await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);
+  if (epochs !== null) await writeNewEpochs(dir, epochs, ports.disk);
+  return file;
+}
 
 /**
  * Writes a snapshot file, and reads it again as a server would.

@@ -7,8 +7,8 @@ import { formatRestoreRecord } from '../../storage/metadata/restore-record.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { SnapshotFile } from '../../storage/snapshot/snapshot-file.ts';
 import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
-import { type WritePorts, writeCheckedSnapshot } from './checked-snapshot.ts';
-import { beginNewHistory, branchEpochOf, type NewHistory, writeNewEpochs } from './new-history.ts';
+import { type WritePorts, writeFirstState } from './checked-snapshot.ts';
+import { beginNewHistory, branchEpochOf, type NewHistory } from './new-history.ts';
 import { type RestoreTarget, withFreeTarget } from './restore-target.ts';
 
 export type RestoreOptions = RestoreTarget & {
@@ -72,10 +72,8 @@ export async function writeRestore(
     if (myid !== null && myid.trim() !== free.myid) {
       await replaceFile(disk, `${options.dataDir}/myid`, Buffer.from(myid));
     }
-    // Apache's server ignores the record. With epochs but no data, it could win an election.
-    const file = await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);
-    if (history !== null)
-      await writeNewEpochs(dir, { ...history, earlier: [branchEpochOf(history.epoch)] }, disk);
+    const epochs = history && { ...history, earlier: [branchEpochOf(history.epoch)] };
+    const file = await writeFirstState(database, { dir, epochs }, ports);
     if (wanted.kind === 'exact')
       copied.push(...(await copyEpochs(dir, wanted.epochs, zxid.hi, disk)));
     await disk.rename(

@@ -1,5 +1,6 @@
 import { isAcrossRecovery } from '../../election/history-origin.ts';
 import { parseCompactUtcTime } from '../../lib/utc-time.ts';
+import { removeFolder } from '../../storage/disk/disk-promises.ts';
 import { firstBytes } from '../../storage/disk/new-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import type { Chunks, Disk } from '../../storage/ports.ts';
@@ -69,7 +70,7 @@ export class DatedFolders {
     if (!entries.some(({ name }) => name === CHART_MARK)) return;
     for (const { name, kind } of entries) {
       if (kind === 'directory' && name.startsWith('unfinished-')) {
-        await this.#remove(`${this.#path}/${name}`);
+        await removeFolder(this.#disk, `${this.#path}/${name}`);
       }
     }
   }
@@ -93,16 +94,8 @@ export class DatedFolders {
       const least = isAcrossRecovery(snapshot.zxid.hi, highestEpoch(catalog.manifest)) ? 2 : 1;
       if (later.length < Math.max(least, rules.snapshotCount ?? 0)) return;
       if (!later.some((ms) => ms <= nowMs - (rules.keepMs ?? 0))) return;
-      await this.#remove(path);
+      await removeFolder(this.#disk, path);
     }
-  }
-
-  async #remove(path: string): Promise<void> {
-    for (const { name, kind } of (await this.#disk.listDirectory(path)) ?? []) {
-      if (kind === 'directory') await this.#remove(`${path}/${name}`);
-      else await this.#disk.remove(`${path}/${name}`);
-    }
-    await this.#disk.removeDirectory(path);
   }
 
   async #names(path: string): Promise<string[]> {

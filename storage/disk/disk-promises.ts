@@ -3,7 +3,7 @@
  * rarely. The transaction log writes thousands of times per second and calls the Disk directly.
  */
 
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { CreateFileOptions, Disk, Done, WritableFile } from '../ports.ts';
 
 /** `Disk.createFile`. */
@@ -49,6 +49,23 @@ export async function removeIfThere(disk: Disk, path: string): Promise<boolean> 
     if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
     return false;
   }
+}
+
+/** Removes a folder with everything in it, if it exists. */
+export async function removeFolder(disk: Disk, dir: string): Promise<void> {
+  const entries = await disk.listDirectory(dir);
+  if (entries === null) return;
+  for (const { name, kind } of entries) {
+    if (kind === 'directory') await removeFolder(disk, `${dir}/${name}`);
+    else await removeIfThere(disk, `${dir}/${name}`);
+  }
+  await disk.removeDirectory(dir);
+}
+
+/** Returns whether a file or folder exists. */
+export async function isThere(disk: Disk, path: string): Promise<boolean> {
+  const entries = await disk.listDirectory(dirname(path));
+  return entries?.some(({ name }) => name === basename(path)) === true;
 }
 
 function settled(begin: (done: Done) => void): Promise<void> {

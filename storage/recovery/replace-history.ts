@@ -1,10 +1,9 @@
-import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, int64FromHex } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../database.ts';
-import { removeIfThere } from '../disk/disk-promises.ts';
+import { isThere, removeFolder, removeIfThere } from '../disk/disk-promises.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../disk/replace-file.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
@@ -150,7 +149,7 @@ export async function completeReplacement(
 
 /** Returns whether the replacement has changed files in use. */
 async function isBegun({ order, snapshot }: Plan, snapDir: string, disk: Disk): Promise<boolean> {
-  return order === 'logs first' || !(await isThere(`${snapDir}/${STAGE}/${snapshot}`, disk));
+  return order === 'logs first' || !(await isThere(disk, `${snapDir}/${STAGE}/${snapshot}`));
 }
 
 /** Remove the plan first: a plan without the new snapshot means that the snapshot is in place. */
@@ -202,10 +201,10 @@ async function bringSnapshot(
   disk: Disk,
 ): Promise<void> {
   const staged = `${snapDir}/${STAGE}/${snapshot}`;
-  if (!(await isThere(staged, disk))) return;
+  if (!(await isThere(disk, staged))) return;
   const path = `${snapDir}/${snapshot}`;
-  const isKept = target === null || (await isThere(`${target}/${snapshot}`, disk));
-  if (!isKept && (await isThere(path, disk))) await disk.link(path, `${target}/${snapshot}`);
+  const isKept = target === null || (await isThere(disk, `${target}/${snapshot}`));
+  if (!isKept && (await isThere(disk, path))) await disk.link(path, `${target}/${snapshot}`);
   await disk.rename(staged, path);
 }
 
@@ -228,9 +227,8 @@ async function takeCheckpointAway(
   target: string | null,
   disk: Disk,
 ): Promise<void> {
-  const entries = target === null ? null : await disk.listDirectory(target);
   // The checkpoint was moved before a crash. The current one is new and empty.
-  if (entries?.some(({ name }) => name === 'checkpoint') === true) return;
+  if (target !== null && (await isThere(disk, `${target}/checkpoint`))) return;
   // A checkpoint that cannot be opened must be moved too.
   await checkpoints.open().catch(() => null);
   await checkpoints.setAside(target === null ? null : `${target}/checkpoint`);
@@ -274,7 +272,7 @@ async function planOf(
   const snapshot = snapshots.find((file) => equalInt64(file.zxid, zxid));
   if (snapshot === undefined) return null;
   // The new snapshot was still being written, so the one with the same zxid is the old one.
-  if (await isThere(temporaryPath(snapshot.path), ports.disk)) return null;
+  if (await isThere(ports.disk, temporaryPath(snapshot.path))) return null;
   const folder = await newReplacedFolder(directories, ports);
   const reason = `replaced by the snapshot ${zxidToString(zxid)} of a leader`;
   await makeReplacedFolder(folder, { reason, lastZxid: null }, ports.disk);
@@ -286,17 +284,9 @@ async function planOf(
  * Removes files that a crash left incomplete: a new history, and logs that were being truncated.
  */
 async function removeLeftovers({ logDir, snapDir }: DataDirectories, disk: Disk): Promise<void> {
-  const stage = `${snapDir}/${STAGE}`;
-  const staged = await disk.listDirectory(stage);
-  for (const { name } of staged ?? []) await removeIfThere(disk, `${stage}/${name}`);
-  if (staged !== null) await disk.removeDirectory(stage);
+  await removeFolder(disk, `${snapDir}/${STAGE}`);
   await removeIfThere(disk, temporaryPath(`${snapDir}/${PLAN_FILE}`));
   for (const { name } of (await disk.listDirectory(logDir)) ?? []) {
     if (name.startsWith(`${TEMPORARY_PREFIX}log.`)) await removeIfThere(disk, `${logDir}/${name}`);
   }
-}
-
-async function isThere(path: string, disk: Disk): Promise<boolean> {
-  const entries = await disk.listDirectory(dirname(path));
-  return entries?.some(({ name }) => name === basename(path)) === true;
 }

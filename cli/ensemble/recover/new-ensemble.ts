@@ -1,9 +1,8 @@
-import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
+import { writeFirstState } from '../../../backup/restore/checked-snapshot.ts';
 import {
   beginNewHistory,
   readEpochIds,
   tokenWarningOf,
-  writeNewEpochs,
 } from '../../../backup/restore/new-history.ts';
 import { writeDynamicConfig } from '../../../config/config-files.ts';
 import { nextFileOf } from '../../../config/dynamic-config.ts';
@@ -18,7 +17,7 @@ import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';
 import { compactUtcTime } from '../../../lib/utc-time.ts';
-import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
+import { isThere, removeFolder, removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../../storage/disk/read-small-file.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
@@ -88,7 +87,7 @@ export async function prepareRecovery(
   const { disk } = ports;
   const { dataDir } = ensemble.target;
   const work = `${dataDir}/${METADATA.dataDir.unfinishedRecovery}`;
-  await removeFolder(work, disk);
+  await removeFolder(disk, work);
   let recovery: Recovery;
   try {
     recovery = await writeState(ensemble, work, ports);
@@ -96,7 +95,7 @@ export async function prepareRecovery(
     await check();
   } catch (error) {
     // The next run removes what remains.
-    await removeFolder(work, disk).catch(() => {});
+    await removeFolder(disk, work).catch(() => {});
     throw error;
   }
   await disk.rename(work, `${dataDir}/${METADATA.dataDir.pendingRecovery}`);
@@ -119,12 +118,11 @@ async function writeState(
   if (warning !== null) ports.out.error(`warning: ${warning}`);
   const dir = `${work}/version-2`;
   await disk.makeDirectory(dir);
-  await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);
   // Two recoveries form two ensembles, even from the same state.
   const id = newEpochId(ports.hashSeed / 0x1_0000_0000);
   // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
   const ids = await readEpochIds(dataDirectoriesOf(source).snapDir, disk);
-  await writeNewEpochs(dir, { epoch, id, earlier: [...ids.keys()] }, disk);
+  await writeFirstState(database, { dir, epochs: { epoch, id, earlier: [...ids.keys()] } }, ports);
   // The line replaces `clientPortAddress`, so it must not open the port on all addresses.
   const host = own.client?.host ?? target.config?.clientPortAddress ?? null;
   const client = own.client === null ? null : { ...own.client, host };
@@ -176,7 +174,7 @@ export async function completeRecovery(
   const { dataDir, dataLogDir } = target;
   const pending = `${dataDir}/${METADATA.dataDir.pendingRecovery}`;
   const places = [...new Set([dataLogDir, dataDir])];
-  if (await has(pending, 'version-2', disk)) {
+  if (await isThere(disk, `${pending}/version-2`)) {
     for (const dir of places) await moveAside(dir, recovery.suffix, disk);
     await disk.rename(`${pending}/version-2`, `${dataDir}/version-2`);
   }
@@ -200,15 +198,15 @@ export async function completeRecovery(
   const hasCopy = (await readSmallFile(disk, keptFile, 1)) !== null;
   const work = `${dataDir}/${METADATA.dataDir.unfinishedRecovery}`;
   await disk.rename(pending, work);
-  await removeFolder(work, disk);
+  await removeFolder(disk, work);
   return { kept: { configFile: hasCopy ? keptFile : null, directories }, configProblem };
 }
 
 async function moveAside(dir: string, suffix: string, disk: Disk): Promise<void> {
-  if (!(await has(dir, 'version-2', disk))) return;
+  if (!(await isThere(disk, `${dir}/version-2`))) return;
   let aside = `${dir}/${suffix}`;
   // Apache's server may have been started after an interruption, and has created the directory.
-  for (let n = 2; await has(aside, 'version-2', disk); n++) aside = `${dir}/${suffix}-${n}`;
+  for (let n = 2; await isThere(disk, `${aside}/version-2`); n++) aside = `${dir}/${suffix}-${n}`;
   await disk.makeDirectory(aside);
   await disk.rename(`${dir}/version-2`, `${aside}/version-2`);
 }
@@ -240,19 +238,4 @@ async function writeConfig(
   };
   const [own] = members.servers.values();
   await writeDynamicConfig(configFile, members, { own, edit }, disk);
-}
-
-async function has(dir: string, name: string, disk: Disk): Promise<boolean> {
-  return (await disk.listDirectory(dir))?.some((entry) => entry.name === name) === true;
-}
-
-/** Removes a folder that only this command writes, if it exists. */
-async function removeFolder(dir: string, disk: Disk): Promise<void> {
-  const entries = await disk.listDirectory(dir);
-  if (entries === null) return;
-  for (const { name, kind } of entries) {
-    if (kind === 'directory') await removeFolder(`${dir}/${name}`, disk);
-    else await disk.remove(`${dir}/${name}`);
-  }
-  await disk.removeDirectory(dir);
 }

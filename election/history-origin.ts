@@ -127,11 +127,16 @@ export function conflictingEpoch(a: HistoryOrigin, b: HistoryOrigin): number | n
   return null;
 }
 
+/** Returns whether a restore or recovery has begun the history `later` after `earlier`. */
+export function isFencedOff(earlier: HistoryOrigin, later: HistoryOrigin): boolean {
+  if (earlier.epochIds.size === 0 || later.epochIds.size === 0) return false;
+  const lastOf = ({ epochIds }: HistoryOrigin): number => Math.max(...epochIds.keys());
+  return lastOf(earlier) < lastOf(later) && isAcrossRecovery(lastOf(earlier), lastOf(later));
+}
+
 /** Returns whether the ids show two ensembles, or a restore or recovery between the two. */
 export function areOtherHistories(a: HistoryOrigin, b: HistoryOrigin): boolean {
-  if (a.epochIds.size === 0 || b.epochIds.size === 0) return false;
-  const lastOf = ({ epochIds }: HistoryOrigin): number => Math.max(...epochIds.keys());
-  return conflictingEpoch(a, b) !== null || isAcrossRecovery(lastOf(a), lastOf(b));
+  return conflictingEpoch(a, b) !== null || isFencedOff(a, b) || isFencedOff(b, a);
 }
 
 /** Reason for which a member must not replace its history with that of a leader. */

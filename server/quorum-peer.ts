@@ -57,7 +57,7 @@ import type { Transport, TransportHandler, TreeReaders } from './ports.ts';
 import { RequestIds } from './request/request-ids.ts';
 import { RequestObservers } from './request/request-observers.ts';
 import { CombinedGrowthLimits } from './request/write/combined-growth-limits.ts';
-import type { AskWord } from './role/founding/founding-guard.ts';
+import type { AskWord } from './role/joining/ask-voter.ts';
 import { StandAlone } from './role/leader/stand-alone.ts';
 import { Member } from './role/member.ts';
 import { MemberDirectory } from './role/member-directory.ts';
@@ -334,7 +334,7 @@ export class QuorumPeer {
           isDraining: this.#clients.moves.isDraining,
           mode: this.mode,
           acceptsClients: this.#clients.serving,
-          memberProblem: this.member?.declared?.readinessProblem ?? this.member?.waitsFor ?? null,
+          memberProblem: this.member?.joining.readinessProblem ?? null,
           diskProblem: this.progress.logProblem,
           commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
@@ -511,7 +511,10 @@ export class QuorumPeer {
       version,
       metrics: metrics.okapi,
       progress: this.progress,
-      declared: () => this.member?.declared ?? null,
+      declared: () => {
+        const { declared, joining } = this.member ?? {};
+        return declared ? { size: declared.size, waitsFor: joining!.waitsFor } : null;
+      },
       nowMs,
       wallMs: () => clock.wallMs(),
       mode: () => this.#clients.answering?.mode ?? null,

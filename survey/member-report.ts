@@ -40,6 +40,8 @@ export type MemberReport = {
   readonly withholdsKeeperFlags?: true;
   /** Why it does not serve, or not with the declared members, with a remedy. */
   readonly waitsFor?: string;
+  /** The kind of the reason for which it does not serve, as docs/troubleshooting.md lists it. */
+  readonly reason?: string;
   /** Present if its zoo.cfg has the plaintext address for clients without its server line. */
   readonly hasClientPortKey?: true;
   /** Present with `declaredSize`. */
@@ -122,6 +124,7 @@ const MEMBER_REPORT = objectOf<MemberReport>({
   settings: nullable(recordOf(TEXT)),
   stall: REMARK,
   waitsFor: REMARK,
+  reason: REMARK,
   withholdsKeeperFlags: FLAG,
   hasClientPortKey: FLAG,
   declared: (value): value is DeclaredReport | undefined => value === undefined || DECLARED(value),

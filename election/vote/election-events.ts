@@ -75,6 +75,12 @@ export type LookInput = {
   readonly follows?: (leader: Candidate) => boolean;
 };
 
+/** A voter whose notifications keep this server from electing a leader with it. */
+export type Obstacle = {
+  readonly server: ServerId;
+  readonly kind: OriginConflict | 'recovery' | 'server lines';
+};
+
 export type ElectionInput =
   | LookInput
   /**

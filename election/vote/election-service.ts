@@ -31,6 +31,7 @@ import type {
   ElectionOptions,
   ElectionOutput,
   LookInput,
+  Obstacle,
 } from './election-events.ts';
 import { FastLeaderElection } from './fast-leader-election.ts';
 import type { ListDifference } from './other-lists.ts';
@@ -162,6 +163,10 @@ export class ElectionService {
 
   get vote(): Vote | null {
     return this.#election.vote;
+  }
+
+  get obstacle(): Obstacle | null {
+    return this.#election.obstacle;
   }
 
   /** Starts listening on the election port. */

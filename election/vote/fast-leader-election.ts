@@ -24,6 +24,7 @@ import type {
   ElectionOptions,
   ElectionOutput,
   LookInput,
+  Obstacle,
 } from './election-events.ts';
 import { FIRST_PROBE_ID } from './election-probe.ts';
 import type { ElectionState, Settled } from './election-state.ts';
@@ -125,6 +126,18 @@ export class FastLeaderElection {
     return this.#histories;
   }
 
+  /** Null if the last notifications show none. */
+  get obstacle(): Obstacle | null {
+    const { successor } = this.#fence;
+    if (successor !== null) return { server: successor, kind: 'recovery' };
+    for (const server of this.#view.voters) {
+      const kind = this.#histories.conflictWith(server);
+      if (kind !== null && kind !== 'no data') return { server, kind };
+    }
+    const server = this.#lists.rivalVoter;
+    return server === undefined ? null : { server, kind: 'server lines' };
+  }
+
   /** Logical clock, which continues from one election to the next. */
   get #round(): Int64 {
     return this.#state.kind === 'looking' ? this.#state.poll.round : this.#lastRound;
@@ -204,6 +217,7 @@ export class FastLeaderElection {
     const round = own === null ? INT64_ZERO : incrementInt64(this.#round);
     const accepts = (candidate: Candidate): boolean =>
       this.#isOkapi(candidate.leader) &&
+      votesFor(candidate) &&
       compareHistories(candidate, self) >= 0 &&
       !equalInt64(self.zxid, INT64_MINUS_ONE);
     const poll = new Poll({

@@ -52,6 +52,12 @@ export class OtherLists {
     return this.#unsafe.filter(({ verifier }) => verifier.containsQuorum(this.#own.voters));
   }
 
+  /** A voter that has one of the `rivals`; undefined if there are none. */
+  get rivalVoter(): ServerId | undefined {
+    const { rivals } = this;
+    return [...this.#differences].find(([, { list }]) => rivals.includes(list))?.[0];
+  }
+
   get #unsafe(): readonly QuorumConfig[] {
     return [...this.#differences.values()].flatMap(({ list, isUnsafe }) =>
       isUnsafe ? [list] : [],

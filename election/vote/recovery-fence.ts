@@ -17,6 +17,8 @@ const MAX_REPORTED = 64;
 export class RecoveryFence {
   readonly #trace: Trace;
   readonly #reported = new Set<ServerId>();
+  /** The last sender whose ensemble has succeeded that of this server; null if none is known. */
+  successor: ServerId | null = null;
 
   constructor(trace: Trace) {
     this.#trace = trace;
@@ -34,6 +36,7 @@ export class RecoveryFence {
     own: readonly (History | null)[],
     origin?: HistoryOrigin,
   ): boolean {
+    if (from === this.successor) this.successor = null;
     const epochs = own.flatMap((history) => (history === null ? [] : (epochOf(history) ?? [])));
     if (epochs.length === 0) return false;
     const [epoch, epochOfServer] = [Math.max(...epochs), epochOfSender(body)];
@@ -43,6 +46,7 @@ export class RecoveryFence {
     const ofServer = parseOrigin(body.origin ?? '');
     const [earlier, later] = epoch < epochOfServer ? [origin, ofServer] : [ofServer, origin];
     if (earlier?.hasZnodes === false && later?.hasZnodes) return false;
+    if (epoch < epochOfServer) this.successor = from;
     if (!this.#reported.has(from) && this.#reported.size < MAX_REPORTED) {
       this.#reported.add(from);
       this.#trace.warn(

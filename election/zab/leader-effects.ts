@@ -96,6 +96,7 @@ export type LeaderEnd =
   | 'a voter has a later history'
   | 'a voter has accepted a later epoch'
   | 'a voter has data, and this ensemble has none'
+  | 'another ensemble has superseded or outnumbers this one'
   | 'the epoch has no more zxids'
   | 'another server leads the changed ensemble'
   | 'another server has taken over'

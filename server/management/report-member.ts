@@ -13,7 +13,7 @@ import type { MemberDirectory } from '../role/member-directory.ts';
 export type ReportedMember = {
   readonly serverId: number;
   readonly config: Config;
-  readonly member: Pick<Member, 'role' | 'waitsFor' | 'leaderId' | 'membership' | 'declared'>;
+  readonly member: Pick<Member, 'role' | 'joining' | 'leaderId' | 'membership' | 'declared'>;
   readonly directory: MemberDirectory;
   readonly epochs: Pick<Epochs, 'ids'>;
   readonly progress: Pick<ProgressWatch, 'problem' | 'limitMs'>;
@@ -29,7 +29,7 @@ export function reportMember(
   const hasLeader = mode !== null && mode !== 'read-only';
   const learners = hasLeader ? learnersOf(parts) : [];
   const stall = parts.progress.problem;
-  const waitsFor = member.declared?.waitsFor ?? member.waitsFor;
+  const { waitsFor, reason } = member.joining;
   return {
     id: serverId,
     instance: directory.instance,
@@ -44,6 +44,7 @@ export function reportMember(
     ...(hasClientPortKey(config) && { hasClientPortKey: true }),
     ...(stall !== null && { stall }),
     ...(waitsFor !== null && { waitsFor }),
+    ...(reason !== null && { reason: reason.kind }),
     ...(hasLeader &&
       mode !== 'witness' &&
       keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),

@@ -29,7 +29,7 @@ type Kind = MemberState['kind'];
 export const MEMBER_TRANSITIONS: Readonly<Record<Kind, readonly Kind[]>> = {
   new: ['preparing', 'stopped'],
   preparing: ['electing', 'stopped'],
-  electing: ['preparing', 'electing', 'claiming', 'synchronizing', 'stopped'],
+  electing: ['preparing', 'claiming', 'synchronizing', 'stopped'],
   claiming: ['preparing', 'stopped'],
   synchronizing: ['electing', 'established', 'preparing', 'backoff', 'stopped'],
   established: ['handing over', 'preparing', 'backoff', 'stopped'],

@@ -25,9 +25,9 @@ import { RoleGauges } from '../metrics/role-gauges.ts';
 import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
-import { dnsProblemOf } from './dns-problem.ts';
-import { ForeignData } from './foreign-data.ts';
-import { type AskWord, FoundingGuard } from './founding/founding-guard.ts';
+import type { AskWord } from './joining/ask-voter.ts';
+import { Conflicts } from './joining/conflicts.ts';
+import { Joining, type VoteLimits } from './joining.ts';
 import { LeadingRole } from './leader/leading-role.ts';
 import { PlannedHandOver } from './leader/planned-hand-over.ts';
 import type { LearnerMasterAddress } from './learner/leader-connection.ts';
@@ -70,7 +70,7 @@ const MAX_HANDSHAKES = 64;
 const MAX_NON_MEMBERS = 64;
 /** Time for which a server that could not lead votes only for others. */
 const STAND_ASIDE_MS = 10_000;
-/** Interval at which a server whose vote waits for its disk or its admission checks again. */
+/** Interval at which a server whose vote waits for its disk or for replies checks again. */
 const VOTE_RETRY_MS = 50;
 
 /**
@@ -81,9 +81,8 @@ export class Member implements RoleHost {
   readonly #parts: MemberParts;
   readonly #election: ElectionService;
   readonly #gauges: RoleGauges;
-  readonly #foreignData: ForeignData;
-  /** Not started with `declaredSize`, which has a stricter rule. */
-  readonly #founding: FoundingGuard;
+  readonly #conflicts: Conflicts;
+  readonly joining: Joining;
   readonly membership: Membership;
   /** Null without `declaredSize`. */
   readonly declared: DeclaredMembers | null;
@@ -118,21 +117,11 @@ export class Member implements RoleHost {
       leading: () => (this.role instanceof LeadingRole ? this.role : null),
       standAside: () => this.cannotLead(),
     });
-    this.#foreignData = new ForeignData({
+    this.#conflicts = new Conflicts({
       ...parts,
       voters: () => this.membership.committed.voters,
       originOf: (id) => this.#election.originOf(id),
-    });
-    this.#founding = new FoundingGuard({
-      ...parts,
-      members: () => this.membership.committed,
-      originOf: (id) => this.#election.originOf(id),
-      leader: () => (this.role === null ? null : this.leaderId),
-      lookAgain: () => {
-        if (this.role instanceof LeadingRole)
-          this.role.leader.end('a voter has data, and this ensemble has none');
-        else this.#lookAgain();
-      },
+      obstacle: () => this.#election.obstacle,
     });
     const { ensemble, serverId, electionNetwork, clock, log, config } = parts;
     this.#portChanges = new PortChanges(config);
@@ -148,6 +137,7 @@ export class Member implements RoleHost {
       onChanged: () => this.#onMembersChanged(),
     });
     this.declared = this.#makeDeclared();
+    this.joining = this.#makeJoining();
     this.#election = new ElectionService(
       {
         myId: serverId,
@@ -156,9 +146,9 @@ export class Member implements RoleHost {
         line: this.membership.own,
         reconfigEnabled: this.membership.isChangeable,
         allowsStaticMembers: ensemble.declared !== null,
-        onProbe: () => this.declared?.onProbe() ?? '',
+        onProbe: () => this.joining.onProbe(),
         isWitness: parts.position !== null,
-        origin: () => this.#foreignData.origin,
+        origin: () => this.#conflicts.origin,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',
         minNotificationIntervalMs: ensemble.minNotificationIntervalMs,
         maxNotificationIntervalMs: ensemble.maxNotificationIntervalMs,
@@ -181,7 +171,7 @@ export class Member implements RoleHost {
           if (this.#state.kind === 'backoff') this.#look();
         },
         onVoterLooking: (from) => this.#onVoterLooking(from),
-        onConflict: (voter, conflict) => this.#foreignData.onConflict(voter, conflict),
+        onConflict: (voter, conflict) => this.#conflicts.onConflict(voter, conflict),
         onEmptyLeader: (leader, epoch) => this.#onEmptyLeader(leader, epoch),
         onOtherList: (voter, difference) =>
           reportOtherList(log, this.membership.committed.voters, voter, difference),
@@ -193,29 +183,42 @@ export class Member implements RoleHost {
   }
 
   #makeDeclared(): DeclaredMembers | null {
-    const { ensemble, electionNetwork: network, readDeclaredSize: readSize } = this.#parts;
+    const { ensemble, readDeclaredSize: readSize } = this.#parts;
     if (ensemble.declared === null) return null;
     assert(readSize !== undefined, 'declaredSize needs a reader');
-    const isServing = (): boolean => this.state === 'established';
     return new DeclaredMembers({
       ...this.#parts,
-      network,
       readSize,
       lines: ensemble.declared.lines,
-      // The limit applies to the connection, and again to the reply.
-      timeoutMs: ensemble.electionConnectTimeoutMs / 2,
+      membership: this.membership,
+      leading: () =>
+        this.state === 'established' && this.role instanceof LeadingRole ? this.role : null,
+      handOver: (to) => void this.handOvers.request(to),
+      wake: () => this.joining.wake(),
+    });
+  }
+
+  #makeJoining(): Joining {
+    return new Joining({
+      ...this.#parts,
+      network: this.#parts.electionNetwork,
+      membership: this.membership,
+      conflicts: this.#conflicts,
+      declared: this.declared,
       member: {
-        membership: this.membership,
         position: () => ({
           peerEpoch: int64FromNumber(this.position.epoch),
           zxid: this.position.zxid,
         }),
-        origin: () => this.#foreignData.origin,
+        damage: () => null,
+        elected: () => (this.role === null ? null : this.leaderId),
         hasRole: () => this.role !== null || this.#designated !== null,
-        leader: () => (isServing() ? this.leaderId : null),
-        leading: () => (isServing() && this.role instanceof LeadingRole ? this.role : null),
-        handOver: (to) => void this.handOvers.request(to),
+        leader: () => (this.state === 'established' ? this.leaderId : null),
+        originOf: (id) => this.#election.originOf(id),
         lookAgain: () => this.#lookAgain(),
+        stepDown: (why) => {
+          if (this.role instanceof LeadingRole) this.role.leader.end(why);
+        },
       },
     });
   }
@@ -223,20 +226,6 @@ export class Member implements RoleHost {
   /** State of this server in the output of `mntr`; LOOKING while there is no leader. */
   get peerState(): PeerState {
     return this.#election.peerState;
-  }
-
-  /** Why data or DNS keeps this server from serving, with the remedy; else null. */
-  get waitsFor(): string | null {
-    if (this.state === 'established') return null;
-    return this.#founding.waitsFor ?? this.#foreignData.problem ?? this.#dnsProblem;
-  }
-
-  get #dnsProblem(): string | null {
-    if (this.role !== null) return null;
-    const { servers, voters } = this.membership.committed;
-    const lines = [...voters].map((id) => servers.get(id)!);
-    const problem = dnsProblemOf(lines, this.#parts.electionNetwork);
-    return problem && `no leader yet, and ${problem}; start the missing servers, and check DNS`;
   }
 
   get state(): MemberState['kind'] {
@@ -299,14 +288,14 @@ export class Member implements RoleHost {
 
   start(): void {
     this.#election.start();
-    (this.declared ?? this.#founding).start();
+    this.joining.start();
     this.#look();
   }
 
   stop(): void {
     const { role } = this;
     this.#enter({ kind: 'stopped' });
-    (this.declared ?? this.#founding).stop();
+    this.joining.stop();
     this.#readOnly.stop();
     role?.stop();
     this.#election.stop();
@@ -351,8 +340,7 @@ export class Member implements RoleHost {
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
     this.#retries.onServing();
-    this.#foreignData.problem = null;
-    this.declared?.onServing();
+    this.joining.onServing();
     this.#canLead = true;
     if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
     const quorumSize = (): number => this.membership.committed.voters.size;
@@ -378,11 +366,11 @@ export class Member implements RoleHost {
   }
 
   refusesHistoryOf(id: ServerId): boolean {
-    return this.#foreignData.refuses(id);
+    return this.#conflicts.refuses(id);
   }
 
   endangers(voter: ServerId, lastZxid: Zxid): boolean {
-    const isEndangered = this.#foreignData.endangers(voter, lastZxid);
+    const isEndangered = this.#conflicts.endangers(voter, lastZxid);
     if (isEndangered) this.cannotLead();
     return isEndangered;
   }
@@ -402,7 +390,7 @@ export class Member implements RoleHost {
   rejected(why: Rejection): void {
     // A leader that has lost its quorum without noticing it can also have an earlier epoch, but not
     // twice in a row.
-    if (this.#retries.hasFailed) this.#foreignData.onRejected(this.#caller.masterId, why);
+    if (this.#retries.hasFailed) this.#conflicts.onRejected(this.#caller.masterId, why);
   }
 
   get learnerType(): 'participant' | 'observer' {
@@ -420,8 +408,7 @@ export class Member implements RoleHost {
   designated(leader: ServerId): void {
     const { serverId, position } = this.#parts;
     if (leader === serverId && position !== null) return;
-    // A server that has not caught up follows only the leaders of its admission.
-    if (this.declared?.limits?.follows !== undefined) return;
+    if (this.joining.isCatchingUp) return;
     if (this.membership.committed.voters.has(leader)) this.#designated = leader;
   }
 
@@ -454,6 +441,7 @@ export class Member implements RoleHost {
     const hasLeft = 'learner' in role && role.learner.hasLeftSilentLeader;
     this.#silentLeader = hasLeft ? this.leaderId : null;
     this.#gauges.show({});
+    this.joining.onLooking(isHandingOver || this.state === 'established');
     if (!isHandingOver) this.#stopServing(role);
     if (delayMs > 0) {
       this.#enter({ kind: 'backoff' });
@@ -502,7 +490,7 @@ export class Member implements RoleHost {
     const { history, configFiles, position } = this.#parts;
     this.#parts.server.onMembersChanged();
     this.#election.reconfigure(this.#ensembleFacts);
-    this.declared?.onChanged();
+    this.joining.wake();
     const { own } = this.membership;
     if (own?.role === 'participant' && !history.isLogging && position === null) {
       const reason =
@@ -527,7 +515,6 @@ export class Member implements RoleHost {
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
     metrics.lookingCount.add(1);
-    if (hadRole) this.declared?.onChanged();
     this.#leaveElectionIfWaiting();
     // Without its disk, this server cannot follow the next leader, so its clients must move.
     if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
@@ -566,12 +553,12 @@ export class Member implements RoleHost {
     // The operations of a slow disk can overlap for ever, and the quorum may need this vote.
     const isOverdue = clock.monotonicMs() - this.#lookingSinceMs >= progress.limitMs;
     const waits = isOverdue ? progress.isDiskStalled : progress.isDiskSlow;
-    if (waits || this.#founding.delaysVote || this.declared?.limits === null)
-      this.#after(VOTE_RETRY_MS, () => this.#voteWhenAble());
-    else this.#vote();
+    const limits = waits ? null : this.joining.limits;
+    if (limits === null) this.#after(VOTE_RETRY_MS, () => this.#voteWhenAble());
+    else this.#vote(limits);
   }
 
-  #vote(): void {
+  #vote(limits: VoteLimits): void {
     const { history, position } = this.#parts;
     const { lastProcessedZxid } = history.database;
     // If data may have been lost, the server does not vote, whatever its log contains.
@@ -585,8 +572,7 @@ export class Member implements RoleHost {
       this.#election.follow(designated, zxid, currentEpoch);
       return;
     }
-    const limits = this.declared === null ? this.#founding.beginElection() : this.declared.limits;
-    assert(limits !== null, 'a server must be admitted to an election');
+    this.joining.onVote();
     const look = {
       ...limits,
       zxid,
@@ -607,8 +593,7 @@ export class Member implements RoleHost {
     this.#after(STAND_ASIDE_MS, () => {
       // No other server could be elected, and this one may be able to lead now.
       this.#canLead = true;
-      this.#election.pause();
-      this.#vote();
+      this.#lookAgain();
     });
   }
 
@@ -672,7 +657,7 @@ export class Member implements RoleHost {
     if (!(role instanceof LeadingRole)) return;
     role.onVoterLooking();
     const historyEpoch = this.historyEpochOf(voter);
-    if (historyEpoch !== null && this.#foreignData.mustYieldTo(voter)) {
+    if (historyEpoch !== null && this.#conflicts.mustYieldTo(voter)) {
       role.stepDownFor(historyEpoch);
     }
   }
@@ -680,12 +665,12 @@ export class Member implements RoleHost {
   #onEmptyLeader(leader: ServerId, epoch: number): void {
     // A witness has nothing to give.
     if (this.#parts.position !== null || this.#isOutdated('electing')) return;
-    const claimed = this.#foreignData.claimedEpoch(leader, epoch);
+    const claimed = this.#conflicts.claimedEpoch(leader, epoch);
     if (claimed === null) return;
     this.#enter({ kind: 'claiming' });
     this.#election.pause();
     this.#readOnly.end();
-    this.#foreignData.claim(claimed, () => {
+    this.#conflicts.claim(claimed, () => {
       if (this.#state.kind !== 'stopped') this.#look();
     });
   }

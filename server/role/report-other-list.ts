@@ -2,6 +2,9 @@ import type { ServerId } from '../../election/server-id.ts';
 import type { ListDifference } from '../../election/vote/other-lists.ts';
 import type { Log } from '../../lib/log.ts';
 
+export const UNSAFE_LINES =
+  'the server lines of a server are so different that each list could elect a leader of its own: until they are equal, a server that was started with new lines elects one only with a quorum of both lists; make the lines equal, and add or remove one voter at a time';
+
 /** Logs that the server lines of a voter differ from `voters`, before this can cause harm. */
 export function reportOtherList(
   log: Log,
@@ -11,10 +14,7 @@ export function reportOtherList(
 ): void {
   const facts = { server: voter, voters: [...voters], votersOfServer: [...list.voters] };
   if (isUnsafe) {
-    log.error(
-      facts,
-      'the server lines of a server are so different that each list could elect a leader of its own: until they are equal, a server that was started with new lines elects one only with a quorum of both lists; make the lines equal, and add or remove one voter at a time',
-    );
+    log.error(facts, UNSAFE_LINES);
   } else {
     log.warn(
       facts,

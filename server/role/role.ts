@@ -113,7 +113,7 @@ export interface RoleHost {
   isEmpty(id: ServerId): boolean;
   /** Returns whether the history of a server must not replace that of this one. */
   refusesHistoryOf(id: ServerId): boolean;
-  /** See `ForeignData.endangers`. */
+  /** See `Conflicts.endangers`. */
   endangers(voter: ServerId, lastZxid: Zxid): boolean;
   /**
    * Called when this server was elected and cannot listen for followers. For some time, it votes

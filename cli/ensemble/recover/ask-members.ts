@@ -14,7 +14,7 @@ import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { parsePosition } from '../../../protocol/word-replies.ts';
-import { parseReport } from '../../../server/role/declared/peer-report.ts';
+import { parseReport } from '../../../server/role/joining/peer-report.ts';
 import { runsWithoutServing } from '../../../survey/srvr-answer.ts';
 import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';

@@ -1,5 +1,5 @@
-import { areQuorum, areUnrelated, type PeerReport, votersOf } from './peer-report.ts';
-import type { RollCall } from './roll-call.ts';
+import { areQuorum, areUnrelated, type PeerReport, votersOf } from '../joining/peer-report.ts';
+import type { ProbeRound } from '../joining/probe-round.ts';
 
 /** Number of failed readings of the size after which a stop counts as a restart. */
 const MAX_READINGS = 3;
@@ -38,7 +38,7 @@ export class Departure {
   }
 
   /** Returns whether the server may stop now. Follows a call of `onSize`. */
-  onReplies({ own, others }: RollCall, nowMs: number): boolean {
+  onReplies({ own, others }: ProbeRound, nowMs: number): boolean {
     const leaders = others.filter(({ id, leader }) => id === leader);
     const leader = leaders.find((it) => !areUnrelated(own, it));
     const isListedBy = ({ members }: PeerReport): boolean => votersOf(members).includes(own.id);

@@ -3,9 +3,9 @@ import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { toleratedFailureCount } from '../../../survey/fault-tolerance.ts';
-import { OTHER_DATA_REMEDY } from './admission.ts';
-import { areUnrelated, namesOf, type PeerReport } from './peer-report.ts';
-import { type RollCall, silentOf, startRemedy } from './roll-call.ts';
+import { areUnrelated, type PeerReport } from '../joining/peer-report.ts';
+import { type ProbeRound, silentOf, startRemedy } from '../joining/probe-round.ts';
+import { NEW_VOLUMES_REMEDY, namesOf } from '../joining/reason.ts';
 
 /** What a leader does next to reach the declared members. */
 export type Step =
@@ -16,8 +16,16 @@ export type Step =
   /** `members` has the version that it replaces, and differs in one server or in client ports. */
   | { readonly kind: 'change'; readonly members: QuorumConfig; readonly what: string };
 
-/** Returns the next step of a leader with the members `committed` and no pending change. */
-export function nextStepOf(call: RollCall, committed: QuorumConfig): Step {
+/**
+ * Returns the next step of a leader with the members `committed` and no pending change.
+ *
+ * @param synced the learners that receive and acknowledge its proposals
+ */
+export function nextStepOf(
+  call: ProbeRound,
+  committed: QuorumConfig,
+  synced: readonly ServerId[],
+): Step {
   const { own, others, lines } = call;
   const { wanted } = own;
   const surplus = [...committed.servers.keys()].filter((id) => !wanted.includes(id)).reverse();
@@ -32,7 +40,9 @@ export function nextStepOf(call: RollCall, committed: QuorumConfig): Step {
   const followers = others.filter(
     (it) => it.hasKey && it.leader === own.id && it.members !== null && it.intent !== 'stopping',
   );
-  const serving = new Set([own.id, ...idsOf(followers)]);
+  // A voter that acknowledges writes is alive, even if it accepts no new connection.
+  const unasked = silentOf(call, synced).filter((id) => committed.voters.has(id));
+  const serving = new Set([own.id, ...idsOf(followers), ...unasked]);
   // Unlike a reconfig that removes the leader, a hand-over keeps the clients connected.
   const to = wanted.filter((id) => serving.has(id) && committed.voters.has(id));
   if (surplus.includes(own.id) && to.length > 0) return { kind: 'hand over', to };
@@ -82,10 +92,10 @@ function withLine(members: QuorumConfig, id: ServerId, line?: ServerLine): Quoru
   return new QuorumConfig({ version: members.version, servers, hierarchy: null });
 }
 
-function obstacleOf(call: RollCall, awaited: readonly ServerId[]): string {
+function obstacleOf(call: ProbeRound, awaited: readonly ServerId[]): string {
   const unrelated = idsOf(call.others.filter((it) => areUnrelated(call.own, it)));
   if (unrelated.length > 0) {
-    return `the data of ${namesOf(unrelated)} is from another ensemble; ${OTHER_DATA_REMEDY}`;
+    return `the data of ${namesOf(unrelated)} is from another ensemble; ${NEW_VOLUMES_REMEDY}`;
   }
   const silent = silentOf(call, awaited);
   if (silent.length > 0) return `no reply from ${namesOf(silent)}; ${startRemedy(call, silent)}`;

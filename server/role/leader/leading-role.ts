@@ -301,6 +301,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
     return null;
   }
 
+  /** The learners that have the whole history, and acknowledge proposals in time. */
+  get syncedIds(): readonly ServerId[] {
+    return [...this.#leader.learners].flatMap(({ sid, state, isLate }) =>
+      sid !== null && state === 'active' && !isLate ? sid : [],
+    );
+  }
+
   /** Whether the members or the leader are about to change. */
   get isChanging(): boolean {
     const { isLeaving, handOver } = this.#leader;

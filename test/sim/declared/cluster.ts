@@ -98,7 +98,7 @@ export class Cluster {
     const wanted = `${declared.map(({ sid }) => sid)}`;
     const agrees = ({ peer }: SimMember): boolean =>
       peer?.member != null &&
-      peer.member.declared?.waitsFor == null &&
+      peer.member.joining.waitsFor == null &&
       `${idsOf(peer.member.membership.committed)}` === wanted;
     return `${this.voters.ids}` === wanted && declared.every(agrees) && this.set.isRolledOut;
   }
@@ -157,7 +157,7 @@ export class Cluster {
       const member = it.peer?.member;
       if (member == null) return `${it.name}: ${it.peer?.mode ?? 'down'}`;
       const { committed, proposed } = member.membership;
-      const waits = member.declared === null ? 'static' : member.declared.waitsFor;
+      const waits = member.declared === null ? 'static' : member.joining.waitsFor;
       return `${it.name}: ${it.peer?.mode ?? member.state} in [${idsOf(committed)}], next [${idsOf(proposed)}]; ${waits}`;
     });
     return [`size ${this.set.size} has voters [${this.voters.ids}]`, ...pods.sort()].join('\n    ');

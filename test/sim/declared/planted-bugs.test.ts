@@ -114,7 +114,7 @@ const BUGS: readonly Bug[] = [
     'Convergence',
     'a server waits without a reason',
     async () => {
-      const sabotage: Sabotage = ({ member }) => fixed(member!.declared!, 'waitsFor', null);
+      const sabotage: Sabotage = ({ member }) => fixed(member!.joining, 'waitsFor', null);
       const cluster = await founded(3, { sabotage, pods: { graceMs: 0 } });
       cluster.set.scale(1);
       await cluster.world.run(LONG_MS);
@@ -126,7 +126,7 @@ const BUGS: readonly Bug[] = [
     'a server gives a false reason',
     async () => {
       const cluster = await founded(1);
-      fixed(cluster.leader!.peer!.member!.declared!, 'waitsFor', 'raise the size to 2');
+      fixed(cluster.leader!.peer!.member!.joining, 'waitsFor', 'raise the size to 2');
       await converge(cluster);
     },
   ],

@@ -7,7 +7,7 @@ import { beginRestored, beginStandalone, beginStatic, foreignVolumes } from './o
 import { founded, hideLastWrites, LONG_MS, nextChange, takeDown } from './steps.ts';
 
 function waitsFor({ ensemble }: Cluster, sid: number): string {
-  return ensemble.member(sid).peer?.member?.declared?.waitsFor ?? '';
+  return ensemble.member(sid).peer?.member?.joining.waitsFor ?? '';
 }
 
 /** Asserts that no leader is elected, and that a server gives this reason. */
@@ -60,7 +60,7 @@ test('voters ask no questions while they synchronize with a new leader', async (
   await cluster.world.run(1000);
   const before = cluster.leader!;
   const probes = cluster.set.present.map((it) =>
-    t.mock.method(it.peer!.member!.declared!, 'onProbe'),
+    t.mock.method(it.peer!.member!.joining, 'onProbe'),
   );
   void before.peer!.member!.handOvers.request(null);
   await cluster.until('another leader', () => (cluster.leader ?? before) !== before);
@@ -190,7 +190,7 @@ test('a founder does not adopt a vote for the history of its previous volume', a
   const first = cluster.ensemble.member(1);
   cluster.set.scale(3);
   await cluster.until('an election', () => first.peer?.member?.state === 'electing');
-  const { votesFor } = first.peer!.member!.declared!.limits!;
+  const { votesFor } = first.peer!.member!.joining.limits!;
   const history = { peerEpoch: { hi: 0, lo: 1 }, zxid: { hi: 1, lo: 9 } };
   const votes = cluster.set.declared.map(({ sid }) => votesFor?.({ ...history, leader: sid }));
   deepEqual(votes, [false, true, true]);

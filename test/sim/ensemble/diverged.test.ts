@@ -167,9 +167,10 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
       const { members } = it.script.ensemble;
       await it.script.until(
         () =>
-          members.every(({ peer }) => peer?.mode ?? peer?.member?.waitsFor) ||
+          members.every(({ peer }) => peer?.mode ?? peer?.member?.joining.waitsFor) ||
           (members.every(({ peer }) => peer?.member?.state === 'electing') &&
-            members.filter(({ peer }) => LOST.test(peer?.member?.waitsFor ?? '')).length === 2),
+            members.filter(({ peer }) => LOST.test(peer?.member?.joining.waitsFor ?? '')).length ===
+              2),
       );
       await it.run(0);
     } catch (cause) {

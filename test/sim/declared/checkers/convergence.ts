@@ -28,7 +28,7 @@ export async function converge(cluster: Cluster): Promise<void> {
 /** Does what a server asks for, if its reason is true. Returns null if there is no such request. */
 function applyRemedy(cluster: Cluster): string | null {
   const { set, ledger, voters, leader, checkers } = cluster;
-  const reasons = set.present.map(({ peer }) => peer?.member?.declared?.waitsFor).join('\n');
+  const reasons = set.present.map(({ peer }) => peer?.member?.joining.waitsFor).join('\n');
   const pending = set.declared.filter(({ sid, isUp }) => set.pending.has(sid) && !isUp);
   // With a leader, a voter that is down is no reason to wait.
   const isNeeded = leader === undefined || voters.ids.length !== set.size;

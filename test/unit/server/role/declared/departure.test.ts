@@ -1,7 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Departure } from '../../../../../server/role/declared/departure.ts';
-import { configOf, empty, looking, rollCall, serving, upTo } from './reports.ts';
+import { configOf, empty, looking, probeRound, serving, upTo } from '../joining/reports.ts';
 
 test('a stop is a restart if the server is declared, all stop, or the size stays unreadable', () => {
   equal(new Departure().onSize(3, true, 0), true);
@@ -17,7 +17,7 @@ test('a surplus server stays until the others have stored its removal', () => {
   const departure = new Departure();
   equal(departure.onSize(1, false, 0), false);
   const mayStop = (leader: ReturnType<typeof serving>) =>
-    departure.onReplies(rollCall(1, serving(2, 1), leader), 0);
+    departure.onReplies(probeRound(1, serving(2, 1), leader), 0);
   const members = { committed: configOf(2), proposed: configOf(1, '100000006') };
   equal(mayStop(serving(1, 1, { members })), false);
   equal(mayStop(serving(1, 1, { isSettled: false })), false);
@@ -38,8 +38,8 @@ test('after a reversal, a server waits for its removal for a limited time', () =
 test('without a leader, a surplus server stays while another one counts on it', () => {
   const departure = new Departure();
   departure.onSize(1, false, 0);
-  equal(departure.onReplies(rollCall(1, empty(2), empty(1, { wanted: upTo(2) })), 0), false);
-  equal(departure.onReplies(rollCall(1, looking(2, 2)), 100_000), false);
-  equal(departure.onReplies(rollCall(1, looking(2, 1)), 100_000), false);
-  equal(departure.onReplies(rollCall(1, looking(2, 1)), 130_000), true);
+  equal(departure.onReplies(probeRound(1, empty(2), empty(1, { wanted: upTo(2) })), 0), false);
+  equal(departure.onReplies(probeRound(1, looking(2, 2)), 100_000), false);
+  equal(departure.onReplies(probeRound(1, looking(2, 1)), 100_000), false);
+  equal(departure.onReplies(probeRound(1, looking(2, 1)), 130_000), true);
 });

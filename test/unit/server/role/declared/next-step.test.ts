@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { nextStepOf } from '../../../../../server/role/declared/next-step.ts';
-import { configOf, rollCall, serving, upTo } from './reports.ts';
+import { configOf, probeRound, serving, upTo } from '../joining/reports.ts';
 
-function step(...[size, own, ...others]: Parameters<typeof rollCall>): string {
-  const call = rollCall(size, { ...own, wanted: upTo(size) }, ...others);
-  const it = nextStepOf(call, own.members!.committed);
+function step(...[size, own, ...others]: Parameters<typeof probeRound>): string {
+  const call = probeRound(size, { ...own, wanted: upTo(size) }, ...others);
+  const it = nextStepOf(call, own.members!.committed, []);
   if (it.kind === 'change') return `change to ${[...it.members.voters]}`;
   if (it.kind === 'hand over') return `hand over to ${it.to}`;
   return it.kind === 'wait' ? it.waitsFor : it.kind;
@@ -33,6 +33,13 @@ test('a leader removes surplus voters that are down first, and none that the quo
   match(step(2, serving(1, 3), serving(3, 3)), /no reply from server 2/);
 });
 
+test('a voter that acknowledges writes counts, although it replies to no question', () => {
+  const round = probeRound(1, serving(1, 3, { wanted: upTo(1) }));
+  const it = nextStepOf(round, configOf(3), upTo(3).slice(1));
+  equal(it.kind === 'change' && it.what, 'removing server 3');
+  equal(nextStepOf(round, configOf(3), []).kind, 'wait');
+});
+
 test('a surplus leader hands over to a declared voter', () => {
   const of3 = (id: number) => serving(id, 3, { leader: toServerId(3) });
   equal(step(1, of3(3), of3(1), of3(2)), 'hand over to 1');
@@ -48,9 +55,9 @@ test('the client addresses of all members change at once, also of absent and sur
   const wanted = configOf(3).text;
   const committed = QuorumConfig.parse(wanted.replace(/participant.*/g, 'participant;2999'));
   for (const size of [1, 3, 5]) {
-    const call = rollCall(size, serving(1, 3, { wanted: upTo(size) }), serving(2, 3));
-    const it = nextStepOf(call, committed);
+    const call = probeRound(size, serving(1, 3, { wanted: upTo(size) }), serving(2, 3));
+    const it = nextStepOf(call, committed, []);
     equal(it.kind === 'change' && it.members.text, wanted);
   }
-  equal(nextStepOf(rollCall(3, serving(1, 3)), committed).kind, 'wait');
+  equal(nextStepOf(probeRound(3, serving(1, 3)), committed, []).kind, 'wait');
 });

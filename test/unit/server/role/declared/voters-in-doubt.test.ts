@@ -2,7 +2,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { votersInDoubt } from '../../../../../server/role/declared/voters-in-doubt.ts';
-import { configOf } from './reports.ts';
+import { configOf } from '../joining/reports.ts';
 
 test('stored members do not count if static lines have added voters since', () => {
   const doubt = (version: string, inTree: QuorumConfig) =>

@@ -1,11 +1,11 @@
 import { equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { admissionOf } from '../../../../../server/role/declared/admission.ts';
-import { data, empty, looking, membersOf, rollCall, serving, upTo } from './reports.ts';
+import { eligibilityOf } from '../../../../../server/role/joining/eligibility.ts';
+import { data, empty, looking, membersOf, probeRound, serving, upTo } from './reports.ts';
 
-function decided(...call: Parameters<typeof rollCall>): string {
-  const it = admissionOf(rollCall(...call));
-  if (it.kind === 'wait') return `wait: ${it.waitsFor}`;
+function decided(...call: Parameters<typeof probeRound>): string {
+  const it = eligibilityOf(probeRound(...call));
+  if (it.kind === 'wait') return `wait: ${it.reason.text}`;
   if (it.kind === 'vote') return `vote among ${[...it.latest.voters]}`;
   if (it.kind !== 'catch up') return `store ${[...it.members.voters]}`;
   const floor = it.floor === null ? 'no vote' : `vote from ${it.floor.zxid.lo}`;
@@ -16,7 +16,7 @@ test('only the first server founds, when all declared servers have replied', () 
   equal(decided(1, empty(1)), 'store 1');
   equal(decided(3, empty(1), empty(2), empty(3)), 'store 1,2,3');
   match(decided(3, empty(1), empty(2)), /^wait: no reply from server 3,/);
-  match(decided(3, empty(2), empty(1), empty(3)), /^wait: server 1 has yet to found/);
+  match(decided(3, empty(2), empty(1), empty(3)), /^wait: server 1 has yet to bootstrap/);
   match(decided(0, empty(1)), /^wait: .*needs its size/);
 });
 
@@ -57,7 +57,10 @@ test('a member with data needs no reply, and takes the latest members', () => {
 });
 
 test('a server waits until the leader takes it for declared', () => {
-  match(decided(2, empty(2), serving(1, 1)), /^wait: the leader does not take server 2/);
+  match(
+    decided(2, empty(2), serving(1, 1)),
+    /^wait: server 2 is outside the leader's declared size/,
+  );
   equal(decided(0, empty(2), serving(1, 1, { wanted: upTo(2) })), 'follow 1; no vote');
 });
 
@@ -73,7 +76,10 @@ test('in a rolling upgrade, only a server with data takes the static members at 
   const old = serving(1, 3, { hasKey: false, members: membersOf(3, '0'), position: null });
   equal(decided(5, empty(3, data(9)), old), 'store 1,2,3');
   match(decided(5, empty(3), old), /^wait: no reply/);
-  equal(admissionOf({ ...rollCall(5, empty(3, data(9)), old), hasForgotten: true }).kind, 'wait');
+  equal(
+    eligibilityOf({ ...probeRound(5, empty(3, data(9)), old), hasForgotten: true }).kind,
+    'wait',
+  );
 });
 
 test('servers that have held elections without data do not outrank a standalone server', () => {

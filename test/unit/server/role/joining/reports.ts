@@ -1,7 +1,7 @@
 import type { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../../../election/server-id.ts';
-import type { KnownMembers, PeerReport } from '../../../../../server/role/declared/peer-report.ts';
-import type { RollCall } from '../../../../../server/role/declared/roll-call.ts';
+import type { KnownMembers, PeerReport } from '../../../../../server/role/joining/peer-report.ts';
+import type { ProbeRound } from '../../../../../server/role/joining/probe-round.ts';
 import { ensemble } from '../../../election/vote/election-scenario.ts';
 
 export const upTo = (size: number): ServerId[] =>
@@ -23,6 +23,7 @@ export function empty(id: number, more: Partial<PeerReport> = {}): PeerReport {
     id: toServerId(id),
     hasKey: true,
     members: null,
+    damage: null,
     isSettled: true,
     earlierVoters: [],
     position: { peerEpoch: { hi: 0, lo: 0 }, zxid: { hi: 0, lo: 0 } },
@@ -52,13 +53,19 @@ export function serving(id: number, size: number, more: Partial<PeerReport> = {}
   return looking(id, size, { leader: toServerId(1), wanted: upTo(size), ...more });
 }
 
-export function rollCall(size: number, own: PeerReport, ...others: PeerReport[]): RollCall {
+export function probeRound(size: number, own: PeerReport, ...others: PeerReport[]): ProbeRound {
   return {
-    own,
+    own: { ...own, position: own.position! },
     hasForgotten: false,
     others,
     holders: [],
     lines: configOf(9, '0'),
     declared: upTo(size),
+    witnesses: new Set(),
+    bootstrap: null,
+    sinceAskedMs: Infinity,
+    unopposedMs: Infinity,
+    rejection: null,
+    obstacle: null,
   };
 }

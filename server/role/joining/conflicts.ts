@@ -4,14 +4,24 @@ import {
   type OriginConflict,
   originConflict,
   withEpochId,
-} from '../../election/history-origin.ts';
-import type { ServerId } from '../../election/server-id.ts';
-import type { Rejection } from '../../election/zab/learner-effects.ts';
-import { compareInt64 } from '../../protocol/int64.ts';
-import { epochOf, type Zxid } from '../../protocol/zxid.ts';
-import type { RoleParts } from './role.ts';
+} from '../../../election/history-origin.ts';
+import type { ServerId } from '../../../election/server-id.ts';
+import type { Obstacle } from '../../../election/vote/election-events.ts';
+import type { Rejection } from '../../../election/zab/learner-effects.ts';
+import { compareInt64 } from '../../../protocol/int64.ts';
+import { epochOf, type Zxid } from '../../../protocol/zxid.ts';
+import { UNSAFE_LINES } from '../report-other-list.ts';
+import type { RoleParts } from '../role.ts';
+import {
+  conflictMessage,
+  conflictWith,
+  LOST_WRITES,
+  MOVE_DATA_REMEDY,
+  type Reason,
+  type ReasonKind,
+} from './reason.ts';
 
-export type ForeignDataParts = Pick<
+export type ConflictsParts = Pick<
   RoleParts,
   'config' | 'serverId' | 'history' | 'epochs' | 'position' | 'random' | 'log'
 > & {
@@ -22,26 +32,29 @@ export type ForeignDataParts = Pick<
    * such as an Apache server.
    */
   readonly originOf: (id: ServerId) => HistoryOrigin | undefined;
+  readonly obstacle: () => Obstacle | null;
 };
 
-const REMEDY =
-  'check dataDir on both, or move the version-2 directory of the server whose data is not wanted away and restart it to receive the data of the ensemble; after okapi restore, all members need the same state of the same backup';
-const LOST_WRITES =
-  'its history lacks writes that this server has acknowledged, because it was formed or has continued without them; decide which data to keep, stop all servers with the other data, move their version-2 directories away, and start them again';
+const KINDS = {
+  'another ensemble': 'foreign-data',
+  'no data': 'foreign-data',
+  'lost writes': 'diverged',
+  recovery: 'fenced',
+} as const;
 
 /**
- * Prevents data of different ensembles from being mixed, for instance if a volume of an earlier
- * installation is reused, a machine was copied, or a server with data becomes a member. Logs the
- * conflict. If only one side has data, determines whose data the ensemble gets.
+ * The histories that elections and leaders have refused to mix, for instance because a volume of an
+ * earlier installation is reused or a machine was copied. Logs each conflict, and passes it to
+ * `eligibilityOf`. If only one side has data, determines whose data the ensemble gets.
  */
-export class ForeignData {
-  /** The last conflict since this server last began to serve, with its remedy; else null. */
-  problem: string | null = null;
-  readonly #parts: ForeignDataParts;
+export class Conflicts {
+  /** What has last ended a role, unless this server has served since. */
+  rejection: Reason | null = null;
+  readonly #parts: ConflictsParts;
   /** Last message about each server, which is not repeated at each attempt. */
   readonly #said = new Map<ServerId | null, string>();
 
-  constructor(parts: ForeignDataParts) {
+  constructor(parts: ConflictsParts) {
     this.#parts = parts;
   }
 
@@ -55,6 +68,20 @@ export class ForeignData {
     };
   }
 
+  /** What the votes of the present election show. */
+  get obstacle(): Reason | null {
+    const obstacle = this.#parts.obstacle();
+    if (obstacle === null) return null;
+    const { server, kind } = obstacle;
+    if (kind === 'server lines') return conflictWith('server-lines', server, UNSAFE_LINES);
+    return conflictWith(KINDS[kind], server, conflictMessage(KINDS[kind]));
+  }
+
+  /** Returns whether the text of a reason is in the log already. */
+  hasLogged(text: string): boolean {
+    return [UNSAFE_LINES, ...this.#said.values()].some((it) => text.startsWith(it));
+  }
+
   /** Returns whether a server has reported a history that lacks a committed write of this one. */
   refuses(server: ServerId): boolean {
     const origin = this.#parts.originOf(server);
@@ -64,13 +91,7 @@ export class ForeignData {
   /** Called when a voter has data that must not replace the data of this server. */
   onConflict(server: ServerId, conflict: OriginConflict): void {
     // If that server leads, `claimedEpoch` decides. If not, it receives the data of its leader.
-    if (conflict === 'no data') return;
-    this.#error(
-      server,
-      conflict === 'lost writes'
-        ? `cannot form an ensemble with a server: ${LOST_WRITES}`
-        : `cannot form an ensemble with a server, because its data is from another one: ${REMEDY}`,
-    );
+    if (conflict !== 'no data') this.#log(server, conflictMessage(KINDS[conflict]));
   }
 
   /**
@@ -78,11 +99,12 @@ export class ForeignData {
    * leader.
    */
   onRejected(leader: ServerId | null, { conflict, leaderEpoch, historyEpoch }: Rejection): void {
-    this.#error(
+    this.#reject(
+      conflict === 'lost writes' ? 'diverged' : 'foreign-data',
       leader,
       conflict === 'lost writes'
         ? `cannot join the ensemble: ${LOST_WRITES}`
-        : `cannot join the ensemble: the data of this server is from another one${conflict === 'later epoch' ? ', which has had later epochs' : ''}: ${REMEDY}`,
+        : `cannot join the ensemble: the data of this server is from another one${conflict === 'later epoch' ? ', which has had later epochs' : ''}: ${MOVE_DATA_REMEDY}`,
       { epoch: leaderEpoch, historyEpoch },
     );
   }
@@ -100,7 +122,8 @@ export class ForeignData {
     if (silent.length > 0) {
       // One of these servers may have data that was written a moment ago, which an Apache server
       // would discard.
-      this.#error(
+      this.#reject(
+        'empty-ensemble',
         leader,
         'cannot join the ensemble: it has no data, and would replace that of this server; start all servers, with Okapi, to give them the data of this one, or move its version-2 directory away and restart it to begin without data',
         { silent },
@@ -139,9 +162,10 @@ export class ForeignData {
     if (current !== standalone || base === undefined) return false;
     if (this.#parts.originOf(voter)?.epochIds.bases !== undefined) return false;
     if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
-    this.#error(
+    this.#reject(
+      'diverged',
       voter,
-      `cannot lead: a voter has continued while this server was standalone: ${REMEDY}`,
+      `cannot lead: a voter has continued while this server was standalone: ${MOVE_DATA_REMEDY}`,
     );
     return true;
   }
@@ -157,8 +181,12 @@ export class ForeignData {
     return origin === undefined || originConflict(origin, this.origin) !== null;
   }
 
-  #error(server: ServerId | null, message: string, facts: object = {}): void {
-    this.problem = server === null ? message : `${message} (the other server is ${server})`;
+  #reject(kind: ReasonKind, server: ServerId | null, message: string, facts: object = {}): void {
+    this.rejection = conflictWith(kind, server, message);
+    this.#log(server, message, facts);
+  }
+
+  #log(server: ServerId | null, message: string, facts: object = {}): void {
     if (this.#said.get(server) === message) return;
     this.#said.set(server, message);
     const { log, config } = this.#parts;

@@ -3,12 +3,15 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { probeElectionPort } from '../../../election/vote/election-probe.ts';
-import { dnsProblemOf } from '../dns-problem.ts';
-import { type PeerReport, parseReport } from './peer-report.ts';
+import type { Notification } from '../../../protocol/notification.ts';
+import { dnsProblemOf } from './dns-problem.ts';
+import { type PeerReport, type Position, parseReport } from './peer-report.ts';
+import type { Reason } from './reason.ts';
+import type { StaticBootstrap } from './static-bootstrap.ts';
 
-/** What a server knows when it has read the declared size, and then asked the others. */
-export type RollCall = {
-  readonly own: PeerReport;
+/** What a server knows when it has asked the others. */
+export type ProbeRound = {
+  readonly own: PeerReport & { readonly position: Position };
   /** Whether this server has found at its start that its log or its members are not valid. */
   readonly hasForgotten: boolean;
   /** The other servers that have replied. */
@@ -19,11 +22,19 @@ export type RollCall = {
   readonly lines: QuorumConfig;
   /** The servers that should be members; none if the size is 0 or unknown. */
   readonly declared: readonly ServerId[];
-  /** Explains the silence of servers; no decision depends on it. */
+  readonly witnesses: ReadonlySet<ServerId>;
+  /** Null with `declaredSize`. */
+  readonly bootstrap: StaticBootstrap | null;
+  /** Time since another server has asked this one, and for which no reply opposed a bootstrap. */
+  readonly sinceAskedMs: number;
+  readonly unopposedMs: number;
+  /** These three explain why there is no leader; no decision depends on them. See `Conflicts`. */
+  readonly rejection: Reason | null;
+  readonly obstacle: Reason | null;
   readonly network?: Pick<Network, 'nameFailureOf'>;
 };
 
-type RollCallPorts = {
+export type ProbePorts = {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: () => number;
@@ -33,27 +44,40 @@ type RollCallPorts = {
 export async function askServers(
   servers: readonly ServerLine[],
   timeoutMs: number,
-  ports: RollCallPorts,
-): Promise<readonly PeerReport[]> {
-  const ask = async ({ id, addresses }: ServerLine): Promise<PeerReport | null> => {
-    for (const { host, electionPort: port } of addresses) {
-      const nonce = Math.floor(ports.random() * 2 ** 32);
-      const result = await probeElectionPort({ endpoint: { host, port }, timeoutMs, nonce }, ports);
-      if (result.kind === 'answered') return parseReport(toServerId(id), result.notification);
-    }
-    return null;
+  ports: ProbePorts,
+): Promise<PeerReport[]> {
+  const ask = async (line: ServerLine): Promise<PeerReport | null> => {
+    const reply = await probeServer(line, timeoutMs, ports);
+    return reply && parseReport(toServerId(line.id), reply);
   };
   return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
 }
 
+/** Resolves with the reply of a server's election port; null if there is none. */
+export async function probeServer(
+  { addresses }: ServerLine,
+  timeoutMs: number,
+  ports: ProbePorts,
+): Promise<Notification | null> {
+  for (const { host, electionPort: port } of addresses) {
+    const nonce = Math.floor(ports.random() * 2 ** 32);
+    const result = await probeElectionPort({ endpoint: { host, port }, timeoutMs, nonce }, ports);
+    if (result.kind === 'answered') return result.notification;
+  }
+  return null;
+}
+
 /** Returns those of the servers that have not replied. */
-export function silentOf({ own, others }: RollCall, ids: Iterable<ServerId>): readonly ServerId[] {
+export function silentOf(
+  { own, others }: ProbeRound,
+  ids: Iterable<ServerId>,
+): readonly ServerId[] {
   return [...new Set(ids)].filter((id) => id !== own.id && !others.some((it) => it.id === id));
 }
 
 /** Returns what an operator does so that servers reply. */
 export function startRemedy(
-  { lines, declared, network = {} }: RollCall,
+  { own, lines, declared, network = {} }: ProbeRound,
   silent: readonly ServerId[],
 ): string {
   const size = [...lines.voters].findLastIndex((id) => silent.includes(id)) + 1;
@@ -65,7 +89,7 @@ export function startRemedy(
     silent.flatMap((id) => lines.servers.get(id) ?? []),
     network,
   );
-  const start = `start or restart ${them} with declaredSize`;
+  const start = own.hasKey ? `start or restart ${them} with declaredSize` : `start ${them}`;
   return dns === null
     ? `${start}, and check that the election port can be reached`
     : `${dns}; ${start}, and check DNS`;

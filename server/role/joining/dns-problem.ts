@@ -1,5 +1,5 @@
-import type { NameFailure, Network } from '../../election/ports.ts';
-import type { ServerLine } from '../../election/server-line.ts';
+import type { NameFailure, Network } from '../../../election/ports.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
 
 const TEXTS: Readonly<Record<NameFailure, string>> = {
   unanswered: 'DNS does not answer for',

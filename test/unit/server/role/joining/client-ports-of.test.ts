@@ -2,7 +2,7 @@ import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Config } from '../../../../../config/config-type.ts';
 import { parseServerLine, type ServerLine } from '../../../../../election/server-line.ts';
-import { clientPortsOf } from '../../../../../server/role/founding/client-ports-of.ts';
+import { clientPortsOf } from '../../../../../server/role/joining/client-ports-of.ts';
 import { addressText } from '../../../../../survey/address.ts';
 
 const PLAIN = { clientPort: 2181 };

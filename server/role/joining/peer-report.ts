@@ -1,6 +1,7 @@
 import {
   areOtherHistories,
   type HistoryOrigin,
+  type OriginConflict,
   originConflict,
   parseOrigin,
 } from '../../../election/history-origin.ts';
@@ -10,6 +11,7 @@ import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
 import type { Candidate } from '../../../election/vote/vote.ts';
 import { int64FromHex, int64ToHex } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
+import type { Damage } from '../../history/damage.ts';
 
 /** End of a history, in the order of elections. */
 export type Position = Pick<Candidate, 'peerEpoch' | 'zxid'>;
@@ -28,6 +30,7 @@ export type PeerReport = {
   readonly hasKey: boolean;
   /** Null if it has stored none. It may then have lost what it has acknowledged. */
   readonly members: KnownMembers | null;
+  readonly damage: Damage | null;
   /** Whether `members` is on its disk, and it has requested no other ones. */
   readonly isSettled: boolean;
   /** The voters that its data names, if it has stored no members. */
@@ -44,22 +47,29 @@ export type PeerReport = {
 };
 
 const INTENTS = ['staying', 'stopping', 'leaving'] as const;
-const PREFIX = '\n# declared ';
+const DECLARED = '\n# declared ';
+const STATIC = '\n# static ';
 
 /** Returns a comment for the configuration in a notification, with what that does not contain. */
-export function formatReport({ members, position, origin, hasKey, ...rest }: PeerReport): string {
+export function formatReport(report: PeerReport): string {
+  const { members, damage, position, origin, hasKey, ...rest } = report;
+  const texts = members && [members.committed.text, members.proposed.text];
+  const committed = damage?.committed ? int64ToHex(damage.committed) : null;
   const fields = {
     ...rest,
-    members: members && [members.committed.text, members.proposed.text],
+    // To earlier releases, a server without members is one that may have lost something.
+    members: damage === null ? texts : null,
     position: position && [position.peerEpoch, position.zxid].map(int64ToHex),
+    ...(damage && { damage: { needsQuorum: damage.needsQuorum, committed, members: texts } }),
   };
-  return PREFIX + JSON.stringify(fields);
+  return (hasKey ? DECLARED : STATIC) + JSON.stringify(fields);
 }
 
 /** Parses the reply of server `id`. Returns null if it is invalid, or from another server. */
 export function parseReport(id: ServerId, reply: Notification): PeerReport | null {
   const origin = parseOrigin(reply.origin ?? '');
-  const [text = '', json] = (reply.config ?? '').split(PREFIX);
+  const hasKey = reply.config?.includes(DECLARED) === true;
+  const [text = '', json] = (reply.config ?? '').split(hasKey ? DECLARED : STATIC);
   if (json === undefined) return reportOfVote({ id, origin }, reply, parseNotifiedConfig(text));
   let fields: Record<string, unknown>;
   try {
@@ -70,7 +80,9 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
   const { isSettled, earlierVoters, leader, wanted } = fields;
   const intent = INTENTS.find((it) => it === fields['intent']);
   const [peerEpoch, zxid] = textsOf(fields['position']).map(int64FromHex);
-  const [committed, proposed] = textsOf(fields['members']).map(parseNotifiedConfig);
+  const lost = fields['damage'] as Record<string, unknown> | null | undefined;
+  const damage = lost ? damageOf(lost) : null;
+  const [committed, proposed] = textsOf((lost || fields)['members']).map(parseNotifiedConfig);
   const members = committed && proposed ? { committed, proposed } : null;
   // DNS can still have the address of a pod that another one has now.
   if (fields['id'] !== id || intent === undefined || typeof isSettled !== 'boolean') return null;
@@ -79,8 +91,9 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
   const history = { position: { peerEpoch, zxid }, origin };
   return {
     id,
-    hasKey: true,
+    hasKey,
     members,
+    damage,
     isSettled,
     earlierVoters,
     ...history,
@@ -88,6 +101,11 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
     wanted,
     intent,
   };
+}
+
+function damageOf({ needsQuorum, committed }: Record<string, unknown>): Damage {
+  const zxid = typeof committed === 'string' ? int64FromHex(committed) : undefined;
+  return { needsQuorum: needsQuorum !== false, committed: zxid ?? null, text: '' };
 }
 
 function reportOfVote(
@@ -101,6 +119,7 @@ function reportOfVote(
     ...server,
     hasKey: false,
     members: { committed, proposed: committed },
+    damage: null,
     isSettled: true,
     earlierVoters: [],
     // Apache's server replies with its vote, which can be that of an earlier election.
@@ -136,6 +155,16 @@ export function areQuorum(servers: readonly PeerReport[], members: KnownMembers 
   return [members.committed, members.proposed].every((it) => it.verifier.containsQuorum(ids));
 }
 
+/** Whether a server has everything that it has ever acknowledged, as far as it can know. */
+export function isIntact({ members, damage }: PeerReport): boolean {
+  return members !== null && damage === null;
+}
+
+/** Returns why a server must not take the history of `leader`; null if it may. */
+export function conflictOf({ origin }: PeerReport, leader: PeerReport): OriginConflict | null {
+  return origin && leader.origin && originConflict(origin, leader.origin);
+}
+
 /** Whether two servers have data or members of different ensembles. */
 export function areUnrelated(a: PeerReport, b: PeerReport): boolean {
   if (a.origin === null || b.origin === null) return false;
@@ -144,9 +173,4 @@ export function areUnrelated(a: PeerReport, b: PeerReport): boolean {
     areOtherHistories(a.origin, b.origin) ||
     originConflict(a.origin, b.origin) === 'another ensemble'
   );
-}
-
-/** Returns `server 1` or `servers 1, 2`. */
-export function namesOf(ids: readonly ServerId[]): string {
-  return `${ids.length === 1 ? 'server' : 'servers'} ${[...ids].sort((a, b) => a - b).join(', ')}`;
 }

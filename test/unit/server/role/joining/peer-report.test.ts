@@ -8,7 +8,7 @@ import {
   formatReport,
   type PeerReport,
   parseReport,
-} from '../../../../../server/role/declared/peer-report.ts';
+} from '../../../../../server/role/joining/peer-report.ts';
 import { Random } from '../../../../support/random.ts';
 import { configOf, data, empty, serving } from './reports.ts';
 

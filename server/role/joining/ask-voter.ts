@@ -4,6 +4,11 @@ import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { type MemberFacts, parsePosition, parseSrvr } from '../../../protocol/word-replies.ts';
 import { BUILT_IN_COUNT } from '../../../storage/database.ts';
+import type { MemberPorts } from '../../../survey/address.ts';
+import type { NoReply } from '../../../survey/srvr-answer.ts';
+
+/** Sends a four-letter word to another server. Settles within a few seconds, and never rejects. */
+export type AskWord = (ports: MemberPorts, word: string) => Promise<string | NoReply>;
 
 /** What a voter reports of its data. */
 export type VoterReport =

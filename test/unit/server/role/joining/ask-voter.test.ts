@@ -2,7 +2,7 @@ import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { NOT_SERVING } from '../../../../../protocol/admin-words.ts';
 import type { Notification } from '../../../../../protocol/notification.ts';
-import { askVoter } from '../../../../../server/role/founding/ask-voter.ts';
+import { askVoter } from '../../../../../server/role/joining/ask-voter.ts';
 
 const NEVER = new Promise<never>(() => {});
 const vote = (origin: string | null, hi = 0, lo = 0) =>

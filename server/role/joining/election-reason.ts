@@ -1,0 +1,78 @@
+import { isFencedOff } from '../../../election/history-origin.ts';
+import type { ServerId } from '../../../election/server-id.ts';
+import { dnsProblemOf } from './dns-problem.ts';
+import {
+  areUnrelated,
+  conflictOf,
+  type KnownMembers,
+  type PeerReport,
+  votersOf,
+} from './peer-report.ts';
+import { type ProbeRound, silentOf, startRemedy } from './probe-round.ts';
+import {
+  conflictMessage,
+  conflictWith,
+  ELECTING,
+  NEW_VOLUMES_REMEDY,
+  namesOf,
+  type Reason,
+  reason,
+} from './reason.ts';
+
+/** Returns why a member that may vote has no leader. What concerns its own data comes first. */
+export function electionReason(round: ProbeRound, members: KnownMembers): Reason {
+  const { own, others, rejection, network = {} } = round;
+  const leader = others.find((it) => it.leader === it.id);
+  const obstacles = (leader === undefined ? others : [leader]).flatMap(
+    (it) => conflictReason(own, it) ?? [],
+  );
+  const seen = rejection ?? obstacles[0] ?? round.obstacle;
+  const voters = votersOf(members);
+  if (!own.hasKey) {
+    if (seen !== null) return seen;
+    const lines = voters.flatMap((id) => members.committed.servers.get(id) ?? []);
+    const dns = dnsProblemOf(lines, network);
+    const remedy = 'start the missing servers, and check DNS';
+    return dns === null ? ELECTING : reason('dns', [], `no leader yet, and ${dns}; ${remedy}`);
+  }
+  const unrelated = others.filter((it) => areUnrelated(own, it));
+  if (leader !== undefined && !unrelated.includes(leader)) {
+    const text = `server ${leader.id} leads, and this server has yet to join it; if that lasts, check that its quorum port can be reached`;
+    return seen ?? reason('synchronizing', [leader.id], text);
+  }
+  const text = `there is no leader among ${namesOf(voters)}`;
+  const cause = unrelated.length > 0 ? foreignData(own, unrelated) : obstacles[0];
+  if (cause !== undefined) return { ...cause, text: `${text}, and ${cause.text}` };
+  const silent = silentOf(round, voters);
+  const damaged = others.flatMap((it) => (it.damage !== null ? it.id : []));
+  if (silent.length > 0) {
+    const remedy = startRemedy(round, silent);
+    return reason('no-reply', silent, `${text}, and no reply from ${namesOf(silent)}; ${remedy}`);
+  }
+  if (damaged.length === 0) return reason('election', [], text);
+  return reason('election', damaged, `${text}, and ${namesOf(damaged)} lost data; ask there`);
+}
+
+/** Returns why `own` must not take the history of `other`; null if it may, or that one has none. */
+export function conflictReason(own: PeerReport, other: PeerReport): Reason | null {
+  const conflict = conflictOf(own, other);
+  if (conflict === null || conflict === 'no data') return null;
+  const byOrigin = conflict === 'lost writes' ? 'diverged' : 'foreign-data';
+  const kind = isFencedOff(own.origin!, other.origin!) ? 'fenced' : byOrigin;
+  return conflictWith(kind, other.id, conflictMessage(kind));
+}
+
+export function foreignData(server: PeerReport, others: readonly PeerReport[]): Reason {
+  const ids = others.map((it) => it.id);
+  const isFenced = others.some(
+    ({ origin }) => server.origin && origin && isFencedOff(server.origin, origin),
+  );
+  const since = isFenced ? ', which okapi restore or okapi recover has formed' : '';
+  const text = `server ${server.id} has the data of another ensemble than ${namesOf(ids)}${since}; ${NEW_VOLUMES_REMEDY}`;
+  return reason(isFenced ? 'fenced' : 'foreign-data', ids, text);
+}
+
+export function noReply(round: ProbeRound, silent: readonly ServerId[]): Reason {
+  const text = `no reply from ${namesOf(silent)}, which may have the latest data`;
+  return reason('no-reply', silent, `${text}; ${startRemedy(round, silent)}`);
+}

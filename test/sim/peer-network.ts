@@ -49,6 +49,8 @@ export class SimPeerNetwork {
   /** Interrupted routes, as `from>to`. */
   readonly #blocked = new Set<string>();
   readonly #unresolvable = new Set<string>();
+  readonly #unknown = new Set<string>();
+  readonly #refusing = new Set<string>();
   readonly #listenDelays = new Map<string, number>();
   readonly #pipes = new Set<Pipe>();
   readonly #rates = new Map<string, number>();
@@ -86,6 +88,34 @@ export class SimPeerNetwork {
   setResolvable(name: string, resolvable: boolean): void {
     if (resolvable) this.#unresolvable.delete(name);
     else this.#unresolvable.add(name);
+  }
+
+  /** Whether a host finds the address of another one. */
+  resolves(from: string, to: string): boolean {
+    const lags = from !== to && (this.#unknown.has(from) || this.#unknown.has(to));
+    return !lags && this.isResolvable(to);
+  }
+
+  /** While the lookups of a host lag, it finds no other host, and no other host finds it. */
+  setLookups(name: string, state: 'lagging' | 'current'): void {
+    if (state === 'lagging') this.#unknown.add(name);
+    else this.#unknown.delete(name);
+  }
+
+  isRefusing(name: string): boolean {
+    return this.#refusing.has(name);
+  }
+
+  /** Decides on new connections to a host. Established ones stay, and it can still dial. */
+  setNewConnections(name: string, state: 'refused' | 'accepted'): void {
+    if (state === 'refused') this.#refusing.add(name);
+    else this.#refusing.delete(name);
+  }
+
+  /** Whether a new connection succeeds, if a process listens. */
+  canConnect(from: string, to: string): boolean {
+    const isCut = this.isBlocked(from, to) || this.isBlocked(to, from);
+    return !isCut && this.resolves(from, to) && !this.isRefusing(to);
   }
 
   /** Sets the time in ms that a host needs to listen on a port, as with a slow name service. */
@@ -195,7 +225,7 @@ export class SimPeerHost implements Network {
     const fail = (delayMs: number, reason: string): void => {
       network.clock.setTimer(delayMs, () => link.close(reason));
     };
-    if (!network.isResolvable(endpoint.host)) {
+    if (!network.resolves(this.name, endpoint.host)) {
       fail(network.random.between(0, timeoutMs), `${endpoint.host} is unknown`);
       return link;
     }
@@ -213,7 +243,7 @@ export class SimPeerHost implements Network {
 
   /** As in the DNS, case does not matter. */
   async addressesOf(host: string): Promise<readonly string[]> {
-    if (!this.#network.isResolvable(host)) throw new Error(`${host} is unknown`);
+    if (!this.#network.resolves(this.name, host)) throw new Error(`${host} is unknown`);
     return [host.toLowerCase()];
   }
 
@@ -252,7 +282,7 @@ export class SimPeerHost implements Network {
 
   #connect(link: SimLink, { host, port }: PeerEndpoint): boolean {
     const target = this.#network.hostOf(host);
-    if (target === undefined) return false;
+    if (target === undefined || this.#network.isRefusing(host)) return false;
     const listener = target.#listeners.get(port);
     if (listener === undefined) return false;
     if (link.isOver) return true;

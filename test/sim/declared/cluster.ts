@@ -11,6 +11,7 @@ import { World } from '../ensemble/world.ts';
 import { checkKeptWrites } from './checkers/kept-writes.ts';
 import { endAtForgottenEpoch, endAtLimit } from './checkers/limits.ts';
 import { checkTree } from './checkers/one-tree.ts';
+import { Rollbacks } from './checkers/rollbacks.ts';
 import { VolumeLedger } from './checkers/volume-ledger.ts';
 import { idsOf, Voters } from './checkers/voters.ts';
 import { SizeReads } from './size-reads.ts';
@@ -49,9 +50,12 @@ export class Cluster {
   readonly reads: SizeReads;
   readonly ledger: VolumeLedger;
   readonly voters: Voters;
+  readonly rollbacks: Rollbacks;
   readonly writer: Writer;
   /** Null if the ensemble begins empty. */
   inherited: Inherited | null = null;
+  /** Whether the checkers observe the servers that start from now on. */
+  isModelled = true;
 
   constructor(options: ClusterOptions = {}) {
     const { seed = 1, prefix = '/record-', ensemble, pods, sabotage, narrativeLines } = options;
@@ -68,11 +72,12 @@ export class Cluster {
         onEnded: (member) => checkers.onEnded(member),
       },
     );
-    const podOptions = { startMs: 500, graceMs: GRACE_MS, hidesNames: false, ...pods };
-    this.set = new StatefulSet(podOptions, world, this.ensemble);
+    const usual = { startMs: 500, graceMs: GRACE_MS, hidesNames: false, lookupMs: 0 };
+    this.set = new StatefulSet({ ...usual, hasSidecar: false, ...pods }, world, this.ensemble);
     this.reads = new SizeReads(world, this.set, this.ensemble.members);
     this.ledger = new VolumeLedger(checkers.proposals);
     this.voters = new Voters(this);
+    this.rollbacks = new Rollbacks(this);
     this.writer = new Writer({
       world,
       network: this.ensemble.network,
@@ -105,19 +110,37 @@ export class Cluster {
 
   /** Returns hosts for observed clients, at least one. The checkers model no standalone server. */
   hostsOf(members: readonly SimMember[]): readonly string[] {
-    const hosts = members.filter((it) => this.set.templateOf(it) !== 1).map(({ name }) => name);
+    const hosts = members
+      .filter((it) => this.set.templateOf(it) !== 1 && !this.rollbacks.isSuspect(it))
+      .map(({ name }) => name);
     return hosts.length > 0 ? hosts : ['no-endpoint'];
   }
 
   /** Destroys a pod with its volume. The next one gets an empty volume, or `foreign`. */
   loseVolume(member: SimMember, foreign?: Volume): void {
     const kind = foreign === undefined ? 'empty' : 'foreign';
-    this.set.destroy(member);
-    member.mount(foreign ?? member.emptyVolume());
-    this.checkers.directories.forget(member);
+    this.#replace(member, foreign ?? member.emptyVolume());
     this.ledger.onReplaced(member, kind);
+    this.rollbacks.onReplaced(member, 'other volume');
+    this.voters.onVolumeLost();
     this.world.tell(member.name, `loses its volume; the next one is ${kind}`);
     this.world.count(`${kind} volumes`);
+  }
+
+  /** Destroys a pod. The next one gets an earlier copy of its volume. */
+  rollBack(member: SimMember, copy: Volume): void {
+    this.#replace(member, copy);
+    // The ledger learns what the copy has when a server starts on it.
+    this.ledger.onReplaced(member, 'empty');
+    this.rollbacks.onReplaced(member, 'earlier copy');
+    this.world.tell(member.name, 'has its volume rolled back');
+    this.world.count('volumes rolled back');
+  }
+
+  #replace(member: SimMember, volume: Volume): void {
+    this.set.destroy(member);
+    member.mount(volume);
+    this.checkers.directories.forget(member);
   }
 
   /** @throws Violation of Convergence if `isSo` does not become true in time */
@@ -164,18 +187,24 @@ export class Cluster {
   }
 
   #watch(member: SimMember, peer: QuorumPeer): void {
+    if (!this.isModelled) return;
     this.ledger.watch(member, peer);
     if (peer.member === null) return;
-    this.checkers.onRecovered(member, peer);
+    const { rollbacks } = this;
+    if (!rollbacks.hasSplitOff(member)) this.checkers.onRecovered(member, peer);
     // The model knows no foreign history, so such a leader is judged when it passes that on.
     for (const method of ['replace', 'append'] as const) {
       wrap(peer.history, method, (_args, original) => {
         const leader = this.ensemble.member(peer.member!.leaderId!);
-        if (this.ledger.isForeign(leader) && leader.peer !== null) this.#checkLeader(leader);
+        this.#check(() => rollbacks.onSync(member, leader));
+        const isForeign = this.ledger.isForeign(leader) && !rollbacks.hasSplitOff(leader);
+        if (isForeign && leader.peer !== null) this.#checkLeader(leader);
         return original();
       });
     }
     wrap(peer.member, 'serve', ([{ mode }, epoch], original) => {
+      this.#check(() => rollbacks.onServe(member, epoch));
+      if (rollbacks.hasSplitOff(member)) return void original();
       if (mode === 'leader') this.#checkLeader(member);
       this.#check(() => checkTree(this, member));
       if (mode === 'leader') this.#check(() => endAtForgottenEpoch(this, epoch));

@@ -32,6 +32,12 @@ export const POD_FAULTS = [
   /** While a server synchronizes, it loses its power or its volume, or its leader does. */
   'broken sync',
   'foreign volume',
+  /** A pod returns on an earlier copy of its volume, also from before a change of the size. */
+  'rolled-back volume',
+  /** For some time, each new pod needs seconds until it finds the others, and they find it. */
+  'slow name lookups',
+  /** A pod keeps its established connections, and accepts no others. */
+  'refused new connections',
 ] as const;
 
 export type PodFault = (typeof POD_FAULTS)[number];
@@ -65,6 +71,10 @@ export function drawDeclaredProfile(random: Random): DeclaredProfile {
     ? ({ tickTimeMs: 2000, syncLimitTicks: 5, latencyMs: [0, 5] } as const)
     : {};
   const settings = { ...drawn.ensemble.settings, observerMasterPort: 0, syncEnabled: true };
+  const podFaults = isCalm ? [] : POD_FAULTS.filter(() => random.chance(40));
+  // A volume from an ensemble of one needs no other server to lead.
+  const beginsAlone = podFaults.includes('rolled-back volume') && random.chance(60);
+  const size = random.chance(50) ? staticSize : random.between(1, maxSize);
   return {
     base: {
       ...drawn,
@@ -81,15 +91,17 @@ export function drawDeclaredProfile(random: Random): DeclaredProfile {
     },
     origin,
     staticSize,
-    size: random.chance(50) ? staticSize : random.between(1, maxSize),
+    size: beginsAlone ? 1 : size,
     maxSize,
     scaleMs: random.pick([2000, 6000, 15_000]),
     pods: {
       startMs: random.pick([100, 1000, 4000]),
       graceMs: isCalm ? GRACE_MS : random.pick([0, 1000, 10_000, 10_000]),
       hidesNames: random.chance(50),
+      lookupMs: 0,
+      hasSidecar: random.chance(30),
     },
-    podFaults: isCalm ? [] : POD_FAULTS.filter(() => random.chance(40)),
+    podFaults,
     isCalm,
   };
 }

@@ -15,6 +15,7 @@ const REACHED = [
   'changes interrupted',
   'killed after the grace period',
   'foreign volumes',
+  'volumes rolled back',
   'voters added',
   'voters removed',
   'remedy: raise the size',

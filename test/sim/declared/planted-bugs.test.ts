@@ -7,9 +7,10 @@ import { LeadingRole } from '../../../server/role/leader/leading-role.ts';
 import { wrap } from '../checkers/wrap.ts';
 import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import { converge } from './checkers/convergence.ts';
+import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
 import { beginRestored } from './origins.ts';
-import { founded, hideLastWrites, LONG_MS, takeDown } from './steps.ts';
+import { founded, hideLastWrites, LONG_MS, splitBrain, takeDown } from './steps.ts';
 
 /** Makes the leader change to these voters. */
 async function changeTo(
@@ -108,6 +109,16 @@ const BUGS: readonly Bug[] = [
       const cluster = await founded(3, { sabotage: (peer) => wrap(peer, 'leave', async () => {}) });
       cluster.forbidPauses();
       await cluster.resize(1);
+    },
+  ],
+  [
+    'SplitBrainEnds',
+    'a serving leader does not act on the reports of others',
+    async () => {
+      const cluster = await splitBrain();
+      const { member } = cluster.ensemble.member(1).peer!;
+      member!.joining.stop();
+      await cluster.world.run(LONG_MS + SPLIT_BRAIN_MS);
     },
   ],
   [

@@ -5,6 +5,13 @@ import type { Cluster } from './cluster.ts';
 import type { DeclaredProfile, PodFault } from './declared-profile.ts';
 import { foreignVolumes } from './origins.ts';
 
+/** An earlier state of a volume, and the voters at that time. */
+type Copy = {
+  readonly member: SimMember;
+  readonly voters: readonly number[];
+  readonly volume: Volume;
+};
+
 /** Changes the size at random moments, and causes the faults of pods, reads and volumes. */
 export class PodFaults {
   readonly #cluster: Cluster;
@@ -12,6 +19,7 @@ export class PodFaults {
   readonly #random: Random;
   /** A minority of the volumes of another ensemble. A majority would be that ensemble. */
   readonly #foreign = new Map<SimMember, Volume>();
+  readonly #copies: Copy[] = [];
   #crashesInChange = false;
   #isOver = false;
 
@@ -28,14 +36,24 @@ export class PodFaults {
       if (type === OpCode.reconfig) this.#onChange(sid);
     });
     this.#repeat(scaleMs, () => this.#scale());
+    if (podFaults.includes('rolled-back volume')) {
+      this.#repeat(1000, () => {
+        this.#copyVolumes();
+        this.#seekSplitBrain();
+      });
+    }
     if (podFaults.length === 0) return;
     this.#repeat(2 * base.faultMs, () => this.#cause(this.#random.pick(podFaults)));
   }
 
   /** Ends the faults that pass. Pending pods and foreign volumes remain. */
   end(): void {
-    const { reads, set } = this.#cluster;
+    const { reads, set, ensemble } = this.#cluster;
     this.#isOver = true;
+    set.options = { ...set.options, lookupMs: 0 };
+    for (const member of ensemble.members) {
+      if (!member.isStopping) ensemble.network.setNewConnections(member.name, 'accepted');
+    }
     reads.troubles.clear();
     if (set.size === 0) set.scale(this.#random.between(1, this.#profile.maxSize));
   }
@@ -111,17 +129,62 @@ export class PodFaults {
           if (this.#lose(each, volume)) this.#foreign.delete(each);
         }
         break;
+      case 'rolled-back volume':
+        if (this.#copies.length > 0) this.#rollBack(random.pick(this.#copies));
+        break;
+      case 'slow name lookups':
+        set.options = { ...set.options, lookupMs: random.pick([1000, 2000, 8000]) };
+        this.#later(10_000, () => {
+          set.options = { ...set.options, lookupMs: 0 };
+        });
+        break;
+      case 'refused new connections':
+        world.tell(member.name, 'refuses new connections');
+        ensemble.network.setNewConnections(member.name, 'refused');
+        this.#later(8000, () => ensemble.network.setNewConnections(member.name, 'accepted'));
+        break;
     }
   }
 
-  /** Returns false if the volume is spared. The loss of the last copy ends a run, so it is rare. */
+  /** Copies each volume once for each set of voters with which it serves. */
+  #copyVolumes(): void {
+    const { set, checkers, voters } = this.#cluster;
+    for (const member of set.present) {
+      const serves = checkers.probeOf(member)?.service != null;
+      const isCopied = this.#copies.some((it) => it.member === member && it.voters === voters.ids);
+      if (!serves || isCopied || set.templateOf(member) !== 'declared') continue;
+      this.#copies.push({ member, voters: voters.ids, volume: member.copyVolume() });
+    }
+  }
+
+  /** Rolls back a volume that can lead alone beside an intact majority, if there is one. */
+  #seekSplitBrain(): void {
+    const { voters, set } = this.#cluster;
+    const copy = this.#copies.find((it) => it.voters.length === 1 && it.member.sid === 1);
+    const isReady = voters.ids.length >= 3 && set.ready.length >= voters.ids.length;
+    if (copy === undefined || !isReady || !this.#random.chance(30)) return;
+    this.#rollBack(copy);
+    this.#cause('slow name lookups');
+  }
+
+  #rollBack(copy: Copy): void {
+    this.#copies.splice(this.#copies.indexOf(copy), 1);
+    if (!this.#isSpared(copy.member)) this.#cluster.rollBack(copy.member, copy.volume);
+  }
+
+  /** Returns false if the volume is spared. */
   #lose(member: SimMember, foreign?: Volume): boolean {
+    if (this.#isSpared(member)) return false;
+    this.#cluster.loseVolume(member, foreign);
+    return true;
+  }
+
+  /** The loss of the last copy ends a run, so it is rare. */
+  #isSpared(member: SimMember): boolean {
     const { checkers, ledger, inherited } = this.#cluster;
     const last = checkers.proposals.committed.at(-1) ?? inherited;
     const isLastCopy = last !== null && ledger.holdersOf(last.zxid).every((it) => it === member);
-    if (isLastCopy && !this.#random.chance(10)) return false;
-    this.#cluster.loseVolume(member, foreign);
-    return true;
+    return isLastCopy && !this.#random.chance(10);
   }
 
   #breakSync(endMs: number): void {

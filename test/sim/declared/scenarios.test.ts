@@ -1,10 +1,11 @@
 /** The checkers of `Cluster` judge each step, so a scenario that settles has lost nothing. */
-import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { converge } from './checkers/convergence.ts';
+import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
 import { beginRestored, beginStandalone, beginStatic, foreignVolumes } from './origins.ts';
-import { founded, hideLastWrites, LONG_MS, nextChange, takeDown } from './steps.ts';
+import { founded, hideLastWrites, LONG_MS, nextChange, splitBrain, takeDown } from './steps.ts';
 
 function waitsFor({ ensemble }: Cluster, sid: number): string {
   return ensemble.member(sid).peer?.member?.joining.waitsFor ?? '';
@@ -168,6 +169,67 @@ test('a server that is told to stop during a round still learns that it is surpl
   await world.run(200);
   await cluster.resize(2);
   equal(world.counts['voters removed'], 1);
+});
+
+test('a volume from before the growth leads alone only until it meets the others', async () => {
+  const cluster = await splitBrain();
+  const first = cluster.ensemble.member(1);
+  await cluster.write();
+  await cluster.world.run(LONG_MS + SPLIT_BRAIN_MS);
+  equal(first.peer?.mode, null);
+  deepEqual(cluster.set.ready.map(({ sid }) => sid).sort(), [2, 3]);
+  await cluster.write();
+  await converge(cluster);
+});
+
+test('a rolled-back volume that reaches the others from its start catches up', async () => {
+  const cluster = await founded(1);
+  const first = cluster.ensemble.member(1);
+  const copy = first.copyVolume();
+  await cluster.resize(3);
+  cluster.rollBack(first, copy);
+  await cluster.settle();
+  equal(cluster.world.counts['split brains'], undefined);
+});
+
+test('voters that accept no new connections are removed before their grace period ends', async () => {
+  const cluster = await founded(1, { pods: { hasSidecar: true } });
+  await cluster.resize(3);
+  cluster.forbidPauses();
+  await cluster.resize(1);
+  equal(cluster.world.counts['killed after the grace period'], undefined);
+});
+
+test('new pods join although their name lookups lag', async () => {
+  const cluster = await founded(1);
+  cluster.set.options = { ...cluster.set.options, lookupMs: 8000 };
+  cluster.forbidPauses();
+  await cluster.resize(3);
+});
+
+test('a member whose snapshot is newer than those of the others says why it stays out', async () => {
+  const cluster = await founded(3);
+  const { set, world, ensemble, writer } = cluster;
+  const last = ensemble.member(3);
+  const copies = [1, 2].map((sid) => ensemble.member(sid).copyVolume());
+  await cluster.write();
+  writer.client.die();
+  await world.run(1000);
+  set.pending.add(last.sid);
+  set.delete(last);
+  await cluster.until('a stop', () => !last.isUp);
+  // The restored majority loses a write, which the model cannot follow.
+  cluster.isModelled = false;
+  for (const [at, copy] of copies.entries()) cluster.rollBack(ensemble.member(at + 1), copy);
+  await cluster.until('two ready servers', () => set.ready.length === 2);
+  set.pending.clear();
+  await world.run(LONG_MS);
+  const problems = last.peer!.http.readiness().map(({ problem }) => problem ?? '');
+  match(problems.join('\n'), /lacks writes.*version-2/);
+  doesNotMatch(problems.join('\n'), /there is no leader/);
+  equal(set.ready.length, 2);
+  cluster.loseVolume(last);
+  await cluster.until('three ready servers', () => set.isRolledOut);
 });
 
 test('known limit: empty declared volumes found anew while the others are stopped', async () => {

@@ -13,12 +13,18 @@ export type StatefulSetOptions = {
   readonly graceMs: number;
   /** Whether a name is unknown while it has no pod. Otherwise connections are refused. */
   readonly hidesNames: boolean;
+  /** Maximum time for which a new pod finds no other host, and none finds it, in ms. */
+  readonly lookupMs: number;
+  /** Whether a pod refuses new connections from SIGTERM on, as behind a service mesh's proxy. */
+  readonly hasSidecar: boolean;
 };
 
 type Pod = {
   readonly template: Template;
   /** When a server that is not running starts. */
   startAtMs: number;
+  /** When its name lookups begin to work. */
+  readonly knownAtMs: number;
   /** End of the grace period; null unless the pod is being deleted. */
   killAtMs: number | null;
 };
@@ -98,6 +104,7 @@ export class StatefulSet {
     if (pod === undefined || pod.killAtMs !== null) return;
     pod.killAtMs = this.#world.nowMs + this.options.graceMs;
     member.isDisabled = true;
+    if (this.options.hasSidecar) this.#ensemble.network.setNewConnections(member.name, 'refused');
   }
 
   /** Deletes a pod at once, as when its machine is gone. */
@@ -116,6 +123,9 @@ export class StatefulSet {
     for (const member of this.#ensemble.members) {
       if (member.sid > this.size || member.isStopping) this.delete(member);
       const pod = this.#pods.get(member);
+      if (pod !== undefined && this.#world.nowMs >= pod.knownAtMs) {
+        this.#ensemble.network.setLookups(member.name, 'current');
+      }
       if (pod === undefined) {
         if (member.sid <= this.size) this.#create(member);
       } else if (pod.killAtMs === null) this.#keepRunning(member, pod);
@@ -137,7 +147,10 @@ export class StatefulSet {
         : lines.slice(0, template === 1 ? 0 : template);
     member.configure(this.#ensemble.configOf(own));
     const startAtMs = this.#world.nowMs + this.#random.between(0, this.options.startMs);
-    this.#pods.set(member, { template, startAtMs, killAtMs: null });
+    const { lookupMs } = this.options;
+    const knownAtMs = lookupMs === 0 ? 0 : startAtMs + this.#random.between(lookupMs / 2, lookupMs);
+    if (lookupMs > 0) this.#ensemble.network.setLookups(member.name, 'lagging');
+    this.#pods.set(member, { template, startAtMs, knownAtMs, killAtMs: null });
   }
 
   #keepRunning(member: SimMember, pod: Pod): void {
@@ -163,6 +176,7 @@ export class StatefulSet {
 
   #remove(member: SimMember): void {
     this.#pods.delete(member);
+    this.#ensemble.network.setNewConnections(member.name, 'accepted');
     member.isDisabled = true;
     if (this.options.hidesNames) this.#ensemble.network.setResolvable(member.name, false);
   }

@@ -39,3 +39,17 @@ export async function hideLastWrites(cluster: Cluster): Promise<void> {
   cluster.loseVolume(cluster.ensemble.member(1));
   cluster.set.pending.delete(2);
 }
+
+/** Returns three voters, of which the first leads alone on a volume from before the others. */
+export async function splitBrain(options: ClusterOptions = {}): Promise<Cluster> {
+  const cluster = await founded(1, options);
+  const { set, ensemble, rollbacks } = cluster;
+  const first = ensemble.member(1);
+  const copy = first.copyVolume();
+  await cluster.resize(3);
+  set.options = { ...set.options, lookupMs: 12_000 };
+  cluster.rollBack(first, copy);
+  await cluster.until('a split brain', () => rollbacks.hasSplitOff(first));
+  set.options = { ...set.options, lookupMs: 0 };
+  return cluster;
+}

@@ -87,6 +87,15 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     return this.#probes.get(member) ?? null;
   }
 
+  /** Stops observing the present process of a server, which has left the modelled history. */
+  ignore(member: SimMember): void {
+    const probe = this.#probes.get(member);
+    if (probe === undefined) return;
+    probe.isIgnored = true;
+    this.replaced.ignore(probe.peer.history);
+    this.#probes.delete(member);
+  }
+
   // -- MemberObserver -----------------------------------------------------------------------------
 
   onRecovered(member: SimMember, peer: QuorumPeer): void {

@@ -16,6 +16,8 @@ export class ServerProbe {
   #database: Database | null = null;
   #service: Service | null = null;
   #epoch = 0;
+  /** Whether the server has left the history that the model follows. */
+  isIgnored = false;
 
   /**
    * @param onViolation called with violations, which are not thrown in the server because they
@@ -87,6 +89,7 @@ export class ServerProbe {
   }
 
   #check(check: () => void): void {
+    if (this.isIgnored) return;
     try {
       check();
     } catch (error) {

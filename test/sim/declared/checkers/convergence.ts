@@ -1,9 +1,12 @@
+import type { ReasonKind } from '../../../../server/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { type Cluster, GRACE_MS, PATIENCE_MS } from '../cluster.ts';
 import { HistoryLost } from './limits.ts';
 
 /** Interval at which the operator reads what the servers wait for, in ms. */
 const LOOK_MS = 20_000;
+/** The true reasons of a server that has split off. Each asks for a new volume. */
+const APART = new Set<ReasonKind | undefined>(['superseded', 'foreign-data', 'diverged']);
 
 /**
  * Checks Convergence: without faults, the ensemble gets the declared voters. If it waits, a server
@@ -43,6 +46,18 @@ function applyRemedy(cluster: Cluster): string | null {
   if (standalone !== undefined && /no reply from servers? 1\b.*restart/.test(reasons)) {
     set.delete(standalone);
     return 'restart';
+  }
+  // Nothing tells a server that has split off of a majority that has no pods.
+  const hasSplit = set.present.some((member) => cluster.rollbacks.hasSplitOff(member));
+  if (hasSplit && 2 * voters.ids.filter((id) => id <= set.size).length <= voters.ids.length) {
+    throw new HistoryLost('the intact majority is outside the size');
+  }
+  const superseded = set.present.find(
+    (it) => cluster.rollbacks.hasSplitOff(it) && APART.has(it.peer?.member?.joining.reason?.kind),
+  );
+  if (superseded !== undefined) {
+    cluster.loseVolume(superseded);
+    return 'replace the superseded volume';
   }
   const foreign = set.present.filter((member) => ledger.isForeign(member));
   if (foreign.length > 0 && reasons.includes('another ensemble')) {

@@ -19,7 +19,11 @@ export function checkKeptWrites(cluster: Cluster, leader: SimMember): void {
   throw new Violation('WritesAreKept', what);
 }
 
-function firstLacking({ checkers, inherited, ledger }: Cluster, leader: SimMember): Zxid | null {
+/** Returns the first committed transaction that a leader lacks; null if it has all. */
+export function firstLacking(
+  { checkers, inherited, ledger }: Cluster,
+  leader: SimMember,
+): Zxid | null {
   const { proposals } = checkers;
   const { lastZxid, database } = leader.peer!.history;
   if (inherited?.paths.some((path) => database.tree.find(path) < 0)) return inherited.zxid;

@@ -65,10 +65,12 @@ export class VolumeLedger {
     const { ends, isForeign } = entry;
     if (isForeign) return;
     if (peer.member !== null) entry.epochs = [...(entry.epochs ?? []), peer.member.epochs];
-    const begin = (): void => void ends.unshift(history.lastZxid);
+    // A server that splits off continues on the same volume, with a history that is not modelled.
+    const isModelled = (): boolean => this.#mounted.get(member) === entry;
+    const begin = (): void => void (isModelled() && ends.unshift(history.lastZxid));
     begin();
     wrap(stats.syncTimes, 'add', ([zxid], original) => {
-      ends[0] = zxid;
+      if (isModelled()) ends[0] = zxid;
       return original();
     });
     after(history, 'truncate', begin);

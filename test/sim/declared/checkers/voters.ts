@@ -3,6 +3,7 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import { zxidToString } from '../../../../protocol/zxid.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
+import { MEMBERS_FILE } from '../../ensemble/sim-config.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import type { Cluster } from '../cluster.ts';
 
@@ -42,6 +43,14 @@ export class Voters {
     this.#isFounded ||= hasKey;
     if (`${own}` === `${this.ids}`) return;
     throw new Violation('OneQuorum', `${leader.name} leads [${own}], not [${this.ids}]`);
+  }
+
+  /** If no volume has stored members any more, the declared servers found the ensemble again. */
+  onVolumeLost(): void {
+    const { ensemble, ledger } = this.#cluster;
+    const hasMembers = (it: SimMember): boolean =>
+      !ledger.isForeign(it) && it.disk.contentOf(MEMBERS_FILE) !== undefined;
+    if (!ensemble.members.some(hasMembers)) this.#isFounded = false;
   }
 
   /** The founders are declared servers, and voters of the static ensemble that they take over. */

@@ -23,6 +23,7 @@ const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 export class ReplacedHistories {
   readonly #proposals: Proposals;
   readonly #onViolation: (error: unknown) => void;
+  readonly #ignored = new WeakSet<History>();
   /** Number of histories that could be restored. */
   count = 0;
 
@@ -49,12 +50,18 @@ export class ReplacedHistories {
     };
   }
 
+  ignore(history: History): void {
+    this.#ignored.add(history);
+  }
+
   async #check(
     member: SimMember,
-    { isLogging, lastZxid }: History,
+    history: History,
     { before, after }: { readonly before: Zxid; readonly after: Zxid },
   ): Promise<void> {
     const proposals = this.#proposals;
+    if (this.#ignored.has(history)) return;
+    const { isLogging, lastZxid } = history;
     const isUntouched = equalInt64(lastZxid, before);
     if (!isLogging || isUntouched || proposals.hasIn(after, before)) return;
     try {

@@ -175,6 +175,8 @@ export type Config = {
   readonly historyBytes: number | null;
   /** Whether the addresses and users of clients that write are stored. */
   readonly recordsAuthors: boolean;
+  /** Whether a member replaces files that it cannot load with the data of its leader. */
+  readonly selfRepair: boolean;
   /** Days for which files are kept that others have replaced; null: until somebody removes them. */
   readonly replacedRetainDays: number | null;
 

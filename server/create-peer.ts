@@ -5,12 +5,14 @@ import { isWitness } from '../config/read-witnesses.ts';
 import { pathFrom, withSlashes } from '../lib/file-path.ts';
 import { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
+import type { ReplicaMetadata } from '../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
-import { type Recovery, recover } from '../storage/recovery/recovery.ts';
+import { type FoundData, type Recovery, recover } from '../storage/recovery/recovery.ts';
 import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
 import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
+import { Repair } from './history/repair.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
 import { checkedForLostLog } from './role/declared/lost-log.ts';
 
@@ -74,6 +76,12 @@ async function recoverPeer(
     hashSeed,
     maxReplyBytes: config.juteMaxBufferBytes,
   };
+  const repair = new Repair(config, ports);
+  let salvaged = null as ReplicaMetadata | null;
+  const inspect = async (found: FoundData): Promise<boolean> => {
+    if (config.ensemble !== null) salvaged = await repair.inspect(found);
+    return salvaged !== null;
+  };
   const recovery = await recover(
     {
       dataDir: config.dataDir,
@@ -83,19 +91,22 @@ async function recoverPeer(
       trustEmptySnapshot: config.trustEmptySnapshot,
       tree,
     },
-    ports,
+    { ...ports, inspect },
   );
-  const checked = await checkedForLostLog(config, recovery.lastZxid, ports.disk);
-  const epochs = await openEpochs(config, recovery, ports);
+  repair.onLoaded(recovery.lastZxid);
+  const checked =
+    salvaged === null ? await checkedForLostLog(config, recovery.lastZxid, ports.disk) : config;
+  const epochs = await openEpochs(config, recovery, ports, salvaged);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');
   const witness = isWitness(config)
-    ? await openWitness({ config, tree, recovery, epochs }, { ...ports, onFatal })
+    ? await openWitness({ config, tree, recovery, epochs, salvaged }, { ...ports, onFatal })
     : null;
   const start = {
     database: witness?.database ?? recovery.database,
     checkpoint: witness === null ? recovery.checkpoint : null,
     replayedTxnCount: recovery.txnCount,
+    unreadable: recovery.unreadable?.message,
   };
   const position = witness?.position ?? null;
   const configFiles = await openConfigFiles(config, ports);
@@ -106,6 +117,7 @@ async function recoverPeer(
       start,
       tree,
       epochs,
+      repair,
       position,
       configFiles,
     },

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import type { ConfigFiles } from '../config/config-files.ts';
 import type { Config } from '../config/config-type.ts';
@@ -31,6 +32,7 @@ import { Epochs, type OpenedEpochs } from './history/epochs.ts';
 import { History } from './history/history.ts';
 import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
 import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
+import type { Repair } from './history/repair.ts';
 import { StopLimit } from './history/stop-limit.ts';
 import type { WitnessPosition } from './history/witness-position.ts';
 import type { HttpBackend } from './http/http-backend.ts';
@@ -114,6 +116,8 @@ export type QuorumPeerOptions = {
   readonly tree: DataTreeOptions;
   /** Epochs of a member of an ensemble; see `openEpochs`. */
   readonly epochs: OpenedEpochs;
+  /** What the start of a member has found; absent for a standalone server. */
+  readonly repair?: Repair;
   /** Position of a witness; null for a server with data. */
   readonly position: WitnessPosition | null;
   /** Files of a member whose ensemble can be changed while it runs; else null. */
@@ -459,8 +463,17 @@ export class QuorumPeer {
     this.#longNodes.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
-    const marked = this.member?.epochs.commitMark.close();
-    if (marked !== undefined) await settledInTime(marked, MARK_LIMIT_MS, this.#ports.clock);
+    if (this.member !== null) {
+      const marked = Promise.all([
+        this.member.epochs.commitMark.close(),
+        this.member.repair.settled(),
+      ]);
+      await settledInTime(
+        marked.then(() => {}),
+        MARK_LIMIT_MS,
+        this.#ports.clock,
+      );
+    }
     await this.history.stop(limit);
   }
 
@@ -515,6 +528,7 @@ export class QuorumPeer {
         const { declared, joining } = this.member ?? {};
         return declared ? { size: declared.size, waitsFor: joining!.waitsFor } : null;
       },
+      repair: this.member?.repair,
       nowMs,
       wallMs: () => clock.wallMs(),
       mode: () => this.#clients.answering?.mode ?? null,
@@ -555,10 +569,11 @@ export class QuorumPeer {
   }
 
   #makeMember(): (ReportedMember & { readonly member: Member; readonly epochs: Epochs }) | null {
-    const { config } = this.#options;
+    const { config, repair } = this.#options;
     const { network } = this.#ports;
     const { ensemble, serverId } = config;
     if (ensemble === null || serverId === null || network === null) return null;
+    assert(repair !== undefined, 'the files of a member must have been inspected');
     const onFatal = (error: Error): void => this.#fatal(error, 'cannot write an epoch');
     const { oraclePath, sasl } = ensemble;
     const { system } = this.#ports;
@@ -574,7 +589,8 @@ export class QuorumPeer {
             log,
           });
     const { snapDir } = dataDirectories(config);
-    const epochs = new Epochs(snapDir, this.#options.epochs, { ...this.#ports, onFatal });
+    const logged = (zxid: Int64): Promise<void> => this.history.logged(zxid);
+    const epochs = new Epochs(snapDir, this.#options.epochs, { ...this.#ports, onFatal, logged });
     this.history.live.commitMark = epochs.commitMark;
     const directory = new MemberDirectory({
       serverId,
@@ -596,6 +612,7 @@ export class QuorumPeer {
       history: this.history,
       progress: this.progress,
       epochs,
+      repair,
       position: this.position,
       network: authenticated('quorum'),
       electionNetwork: authenticated('election'),

@@ -37,7 +37,21 @@ export type RecoveryErrorCode =
   /** The checkpoint was written by a later version of this server. */
   | 'UNKNOWN_CHECKPOINT'
   /** The logs end before the checkpoint, or belong to another history. */
-  | 'CHECKPOINT_MISMATCH';
+  | 'CHECKPOINT_MISMATCH'
+  /** A member has repaired its data too often. */
+  | 'REPEATED_DAMAGE';
+
+/** Files are corrupt or missing, as opposed to intact ones that this server must not use. */
+const DAMAGE: ReadonlySet<RecoveryErrorCode> = new Set([
+  'NO_SNAPSHOT',
+  'DAMAGED_SNAPSHOT',
+  'SNAPSHOT_AHEAD_OF_LOGS',
+  'BAD_LOG_HEADER',
+  'DAMAGED_LOG',
+  'MISSING_TXNS',
+  'DAMAGED_CHECKPOINT',
+  'CHECKPOINT_MISMATCH',
+]);
 
 export type RecoveryErrorFacts = {
   readonly code: RecoveryErrorCode;
@@ -50,6 +64,8 @@ export type RecoveryErrorFacts = {
   /** What the operator can do. */
   readonly remedy: string;
   readonly cause?: unknown;
+  /** Whether the files may be of a later format or of another history, whatever the code says. */
+  readonly mayBeIntact?: boolean;
 };
 
 /**
@@ -63,6 +79,8 @@ export class RecoveryError extends Error {
   readonly offset: number | null;
   readonly problem: string;
   readonly remedy: string;
+  /** Whether a member may replace its files with a copy from its ensemble. */
+  readonly isRepairable: boolean;
 
   constructor(facts: RecoveryErrorFacts) {
     const place = facts.offset === null ? facts.file : `${facts.file} at offset ${facts.offset}`;
@@ -72,5 +90,11 @@ export class RecoveryError extends Error {
     this.offset = facts.offset;
     this.problem = facts.problem;
     this.remedy = facts.remedy;
+    this.isRepairable = DAMAGE.has(facts.code) && facts.mayBeIntact !== true;
   }
+}
+
+/** Whether the version in a header can be that of a later format, and is not just garbage. */
+export function isLaterVersion(version: number, known: number): boolean {
+  return version > known && version < 256;
 }

@@ -89,6 +89,11 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     'maximum size in KiB of the logs and snapshots kept only for history.retainHours; 0: 10% of the disk, at most 4 GiB',
   ),
   own(
+    'selfRepair',
+    boolean(true),
+    'whether a member whose files cannot be loaded sets them aside and receives the data of its leader; false: it does not start',
+  ),
+  own(
     'history.authors',
     boolean(true),
     'record the address and users of each client that writes, and keep them as long as the logs',

@@ -37,6 +37,7 @@ type Storage = Pick<
   | 'historyHours'
   | 'historyBytes'
   | 'recordsAuthors'
+  | 'selfRepair'
   | 'replacedRetainDays'
   | 'digestEnabled'
   | 'extendedTypesEnabled'
@@ -89,6 +90,7 @@ export function readStorage(file: string | null, settings: Settings, findings: F
     historyHours: historyHoursOf(settings),
     historyBytes: kibibytes(settings.limit('history.retainSizeInKb')),
     recordsAuthors: settings.boolean('history.authors'),
+    selfRepair: settings.boolean('selfRepair'),
     replacedRetainDays: settings.limit('replacedRetainDays'),
     digestEnabled: settings.boolean('digest.enabled'),
     extendedTypesEnabled:

@@ -15,10 +15,12 @@ import type { Disk, WritableFile } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
 
 type CurrentEpoch = { readonly current: number; readonly ids: EpochIds };
-type MarkPorts = {
+export type MarkPorts = {
   readonly disk: Disk & Partial<Pick<WatchedDisk, 'inTurn'>>;
   readonly clock: Pick<Clock, 'setTimer'>;
   readonly log: Log;
+  /** Resolves when the log has everything up to `zxid` on disk; rejects if it never will. */
+  readonly logged?: (zxid: Zxid) => Promise<void>;
 };
 
 /** Time between two writes of the file, and so the age of the commits that a crash can hide. */
@@ -29,7 +31,8 @@ const PAUSE_MS = 100;
  * never have reached a quorum.
  *
  * The file is not synced, and no request waits for it. A mark that is too old or missing protects
- * fewer writes, but never keeps a member out.
+ * fewer writes, but never keeps a member out. It is written after the log, so a log that ends
+ * before it is damaged.
  */
 export class CommitMark {
   readonly #path: string;
@@ -71,35 +74,41 @@ export class CommitMark {
     this.#isClosed = true;
     await this.#writing;
     this.#pause?.cancel();
-    if (!this.#isStored) await this.#store();
+    if (!this.#isStored) await this.#storeAfterLog();
     if (this.#file !== null) await closeFile(this.#file).catch((error) => this.#warn(error));
   }
 
   #storeAndPause(): void {
     this.#writing = null;
     if (this.#isStored || this.#isClosed) return;
-    const stored = this.#ports.disk.inTurn?.(this.#path, () => this.#store()) ?? this.#store();
-    this.#writing = stored.then(() => {
+    this.#writing = this.#storeAfterLog().then(() => {
       this.#pause = this.#ports.clock.setTimer(PAUSE_MS, () => this.#storeAndPause());
     });
   }
 
-  async #store(): Promise<void> {
-    const { disk } = this.#ports;
+  /** After an error, the next commit tries again. */
+  async #storeAfterLog(): Promise<void> {
+    const { disk, logged } = this.#ports;
+    const { current: epoch, ids } = this.#epochs;
+    const record = { kind: 'member', epoch, id: ids.get(epoch), zxid: this.#zxid! } as const;
+    const store = (): Promise<void> => this.#store(encodeCommitRecord(record));
+    this.#isStored = true;
     try {
-      if (this.#file === null) {
-        await removeIfThere(disk, this.#path);
-        this.#file = await createFile(disk, this.#path, { synchronous: false, isPublic: true });
-      }
-      this.#isStored = true;
-      const { current: epoch, ids } = this.#epochs;
-      const record = { kind: 'member', epoch, id: ids.get(epoch), zxid: this.#zxid! } as const;
-      await writeBytes(this.#file, encodeCommitRecord(record), 0);
+      // A quorum can commit before this log has the txn.
+      await logged?.(record.zxid);
+      await (disk.inTurn?.(this.#path, store) ?? store());
     } catch (error) {
-      // The next commit tries again.
-      this.#isStored = true;
       this.#warn(error);
     }
+  }
+
+  async #store(record: Buffer): Promise<void> {
+    const { disk } = this.#ports;
+    if (this.#file === null) {
+      await removeIfThere(disk, this.#path);
+      this.#file = await createFile(disk, this.#path, { synchronous: false, isPublic: true });
+    }
+    await writeBytes(this.#file, record, 0);
   }
 
   #warn(error: unknown): void {

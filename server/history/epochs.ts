@@ -19,7 +19,7 @@ import {
 } from '../../storage/metadata/epoch-files.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
-import { CommitMark } from './commit-mark.ts';
+import { CommitMark, type MarkPorts } from './commit-mark.ts';
 
 export type EpochsPorts = {
   readonly disk: Disk;
@@ -35,6 +35,8 @@ export type OpenedEpochs = StartEpochs & {
   readonly standalone?: number | undefined;
   /** The last write that is known to be committed; see `CommitMark`. */
   readonly committed?: Zxid | null;
+  /** Whether the epochs are salvaged from damaged files, which may have other content. */
+  readonly isSalvaged?: boolean;
 };
 
 /**
@@ -50,6 +52,7 @@ export class Epochs {
   readonly #snapDir: string;
   readonly #ports: EpochsPorts;
   #accepted: number;
+  #isAcceptedStored: boolean;
   #current: number;
   #ids: EpochIds;
   /** Content of the file with the ids once all pending writes are complete. */
@@ -62,13 +65,18 @@ export class Epochs {
   #spare: number | null = null;
 
   /** @param snapDir the `version-2` directory of the snapshots */
-  constructor(snapDir: string, start: OpenedEpochs, ports: EpochsPorts) {
+  constructor(
+    snapDir: string,
+    start: OpenedEpochs,
+    ports: EpochsPorts & Pick<MarkPorts, 'logged'>,
+  ) {
     this.standalone = start.standalone;
     this.skipped = start.skipped ?? 0;
     this.commitMark = new CommitMark({ snapDir, zxid: start.committed ?? null }, this, ports);
     this.#snapDir = snapDir;
     this.#ports = ports;
     this.#accepted = start.accepted;
+    this.#isAcceptedStored = start.isSalvaged !== true;
     this.#current = start.current;
     this.#idsText = start.ids ?? '';
     // The ids are incomplete if Apache's server has run on this directory since, and may have
@@ -120,6 +128,8 @@ export class Epochs {
   enter(epoch: number, ids: EpochIds, done: () => void): void {
     this.#then(async () => {
       assert(epoch <= this.#accepted, 'an epoch must be accepted before its history');
+      if (!this.#isAcceptedStored) await this.#write('acceptedEpoch', this.#accepted);
+      this.#isAcceptedStored = true;
       await this.#writeIds(ids);
       await this.#write('currentEpoch', epoch);
       this.#current = epoch;

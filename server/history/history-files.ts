@@ -149,16 +149,17 @@ export class HistoryFiles {
    * Replaces all files by a snapshot of the leader's database. The previous files are moved to a
    * folder, unless the leader is known to have everything that they contain.
    *
+   * @param own null if the files cannot be loaded
    * @throws the disk's errors
    */
   async replace(
     database: Database,
-    own: OwnHistory | HistoryTrace,
+    own: OwnHistory | HistoryTrace | null,
     leaderEpoch: number,
     { reason, progress }: ReplacementReport,
   ): Promise<void> {
-    const { lastZxid } = own;
-    const isKnown = continuesFrom(database, own, leaderEpoch);
+    const lastZxid = own?.lastZxid ?? null;
+    const isKnown = own !== null && continuesFrom(database, own, leaderEpoch);
     const options = {
       compression: this.#config.snapshotCompression,
       namesLastZxid: this.#config.serializeLastProcessedZxid,
@@ -177,7 +178,7 @@ export class HistoryFiles {
     this.#replaced.filled();
   }
 
-  async #keepAs(reason: string, lastZxid: Zxid): Promise<KeptAs> {
+  async #keepAs(reason: string, lastZxid: Zxid | null): Promise<KeptAs> {
     const folder = await this.#replaced.fill();
     return { folder, facts: { reason, lastZxid } };
   }

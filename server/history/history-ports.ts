@@ -14,6 +14,8 @@ export type HistoryStart = {
   /** Checkpoint with which recovery started, and number of transactions after it. */
   readonly checkpoint: RecoveredCheckpoint | null;
   readonly replayedTxnCount: number;
+  /** Why the files cannot be loaded, if `database` is a placeholder until a leader sends one. */
+  readonly unreadable?: string | undefined;
 };
 
 export type HistoryPorts = {

@@ -93,6 +93,8 @@ export class History {
   #released: HistoryTrace | null = null;
   /** Whether the database is empty until a truncation or a replacement is complete. */
   #isReloading = false;
+  /** As in `HistoryStart`, until the files have been replaced. */
+  #unreadable: string | undefined;
   #changed: Promise<void> = Promise.resolve();
   #listener: LogListener | null = null;
 
@@ -105,8 +107,9 @@ export class History {
     this.#directories = dataDirectories(config);
     this.authors = new AuthorWriter(this.#directories, ports);
     const { database } = start;
-    const isCommitted =
-      config.ensemble === null || compareInt64(database.lastProcessedZxid, INT64_ZERO) <= 0;
+    this.#unreadable = start.unreadable;
+    const isEmpty = compareInt64(database.lastProcessedZxid, INT64_ZERO) <= 0 && this.hasDatabase;
+    const isCommitted = config.ensemble === null || isEmpty;
     const window = new CommittedLog({
       limitCount: config.ensemble?.commitLogCount ?? MIN_COMMIT_LOG_COUNT,
       limitBytes: bufferLimit(ports.memory, MAX_WINDOW_BYTES),
@@ -145,7 +148,9 @@ export class History {
 
   /** Last zxid that this server reports to a leader. */
   get syncZxid(): Zxid {
-    return this.#mustReceiveSnapshot ? CANNOT_TRUNCATE : this.lastZxid;
+    return this.#mustReceiveSnapshot || this.#unreadable !== undefined
+      ? CANNOT_TRUNCATE
+      : this.lastZxid;
   }
 
   /**
@@ -156,9 +161,9 @@ export class History {
     return !this.hasDatabase || this.live.hasZnodes;
   }
 
-  /** False while `database` is an empty placeholder, because the real one was released. */
+  /** False while `database` is an empty placeholder, because the real one is not in memory. */
   get hasDatabase(): boolean {
-    return this.#released === null && !this.#isReloading;
+    return this.#released === null && !this.#isReloading && this.#unreadable === undefined;
   }
 
   /** Whether transactions are logged; an observer can run without a log. */
@@ -256,6 +261,11 @@ export class History {
     this.#log.append(zxid, txn);
   }
 
+  /** Resolves when the log has everything up to `zxid` on disk; rejects if it never will. */
+  logged(zxid: Zxid): Promise<void> {
+    return this.#log.logged(zxid);
+  }
+
   /** Resolves when everything that was added before this call is on disk. */
   settled(): Promise<void> {
     return this.#log.settled();
@@ -333,7 +343,9 @@ export class History {
     const before = this.#changed;
     return this.#change(async () => {
       if (released !== null) await before;
-      await this.#replace(database, epochs, released, { reason: SNAP, progress });
+      const damage = this.#unreadable;
+      const reason = damage === undefined ? SNAP : `damaged, and ${SNAP}: ${damage}`;
+      await this.#replace(database, epochs, released, { reason, progress });
     });
   }
 
@@ -370,7 +382,7 @@ export class History {
    */
   release(epochs: LeaderEpochs, collectGarbage: () => void): void {
     // Without a log the database exists in memory only.
-    if (this.#released !== null || !this.#isLogging) return;
+    if (this.#released !== null || this.#unreadable !== undefined || !this.#isLogging) return;
     const { lastZxid } = this.#log;
     const own = { database: this.database, lastZxid, currentEpoch: epochs.current };
     this.#released = keepTrace(own, epochs.leader);
@@ -466,7 +478,8 @@ export class History {
       await this.#log.pause();
       await this.#storage.abort();
     }
-    if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, report);
+    if (this.#unreadable !== undefined) await this.#files.replace(database, null, 0, report);
+    else if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, report);
     await this.#ports.checkpoints?.open();
     this.#log.resume(database.lastProcessedZxid);
     this.#begin(withoutCheckpoint(database));
@@ -480,6 +493,7 @@ export class History {
   #begin(start: HistoryStart): void {
     this.live.replace(start.database);
     this.#isReloading = false;
+    this.#unreadable = undefined;
     this.#storage = this.#keepStorage(start);
     this.#isStoring = false;
     this.#mustReceiveSnapshot = false;
@@ -567,7 +581,7 @@ function withoutCheckpoint(database: Database): HistoryStart {
 }
 
 /** Whether a server writes a log. A witness does not, and an observer need not (`syncEnabled`). */
-function isLogging(config: Config): boolean {
+export function isLogging(config: Config): boolean {
   const { ensemble, serverId } = config;
   if (isWitness(config)) return false;
   if (ensemble === null || ensemble.observerLogs || serverId === null) return true;

@@ -10,7 +10,7 @@ import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { encodeCommitRecord } from '../../storage/metadata/commit-record.ts';
 import { EpochFileError, writeEpoch, writeEpochIds } from '../../storage/metadata/epoch-files.ts';
 import { METADATA } from '../../storage/metadata/metadata-names.ts';
-import { readMetadata } from '../../storage/metadata/replica-metadata.ts';
+import { type ReplicaMetadata, readMetadata } from '../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Recovery } from '../../storage/recovery/recovery.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
@@ -32,27 +32,30 @@ export class NoSpaceForEpochError extends EpochFileError {}
 /**
  * Returns the epochs with which a server starts, after it has recorded what `planEpochs` decides.
  *
+ * @param salvaged the metadata of a damaged member, in place of the files
  * @throws EpochFileError; the disk's errors
  */
 export async function openEpochs(
   config: Config,
-  { database, lastZxid }: Pick<Recovery, 'database' | 'lastZxid'>,
+  { database, lastZxid, unreadable }: Pick<Recovery, 'database' | 'lastZxid' | 'unreadable'>,
   { disk, clock, random }: OpenEpochsPorts,
+  salvaged: ReplicaMetadata | null = null,
 ): Promise<OpenedEpochs> {
   const directories = dataDirectories(config);
   const { snapDir } = directories;
-  const { start, resumed, write } = planEpochs(await readMetadata(snapDir, disk), {
+  const { start, resumed, write } = planEpochs(salvaged ?? (await readMetadata(snapDir, disk)), {
     directories,
     isStandalone: config.ensemble === null,
     nowMs: clock.wallMs(),
     lastZxid,
+    isUnreadable: unreadable !== undefined,
     hasZnodes: database.hasZnodes,
     lastWrite: () => lastWriteOf(database.tree, lastZxid),
   });
   if (resumed !== undefined) {
     await requireSpace(snapDir, writeEpoch(snapDir, 'currentEpoch', resumed, disk));
   }
-  if (write === undefined) return start;
+  if (write === undefined) return salvaged === null ? start : { ...start, isSalvaged: true };
   const place = { snapDir, disk, random, database };
   if (write.kind === 'skip epochs') return requireSpace(snapDir, beginAlone(write.epochs, place));
   try {

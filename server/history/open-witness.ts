@@ -4,7 +4,8 @@ import { Database } from '../../storage/database.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { newReplacedFolder } from '../../storage/files/replaced-folder.ts';
 import type { StartEpochs } from '../../storage/metadata/epoch-files.ts';
-import { readValue } from '../../storage/metadata/replica-metadata.ts';
+import { type ReplicaMetadata, readValue } from '../../storage/metadata/replica-metadata.ts';
+import { storedValue } from '../../storage/metadata/stored.ts';
 import type { Recovery } from '../../storage/recovery/recovery.ts';
 import {
   type ReplaceHistoryPorts,
@@ -20,6 +21,8 @@ export type WitnessStart = {
   readonly tree: DataTreeOptions;
   readonly recovery: Pick<Recovery, 'database' | 'lastZxid'>;
   readonly epochs: StartEpochs;
+  /** The metadata of a damaged witness, in place of the files. */
+  readonly salvaged?: ReplicaMetadata | null;
 };
 
 /** A witness that is about to start: its position, and a database without data. */
@@ -32,13 +35,15 @@ export type OpenedWitness = { readonly position: WitnessPosition; readonly datab
  * @throws WitnessFileError; the disk's errors
  */
 export async function openWitness(
-  { config, tree, recovery, epochs }: WitnessStart,
+  { config, tree, recovery, epochs, salvaged }: WitnessStart,
   ports: ReplaceHistoryPorts & EpochsPorts,
 ): Promise<OpenedWitness> {
   const directories = dataDirectories(config);
   const { snapDir } = directories;
   const { lastZxid, database } = recovery;
-  const stored = await readValue(snapDir, 'witness', ports.disk);
+  const stored = salvaged
+    ? storedValue(salvaged.witness)
+    : await readValue(snapDir, 'witness', ports.disk);
   const first = stored ?? { epoch: epochs.current, zxid: lastZxid };
   const position = await WitnessPosition.open(snapDir, first, ports);
   if (compareInt64(lastZxid, INT64_ZERO) <= 0 && !database.hasZnodes) return { position, database };

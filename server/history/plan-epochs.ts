@@ -23,6 +23,8 @@ export type EpochFacts = {
   /** In ms since 1970. */
   readonly nowMs: number;
   readonly lastZxid: Zxid;
+  /** Whether the data of a member cannot be loaded, so that `lastZxid` says nothing. */
+  readonly isUnreadable?: boolean;
   readonly hasZnodes: boolean;
   /** Returns the latest zxid in a Stat. It visits every znode, so it is called only if needed. */
   readonly lastWrite: () => Zxid | null;
@@ -65,6 +67,11 @@ export function planEpochs(metadata: ReplicaMetadata, facts: EpochFacts): EpochP
   const start = startEpochs(isStandalone ? { ...stored, accepted: null } : stored, lastZxid);
   const ids = storedValue(metadata.epochIds) ?? metadata.epochIds.text ?? '';
   const allIds = parseEpochIds(ids) ?? NO_EPOCH_IDS;
+  if (facts.isUnreadable === true) {
+    // The files may be the only copy of this write, so a leader that lacks it replaces nothing.
+    const record = ofThisHistory(storedValue(metadata.committed), start.current, allIds);
+    return { start: { ...start, ids, committed: record?.zxid ?? null } };
+  }
   if (restored?.epoch === epochOf(lastZxid)) {
     const skipped = restored.epoch + epochsForAge(facts.nowMs - restored.backupMs);
     if (!isStandalone) return { start: { ...start, ids, skipped } };
@@ -117,7 +124,7 @@ function ofThisHistory<Kept extends CommitRecord>(
 /** Returns the last txn of the log that a commit covers; null if it is unknown. */
 function loggedPartOf(committed: Zxid, lastZxid: Zxid): Zxid | null {
   if (compareInt64(committed, lastZxid) <= 0) return committed;
-  // A quorum can commit before this log has the txn. The end of an earlier epoch may be from older
-  // files that an operator has put here, and may never have been committed.
+  // The rest of the log is lost. The end of an earlier epoch may be from older files that an
+  // operator has put here, and may never have been committed.
   return epochOf(lastZxid) === epochOf(committed) && lastZxid.lo !== 0 ? lastZxid : null;
 }

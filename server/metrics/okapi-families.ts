@@ -30,6 +30,10 @@ export type OkapiFamiliesParts = {
   readonly childListBytes: (nowMs: number) => number;
   /** Returns the time until the first Kerberos ticket for a member ends; null without Kerberos. */
   readonly ticketRemainingMs?: () => number | null;
+  /** Absent for a standalone server. */
+  readonly repair?:
+    | { readonly damage: object | null; readonly recent: readonly object[] }
+    | undefined;
   /** Returns null without `declaredSize`. */
   readonly declared?: () => {
     readonly size: number | null;
@@ -70,6 +74,7 @@ export class OkapiFamilies {
       ...levelFamilies('memory', memory(), this.#memory, nowMs()),
       ...this.#checkpoint(),
       ...this.#history(),
+      ...this.#repairs(),
       singleValue(
         'okapi_zxid_remaining',
         'gauge',
@@ -90,6 +95,18 @@ export class OkapiFamilies {
     return [
       singleValue('okapi_disk_wait_seconds', 'gauge', diskHelp, diskWaitMs / 1000),
       singleValue('okapi_commit_wait_seconds', 'gauge', commitHelp, commitWaitMs / 1000),
+    ];
+  }
+
+  #repairs(): readonly MetricFamily[] {
+    const { repair } = this.#parts;
+    if (repair === undefined) return [];
+    const pendingHelp = '1 while the member has no vote, because it has lost data.';
+    const recentHelp =
+      'Number of times that the member has repaired its data in the last 24 hours.';
+    return [
+      singleValue('okapi_repair_pending', 'gauge', pendingHelp, Number(repair.damage !== null)),
+      singleValue('okapi_recent_repairs', 'gauge', recentHelp, repair.recent.length),
     ];
   }
 

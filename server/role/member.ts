@@ -21,6 +21,7 @@ import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
 import type { Service } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';
+import type { Repair } from '../history/repair.ts';
 import { RoleGauges } from '../metrics/role-gauges.ts';
 import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
@@ -52,6 +53,7 @@ export type MemberParts = Omit<RoleParts, 'host'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
   readonly electionNetwork: Network;
   readonly askWord?: AskWord;
+  readonly repair: Repair;
   /** Null if this server has no configuration file. */
   readonly configFiles: ConfigFiles | null;
   /** Absent without `declaredSize`. */
@@ -210,7 +212,7 @@ export class Member implements RoleHost {
           peerEpoch: int64FromNumber(this.position.epoch),
           zxid: this.position.zxid,
         }),
-        damage: () => null,
+        damage: () => this.repair.damage,
         elected: () => (this.role === null ? null : this.leaderId),
         hasRole: () => this.role !== null || this.#designated !== null,
         leader: () => (this.state === 'established' ? this.leaderId : null),
@@ -253,6 +255,10 @@ export class Member implements RoleHost {
     );
     this.#timer?.cancel();
     this.#state = next;
+  }
+
+  get repair(): Repair {
+    return this.#parts.repair;
   }
 
   get epochs(): Epochs {
@@ -340,6 +346,7 @@ export class Member implements RoleHost {
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
     this.#retries.onServing();
+    this.repair.complete(this.epochs.ids);
     this.joining.onServing();
     this.#canLead = true;
     if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
@@ -518,7 +525,7 @@ export class Member implements RoleHost {
     this.#leaveElectionIfWaiting();
     // Without its disk, this server cannot follow the next leader, so its clients must move.
     if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
-    if (this.membership.isKnown) this.#readOnly.expect();
+    this.#expectReadOnly();
     void history
       .whenIdle()
       .then(() => epochs.settled())
@@ -532,6 +539,11 @@ export class Member implements RoleHost {
         const delayMs = waits ? this.#parts.random() * observerElectionDelayMs : 0;
         this.#after(delayMs, () => this.#voteWhenAble());
       });
+  }
+
+  /** A server that may have lost data serves none of it. */
+  #expectReadOnly(): void {
+    if (this.membership.isKnown && this.repair.damage === null) this.#readOnly.expect();
   }
 
   /** Begins another election, because the limits of this server's vote have changed. */
@@ -635,7 +647,7 @@ export class Member implements RoleHost {
     if (this.#isOutdated('synchronizing')) return;
     this.#caller.stop();
     this.#enter({ kind: 'electing' });
-    if (this.membership.isKnown) this.#readOnly.expect();
+    this.#expectReadOnly();
     this.#expectCandidate();
   }
 

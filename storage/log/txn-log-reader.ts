@@ -3,7 +3,7 @@ import { viewOf } from '../../lib/view-of.ts';
 import { adler32Of } from '../adler32.ts';
 import type { ReadingDisk } from '../disk/reported-reads.ts';
 import type { ReadableFile } from '../ports.ts';
-import { RecoveryError } from '../recovery-error.ts';
+import { isLaterVersion, RecoveryError } from '../recovery-error.ts';
 import {
   ENTRY_END,
   ENTRY_OVERHEAD_BYTES,
@@ -202,6 +202,7 @@ export class TxnLogReader {
         problem,
         remedy:
           'if this is a log of ZooKeeper, it is damaged: restore it; otherwise move it out of the directory',
+        mayBeIntact: cut >= 4 && isLaterVersion(header.readInt32BE(4), TXN_LOG_VERSION),
       });
     }
     this.#stop = { offset: 0, problem, wholeEntryBytes: null };

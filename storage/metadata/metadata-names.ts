@@ -18,6 +18,7 @@ export const METADATA = {
     spareEpoch: 'currentEpoch.tmp',
     epochIds: 'epochIds',
     committed: 'committed',
+    repairs: 'repairs',
     standaloneEpoch: 'standaloneEpoch',
     members: 'members',
     witness: 'witness.',

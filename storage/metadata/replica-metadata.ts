@@ -4,6 +4,7 @@ import type { Disk } from '../ports.ts';
 import { COMMIT_RECORD_BYTES, type CommitRecordOf, decodeCommitRecord } from './commit-record.ts';
 import { decodeEpoch, type Epochs, splitEpochIds } from './epoch-files.ts';
 import { METADATA } from './metadata-names.ts';
+import { decodeRepairRecord, type RepairRecord } from './repair-record.ts';
 import { decodeRestoreRecord, type RestoreRecord } from './restore-record.ts';
 import { optional, type Stored, storedValue } from './stored.ts';
 import { readWitnessFiles, type WitnessRecord } from './witness-files.ts';
@@ -18,6 +19,7 @@ export type ReplicaMetadata = {
   /** The text for `parseEpochIds`. An invalid one is kept, so that the next write replaces it. */
   readonly epochIds: Stored<string> & { readonly text?: string };
   readonly committed: Stored<CommitRecordOf<'member'>>;
+  readonly repairs: Stored<RepairRecord>;
   readonly standaloneEpoch: Stored<CommitRecordOf<'standalone'>>;
   readonly pendingRestore: Stored<RestoreRecord>;
   readonly completeRestore: Stored<RestoreRecord>;
@@ -37,6 +39,7 @@ const READERS: { readonly [K in Key]: Reader<ReplicaMetadata[K]> } = {
   currentEpoch: file('currentEpoch', decodeEpoch, MAX_EPOCH_BYTES),
   epochIds: file('epochIds', decodeIds, MAX_IDS_BYTES),
   committed: file('committed', commitRecord('member'), COMMIT_RECORD_BYTES),
+  repairs: file('repairs', decodeRepairRecord),
   standaloneEpoch: file('standaloneEpoch', commitRecord('standalone'), COMMIT_RECORD_BYTES),
   pendingRestore: file('pendingRestore', decodeRestoreRecord),
   completeRestore: file('completeRestore', decodeRestoreRecord),

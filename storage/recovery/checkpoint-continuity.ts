@@ -65,7 +65,7 @@ export function checkContinuity(
 export function compareLastTxn(store: CheckpointStore, meta: CheckpointMeta, txn: Buffer): void {
   const compare = (what: string, own: Int64 | null, logged: Int64 | null): void => {
     if (own === null || logged === null || equalInt64(own, logged)) return;
-    throw checkpointMismatch(
+    throw otherHistory(
       store,
       `at zxid ${zxidToString(meta.zxid)} the ${what} of the checkpoint is ${zxidToString(own)}, but that of the log is ${zxidToString(logged)}`,
     );
@@ -88,6 +88,12 @@ export function checkpointMismatch(
     problem,
     remedy,
   });
+}
+
+/** Returns the error for intact files of two histories, as after a change of a directory. */
+export function otherHistory(store: CheckpointStore, problem: string): RecoveryError {
+  const { code, file, offset, remedy } = checkpointMismatch(store, problem);
+  return new RecoveryError({ code, file, offset, problem, remedy, mayBeIntact: true });
 }
 
 function digestOf(txn: Buffer): CheckpointMeta['digest'] {

@@ -11,7 +11,12 @@ import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { findUnresolvedAcl } from '../snapshot/snapshot-loader.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
-import { checkContinuity, checkpointMismatch, compareLastTxn } from './checkpoint-continuity.ts';
+import {
+  checkContinuity,
+  checkpointMismatch,
+  compareLastTxn,
+  otherHistory,
+} from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
 import { findLaterNode } from './node-ahead.ts';
 import { hasOtherState } from './same-state.ts';
@@ -241,7 +246,7 @@ async function checkSameState(
 ): Promise<void> {
   const same = snapshots.findLast((file) => equalInt64(file.zxid, zxid));
   if (same === undefined || !(await hasOtherState(same, database, logs, ports))) return;
-  throw checkpointMismatch(store, `${same.path} has the same zxid, but other znodes`);
+  throw otherHistory(store, `${same.path} has the same zxid, but other znodes`);
 }
 
 /** Checks that the loaded database contains everything that was in the skipped states. */
@@ -391,6 +396,7 @@ function refusal(
         ? `${best.error.remedy}; or, if the snapshots and logs are the data that you want, move the checkpoint away`
         : best.error.remedy,
     cause: error ?? best.error,
+    mayBeIntact: error?.isRepairable === false || skipped.some((it) => !it.error.isRepairable),
   });
 }
 

@@ -1,9 +1,15 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
-import { compareInt64, equalInt64, INT64_MINUS_ONE, incrementInt64 } from '../../protocol/int64.ts';
+import {
+  compareInt64,
+  equalInt64,
+  INT64_MINUS_ONE,
+  INT64_ZERO,
+  incrementInt64,
+} from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
-import type { Database } from '../database.ts';
+import { Database } from '../database.ts';
 import { unlockDirectory } from '../disk/disk-promises.ts';
 import {
   type DataDirectories,
@@ -28,7 +34,7 @@ import type { CompressionPorts } from '../snapshot/snapshot-stream.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
 import { type LoadedDatabase, loadDatabase } from './load-database.ts';
 import { completeReplacement } from './replace-history.ts';
-import { setAside } from './set-aside.ts';
+import { copyUncleanEnd, setAside } from './set-aside.ts';
 import type { SkippedFile, StartCandidate } from './starting-point.ts';
 
 export type RecoveryOptions = DataDirectoryOptions & {
@@ -55,6 +61,21 @@ export type RecoveryPorts = CompressionPorts & {
   readonly progress?: Progress;
   /** Collects what loading leaves behind. By default that is left to V8. */
   readonly memory?: Garbage | null;
+  /**
+   * Judges the data of a member before any file is changed, and resolves with whether it is
+   * damaged. Unless it rejects, recovery continues after an error, with an empty placeholder.
+   */
+  readonly inspect?: (found: FoundData) => Promise<boolean>;
+};
+
+/** What the logs and snapshots contain. */
+export type FoundData = {
+  /** Damage for which they cannot be loaded; else null. */
+  readonly error: RecoveryError | null;
+  /** The last zxid in them; 0 after an error. */
+  readonly zxid: Int64;
+  /** Whether there is any state or transaction. */
+  readonly hasFiles: boolean;
 };
 
 /** The state that recovery began with. */
@@ -79,6 +100,8 @@ export type RecoveredCheckpoint = {
 
 export type Recovery = {
   readonly database: Database;
+  /** Why the files, which are unchanged, cannot be loaded; `database` is then empty. */
+  readonly unreadable?: RecoveryError;
   /**
    * The last zxid on disk; −1 if this server has no data and must not assume that it never had any.
    */
@@ -160,16 +183,29 @@ async function recoverFrom(
   const { logDir } = directories;
   const startMs = clock.monotonicMs();
   const { tree, trustEmptySnapshot } = options;
-  const loaded = await loadDatabase(
-    { directories, tree, trustEmptySnapshot, upTo: null },
-    { ...ports, progress: ports.progress ?? SILENT_PROGRESS },
-  );
+  let loaded: LoadedDatabase;
+  try {
+    loaded = await loadDatabase(
+      { directories, tree, trustEmptySnapshot, upTo: null },
+      { ...ports, progress: ports.progress ?? SILENT_PROGRESS },
+    );
+  } catch (error) {
+    if (!(error instanceof RecoveryError && error.isRepairable)) throw error;
+    if (!(await ports.inspect?.({ error, zxid: INT64_ZERO, hasFiles: true }))) throw error;
+    await ports.checkpoints?.close();
+    ports.memory?.collectGarbage('always');
+    return { ...placeholder(new Database(tree), logDir), unreadable: error };
+  }
   const { database, start, replay } = loaded;
+  const hasFiles = replay.txnCount > 0 || start.kind !== 'nothing';
+  if (await ports.inspect?.({ error: null, zxid: database.lastProcessedZxid, hasFiles })) {
+    await copyUncleanEnd(replay.uncleanEnd, directories, ports);
+  }
   const tornTail = await replay.cleanEnd();
   await setAside(loaded.skipped, directories, ports);
   await adoptCheckpoint(loaded, directories, ports);
   const mayBeEmpty = (await removeInitialize(options, disk)) || options.dbAutocreate;
-  if (replay.txnCount === 0 && start.kind === 'nothing' && !mayBeEmpty) {
+  if (!hasFiles && !mayBeEmpty) {
     log.warn(
       { dir: logDir },
       'there is no data, and db.autocreate is false: a disk may be missing',
@@ -197,6 +233,24 @@ async function recoverFrom(
     tornTail,
     digestMismatchCount: loaded.digestMismatchCount,
     elapsedMs,
+  };
+}
+
+function placeholder(database: Database, logDir: string): Recovery {
+  return {
+    database,
+    lastZxid: INT64_ZERO,
+    logDir,
+    nextLogFile: logFileName(incrementInt64(INT64_ZERO)),
+    txnCount: 0,
+    logFileCount: 0,
+    repeatedTxnCount: 0,
+    skipped: [],
+    start: { kind: 'nothing', zxid: INT64_ZERO, ms: 0 },
+    checkpoint: null,
+    tornTail: null,
+    digestMismatchCount: 0,
+    elapsedMs: 0,
   };
 }
 

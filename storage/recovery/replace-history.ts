@@ -23,8 +23,8 @@ import {
 import type { KeptAs } from './keep-history.ts';
 
 export type ReplaceHistoryOptions = Omit<SnapshotFileOptions, 'dir'> & {
-  /** zxid of the last transaction in the current log. */
-  readonly lastZxid: Int64;
+  /** zxid of the last transaction in the current log; null if it is unknown. */
+  readonly lastZxid: Int64 | null;
   /**
    * Folder for the current files. Null to remove them, because the new history is known to contain
    * all their transactions.
@@ -106,7 +106,7 @@ export async function replaceHistory(
   if (keep !== null) await makeReplacedFolder(keep.folder, keep.facts, disk);
   const { logs, snapshots } = await findDataFiles(directories, disk);
   const plan: Plan = {
-    order: compareInt64(zxid, lastZxid) >= 0 ? 'snapshot first' : 'logs first',
+    order: lastZxid !== null && compareInt64(zxid, lastZxid) >= 0 ? 'snapshot first' : 'logs first',
     snapshot: path.slice(stage.length + 1),
     folder: keep?.folder.name ?? null,
     files: [...logs, ...snapshots].map(({ name }) => name),

@@ -1,12 +1,15 @@
 import { basename } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
+import { syncDirectoryOf } from '../disk/disk-promises.ts';
+import { firstBytes, writeNewFile } from '../disk/new-file.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
   makeReplacedFolder,
   newReplacedFolder,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
+import type { LogReplay } from '../log/log-replay.ts';
 import type { CheckpointStore, Disk, LogClock } from '../ports.ts';
 import type { SkippedFile } from './starting-point.ts';
 
@@ -48,6 +51,32 @@ export async function setAside(
     if (path === checkpoints?.path) await checkpoints.setAside(movedTo);
     else await disk.rename(path, movedTo);
     log.warn({ file: path, movedTo }, 'moved away a file that the start could not use');
+  }
+}
+
+/**
+ * Copies the logs of a damaged member that the start is about to cut or remove. What looks like a
+ * torn write there can be the remains of acknowledged transactions.
+ *
+ * @throws the disk's errors
+ */
+export async function copyUncleanEnd(
+  { tornTail, emptyFiles }: LogReplay['uncleanEnd'],
+  directories: DataDirectories,
+  ports: { readonly disk: Disk; readonly clock: Pick<LogClock, 'wallMs'>; readonly log: Log },
+): Promise<void> {
+  const { disk, log } = ports;
+  const paths = [...(tornTail === null ? [] : [tornTail.file]), ...emptyFiles];
+  if (paths.length === 0) return;
+  const folder = await newReplacedFolder(directories, ports);
+  const reason = 'the end of the log was damaged';
+  await makeReplacedFolder(folder, { reason, lastZxid: null }, disk);
+  for (const path of paths) {
+    const copy = `${folder.directories.logDir}/${basename(path)}`;
+    const file = await disk.openForReading(path);
+    await writeNewFile(copy, firstBytes(file, file.bytes), disk, path).finally(() => file.close());
+    await syncDirectoryOf(disk, copy);
+    log.warn({ file: path, copy }, 'kept a copy of a log whose end is damaged');
   }
 }
 

@@ -254,6 +254,7 @@ function damagedSnapshot(error: SnapshotError): RecoveryError {
     offset: error.offset,
     problem: `the snapshot is damaged: ${error.problem}`,
     remedy: 'restore a backup, or copy the data directory of another server of the ensemble',
+    mayBeIntact: error.code === 'LATER_VERSION',
     cause: error,
   });
 }

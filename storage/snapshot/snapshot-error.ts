@@ -1,6 +1,8 @@
 export type SnapshotErrorCode =
   /** The file does not begin like a snapshot. */
   | 'NOT_A_SNAPSHOT'
+  /** The header has a later version of the format. */
+  | 'LATER_VERSION'
   /** The file ends too early. */
   | 'TRUNCATED'
   /** A length or count is impossible. */

@@ -4,6 +4,7 @@ import { viewOf } from '../../lib/view-of.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { MAX_PACKET_DATA_BYTES } from '../../protocol/quorum-packet.ts';
 import { adler32Of } from '../adler32.ts';
+import { isLaterVersion } from '../recovery-error.ts';
 import { OPEN_ACL_KEY, type SnapshotNode } from '../tree/node-record.ts';
 import { longAt } from '../txn/long-view.ts';
 import { SnapshotError, type SnapshotErrorCode } from './snapshot-error.ts';
@@ -314,8 +315,9 @@ export class SnapshotReader {
     const version = view.getInt32(at + 4);
     if (magic === SNAPSHOT_MAGIC && version === SNAPSHOT_VERSION) return;
     const found = `${hex(magic)} ${hex(version)}`;
+    const isLater = magic === SNAPSHOT_MAGIC && isLaterVersion(version, SNAPSHOT_VERSION);
     throw this.#error(
-      'NOT_A_SNAPSHOT',
+      isLater ? 'LATER_VERSION' : 'NOT_A_SNAPSHOT',
       at,
       `the file begins with ${found}, not ${hex(SNAPSHOT_MAGIC)} ${hex(SNAPSHOT_VERSION)} (ZKSN, version 2)`,
       'this is not a snapshot of ZooKeeper, or it is damaged: move it out of the directory',

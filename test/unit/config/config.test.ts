@@ -121,6 +121,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
     historyHours: 24,
     historyBytes: null,
     recordsAuthors: true,
+    selfRepair: true,
     replacedRetainDays: 7,
     digestEnabled: true,
     extendedTypesEnabled: false,
@@ -237,6 +238,7 @@ test('parseConfig converts each key to the unit of its field', () => {
     ],
     ['history.retainHours=0', { historyHours: null }],
     ['history.retainSizeInKb=2', { historyBytes: 2048 }],
+    ['selfRepair=false', { selfRepair: false }],
     ['history.authors=false', { recordsAuthors: false }],
     [
       'jute.maxbuffer=0x9fffff',

@@ -23,6 +23,12 @@ const FILES = [
   ['currentEpoch', 'currentEpoch', '6', 6, 'EpochFileError'],
   ['epochIds', 'epochIds', '6:0000abcd', '6:0000abcd', undefined],
   ['committed', 'committed', encodeCommitRecord(MEMBER), MEMBER, undefined],
+  [
+    'repairs',
+    'repairs',
+    '{"format":1,"pending":"a log","done":[]}',
+    { pending: 'a log', done: [] },
+  ],
   ['standaloneEpoch', 'standaloneEpoch', encodeCommitRecord(ALONE), ALONE, undefined],
   ['pendingRestore', 'restore.pending', formatRestoreRecord(RESTORE), RESTORE, undefined],
   ['completeRestore', 'restore.done', formatRestoreRecord(RESTORE), RESTORE, undefined],

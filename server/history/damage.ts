@@ -64,7 +64,6 @@ export function lossOf(inspection: Inspection): string | null {
     return `currentEpoch is ${current ?? 'missing'}, but this server has committed in epoch ${record.epoch}`;
   }
   if (accepted === null && (current ?? 0) > 0) return 'the file acceptedEpoch is missing';
-  if (metadata.epochIds.kind === 'invalid') return 'the file epochIds is damaged';
   if (metadata.repairs.kind === 'invalid') return 'the file repairs is damaged';
   const hasRun = (current ?? 0) > 0 || (accepted === null && hasRemains);
   if (!hasRun || writes === 'epochs') return null;

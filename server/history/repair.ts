@@ -92,6 +92,10 @@ export class Repair {
       hasRemains: entries.some(({ name }) => REMAINS.test(name)),
     };
     this.#record = storedValue(metadata.repairs) ?? this.#record;
+    if (metadata.epochIds.kind === 'invalid') {
+      // The ids contain no promise and no write, so the member keeps its vote.
+      log.warn({ dir: snapDir }, 'the file epochIds is damaged; the next leader replaces it');
+    }
     const refusal = refusalOf(inspection);
     if (refusal !== null && !mayRepair(config, found)) throw refusal;
     const text = refusal?.message ?? lossOf(inspection) ?? this.#record.pending;

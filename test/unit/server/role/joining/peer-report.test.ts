@@ -38,6 +38,19 @@ test('a report is read as it was written, and a cut or damaged one throws nothin
   }
 });
 
+test('damage is reported without its text, and as unknown members to earlier releases', () => {
+  for (const hasKey of [true, false]) {
+    for (const committed of [null, { hi: 3, lo: 7 }]) {
+      const damage = { needsQuorum: committed === null, committed, text: '/data/log.1' };
+      const report = serving(2, 3, { hasKey, damage });
+      const read = parseReport(report.id, replyOf(report));
+      deepEqual(read, { ...report, damage: { ...damage, text: '' } });
+      const text = formatReport(report);
+      equal(JSON.parse(text.slice(text.indexOf('{'))).members, null);
+    }
+  }
+});
+
 test('the reply of another server at the address does not count', () => {
   equal(parseReport(toServerId(1), replyOf(empty(2))), null);
 });

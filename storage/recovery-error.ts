@@ -38,6 +38,8 @@ export type RecoveryErrorCode =
   | 'UNKNOWN_CHECKPOINT'
   /** The logs end before the checkpoint, or belong to another history. */
   | 'CHECKPOINT_MISMATCH'
+  /** The record of an interrupted replacement of the files is damaged. */
+  | 'DAMAGED_REPLACEMENT'
   /** A member has repaired its data too often. */
   | 'REPEATED_DAMAGE';
 
@@ -51,6 +53,7 @@ const DAMAGE: ReadonlySet<RecoveryErrorCode> = new Set([
   'MISSING_TXNS',
   'DAMAGED_CHECKPOINT',
   'CHECKPOINT_MISMATCH',
+  'DAMAGED_REPLACEMENT',
 ]);
 
 export type RecoveryErrorFacts = {

@@ -149,7 +149,6 @@ export async function recover(options: RecoveryOptions, ports: RecoveryPorts): P
       await lock(dir, disk);
       locked.push(dir);
     }
-    await completeReplacement(directories, ports);
     return await recoverFrom(directories, options, ports);
   } catch (error) {
     await checkpoints?.close();
@@ -185,6 +184,7 @@ async function recoverFrom(
   const { tree, trustEmptySnapshot } = options;
   let loaded: LoadedDatabase;
   try {
+    await completeReplacement(directories, ports);
     loaded = await loadDatabase(
       { directories, tree, trustEmptySnapshot, upTo: null },
       { ...ports, progress: ports.progress ?? SILENT_PROGRESS },

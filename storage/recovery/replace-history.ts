@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { listOf, nullable, objectOf, parseShaped, TEXT } from '../../lib/json-shape.ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, int64FromHex } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
@@ -15,6 +16,7 @@ import {
 } from '../files/replaced-folder.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
+import { RecoveryError } from '../recovery-error.ts';
 import {
   type SnapshotFileOptions,
   type SnapshotFilePorts,
@@ -76,6 +78,13 @@ type Plan = {
   readonly files: readonly string[];
 };
 
+const PLAN = objectOf<Plan>({
+  order: (value) => value === 'snapshot first' || value === 'logs first',
+  snapshot: TEXT,
+  folder: nullable(TEXT),
+  files: listOf(TEXT),
+});
+
 /**
  * Replaces the history on disk with a database that a leader has sent, atomically: after a crash at
  * any point, the next start finds the old or the new history. The directories must not be written
@@ -98,8 +107,14 @@ export async function replaceHistory(
 ): Promise<void> {
   const { disk } = ports;
   const { snapDir } = directories;
-  // An earlier call may have left only the last steps to do.
-  if (await completeReplacement(directories, ports)) return;
+  try {
+    // An earlier call may have left only the last steps to do.
+    if (await completeReplacement(directories, ports)) return;
+  } catch (error) {
+    if (!(error instanceof RecoveryError && error.code === 'DAMAGED_REPLACEMENT')) throw error;
+    // The damaged plan stays until the new one replaces it, so no start trusts the old files.
+    await removeLeftovers(directories, disk);
+  }
   const stage = `${snapDir}/${STAGE}`;
   await disk.makeDirectory(stage);
   const { path, zxid } = await writeSnapshotFile(database, { ...options, dir: stage }, ports);
@@ -120,7 +135,7 @@ export async function replaceHistory(
  * files. If the new state was not complete yet, the old one stays unchanged. Returns whether a
  * replacement was completed.
  *
- * @throws the disk's errors
+ * @throws RecoveryError DAMAGED_REPLACEMENT, before any file is changed; the disk's errors
  */
 export async function completeReplacement(
   directories: DataDirectories,
@@ -128,14 +143,19 @@ export async function completeReplacement(
 ): Promise<boolean> {
   const { disk, log } = ports;
   const { snapDir } = directories;
-  const text = await readPlan(snapDir, disk);
-  const plan = text === null ? null : await planFrom(text, directories, ports);
+  const stored = await readPlan(snapDir, disk);
+  const plan = stored && ('order' in stored ? stored : await planOf(stored, directories, ports));
   if (plan === null || !(await isBegun(plan, snapDir, disk))) {
     await forget(directories, disk);
     return false;
   }
   const foreignFile = await findForeignFile(plan, directories, disk);
   if (foreignFile === null) {
+    // Without its snapshot, the plan would only take the data away.
+    const isIn = (dir: string): Promise<boolean> => isThere(disk, `${dir}/${plan.snapshot}`);
+    if (!(await isIn(`${snapDir}/${STAGE}`)) && !(await isIn(snapDir))) {
+      throw damagedPlan(snapDir, `its snapshot ${plan.snapshot} is missing`);
+    }
     await carryOut(plan, directories, ports);
     return true;
   }
@@ -246,23 +266,35 @@ async function findForeignFile(
   return [...logs, ...snapshots].find(({ name }) => !known.has(name))?.path ?? null;
 }
 
-async function readPlan(snapDir: string, disk: Disk): Promise<string | null> {
-  const bytes = await readSmallFile(disk, `${snapDir}/${PLAN_FILE}`);
-  return bytes?.toString() ?? null;
+/**
+ * Returns the plan of an interrupted replacement; null if there is none. The first release wrote
+ * only the zxid of the new snapshot, before that was complete, and removed all other files.
+ *
+ * @throws RecoveryError DAMAGED_REPLACEMENT; the disk's errors
+ */
+export async function readPlan(
+  snapDir: string,
+  disk: Pick<Disk, 'openForReading'>,
+): Promise<Plan | Int64 | null> {
+  const text = (await readSmallFile(disk, `${snapDir}/${PLAN_FILE}`))?.toString();
+  if (text === undefined) return null;
+  const plan = int64FromHex(text) ?? parseShaped(text, PLAN);
+  if (plan === null) throw damagedPlan(snapDir, 'this record of it is damaged');
+  return plan;
 }
 
-/** Returns the plan in `text`; null if the new snapshot was not complete. */
-async function planFrom(
-  text: string,
-  directories: DataDirectories,
-  ports: CompletionPorts,
-): Promise<Plan | null> {
-  // The first release wrote the zxid of the new snapshot to this file before the snapshot was
-  // complete, and removed all other files.
-  const zxid = int64FromHex(text);
-  return zxid === undefined ? (JSON.parse(text) as Plan) : planOf(zxid, directories, ports);
+function damagedPlan(snapDir: string, why: string): RecoveryError {
+  return new RecoveryError({
+    code: 'DAMAGED_REPLACEMENT',
+    file: `${snapDir}/${PLAN_FILE}`,
+    offset: null,
+    problem: `cannot complete an interrupted replacement of the data: ${why}`,
+    remedy:
+      'restore a backup; or, to start with the remaining logs and snapshots, which can lack writes, remove this file',
+  });
 }
 
+/** Returns the plan for a zxid of the first release; null if its snapshot was not complete. */
 async function planOf(
   zxid: Int64,
   directories: DataDirectories,

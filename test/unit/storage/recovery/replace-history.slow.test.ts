@@ -257,3 +257,28 @@ test('completeReplacement keeps all other files when version 0.1 was interrupted
     [`${DIR}/snapshot.64`],
   );
 });
+
+const WITHOUT_SNAPSHOT = {
+  order: 'logs first',
+  snapshot: 'snapshot.64',
+  folder: null,
+  files: ['log.1', 'log.d', 'log.17', 'snapshot.0', 'snapshot.a', 'snapshot.14'],
+};
+
+for (const text of ['', '{"order":"lo', 'null', '{}', JSON.stringify(WITHOUT_SNAPSHOT)]) {
+  test(`the damaged plan '${text.slice(0, 22)}' changes no file, and a snapshot replaces it`, async () => {
+    const disk = ownDisk(1);
+    disk.putFile(`${DIR}/replaced-by`, Buffer.from(text));
+    const before = [...disk.paths];
+    await assert.rejects(disk.run(completeReplacement(DIRECTORIES, portsOf(disk, null))), {
+      code: 'DAMAGED_REPLACEMENT',
+      isRepairable: true,
+      message: /version-2\/replaced-by: cannot complete .*; restore a backup/,
+    });
+    assert.deepEqual(disk.paths, before);
+    await disk.run(replace(disk, 25));
+    assert(!disk.paths.includes(`${DIR}/replaced-by`));
+    assert(isSame(await load(disk), leaders(25)));
+    assert(isSame(await load(disk, null, (await theFolder(disk)).directories), own(30)));
+  });
+}

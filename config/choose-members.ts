@@ -6,7 +6,12 @@ import { type DeclaredConfig, hasAddressesOf, readSizeSource } from './declared-
 import { nextFileOf } from './dynamic-config.ts';
 import { type Members, readMembers } from './read-members.ts';
 import type { Settings } from './settings.ts';
-import { electionAddressesOf, parseStoredMembers, type StoredMembers } from './stored-members.ts';
+import {
+  electionAddressesOf,
+  isLaterFormat,
+  parseStoredMembers,
+  type StoredMembers,
+} from './stored-members.ts';
 
 /** The file `members` of a data directory: its text, or the error of reading it. */
 export type MembersFile = { readonly path: string; readonly content: string | Error };
@@ -24,7 +29,7 @@ export type MemberSources = {
 
 /** The members with which a server starts, and where they are from. */
 export type ChosenMembers = Members &
-  Pick<EnsembleConfig, 'proposed' | 'stored' | 'overridden'> & {
+  Pick<EnsembleConfig, 'proposed' | 'stored' | 'overridden' | 'damagedMembers'> & {
     readonly declared?: DeclaredConfig;
   };
 
@@ -42,7 +47,12 @@ export function chooseMembers(
   findings: Findings,
 ): ChosenMembers {
   const { file, dynamicText, membersFile } = sources;
-  const stored = membersFile === null ? null : readStored(membersFile, findings);
+  const content = membersFile?.content ?? null;
+  const stored =
+    typeof content === 'string' ? parseStoredMembers(content) : (content?.message ?? null);
+  if (typeof stored === 'string') {
+    return withoutStored(membersFile!, stored, sources, { settings, findings });
+  }
   if (settings.text('declaredSize') !== null) {
     return fromDeclared(readMembers(settings, dynamicText, findings), stored, settings, findings);
   }
@@ -123,12 +133,36 @@ function fromDeclared(
     : { ...chosen, declared, quorum: committed, proposed };
 }
 
-function readStored({ path, content }: MembersFile, findings: Findings): StoredMembers | null {
-  const stored = typeof content === 'string' ? parseStoredMembers(content) : content.message;
-  if (typeof stored !== 'string') return stored;
-  const text = `cannot read the members that this server has last learned: ${stored}; copy the file from another member, or write the lines of the present members into zoo.cfg and remove it`;
-  findings.error('UNREADABLE', { source: path, line: null }, 'server.N', text);
-  return null;
+/**
+ * Returns the members of a server that cannot read its stored ones. It starts without a damaged
+ * file if the others tell it the members, or if its data can show that zoo.cfg is up to date.
+ */
+function withoutStored(
+  { path, content }: MembersFile,
+  why: string,
+  sources: MemberSources,
+  { settings, findings }: { readonly settings: Settings; readonly findings: Findings },
+): ChosenMembers {
+  const problem = `cannot read the members that this server has last learned: ${why}`;
+  const refusal = `${problem}; copy the file from another member, or write the lines of the present members into zoo.cfg and remove it`;
+  const place = { source: path, line: null };
+  const chosen = chooseMembers({ ...sources, membersFile: null }, settings, findings);
+  const isRepairable =
+    typeof content === 'string' && !isLaterFormat(content) && settings.boolean('selfRepair');
+  const isCopy =
+    settings.boolean('reconfigEnabled') &&
+    sources.dynamicText !== null &&
+    !equalInt64(chosen.quorum?.version ?? INT64_ZERO, INT64_ZERO);
+  if (!isRepairable || !(chosen.declared || isCopy)) {
+    findings.error('UNREADABLE', place, 'server.N', refusal);
+    return chosen;
+  }
+  const source = chosen.declared
+    ? 'the other servers'
+    : 'dynamicConfigFile, unless that is outdated';
+  const text = `${problem}; it takes them from ${source}; check its disk`;
+  findings.warn('STORED_MEMBERS', place, 'server.N', text);
+  return chosen.declared ? chosen : { ...chosen, damagedMembers: `${path}: ${refusal}` };
 }
 
 /** Returns the members of zoo.cfg, with the change that is pending. */

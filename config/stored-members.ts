@@ -1,5 +1,6 @@
 import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
 import type { ServerLine } from '../election/server-line.ts';
+import { INTEGER, objectOf, parseShaped } from '../lib/json-shape.ts';
 import { formatEndpoint } from '../protocol/election-handshake.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import { METADATA } from '../storage/metadata/metadata-names.ts';
@@ -45,7 +46,7 @@ export function formatStoredMembers(members: StoredMembers): string {
 export function parseStoredMembers(text: string): StoredMembers | string {
   try {
     const { format, committed, proposed, firstAddresses } = JSON.parse(text) ?? {};
-    if (Number.isInteger(format) && format > FORMAT) {
+    if (isLaterFormat(text)) {
       return `it has format ${format}, which only a later release of Okapi reads`;
     }
     const lists = [committed, proposed].filter((it) => it !== null);
@@ -57,6 +58,13 @@ export function parseStoredMembers(text: string): StoredMembers | string {
     if (error instanceof SyntaxError || error instanceof QuorumConfigError) return error.message;
     throw error;
   }
+}
+
+/** Whether a later release has written this content, which may be intact. */
+export function isLaterFormat(text: string): boolean {
+  return (
+    (parseShaped(text, objectOf<{ format: number }>({ format: INTEGER }))?.format ?? 0) > FORMAT
+  );
 }
 
 /** Returns `host:electionPort` of each address in server lines, except for wildcards. */

@@ -9,12 +9,14 @@ import type { ReplicaMetadata } from '../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type FoundData, type Recovery, recover } from '../storage/recovery/recovery.ts';
+import { checkDamagedMembers } from './history/damaged-members.ts';
 import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
 import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
 import { Repair } from './history/repair.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
 import { checkedForLostLog } from './role/declared/lost-log.ts';
+import { configIn } from './role/membership.ts';
 
 export type CreatePeerOptions = {
   readonly config: Config;
@@ -94,6 +96,7 @@ async function recoverPeer(
     { ...ports, inspect },
   );
   repair.onLoaded(recovery.lastZxid);
+  checkDamagedMembers(config, repair.damage === null ? configIn(recovery.database.tree) : null);
   const checked =
     salvaged === null ? await checkedForLostLog(config, recovery.lastZxid, ports.disk) : config;
   const epochs = await openEpochs(config, recovery, ports, salvaged);

@@ -16,7 +16,7 @@ export function readEnsemble(
   settings: Settings,
   findings: Findings,
 ): EnsembleConfig {
-  const { quorum, proposed, stored, overridden, declared = null } = members;
+  const { quorum, proposed, stored, overridden, damagedMembers, declared = null } = members;
   const place: Place = { source: file, line: null };
   const initLimitTicks = readLimit('initLimit', { place, example: 10 }, settings, findings);
   const snapshotSizeFactor = settings.number('snapshotSizeFactor');
@@ -28,6 +28,7 @@ export function readEnsemble(
     hasServerLinesInFile: settings.text('dynamicConfigFile') === null,
     stored,
     overridden,
+    ...(damagedMembers !== undefined && { damagedMembers }),
     declared,
     witnesses: readWitnesses(quorum, settings, findings),
     standaloneEnabled: settings.boolean('standaloneEnabled'),

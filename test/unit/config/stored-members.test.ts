@@ -52,7 +52,7 @@ test('a damaged file gives a reason or members, and no exception', () => {
 
 type Start = {
   readonly cfg: string;
-  readonly stored: QuorumConfig | string;
+  readonly stored: QuorumConfig | string | Error;
   readonly pending?: QuorumConfig;
   readonly dynamicText?: string;
   readonly proposedText?: string;
@@ -63,7 +63,7 @@ type Start = {
 function start({ cfg, stored, pending, myid = 3, ...texts }: Start): string {
   const others = { proposed: pending ?? null, firstAddresses: ['zk3:3888'] };
   const content =
-    typeof stored === 'string' ? stored : formatStoredMembers({ committed: stored, ...others });
+    stored instanceof QuorumConfig ? formatStoredMembers({ committed: stored, ...others }) : stored;
   const membersFile = { path: '/data/version-2/members', content };
   const options = { file: 'zoo.cfg', systemProperties: new Map(), membersFile, ...texts };
   try {
@@ -81,6 +81,7 @@ function start({ cfg, stored, pending, myid = 3, ...texts }: Start): string {
 
 const ON = 'reconfigEnabled=true\n';
 const FIRST = ON + lines([1, 2, 3]);
+const DECLARED = `declaredSize=3\n${lines([1, 2, 3])}`;
 const CHANGED = members([3, 4, 5], '200000007');
 const dynamic = (version: string): string => `${ON}dynamicConfigFile=zoo.cfg.dynamic.${version}\n`;
 
@@ -174,6 +175,28 @@ for (const [title, given, expected] of [
     'a damaged file prevents the start',
     { cfg: FIRST, stored: '{"form' },
     /^error: \/data\/version-2\/members: cannot read the members .*; copy the file/,
+  ],
+  [
+    'a damaged file counts as missing with declaredSize',
+    { cfg: DECLARED, stored: '{"form' },
+    /\n\/data\/version-2\/members: cannot read the members .* from the other servers/,
+  ],
+  [
+    'but not without selfRepair',
+    { cfg: `${DECLARED}selfRepair=false`, stored: '{"form' },
+    /^error: .*; copy the file/,
+  ],
+  ['nor if its format is later', { cfg: DECLARED, stored: '{"format":2}' }, /^error: .*format 2/],
+  ['nor after an I/O error', { cfg: DECLARED, stored: new Error('EIO') }, /^error: .*EIO; copy/],
+  [
+    'a dynamicConfigFile with a version stands in for a damaged file',
+    { cfg: dynamic('200000007'), dynamicText: lines([3, 4, 5]), stored: '' },
+    /^3,4,5@200000007\n.* from dynamicConfigFile/,
+  ],
+  [
+    'one without a version does not',
+    { cfg: `${ON}dynamicConfigFile=first`, dynamicText: lines([1, 2, 3]), stored: '' },
+    /^error: .*; copy the file/,
   ],
 ] as const) {
   test(title, () => assert.match(start(given), expected));

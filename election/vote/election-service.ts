@@ -127,6 +127,8 @@ export class ElectionService {
   readonly #bindDelay: RetryDelay;
   #isStarted = false;
   #isStopped = false;
+  /** Whether the message that a new connection repeats says that this server has no znodes. */
+  #repeatsNoData = false;
   /** Endpoints on which this server listens. */
   #listenEndpoints: readonly ListenEndpoint[];
 
@@ -217,7 +219,13 @@ export class ElectionService {
   /** Records the epoch that the elected leader has established. */
   establishEpoch(epoch: Int64): void {
     this.#stepElection({ kind: 'epochEstablished', epoch });
+    this.#replaceLastVotes();
+  }
+
+  /** Sets what a server that connects again receives first. */
+  #replaceLastVotes(): void {
     const { reply } = this.#election;
+    this.#repeatsNoData = reply !== null && this.#options.origin?.().hasZnodes === false;
     if (reply !== null) {
       this.#stepConnections({ kind: 'established', body: encodeNotification(reply) });
     }
@@ -266,6 +274,8 @@ export class ElectionService {
 
   #stepConnections(input: ConnectionInput): void {
     if (this.#isStopped) return;
+    // A member without epoch ids would take the ensemble for an empty one, and claim an epoch.
+    if (this.#repeatsNoData && this.#options.origin?.().hasZnodes) this.#replaceLastVotes();
     this.#do(this.#connections.step(this.#ports.clock.monotonicMs(), input));
   }
 

@@ -30,6 +30,8 @@ type Entry = {
 
 /** Time that a working disk may need to copy or remove a snapshot of several GiB. */
 const WHOLE_FILE_MS = 60_000;
+/** Each role begins by replacing these small files, so a leader's start waits for their removal. */
+const EPOCH_FILE = /(acceptedEpoch|currentEpoch(\.tmp)?|epochIds)$/;
 
 /** A disk that knows its pending operations, so that one which never ends can be noticed. */
 export class WatchedDisk implements Disk {
@@ -115,7 +117,8 @@ export class WatchedDisk implements Disk {
   }
 
   remove(path: string): Promise<void> {
-    return this.#watch('remove', path, this.#disk.remove(path), WHOLE_FILE_MS);
+    const allowedMs = EPOCH_FILE.test(path) ? 0 : WHOLE_FILE_MS;
+    return this.#watch('remove', path, this.#disk.remove(path), allowedMs);
   }
 
   rename(from: string, to: string): Promise<void> {

@@ -14,7 +14,7 @@ import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { parsePosition } from '../../../protocol/word-replies.ts';
-import { parseReport } from '../../../server/role/joining/peer-report.ts';
+import { type PeerReport, parseReport } from '../../../server/role/joining/peer-report.ts';
 import { runsWithoutServing } from '../../../survey/srvr-answer.ts';
 import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
@@ -40,6 +40,8 @@ export type Answer = {
   readonly members: QuorumConfig | null;
   /** Whether it has `declaredSize` and no members, so that it may lack what it has acknowledged. */
   readonly mayHaveLost?: boolean;
+  /** What it has found at its start, if it has yet to catch up. */
+  readonly damage?: PeerReport['damage'];
 };
 
 export type Question = {
@@ -159,11 +161,13 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
     throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
   }
   const report = parseReport(id, body);
-  if (report?.hasKey && report.position !== null) {
-    const position = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
+  if ((report?.hasKey || report?.damage) && report.position !== null) {
+    const { damage } = report;
+    const reached = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
+    const position = damage?.needsQuorum ? null : reached;
     const members = report.members?.committed ?? null;
     const told = { position, isExact: true, vote: null, origin, members };
-    return { id, place, absence: null, ...told, mayHaveLost: members === null };
+    return { id, place, absence: null, ...told, mayHaveLost: members === null, damage };
   }
   const vote = candidate === undefined ? null : { epoch: body.peerEpoch.lo, zxid: body.zxid };
   const position = candidate === id ? vote : null;

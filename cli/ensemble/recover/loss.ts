@@ -39,7 +39,7 @@ export function lossOf(found: Survey, { hasOracle }: { readonly hasOracle: boole
   // A witness supports the newest survivor, unless it has acknowledged more.
   const witnesses = found.witnesses.filter((it) => comparePositions(it, newest) <= 0);
   const running = idsOf([...survivors.filter(({ source }) => source === null), ...witnesses]);
-  const withData = idsOf([...survivors, ...witnesses]);
+  const withData = idsOf([...survivors.filter(({ isDamaged }) => !isDamaged), ...witnesses]);
   checkIsNoQuorum({ withData, running, untold: found.untold }, inForce);
 
   const proven = idsOf([...survivors.filter(({ isComplete }) => isComplete), ...witnesses]);

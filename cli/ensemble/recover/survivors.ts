@@ -8,9 +8,10 @@ import {
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { lossOf, salvaged, validValue } from '../../../server/history/damage.ts';
 import { configIn } from '../../../server/role/membership.ts';
 import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
-import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
+import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import { loggedFacts } from '../../files/backup/restore-point.ts';
@@ -36,6 +37,8 @@ export type Survivor = Position & {
   readonly source: DataSource | null;
   /** Whether its history is known to contain all that it has acknowledged. */
   readonly isComplete: boolean;
+  /** Whether it knows of a loss, and so has no vote. */
+  readonly isDamaged?: boolean;
   readonly origin: HistoryOrigin | null;
 };
 
@@ -46,6 +49,7 @@ export const MISSING_REASONS = {
   DECLARED_LOST: 'was not asked, because of --lost',
   WITNESS: 'is a witness, and has no data',
   EMPTY: 'has no data',
+  UNREADABLE: 'cannot read its data',
   FOREIGN: 'has the data of another ensemble',
   UNTOLD: 'runs, but does not report how new its data is; name a copy of its dataDir',
 } as const;
@@ -126,7 +130,7 @@ function sorted(
 ): Survey {
   const isWitness = (id: ServerId | null): id is ServerId => id !== null && witnessIds.has(id);
   const told = answers.flatMap(
-    ({ id, place, position, isExact, origin, mayHaveLost }): Survivor[] =>
+    ({ id, place, position, isExact, origin, mayHaveLost, damage }): Survivor[] =>
       position === null
         ? []
         : [
@@ -136,7 +140,8 @@ function sorted(
               ...position,
               ms: null,
               source: null,
-              isComplete: isExact && !mayHaveLost,
+              isComplete: isExact && !mayHaveLost && !damage,
+              isDamaged: Boolean(damage),
               origin,
             },
           ],
@@ -155,9 +160,10 @@ function sorted(
   const unknown = answers.filter(
     ({ id, position }) => position === null && (id === null || !all.some((it) => it.id === id)),
   );
-  const whyUnknown = ({ id, absence, origin }: Answer): Missing['why'] => {
+  const whyUnknown = ({ id, absence, origin, damage }: Answer): Missing['why'] => {
     if (isWitness(id)) return 'WITNESS';
     if (absence !== null) return absence;
+    if (damage) return 'UNREADABLE';
     return isEmpty(origin) ? 'EMPTY' : 'UNTOLD';
   };
   const missing = [
@@ -219,17 +225,23 @@ async function localIn(
   const { current, accepted } = startEpochs(await readEpochs(snapDir, ports.disk), zxid);
   const ids = await readEpochIds(snapDir, ports.disk);
   const ensemble = source.config?.ensemble ?? null;
+  const metadata = await readMetadata(snapDir, ports.disk);
+  const found = { error: null, zxid, hasFiles: true };
+  const inspection = { found, metadata, writes: 'log', hasRemains: false } as const;
+  const isDamaged = Boolean(lossOf(inspection) ?? validValue(metadata.repairs)?.pending);
   const logged = withChanges ? configIn(database.tree) : null;
   return {
     id,
     place,
-    epoch: current,
+    epoch: isDamaged ? validValue(salvaged(inspection).currentEpoch)! : current,
     acceptedEpoch: accepted,
     zxid,
     ms: (await loggedFacts(zxid, { source, ports }))?.ms ?? null,
     source,
     // Without logs, it may be a backup, or the logs are in a directory that was not named.
+    isDamaged,
     isComplete:
+      !isDamaged &&
       files.logs.length > 0 &&
       source.config?.forceSync !== false &&
       ensemble?.declared?.knowsMembers !== false,

@@ -110,6 +110,7 @@ async function recoverPeer(
     checkpoint: witness === null ? recovery.checkpoint : null,
     replayedTxnCount: recovery.txnCount,
     unreadable: recovery.unreadable?.message,
+    isDamaged: salvaged !== null,
   };
   const position = witness?.position ?? null;
   const configFiles = await openConfigFiles(config, ports);

@@ -8,6 +8,7 @@ import { SaslNetwork } from '../election/sasl/sasl-network.ts';
 import { type PeerKerberos, type PeerPort, saslPeersOf } from '../election/sasl/sasl-peers.ts';
 import { toServerId } from '../election/server-id.ts';
 import { settledInTime } from '../lib/settled-in-time.ts';
+import type { ACL } from '../protocol/generated/data.ts';
 import { INT64_ZERO, int64Key } from '../protocol/int64.ts';
 import type { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
@@ -129,6 +130,9 @@ export type QuorumPeerOptions = {
  * myid.
  */
 const STANDALONE_SERVER_ID = 1;
+
+/** An empty ACL would grant every permission. */
+const NO_ACCESS: readonly ACL[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
 
 /** Time that a stop waits for replies to the requests of clients. */
 const DRAIN_LIMIT_MS = 2000;
@@ -383,7 +387,11 @@ export class QuorumPeer {
   }
 
   get #users(): Users {
-    return { access: this.#access, rootAcl: () => this.history.database.tree.acl(ROOT_SLOT) };
+    const { history } = this;
+    // The ACL of a placeholder would admit everybody.
+    const rootAcl = (): readonly ACL[] =>
+      history.hasDatabase ? history.database.tree.acl(ROOT_SLOT) : NO_ACCESS;
+    return { access: this.#access, rootAcl };
   }
 
   /** Starts the server. It serves clients at once, or when there is a leader. */

@@ -11,6 +11,8 @@ export type LearnerOptions = {
   /** Epochs from the epoch files. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
+  /** Whether its history is unknown, so that it helps no leader to begin an epoch. */
+  readonly abstains?: boolean;
   /**
    * Zxid of the last transaction in this server's history. The history is on disk, but may not be
    * applied. For a witness, the last transaction that it has acknowledged.

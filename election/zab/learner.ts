@@ -404,11 +404,11 @@ export class Learner {
   }
 
   #ackEpoch(): void {
-    const { acceptedEpoch, currentEpoch } = this.#options;
+    const { acceptedEpoch, currentEpoch, abstains = false } = this.#options;
     const historyEpoch = this.#origin.discardsHistory ? 0 : currentEpoch;
     // If the epoch was accepted before, that may have been for another leader. The acknowledgement
     // is then no vote for this one, so that two leaders of an epoch cannot both get a quorum.
-    const vote = this.#epoch > acceptedEpoch ? historyEpoch : -1;
+    const vote = this.#epoch > acceptedEpoch && !abstains ? historyEpoch : -1;
     this.#enter('accepted');
     const abilities = {
       truncatesExactly: true,

@@ -16,6 +16,8 @@ export type HistoryStart = {
   readonly replayedTxnCount: number;
   /** Why the files cannot be loaded, if `database` is a placeholder until a leader sends one. */
   readonly unreadable?: string | undefined;
+  /** Whether the server has lost data, which its folders of replaced files may still have. */
+  readonly isDamaged?: boolean;
 };
 
 export type HistoryPorts = {

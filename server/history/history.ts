@@ -95,6 +95,8 @@ export class History {
   #isReloading = false;
   /** As in `HistoryStart`, until the files have been replaced. */
   #unreadable: string | undefined;
+  /** Whether the purge of replaced files waits until this server has caught up. */
+  #keepsReplaced: boolean;
   #changed: Promise<void> = Promise.resolve();
   #listener: LogListener | null = null;
 
@@ -108,6 +110,7 @@ export class History {
     this.authors = new AuthorWriter(this.#directories, ports);
     const { database } = start;
     this.#unreadable = start.unreadable;
+    this.#keepsReplaced = start.isDamaged === true;
     const isEmpty = compareInt64(database.lastProcessedZxid, INT64_ZERO) <= 0 && this.hasDatabase;
     const isCommitted = config.ensemble === null || isEmpty;
     const window = new CommittedLog({
@@ -148,9 +151,7 @@ export class History {
 
   /** Last zxid that this server reports to a leader. */
   get syncZxid(): Zxid {
-    return this.#mustReceiveSnapshot || this.#unreadable !== undefined
-      ? CANNOT_TRUNCATE
-      : this.lastZxid;
+    return this.#mustReceiveSnapshot || this.isUnreadable ? CANNOT_TRUNCATE : this.lastZxid;
   }
 
   /**
@@ -163,7 +164,12 @@ export class History {
 
   /** False while `database` is an empty placeholder, because the real one is not in memory. */
   get hasDatabase(): boolean {
-    return this.#released === null && !this.#isReloading && this.#unreadable === undefined;
+    return this.#released === null && !this.#isReloading && !this.isUnreadable;
+  }
+
+  /** Whether the files cannot be loaded, and no leader has replaced them yet. */
+  get isUnreadable(): boolean {
+    return this.#unreadable !== undefined;
   }
 
   /** Whether transactions are logged; an observer can run without a log. */
@@ -203,7 +209,7 @@ export class History {
   start(): void {
     this.#isRunning = true;
     this.#startStorage();
-    this.#files.start();
+    if (!this.#keepsReplaced) this.#files.start();
     this.diskSpace.monitor.start();
   }
 
@@ -279,6 +285,8 @@ export class History {
     assert(this.hasDatabase, 'the placeholder of a released database must not be served');
     this.live.markConsistent();
     this.live.markCommitted();
+    if (this.#keepsReplaced && this.#isRunning) this.#files.start();
+    this.#keepsReplaced = false;
     this.#startStorage();
   }
 
@@ -382,7 +390,7 @@ export class History {
    */
   release(epochs: LeaderEpochs, collectGarbage: () => void): void {
     // Without a log the database exists in memory only.
-    if (this.#released !== null || this.#unreadable !== undefined || !this.#isLogging) return;
+    if (this.#released !== null || this.isUnreadable || !this.#isLogging) return;
     const { lastZxid } = this.#log;
     const own = { database: this.database, lastZxid, currentEpoch: epochs.current };
     this.#released = keepTrace(own, epochs.leader);
@@ -478,7 +486,7 @@ export class History {
       await this.#log.pause();
       await this.#storage.abort();
     }
-    if (this.#unreadable !== undefined) await this.#files.replace(database, null, 0, report);
+    if (this.isUnreadable) await this.#files.replace(database, null, 0, report);
     else if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, report);
     await this.#ports.checkpoints?.open();
     this.#log.resume(database.lastProcessedZxid);
@@ -565,7 +573,7 @@ export class History {
    * remove, and a checkpoint would have no log that continues from it.
    */
   #freeDiskSpace(): void {
-    if (!this.#isRunning) return;
+    if (!this.#isRunning || this.isUnreadable) return;
     this.#files.freeDiskSpace();
     if (this.#isLogging && this.live.isCommitted) void this.#storage.freeDiskSpace();
   }

@@ -81,7 +81,7 @@ export class Repair {
   async inspect(found: FoundData): Promise<ReplicaMetadata | null> {
     const config = this.#config;
     const { disk, log } = this.#ports;
-    const { snapDir } = dataDirectories(config);
+    const { snapDir, logDir } = dataDirectories(config);
     const metadata = await readMetadata(snapDir, disk);
     for (const it of Object.values(metadata)) if (it.kind === 'unreadable') throw it.error;
     const entries = (await disk.listDirectory(snapDir)) ?? [];
@@ -98,6 +98,17 @@ export class Repair {
     }
     const refusal = refusalOf(inspection);
     if (refusal !== null && !mayRepair(config, found)) throw refusal;
+    // With `declaredSize`, volumes are replaced without an operator.
+    if (found.error !== null && found.isLogDirNew && !config.ensemble?.declared) {
+      throw new RecoveryError({
+        code: 'MISSING_DIRECTORY',
+        file: logDir,
+        offset: null,
+        problem: `the directory does not exist, and the data needs its logs (${found.error.message})`,
+        remedy:
+          'check dataLogDir, and mount its disk; or, if the disk was replaced, create the directory, so that this server repairs its data',
+      });
+    }
     const text = refusal?.message ?? lossOf(inspection) ?? this.#record.pending;
     if (text === null) return null;
     this.#lostCommit = refusal === null ? lostCommitOf(inspection) : null;

@@ -14,6 +14,7 @@ import { unlockDirectory } from '../disk/disk-promises.ts';
 import {
   type DataDirectories,
   type DataDirectoryOptions,
+  dataDirectories,
   makeDataDirectories,
 } from '../files/data-directories.ts';
 import { logFileName } from '../files/log-file-name.ts';
@@ -76,6 +77,8 @@ export type FoundData = {
   readonly zxid: Int64;
   /** Whether there is any state or transaction. */
   readonly hasFiles: boolean;
+  /** Whether a separate dataLogDir had no `version-2`, as if its disk were not mounted. */
+  readonly isLogDirNew?: boolean;
 };
 
 /** The state that recovery began with. */
@@ -142,6 +145,8 @@ export type Recovery = {
  */
 export async function recover(options: RecoveryOptions, ports: RecoveryPorts): Promise<Recovery> {
   const { disk, checkpoints } = ports;
+  const { logDir, snapDir } = dataDirectories(options);
+  const isLogDirNew = logDir !== snapDir && (await disk.listDirectory(logDir)) === null;
   const directories = await makeDataDirectories(options, disk);
   const locked: string[] = [];
   try {
@@ -149,10 +154,12 @@ export async function recover(options: RecoveryOptions, ports: RecoveryPorts): P
       await lock(dir, disk);
       locked.push(dir);
     }
-    return await recoverFrom(directories, options, ports);
+    return await recoverFrom({ ...directories, isLogDirNew }, options, ports);
   } catch (error) {
     await checkpoints?.close();
     for (const dir of locked) await unlockDirectory(disk, dir).catch(() => {});
+    // The next start must find the same directories, to come to the same result.
+    if (isLogDirNew && locked.length > 0) await disk.removeDirectory(logDir).catch(() => {});
     throw error;
   }
 }
@@ -174,7 +181,7 @@ async function lock(dir: string, disk: Disk): Promise<void> {
 }
 
 async function recoverFrom(
-  directories: DataDirectories,
+  { isLogDirNew, ...directories }: DataDirectories & { readonly isLogDirNew: boolean },
   options: RecoveryOptions,
   ports: RecoveryPorts,
 ): Promise<Recovery> {
@@ -191,7 +198,8 @@ async function recoverFrom(
     );
   } catch (error) {
     if (!(error instanceof RecoveryError && error.isRepairable)) throw error;
-    if (!(await ports.inspect?.({ error, zxid: INT64_ZERO, hasFiles: true }))) throw error;
+    if (!(await ports.inspect?.({ error, zxid: INT64_ZERO, hasFiles: true, isLogDirNew })))
+      throw error;
     await ports.checkpoints?.close();
     ports.memory?.collectGarbage('always');
     return { ...placeholder(new Database(tree), logDir), unreadable: error };

@@ -28,8 +28,9 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
   );
   const seen = rejection ?? obstacles[0] ?? round.obstacle;
   const voters = votersOf(members);
-  if (!own.hasKey) {
-    if (seen !== null) return seen;
+  const damaged = others.flatMap((it) => (it.damage !== null ? it.id : []));
+  if (!own.hasKey && seen !== null) return seen;
+  if (!own.hasKey && (damaged.length === 0 || leader !== undefined)) {
     const lines = voters.flatMap((id) => members.committed.servers.get(id) ?? []);
     const dns = dnsProblemOf(lines, network);
     const remedy = 'start the missing servers, and check DNS';
@@ -44,10 +45,14 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
   const cause = unrelated.length > 0 ? foreignData(own, unrelated) : obstacles[0];
   if (cause !== undefined) return { ...cause, text: `${text}, and ${cause.text}` };
   const silent = silentOf(round, voters);
-  const damaged = others.flatMap((it) => (it.damage !== null ? it.id : []));
+  const lost = damaged.length === 0 ? '' : `, ${namesOf(damaged)} lost data`;
   if (silent.length > 0) {
     const remedy = startRemedy(round, silent);
-    return reason('no-reply', silent, `${text}, and no reply from ${namesOf(silent)}; ${remedy}`);
+    return reason(
+      'no-reply',
+      silent,
+      `${text}${lost}, and no reply from ${namesOf(silent)}; ${remedy}`,
+    );
   }
   if (damaged.length === 0) return reason('election', [], text);
   return reason('election', damaged, `${text}, and ${namesOf(damaged)} lost data; ask there`);
@@ -73,6 +78,13 @@ export function foreignData(server: PeerReport, others: readonly PeerReport[]): 
 }
 
 export function noReply(round: ProbeRound, silent: readonly ServerId[]): Reason {
+  const { own } = round;
   const text = `no reply from ${namesOf(silent)}, which may have the latest data`;
-  return reason('no-reply', silent, `${text}; ${startRemedy(round, silent)}`);
+  const otherwise = own.damage === null ? '' : '; if that is impossible, run okapi recover';
+  if (own.hasKey || silentOf(round, silent).length > 0) {
+    const absent = own.hasKey ? silent : silentOf(round, silent);
+    return reason('no-reply', silent, `${text}; ${startRemedy(round, absent)}${otherwise}`);
+  }
+  const untold = `${namesOf(silent)} may have the latest data, and does not tell, as Apache ZooKeeper and earlier releases`;
+  return reason('damaged', silent, `${untold}; run it with this release${otherwise}`);
 }

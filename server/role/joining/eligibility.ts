@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import { NO_EPOCH_IDS } from '../../../election/history-origin.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { compareHistories } from '../../../election/vote/vote.ts';
@@ -60,8 +61,8 @@ export const ONE_WAY: Reason = reason(
  * unless it must wait. docs/internals/invariants.md, "Joining", has the table and the argument.
  */
 export function eligibilityOf(round: ProbeRound): Eligibility {
-  const decided = decide(round);
   const { own } = round;
+  const decided = decide({ ...round, others: round.others.map((it) => asSeenBy(own, it)) });
   const { kind } = decided;
   assert(kind !== 'vote' || isIntact(own), 'only an intact member may vote freely');
   assert(kind !== 'catch up' || !isIntact(own), 'an intact member must keep its vote');
@@ -75,6 +76,17 @@ export function eligibilityOf(round: ProbeRound): Eligibility {
   if (own.damage === null) return decided;
   const text = `${decided.reason.text} (the damage: ${own.damage.text})`;
   return { ...decided, reason: { ...decided.reason, text } };
+}
+
+/**
+ * Static servers without data can have formed an empty ensemble. It yields to a member that has
+ * data, so they count as new servers.
+ */
+function asSeenBy(own: PeerReport, other: PeerReport): PeerReport {
+  const mayLead = !own.hasKey && own.damage?.needsQuorum === false;
+  if (!mayLead || other.damage !== null || conflictOf(own, other) !== 'no data') return other;
+  const origin = { hasZnodes: false, epochIds: NO_EPOCH_IDS };
+  return { ...other, position: NOTHING, origin, leader: null };
 }
 
 function decide(round: ProbeRound): Eligibility {

@@ -26,12 +26,20 @@ export function rivalOf({ own, others }: ProbeRound, hasLeader: boolean): Reason
   }
   const rivals = able.filter((it) => areUnrelated(own, it) && !supersedes(own, it));
   if (!isServing) return rivals.length > 0 ? foreignData(own, apart) : null;
-  // Neither continues the other, so the one with more voters stays, or with the lower leader.
-  const count = ({ members }: PeerReport): number => votersOf(members).length;
-  const stronger = rivals.filter(
-    (it) => it.leader === it.id && (count(it) - count(own) || own.leader! - it.id) > 0,
-  );
+  const stronger = rivals.filter((it) => it.leader === it.id && outranks(it, own));
   return stronger.length > 0 ? foreignData(own, stronger) : null;
+}
+
+/**
+ * Decides between two leaders of which neither continues the other: for the one that has recovered
+ * their ensemble, or has more voters, or the lower id.
+ */
+function outranks(a: PeerReport, b: PeerReport): boolean {
+  if (a.origin && b.origin && hasCommonEpoch(a.origin, b.origin)) {
+    if (isFencedOff(b.origin, a.origin)) return true;
+    if (isFencedOff(a.origin, b.origin)) return false;
+  }
+  return (votersOf(a.members).length - votersOf(b.members).length || b.id - a.id) > 0;
 }
 
 /** Whether `a` knows a later change of the members of the ensemble that both come from. */

@@ -60,6 +60,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         sid: serverId,
         acceptedEpoch: epochs.accepted,
         currentEpoch: epochs.current,
+        abstains: history.isUnreadable,
         lastZxid: history.syncZxid,
         origin: {
           hasZnodes: history.hasZnodes,

@@ -43,6 +43,21 @@ test('of two unrelated ensembles, the larger serves, whatever their versions are
   deepEqual([decided(stray, two, three), decided(two, stray, three)], ['foreign-data', 'vote']);
 });
 
+test('an ensemble that was recovered outranks the larger one that it has left', () => {
+  const recovered = serving(1, 1, branch('0000001a', RECOVERY_EPOCH_STEP));
+  const [two, three] = [serving(2, 3, BY_TWO), serving(3, 3, BY_TWO)];
+  deepEqual([decided(recovered, two, three), decided(two, recovered, three)], ['vote', 'fenced']);
+});
+
+test('a damaged static member gives its data to servers that have formed an empty ensemble', () => {
+  const damage = { needsQuorum: false, committed: { hi: 1, lo: 12 }, text: 'a log' };
+  const origin = { hasZnodes: false, epochIds: new Map([[1, '0000000b']]) };
+  const blank = (id: number) => serving(id, 3, { hasKey: false, origin, ...BY_TWO });
+  const own = looking(1, 3, { hasKey: false, damage });
+  const it = eligibilityOf(probeRound(0, own, blank(2), blank(3)));
+  deepEqual(it.kind === 'catch up' && [it.leaders, it.stands], [[1], true]);
+});
+
 test('a leader continues beside a member that lags, or has yet to notice it', () => {
   equal(decided(serving(1, 3), serving(2, 3, BY_TWO), looking(3, 3)), 'vote');
   equal(decided(serving(1, 3), looking(2, 1, { members: membersOf(1, '100000001') })), 'vote');

@@ -70,6 +70,11 @@ for (const [title, facts, expected] of [
     /^may lose without 1,2$/,
   ],
   [
+    'a damaged survivor completes no quorum',
+    { committed: THREE, survivors: [survivor(1), { ...survivor(2, false), isDamaged: true }] },
+    /^may lose without 2,3$/,
+  ],
+  [
     'an observer proves nothing',
     { committed: [members([2, 3], 'server.1=zk1:1:2:observer')] },
     /^may lose/,

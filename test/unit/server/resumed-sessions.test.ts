@@ -9,14 +9,20 @@ import { EnsembleScript } from './ensemble-script.ts';
 
 /** Duration of a write to a disk in ms. A request is pending for at least as long. */
 const SLOW_MS = 1000;
+/** The log waits behind the commit record and the disk's probe, and no follower may be dropped. */
+const PATIENT = { syncLimitTicks: 20 } as const;
 
 /**
  * Three voters, an observer of the leader and, if there is a port for it, an observer of a
  * follower.
  */
 const ENSEMBLES = {
-  'observers of the leader': { observerCount: 2 },
-  'observers of followers': { observerCount: 2, settings: { observerMasterPort: 2191 } },
+  'observers of the leader': { ...PATIENT, observerCount: 2 },
+  'observers of followers': {
+    ...PATIENT,
+    observerCount: 2,
+    settings: { observerMasterPort: 2191 },
+  },
 } as const;
 
 /** The server to which a client is connected, and the one to which it moves. */

@@ -173,7 +173,7 @@ const BAD: readonly {
   },
   {
     what: 'version 3',
-    code: 'NOT_A_SNAPSHOT',
+    code: 'LATER_VERSION',
     says: /00000003/,
     bytes: (good) => withInt(good, 4, 3),
   },

@@ -1,6 +1,8 @@
 import { toPlural } from '../../../lib/text/quantities.ts';
+import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { EpochFileError, type Epochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
+import { readPlan } from '../../../storage/recovery/replace-history.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -14,6 +16,7 @@ import { examineLimits } from './doctor-limits.ts';
 import { examineLongTxns } from './doctor-long-txns.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
 import { examinePurge, historyText } from './doctor-purge.ts';
+import { examineRepair } from './doctor-repair.ts';
 
 /** The state that a server would start with, and what it needs. */
 export type ExaminedState = {
@@ -31,7 +34,7 @@ export type ExaminedState = {
 };
 
 /**
- * Loads and examines what a start would load. Null if the start would fail; the diagnosis then
+ * Loads and examines what a start would load. Null if it cannot be loaded; the diagnosis then
  * contains the reason.
  *
  * @throws errors that neither the data nor the disk has caused
@@ -47,10 +50,16 @@ export async function examineState(
   const loaded = await load(source, quiet, diagnosis);
   if (loaded === null) return null;
   const loadMs = ports.clock.monotonicMs() - startMs;
-  examineStart(loaded, source, diagnosis);
-  examineEnd(loaded, diagnosis);
+  const { database, replay, start, user } = loaded;
+  const hasFiles = replay.txnCount > 0 || start.kind !== 'nothing';
+  const found = user === null ? { error: null, zxid: database.lastProcessedZxid, hasFiles } : null;
+  const isDamaged = await examineRepair(found, source, quiet, diagnosis);
+  if (!isDamaged) {
+    examineStart(loaded, source, diagnosis);
+    examineEnd(loaded, diagnosis);
+  }
   examineContent(loaded, source, diagnosis);
-  const epochs = await examineEpochs(loaded, source, ports, diagnosis);
+  const epochs = isDamaged ? null : await examineEpochs(loaded, source, ports, diagnosis);
   await examinePurge(loaded, source, ports, diagnosis);
   const memoryBytes = examineMemory(loaded, source, ports, diagnosis);
   await examineCompleteness(loaded, source, quiet, diagnosis);
@@ -66,10 +75,13 @@ async function load(
   diagnosis: Diagnosis,
 ): Promise<LoadedData | null> {
   try {
+    await readPlan(dataDirectoriesOf(source).snapDir, ports.disk);
     return await loadData(source, ports, { placesHold: false });
   } catch (error) {
     const topic = 'data';
     if (error instanceof RecoveryError) {
+      const found = { error, zxid: INT64_ZERO, hasFiles: true };
+      if (error.isRepairable && (await examineRepair(found, source, ports, diagnosis))) return null;
       const { file, offset, problem, remedy } = error;
       const place = offset === null ? file : `${file} at offset ${offset}`;
       diagnosis.prevents({ topic, what: `${place}: ${problem}`, remedy });

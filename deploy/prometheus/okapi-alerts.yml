@@ -53,6 +53,27 @@ groups:
             prints what the ensemble is waiting for, and what to do.
           runbook: docs/troubleshooting.md#missing-member
 
+      - alert: OkapiRepairPending
+        expr: okapi_repair_pending{job="okapi"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has lost data, and is still waiting for its repair'
+          description: >-
+            It has no vote until it has caught up, so restart no other member, and do not empty this
+            one. `okapi status --all` prints what it is waiting for, and what to do.
+          runbook: docs/troubleshooting.md#damaged-member
+
+      - alert: OkapiDataRepaired
+        expr: okapi_recent_repairs{job="okapi"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has repaired its data within the last 24 hours'
+          description: >-
+            Its files were corrupt or missing; `okapi status --all` says which. Check its disk, and
+            look for cleanup jobs. After three repairs in a day, further damage stops the member.
+          runbook: docs/troubleshooting.md#damaged-member
+
       - alert: OkapiElections
         expr: increase(looking_count{job="okapi"}[15m]) > 2
         labels: { severity: warning }

@@ -31,6 +31,7 @@ const PROVOKED = {
   commits: ['OkapiWritesStalled'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
   backup: ['OkapiBackupStale'],
+  repair: ['OkapiRepairPending', 'OkapiDataRepaired'],
   time: [
     'OkapiDiskFillsSoon',
     'OkapiSlowDisk',
@@ -240,6 +241,7 @@ test('alerts report a stalled disk, and the writes that wait for it', { skip }, 
 
 /** A server that exists only as metrics, with a clock that the test sets. */
 class SlowEvents {
+  readonly repair = { damage: null as object | null, recent: [] as object[] };
   readonly metrics: ServerMetrics = new ServerMetrics();
   nowMs = 0;
   freeBytes: number = 100 * 2 ** 30;
@@ -263,6 +265,7 @@ class SlowEvents {
       maxBufferBytes: 0xfffff,
       childListBytes: () => 0,
       ticketRemainingMs: () => 130 * 60_000 - this.nowMs,
+      repair: this.repair,
       declared: () => ({ size: 3, waitsFor: this.nowMs > 0 ? 'no reply from server 3' : null }),
     });
     this.#exposition = new PrometheusExposition({
@@ -290,6 +293,21 @@ test('alerts report what takes hours, or cannot happen', { skip }, async () => {
   server.zxidLo = 0xffff_0000 | 0;
   server.metrics.digestMismatchesCount.add(1);
   await assertFires(PROVOKED.time, before, await server.read());
+});
+
+test('alerts report a repair that lasts, and one that is done', { skip }, async () => {
+  const [pending, repaired] = PROVOKED.repair;
+  const server = new SlowEvents();
+  const before = await server.read();
+  server.repair.damage = {};
+  await assertFires([pending], before, await server.read());
+  server.repair.damage = null;
+  server.repair.recent.push({});
+  await assertFires([repaired], before, await server.read());
+  const short = { series: 'okapi_repair_pending{job="okapi"}', values: '0 1+0x3 0+0x10' };
+  const check = { expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: '15m' };
+  const tests = [{ input_series: [short], promql_expr_test: [{ ...check, exp_samples: [] }] }];
+  assert.equal(await testRules(tests), '');
 });
 
 /** What a member exports in each minute of an hour: time and permitted age, as promtool reads. */

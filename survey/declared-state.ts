@@ -13,14 +13,18 @@ export function declaredSizeOf({ answers, leader }: LearnedEnsemble): number | n
 
 /** Returns what an ensemble waits for before it serves with all members, each with a remedy. */
 export function waitsOf(ensemble: LearnedEnsemble): readonly string[] {
-  const { answers, leader, config, members } = ensemble;
+  const { answers, leader, config, members, guests, others } = ensemble;
   // A follower knows no more than its leader, unless it cannot read the size itself.
   const telling = answers.filter(
     (it) =>
       roleOf(it) !== 'follower' || it.report?.declared?.size === null || !leader?.report?.declared,
   );
   // A member with the data of another ensemble is not among the answers.
-  const waits = [leader, ...telling, ...members.map(({ instead }) => instead)]
+  const strangers = [
+    ...[...members, ...guests].map(({ instead }) => instead),
+    ...others.flatMap(({ probeResult }) => (roleOf(probeResult) === null ? probeResult : [])),
+  ];
+  const waits = [leader, ...telling, ...strangers]
     .flatMap((it) => (it?.report?.waitsFor === undefined ? [] : it.report))
     .filter((it, at, all) => all.findIndex((other) => other.waitsFor === it.waitsFor) === at)
     .map(({ id, waitsFor }) => `Server ${id} waits: ${waitsFor}`);

@@ -1,6 +1,6 @@
 import { MEMBERS } from '../protocol/admin-words.ts';
 import { type MemberFacts, NO_FACTS } from '../protocol/word-replies.ts';
-import { parseMemberReport } from './member-report.ts';
+import { type MemberReport, parseMemberReport } from './member-report.ts';
 import { type Ask, probeServer } from './srvr-answer.ts';
 
 export type MemberAnswer =
@@ -63,13 +63,17 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
   }
 }
 
-/**
- * Asks a member without a leader for its stall, or what it waits for, to complete a sentence about
- * it. Its `srvr` has only Apache's fixed text.
- */
-export async function askObstacle(ask: Ask): Promise<string | null> {
+/** Resolves with null if the server has no report. */
+export async function askReport(ask: Ask): Promise<MemberReport | null> {
   const reply = await ask(MEMBERS);
-  const report = typeof reply === 'string' ? parseMemberReport(reply) : null;
+  return typeof reply === 'string' ? parseMemberReport(reply) : null;
+}
+
+/**
+ * Returns the stall of a member without a leader, or what it waits for, to complete a sentence
+ * about it. Its `srvr` has only Apache's fixed text.
+ */
+export function obstacleIn(report: MemberReport | null): string | null {
   if (report?.stall !== undefined) return `is stalled: ${report.stall}`;
   return report?.waitsFor ? `waits: ${report.waitsFor}` : null;
 }

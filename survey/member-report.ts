@@ -42,11 +42,15 @@ export type MemberReport = {
   readonly waitsFor?: string;
   /** The kind of the reason for which it does not serve, as docs/troubleshooting.md lists it. */
   readonly reason?: string;
+  /** The repairs of its data in the last 24 hours, the oldest first; absent if there are none. */
+  readonly repairs?: readonly RepairReport[];
   /** Present if its zoo.cfg has the plaintext address for clients without its server line. */
   readonly hasClientPortKey?: true;
   /** Present with `declaredSize`. */
   readonly declared?: DeclaredReport;
 };
+
+export type RepairReport = { readonly atMs: number; readonly problem: string };
 
 export type DeclaredReport = {
   /** Null if it cannot be read. */
@@ -102,6 +106,8 @@ const DECLARED = objectOf<DeclaredReport>({
   knowsMembers: BOOLEAN,
 });
 
+const REPAIRS = listOf(objectOf<RepairReport>({ atMs: INTEGER, problem: TEXT }));
+
 const MEMBER_REPORT = objectOf<MemberReport>({
   id: INTEGER,
   instance: TEXT,
@@ -125,6 +131,7 @@ const MEMBER_REPORT = objectOf<MemberReport>({
   stall: REMARK,
   waitsFor: REMARK,
   reason: REMARK,
+  repairs: (value) => value === undefined || REPAIRS(value),
   withholdsKeeperFlags: FLAG,
   hasClientPortKey: FLAG,
   declared: (value): value is DeclaredReport | undefined => value === undefined || DECLARED(value),

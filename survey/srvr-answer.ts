@@ -4,7 +4,7 @@ import { parseRefusal, parseSrvr, type SrvrReply } from '../protocol/word-replie
 /** Result of asking a server for `srvr`. */
 export type SrvrAnswer =
   | Exclude<SrvrReply, { kind: 'notServing' }>
-  /** `obstacle` is the result of `askObstacle`, if the caller has added it. */
+  /** `obstacle` is the result of `obstacleIn`, if the caller has added it. */
   | { readonly kind: 'notServing'; readonly obstacle?: string }
   /** The server is starting; `what` describes the progress. */
   | { readonly kind: 'loading'; readonly what: string }

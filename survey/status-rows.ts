@@ -9,6 +9,7 @@ import {
   nameOf,
   type OtherAddress,
 } from './learned-ensemble.ts';
+import type { MemberReport } from './member-report.ts';
 import { type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 /** A server as `okapi status` and the console show it. */
@@ -26,6 +27,9 @@ export type StatusRow = {
   readonly isStalled?: true;
   /** What the server waits for, if it runs and does not serve yet. */
   readonly waitsFor?: 'data' | 'leader';
+  /** Why it does not serve, with the remedy. Absent during an ordinary election. */
+  readonly reason?: { readonly kind: string; readonly text: string };
+  readonly repairs?: NonNullable<MemberReport['repairs']>;
 };
 
 /** Returns a row for each server: first the named ones in their order, then the others by id. */
@@ -62,6 +66,7 @@ export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): S
     problem,
     ...(server.isStalled && { isStalled: true }),
     ...waitingOf(probeResult ?? instead, problem),
+    ...toldIn((probeResult ?? instead)?.report ?? null),
   };
 }
 
@@ -89,6 +94,7 @@ function rowOfOther(
       lag: null,
       problem,
       ...waitingOf(probeResult, problem),
+      ...toldIn(probeResult.report),
     };
   }
   const serves = saysItServes(probeResult);
@@ -103,7 +109,14 @@ function rowOfOther(
     problem: isExplained ? problem : null,
     ...(stallOf(probeResult) !== null && { isStalled: true }),
     ...waitingOf(probeResult, problem),
+    ...toldIn(probeResult.report),
   };
+}
+
+/** Returns what only the server itself knows, whichever ensemble it belongs to. */
+export function toldIn(report: MemberReport | null): Pick<StatusRow, 'reason' | 'repairs'> {
+  const { reason: kind, waitsFor: text, repairs } = report ?? {};
+  return { ...(kind && text && { reason: { kind, text } }), ...(repairs && { repairs }) };
 }
 
 /** An answer counts if it is the problem of the row, and not that of another server. */

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { ApiDisk, ApiMember } from '../../server/http/api/ensemble-types.ts';
 import { isOutdated } from '../api/ensemble.ts';
 import { href } from '../frame/router.ts';
-import { capitalized, formatBytes, formatCount, formatNumber } from '../text/format.ts';
+import { capitalized, formatAge, formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Status } from '../ui/notices.tsx';
@@ -10,8 +10,8 @@ import { marked, Name } from '../ui/text.tsx';
 import { MemberActions, type MemberProps } from './member-actions.tsx';
 
 export function MemberCard(props: MemberProps): VNode {
-  const { member } = props;
-  const { name, state, problem, restart, version, isSelf, isOkapi } = member;
+  const { member, ensemble } = props;
+  const { name, state, problem, restart, version, isSelf, isOkapi, reason, repairs = [] } = member;
   const label = memberLabel(member);
   const software = version === null || isOkapi ? version : `Apache ZooKeeper ${version}`;
   const about = [software, isSelf && `${isOutdated.value ? 'served' : 'serves'} this page`]
@@ -34,6 +34,15 @@ export function MemberCard(props: MemberProps): VNode {
         <p class="muted small member-about">{marked(about)}</p>
       </div>
       {isKnown && problem !== null && <p>{marked(capitalized(`${problem}.`))}</p>}
+      {isKnown && reason && <p>{marked(`Reason: ${reason.text}.`)}</p>}
+      {repairs.map(({ atMs, problem: damage }) => (
+        <div key={atMs}>
+          <Status tone="warn">
+            Repaired its data {formatAge(ensemble.wallMs - atMs)}; check its disk
+          </Status>
+          <p class="muted small">{marked(`The damage: ${damage}.`)}</p>
+        </div>
+      ))}
       {state === 'serves' && <Figures member={member} />}
       <div class="member-foot">
         {!isKnown && <Status tone="info">State unknown</Status>}
@@ -52,8 +61,8 @@ export function MemberCard(props: MemberProps): VNode {
 }
 
 /** Returns whether a member runs, but does not serve. */
-export function isWaiting({ state, isSelf, isStalled, waitsFor }: ApiMember): boolean {
-  return state !== 'serves' && (isSelf || isStalled === true || waitsFor !== undefined);
+export function isWaiting({ state, isSelf, isStalled, waitsFor, reason }: ApiMember): boolean {
+  return state !== 'serves' && (isSelf || isStalled === true || (waitsFor ?? reason) !== undefined);
 }
 
 function Role({ member }: { readonly member: ApiMember }): VNode {

@@ -13,7 +13,10 @@ import type { MemberDirectory } from '../role/member-directory.ts';
 export type ReportedMember = {
   readonly serverId: number;
   readonly config: Config;
-  readonly member: Pick<Member, 'role' | 'joining' | 'leaderId' | 'membership' | 'declared'>;
+  readonly member: Pick<
+    Member,
+    'role' | 'joining' | 'leaderId' | 'membership' | 'declared' | 'repair'
+  >;
   readonly directory: MemberDirectory;
   readonly epochs: Pick<Epochs, 'ids'>;
   readonly progress: Pick<ProgressWatch, 'problem' | 'limitMs'>;
@@ -30,6 +33,7 @@ export function reportMember(
   const learners = hasLeader ? learnersOf(parts) : [];
   const stall = parts.progress.problem;
   const { waitsFor, reason } = member.joining;
+  const repairs = member.repair.recent;
   return {
     id: serverId,
     instance: directory.instance,
@@ -45,6 +49,7 @@ export function reportMember(
     ...(stall !== null && { stall }),
     ...(waitsFor !== null && { waitsFor }),
     ...(reason !== null && { reason: reason.kind }),
+    ...(repairs.length > 0 && { repairs }),
     ...(hasLeader &&
       mode !== 'witness' &&
       keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),

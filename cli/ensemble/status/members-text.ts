@@ -1,4 +1,5 @@
 import { toCountText } from '../../../lib/text/quantities.ts';
+import { isoUtcTime } from '../../../lib/utc-time.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../protocol/word-replies.ts';
 import type { StatusRow } from '../../../survey/status-rows.ts';
@@ -51,13 +52,18 @@ function cellsOf({ name, state, facts, lag, problem }: StatusRow): readonly stri
 }
 
 /** Returns the object of `--json` for a server. */
-export function rowJson({ name, id, state, facts, lag, problem }: StatusRow): object {
+export function rowJson(row: StatusRow): object {
+  const { name, id, state, facts, lag, problem, reason, repairs } = row;
   const head = {
     server: name,
     id,
     state,
     serves: state === 'serves',
     ...(problem === null ? {} : { problem }),
+    ...(reason && { reason: reason.kind, waitsFor: reason.text }),
+    ...(repairs && {
+      repairs: repairs.map((it) => ({ time: isoUtcTime(it.atMs), problem: it.problem })),
+    }),
   };
   if (facts === null) return head;
   const { role, zxid, clientCount, latencyMs, version, isDraining } = facts;

@@ -1,3 +1,4 @@
+import { isoUtcTime } from '../../../lib/utc-time.ts';
 import { addressText } from '../../../survey/address.ts';
 import { conclude } from '../../../survey/conclude.ts';
 import { differenceText, WITHHELD_FLAGS } from '../../../survey/difference-text.ts';
@@ -17,13 +18,15 @@ import {
   serverOf,
   withholdsKeeperFlags,
 } from '../../../survey/learned-ensemble.ts';
-import { askObstacle, examineMember } from '../../../survey/member-answer.ts';
+import { askReport, examineMember, obstacleIn } from '../../../survey/member-answer.ts';
+import type { MemberReport } from '../../../survey/member-report.ts';
 import { namedServers } from '../../../survey/named-servers.ts';
 import { anonymousProbeResult, roleOf } from '../../../survey/probe-result.ts';
 import { areDifferentLines } from '../../../survey/same-ensemble.ts';
 import { type Ask, NOT_RUNNING } from '../../../survey/srvr-answer.ts';
-import { rowsOf, type StatusRow } from '../../../survey/status-rows.ts';
+import { rowsOf, type StatusRow, toldIn } from '../../../survey/status-rows.ts';
 import type { TextStyle } from '../../output/output.ts';
+import { visibleLine } from '../../output/visible-text.ts';
 import { membersTable, rowJson } from './members-text.ts';
 
 /** One round of questions to all members. */
@@ -48,12 +51,18 @@ export async function askStatus(
   const hints = { ...given, named: await namedServers(given.named, ports) };
   const [address, ...more] = hints.named;
   let ensemble: LearnedEnsemble;
+  let single: MemberReport | null = null;
   if (address === undefined || more.length > 0 || showsAll) {
     ensemble = await learnEnsemble(hints, ports);
   } else {
     const ask: Ask = (word) => ports.askWord(address, word);
     let answer = await examineMember(ask);
-    const why = answer.kind === 'unavailable' && answer.isStarting ? await askObstacle(ask) : null;
+    const mayReport =
+      answer.kind === 'serves'
+        ? answer.facts.isOkapi && answer.facts.role !== 'standalone'
+        : answer.isStarting;
+    if (mayReport) single = await askReport(ask);
+    const why = answer.kind === 'unavailable' ? obstacleIn(single) : null;
     if (why !== null) answer = { kind: 'unavailable', why };
     ensemble = conclude(new Evidence(hints, [anonymousProbeResult(address, answer)], ports));
   }
@@ -68,7 +77,8 @@ export async function askStatus(
     verdict = { ...verdict, text: `${verdict.text} ${HIDDEN}` };
   const successor = successorOf(hints, ensemble);
   if (successor !== null) verdict = withSuccessor(verdict, successor);
-  return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict };
+  const rows = rowsOf(ensemble, hints.named).map((row) => ({ ...row, ...toldIn(single) }));
+  return { hints, ensemble, rows, verdict };
 }
 
 /** Returns whether servers of an ensemble have answered, and none has told its members. */
@@ -103,8 +113,9 @@ function successorOf(
 /** Returns what people read: the mode of the own server, the table, and the result. */
 export function reportText(report: StatusReport, style?: TextStyle): readonly string[] {
   const lines = modeLines(report);
-  if (lines.length > 0 && report.rows.length === 1 && report.hints.possible === undefined)
-    return lines;
+  const isSingle = report.rows.length === 1 && report.hints.possible === undefined;
+  if (lines.length > 0 && isSingle && report.rows[0]!.reason === undefined)
+    return [...lines, ...repairLines(report)];
   const table = membersTable(report.rows, { hasHeading: true, style });
   return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
 }
@@ -137,8 +148,19 @@ export function differenceLines(ensemble: LearnedEnsemble): readonly string[] {
   return withholdsKeeperFlags(ensemble) ? [...lines, `warning: ${what}; ${remedy}.`] : lines;
 }
 
-function resultLines({ ensemble, verdict }: StatusReport): readonly string[] {
-  return [...differenceLines(ensemble), verdict.text];
+function resultLines(report: StatusReport): readonly string[] {
+  const { ensemble, verdict } = report;
+  // A reason can quote a damaged file.
+  return [...differenceLines(ensemble), ...repairLines(report), visibleLine(verdict.text)];
+}
+
+function repairLines({ rows }: StatusReport): readonly string[] {
+  return rows.flatMap(({ name, repairs = [] }) =>
+    repairs.map(
+      ({ atMs, problem }) =>
+        `warning: ${name} repaired its data at ${isoUtcTime(atMs)}; check its disk (the damage: ${visibleLine(problem)}).`,
+    ),
+  );
 }
 
 /** Returns what zkServer.sh prints of its server, and the reason if that does not serve. */

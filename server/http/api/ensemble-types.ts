@@ -65,6 +65,10 @@ export type ApiMember = {
   readonly problem: string | null;
   /** What it waits for, if it runs and does not serve yet. Earlier releases omit it. */
   readonly waitsFor?: 'data' | 'leader';
+  /** Why it does not serve, with the remedy. docs/troubleshooting.md lists the kinds. */
+  readonly reason?: { readonly kind: string; readonly text: string };
+  /** The repairs of its data in the last 24 hours, the oldest first; absent if there are none. */
+  readonly repairs?: readonly { readonly atMs: number; readonly problem: string }[];
   /** Present if it runs, but its disk or its quorum makes no progress. */
   readonly isStalled?: true;
   /** As in `okapi 0.3.0`, or `3.9.5` for Apache ZooKeeper. */

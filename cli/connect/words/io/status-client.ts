@@ -4,7 +4,7 @@ import { PLAIN_SOCKETS, type Sockets } from '../../../../client/io/sockets.ts';
 import { MEMBERS } from '../../../../protocol/admin-words.ts';
 import { askWord, opened } from '../../../../server/io/ask-word.ts';
 import { type Address, addressText } from '../../../../survey/address.ts';
-import { askObstacle } from '../../../../survey/member-answer.ts';
+import { askReport, obstacleIn } from '../../../../survey/member-answer.ts';
 import {
   type Ask,
   NO_DNS_ANSWER,
@@ -35,7 +35,7 @@ const LIST_WORDS: readonly string[] = ['cons', 'dump', 'wchc', 'wchp'];
 export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
   const send: Ask = (word) => ask(address, word, options);
   const answer = await probeServer(send);
-  const obstacle = answer.kind === 'notServing' ? await askObstacle(send) : null;
+  const obstacle = answer.kind === 'notServing' ? obstacleIn(await askReport(send)) : null;
   return obstacle === null ? answer : { kind: 'notServing', obstacle };
 }
 

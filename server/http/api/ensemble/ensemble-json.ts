@@ -49,7 +49,7 @@ function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): 
 }
 
 function verdictJson({ ensemble, rows }: Round): ApiVerdict {
-  const { exitCode, toleratedFailureCount, missing, unknown, text, waitsFor } =
+  const { exitCode, toleratedFailureCount, missing, unknown, text, waitsFor, declaredSize } =
     judgeEnsemble(ensemble);
   const verdict = (state: ApiVerdict['state'], summary: string): ApiVerdict => ({
     state,
@@ -73,8 +73,10 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     const isCertain = unknown.length === 0 || ensemble.answers.length > 0;
     return isCertain ? verdict('noQuorum', 'no quorum') : verdict('unknown', 'quorum unknown');
   }
-  if (waitsFor !== undefined && missing.length === 0)
-    return verdict('degraded', 'waits for its declared size');
+  if (waitsFor !== undefined && missing.length === 0) {
+    const isResizing = declaredSize !== undefined && rows.every(({ reason }) => !reason);
+    return verdict('degraded', isResizing ? 'waits for its declared size' : 'a member waits');
+  }
   const state = missing.length === 0 ? 'healthy' : 'degraded';
   if (rows.some(({ facts }) => facts?.role === 'standalone') && ensemble.config === null) {
     return verdict(state, 'standalone');
@@ -104,6 +106,8 @@ function memberJson(
     problem,
     ...(row.isStalled && { isStalled: true }),
     ...(row.waitsFor && { waitsFor: row.waitsFor }),
+    ...(row.reason && { reason: row.reason }),
+    ...(row.repairs && { repairs: row.repairs }),
     version,
     isOkapi: row.facts?.isOkapi === true,
     isDrained: isDraining,

@@ -158,6 +158,29 @@ export class EnsembleMember {
     return new RegExp(`^${name}\t(.*)$`, 'm').exec(text)?.[1];
   }
 
+  /** Resolves when `/readyz` of an Okapi member succeeds. */
+  async untilReady(): Promise<void> {
+    await this.#untilReadyz(200, /./);
+  }
+
+  /** Resolves with the reply of `/readyz` when that fails for the reason `why`. */
+  untilNotReady(why: RegExp): Promise<string> {
+    return this.#untilReadyz(503, why);
+  }
+
+  async #untilReadyz(status: number, what: RegExp): Promise<string> {
+    let text = '';
+    await until(
+      async () => {
+        const reply = await fetch(`http://${this.address}/readyz`);
+        text = await reply.text();
+        return reply.status === status && what.test(text);
+      },
+      () => `/readyz of server ${this.sid} is not ${status} with ${what}: ${text}`,
+    );
+    return text;
+  }
+
   /** Resolves when the log, starting at the character `from`, matches `what`. */
   async untilLogged(what: RegExp, from = 0): Promise<void> {
     await until(

@@ -213,6 +213,10 @@ for (const kind of ['okapi', 'apache'] as const) {
 
     await ensemble.start(2, { ready: 'answering' });
     await one.untilLogged(/ignoring a server: okapi recover has formed a new ensemble/);
+    if (kind === 'okapi') {
+      const why = /okapi recover has formed another ensemble.*move its version-2 directory away/;
+      assert.match(await two.untilNotReady(why), /the other server is 1/);
+    }
     await ensemble.start(3);
     assert.deepEqual(await children(ensemble.member(3).address), [
       'early',

@@ -109,6 +109,31 @@ for (const kind of ['okapi', 'apache'] as const) {
   });
 }
 
+it('a member that was not restored says that it is fenced off, and joins when emptied', async (t) => {
+  const plan = { kind: 'okapi' } as const;
+  const ensemble = await Ensemble.make({ 1: plan, 2: plan, 3: plan });
+  const temp = await makeTempDir('restore');
+  t.after(() => ensemble.remove().then(() => temp.remove()));
+  await ensemble.startAll();
+  const [one, three, backup] = [ensemble.member(1), ensemble.member(3), `${temp.path}/backup`];
+  const client = await connect(one.address);
+  await client.create('/saved');
+  await client.close();
+  await ensemble.endAll();
+  await okapi('backup', one.dataDir, backup);
+  for (const sid of [1, 2]) await restore(backup, ensemble.member(sid).dataDir);
+  await ensemble.startAll([1, 2]);
+
+  await ensemble.start(3, { ready: 'answering' });
+  await three.untilNotReady(
+    /okapi restore or okapi recover has formed another ensemble.*move its version-2 directory away/,
+  );
+  await three.end('SIGTERM');
+  await rm(`${three.dataDir}/version-2`, { recursive: true });
+  await ensemble.start(3);
+  assert.equal(await children(three.address), 'saved zookeeper');
+});
+
 it('a holder has lost its lock before a restored server gives it to a rival', async (t) => {
   const temp = await makeTempDir('restore');
   const [dataDir, backup, port] = [`${temp.path}/data`, `${temp.path}/backup`, await freePort()];

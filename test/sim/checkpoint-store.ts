@@ -145,6 +145,13 @@ export class SimCheckpointStore implements CheckpointStore {
     this.#content = { ...this.#content, records };
   }
 
+  /** Flips a bit of the meta record. */
+  rotMeta(): void {
+    const meta = Buffer.from(this.#content.meta!);
+    meta[this.#random.below(meta.length)]! ^= 1 << this.#random.below(8);
+    this.#content = { ...this.#content, meta };
+  }
+
   /** Removes a record. */
   lose(): void {
     const records = new Map(this.#content.records);

@@ -15,6 +15,7 @@ const RUNS = [
   ['ensembles with wrong elections', ['--filter', 'zab'], 3],
   ['overload', ['--filter', 'overload'], 1],
   ['declared membership', ['--filter', 'declared'], 2],
+  ['repairs', ['--filter', 'repair'], 2],
   ['leases', ['--filter', 'failover'], 5],
   ['recipes', ['--filter', 'recipes'], 5],
   ['socket threads', ['--filter', 'threads'], 10],

@@ -8,8 +8,8 @@
  * those with wrong elections, `keeper` those with the requests of ClickHouse Keeper, `election-all`
  * and similar ones elections, `failover` leases of virtual addresses, `recipes` the client's
  * recipes, `backup` an operator with backups and accidents, `overload` bursts and sick disks,
- * `declared` changes of `declaredSize`, and `threads` a server with socket threads. Stops at the
- * first failure, prints how to reproduce it, and exits with code 1.
+ * `declared` changes of `declaredSize`, `repair` damaged volumes, and `threads` a server with
+ * socket threads. Stops at the first failure, prints how to reproduce it, and exits with code 1.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -23,6 +23,7 @@ import { KEEPER, ZAB } from './ensemble/profile.ts';
 import { FailoverRun, FailoverRunFailure } from './failover/failover-run.ts';
 import { overloadRun } from './overload/overload-run.ts';
 import { recipesRun } from './recipes/recipes-run.ts';
+import { RepairRun } from './repair/repair-run.ts';
 import { Counts } from './storage/counts.ts';
 import { FAULTS, type Faults } from './storage/profile.ts';
 import { report } from './storage/report.ts';
@@ -53,6 +54,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['declared', async (seed) => Object.entries(await new DeclaredRun({ seed }).run())],
+  ['repair', async (seed) => Object.entries(await new RepairRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],
   ['named-lease', (seed) => new FailoverRun({ seed, isNamed: true }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],

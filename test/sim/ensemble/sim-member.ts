@@ -73,6 +73,8 @@ export class SimMember implements Actor {
   diskBytesPerMs: number = Infinity;
   /** While this is set, no write or sync returns. Reads are served from the cache. */
   isDiskHung = false;
+  /** Whether the next process compacts its tree between events, which takes time. */
+  compacts = true;
   /** Source of memory usage for the next process. Null for unlimited memory. */
   memory: MemorySource | null = null;
   /** Called when the server cannot start with its zoo.cfg; by default, the run fails. */
@@ -204,6 +206,7 @@ export class SimMember implements Actor {
         wallMs: WALL_MS + this.#world.nowMs + this.#wallAheadMs,
         diskMs: () => this.#nextDiskMs(),
         isDiskHung: () => this.isDiskHung,
+        compacts: this.compacts,
       },
       {
         nowMs: () => this.#world.nowMs,

@@ -32,6 +32,8 @@ export type SimProcessOptions = {
   /** Returns the duration of the next disk operation, in ms. */
   readonly diskMs: () => number;
   readonly isDiskHung: () => boolean;
+  /** Whether the tree is compacted between events; see ConstantCompaction. */
+  readonly compacts: boolean;
 };
 
 export type SimProcessPorts = {
@@ -161,7 +163,7 @@ export class SimProcess {
 
   /** Runs before each half of a turn, when the promise callbacks of the last one have run. */
   #compact(): void {
-    if (!this.#hasWorked || this.#peer === null) return;
+    if (!this.#options.compacts || !this.#hasWorked || this.#peer === null) return;
     if (this.#compaction.afterEvent(this.#peer.history.database.tree)) this.#events.onCompacted();
   }
 

@@ -1,0 +1,94 @@
+import type { Config } from '../../../../config/config-type.ts';
+import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
+import type { Zxid } from '../../../../protocol/zxid.ts';
+import { dataDirectories } from '../../../../storage/files/data-directories.ts';
+import {
+  type ReplicaMetadata,
+  readMetadata,
+} from '../../../../storage/metadata/replica-metadata.ts';
+import type { Stored } from '../../../../storage/metadata/stored.ts';
+import { SILENT_PROGRESS } from '../../../../storage/ports.ts';
+import { loadDatabase } from '../../../../storage/recovery/load-database.ts';
+import { RecoveryError } from '../../../../storage/recovery-error.ts';
+import { SimClock } from '../../clock.ts';
+import type { Volume } from '../../ensemble/sim-member.ts';
+import { SIM_GZIP } from '../../sim-gzip.ts';
+
+/** What a damage has done to a volume. */
+export type Loss =
+  /** The data does not load, or the epochs are invalid. */
+  | 'unreadable'
+  /** The data loads, and the remaining files show that something is missing. */
+  | 'incomplete'
+  /** The volume still has its whole history and all its promises. */
+  | 'harmless'
+  /** It has lost something, and looks like the volume of a member that has lost nothing. */
+  | 'undetectable';
+
+/** What can be read from a volume. Null stands for what is missing or invalid. */
+export type Content = {
+  readonly lastZxid: Zxid | null;
+  readonly metadata: ReplicaMetadata;
+  readonly members: string | null;
+};
+
+const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** Reads a volume without changing it. */
+export async function contentOf({ disk, checkpoints }: Volume, config: Config): Promise<Content> {
+  const directories = dataDirectories(config);
+  const { digestEnabled, extendedTypesEnabled, emulate353TtlNodes } = config;
+  const tree = { digestEnabled, extendedTypesEnabled, emulate353TtlNodes };
+  const ports = { disk, clock: new SimClock(), log: QUIET, gzip: SIM_GZIP };
+  const lastZxid = await loadDatabase(
+    { directories, tree, trustEmptySnapshot: false, upTo: null },
+    { ...ports, progress: SILENT_PROGRESS, checkpoints: checkpoints.storeAt(checkpoints.path) },
+  ).then(
+    ({ database }) => database.lastProcessedZxid,
+    (error) => (error instanceof RecoveryError ? null : Promise.reject(error)),
+  );
+  const text = disk.contentOf(membersFileOf(config.dataDir))?.toString();
+  const isValid = text !== undefined && typeof parseStoredMembers(text) !== 'string';
+  const metadata = await readMetadata(directories.snapDir, disk);
+  return { lastZxid, metadata, members: isValid ? text.trim() : null };
+}
+
+/**
+ * Judges a damage by the volume before and after it. This states independently of the server's own
+ * verdict which losses a member must notice.
+ */
+export function lossOf(
+  { before, after }: Record<'before' | 'after', Content>,
+  config: Config,
+): Loss {
+  const { lastZxid, metadata } = after;
+  const [accepted, current] = [valueIn(metadata.acceptedEpoch), valueIn(metadata.currentEpoch)];
+  const files = [metadata.acceptedEpoch, metadata.currentEpoch, metadata.witness];
+  if (lastZxid === null || files.some(({ kind }) => kind === 'invalid')) return 'unreadable';
+  if (accepted !== null && accepted < Math.max(current ?? 0, lastZxid.hi)) return 'unreadable';
+  const record = valueIn(metadata.committed);
+  if (record !== null) {
+    if (compareInt64(lastZxid, record.zxid) < 0) return 'incomplete';
+    if (accepted === null || current === null || current < record.epoch) return 'incomplete';
+  }
+  if (config.ensemble?.declared && before.members !== null && after.members === null) {
+    return 'incomplete';
+  }
+  const isEmpty = equalInt64(lastZxid, INT64_ZERO) && accepted === null && current === null;
+  if (isEmpty && !config.dbAutocreate) return 'incomplete';
+  const ids = valueIn(metadata.epochIds);
+  // The ids and the epochs have no checksum.
+  const hasOtherIds = ids !== null && ids !== '' && ids !== valueIn(before.metadata.epochIds);
+  return hasOtherIds || promisesOf(before) !== promisesOf(after) ? 'undetectable' : 'harmless';
+}
+
+export function valueIn<T>(stored: Stored<T>): T | null {
+  return stored.kind === 'valid' ? stored.value : null;
+}
+
+function promisesOf({ lastZxid, metadata, members }: Content): string {
+  const { acceptedEpoch, currentEpoch, witness } = metadata;
+  const values = [valueIn(acceptedEpoch), valueIn(currentEpoch), valueIn(witness)];
+  return JSON.stringify([lastZxid, members, ...values]);
+}

@@ -1,0 +1,119 @@
+/** Plants bugs in the servers, each in a scenario in which one checker must find it. */
+import { rejects } from 'node:assert/strict';
+import { test } from 'node:test';
+import { Repair } from '../../../server/history/repair.ts';
+import { reason } from '../../../server/role/joining/reason.ts';
+import { wrap } from '../checkers/wrap.ts';
+import type { Sabotage } from '../ensemble/ensemble-run.ts';
+import { checkReasons } from './checkers/reasons.ts';
+import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
+
+function fixed(object: object, property: string, value: unknown): void {
+  Object.defineProperty(object, property, { value });
+}
+
+type Bug = readonly [property: string, bug: string, scenario: () => Promise<void>];
+
+const BUGS: readonly Bug[] = [
+  [
+    'DamagedDoNotVote',
+    'a damaged member votes',
+    async () => {
+      const site = await started({
+        sabotage: (peer) => fixed(peer.member!.repair, 'damage', null),
+      });
+      await hideLastWrites(site, 'incomplete');
+      await checkReasons(site);
+    },
+  ],
+  [
+    'DamagedDoNotVote',
+    'a member forgets its damage at a restart',
+    async () => {
+      const site = await started();
+      const member = site.ensemble.member(2);
+      await hideLastWrites(site, 'incomplete');
+      await checkReasons(site);
+      member.stop('kill');
+      for (const name of ['repairs', 'committed']) {
+        await member.disk.run(member.disk.remove(`/data/version-2/${name}`));
+      }
+      member.start();
+      await checkReasons(site);
+    },
+  ],
+  [
+    'ReasonsAreTrue',
+    'a member asks for a server that runs',
+    async () => {
+      const site = await started();
+      await hideLastWrites(site, 'unreadable');
+      await checkReasons(site);
+      const why = reason(
+        'no-reply',
+        [site.voters[0]!.sid],
+        'no reply from server 1, which has data',
+      );
+      fixed(site.ensemble.member(2).peer!.member!.joining, 'reason', why);
+      await checkReasons(site);
+    },
+  ],
+  [
+    'ReasonsAreTrue',
+    'a member says that no copy is intact while one is only down',
+    async () => {
+      const site = await started();
+      await hideLastWrites(site, 'unreadable');
+      await checkReasons(site);
+      const why = reason('no-intact-copy', [], 'all data is lost');
+      fixed(site.ensemble.member(2).peer!.member!.joining, 'reason', why);
+      await checkReasons(site);
+    },
+  ],
+  [
+    'MembersReturn',
+    'a damaged member waits for an operator',
+    async () => {
+      const sabotage: Sabotage = ({ member }) => {
+        if (member!.repair.damage !== null) fixed(member!.joining, 'limits', null);
+      };
+      const site = await started({ sabotage });
+      const member = site.ensemble.member(1);
+      member.stop('kill');
+      await damageLog(site, member, 'unreadable');
+      member.start();
+      await site.converge();
+    },
+  ],
+  [
+    'DamagedFilesStay',
+    'a member removes its damaged log before it has a leader',
+    async () => {
+      const site = await started();
+      const member = site.ensemble.member(1);
+      member.stop('kill');
+      await damageLog(site, member, 'unreadable');
+      const { path } = toNewest(member, 'log', 'lost');
+      await member.disk.run(member.disk.remove(path));
+      member.start();
+      await site.converge();
+    },
+  ],
+  [
+    'NoFalseAlarm',
+    'a member takes a power cut for damage',
+    async () => {
+      const site = await started();
+      const undo = wrap(Repair.prototype, 'onLoaded', (_args, _original, self) =>
+        fixed(self, 'damage', { needsQuorum: false, committed: null, text: 'a torn write' }),
+      );
+      site.ensemble.member(1).stop('crash');
+      site.ensemble.start();
+      await site.converge().finally(undo);
+    },
+  ],
+];
+
+for (const [property, bug, scenario] of BUGS) {
+  test(`${property} fails if ${bug}`, () => rejects(scenario(), { property }));
+}

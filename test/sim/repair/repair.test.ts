@@ -1,0 +1,48 @@
+import { deepEqual, ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import { usualOrFull } from '../../support/full-run.ts';
+import { RepairRun } from './repair-run.ts';
+
+const SEEDS = usualOrFull(60, 1000);
+
+/** Events without which the seeds would prove little. */
+const FREQUENT = [
+  'static',
+  'with an observer',
+  'with a witness',
+  'declared',
+  ...['log', 'snapshot', 'checkpoint', 'directory', 'acceptedEpoch', 'currentEpoch'].map(damaged),
+  'returned: unreadable',
+  'returned: incomplete',
+  'returned: harmless',
+  'repairs interrupted',
+  'outages',
+  'majorities that wait',
+];
+const RARE = [
+  ...['committed', 'epochIds', 'members', 'repairs', 'witness'].map(damaged),
+  'majorities that catch up',
+];
+
+function damaged(subject: string): string {
+  return `damaged ${subject}`;
+}
+
+test(`damaged members return by themselves, and nothing is lost (${SEEDS} seeds)`, async () => {
+  const missing = new Set([...FREQUENT, ...usualOrFull([], RARE)]);
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const event of Object.keys(await new RepairRun({ seed }).run())) missing.delete(event);
+  }
+  deepEqual([...missing], []);
+});
+
+test('the same seed produces the same events', async () => {
+  const tell = async (): Promise<readonly string[]> => {
+    const run = new RepairRun({ seed: 1, narrativeLines: 100_000 });
+    await run.run();
+    return run.site.world.narrative.lines;
+  };
+  const first = await tell();
+  ok(first.length > 50);
+  deepEqual(await tell(), first);
+});

@@ -1,0 +1,84 @@
+/** The checkers of `Site` judge each step, so a scenario that converges has lost nothing. */
+import { equal, ok, rejects } from 'node:assert/strict';
+import { test } from 'node:test';
+import { usualOrFull } from '../../support/full-run.ts';
+import { checkReasons } from './checkers/reasons.ts';
+import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
+
+const STOPS = usualOrFull<readonly ('crash' | 'kill')[]>(['crash'], ['crash', 'kill']);
+
+for (const kind of ['static', 'declared'] as const) {
+  for (const loss of ['unreadable', 'incomplete'] as const) {
+    test(`a ${kind} member that is ${loss} waits for the last writes, also after a restart`, async () => {
+      const site = await started({ layout: { kind } });
+      await hideLastWrites(site, loss);
+      for (const how of ['kill', 'crash'] as const) {
+        await checkReasons(site);
+        equal(site.leader?.name, undefined);
+        site.ensemble.member(2).stop(how);
+        site.ensemble.member(2).start();
+      }
+      site.ensemble.start();
+      await site.converge();
+    });
+  }
+}
+
+for (const loss of ['unreadable', 'incomplete'] as const) {
+  test(`the repair of a member that is ${loss} survives a stop at each disk operation`, async () => {
+    let stepCount = 0;
+    for (let isWithin = true; isWithin; stepCount++) {
+      for (const how of STOPS) {
+        const site = await started({ layout: { hasLogDir: true } });
+        const member = site.voters.find((it) => it !== site.leader)!;
+        member.stop('kill');
+        await damageLog(site, member, loss);
+        let hasSprung = false;
+        site.trap(member, stepCount, () => {
+          isWithin = !site.serves(member);
+          hasSprung = true;
+          member.stop(how);
+          member.start();
+        });
+        member.start();
+        await site.until('the stop', () => hasSprung);
+        await site.converge();
+      }
+    }
+    ok(stepCount > 10, `only ${stepCount} operations`);
+  });
+}
+
+test('a member without epoch ids follows a leader that was elected before the first znode', async () => {
+  const site = await started();
+  const member = site.voters.find((it) => it !== site.leader)!;
+  member.stop('kill');
+  equal(await site.damage(member, toNewest(member, 'epochIds', 'lost')), 'harmless');
+  member.start();
+  await site.converge();
+});
+
+test('an unreadable majority waits, and keeps its files', async () => {
+  const site = await started();
+  const damaged = site.voters.slice(1);
+  for (const member of damaged) member.stop('kill');
+  for (const member of damaged) await damageLog(site, member, 'unreadable');
+  site.ensemble.start();
+  await checkReasons(site);
+  equal(site.leader?.name, undefined);
+  for (const member of damaged) site.damaged.checkFiles(member);
+});
+
+test('the fourth damage within a day stops a member', async () => {
+  const site = await started();
+  const member = site.voters.find((it) => it !== site.leader)!;
+  const repair = async (): Promise<void> => {
+    await site.write();
+    member.stop('kill');
+    await damageLog(site, member, 'unreadable');
+    member.start();
+    await site.converge();
+  };
+  for (let count = 0; count < 3; count++) await repair();
+  await rejects(repair(), /the server can’t start/);
+});

@@ -16,6 +16,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['size', 'at-size', 'restarts, checkpoints and open-loop latency of a large tree'],
   ['failover', 'failover', 'time from the failure of a leader to the next write'],
   ['handover', 'handover', 'pauses in a planned leader change and a rolling restart'],
+  ['repair', 'repair', 'repair of a damaged member, beside the catch-up of an empty one'],
   ['burst', 'burst', 'large writes over a slow link, and the waits of other clients'],
   ['herd', 'herd', 'thundering herds and a reconnect storm, in 1 GiB; needs root'],
   ['busy', 'busy-machine', 'pauses and elections on a machine that is short of CPU'],

@@ -26,6 +26,7 @@ export type SectionName =
   | 'cut'
   | 'cut-tolerated'
   | 'handover'
+  | 'repair'
   | 'burst'
   | 'idle'
   | 'long-data'
@@ -88,6 +89,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     seconds: 25,
   },
   handover: { command: 'handover --rounds 2', quick: '--rounds 1', seconds: 70 },
+  repair: { command: 'repair --rounds 3', quick: '--nodes 5000 --rounds 1', seconds: 120 },
   burst: { command: 'burst --rounds 1', quick: '--writes 5', seconds: 240 },
   idle: { command: 'idle --rounds 2', quick: '--rounds 1', seconds: 100 },
   'long-data': throughput('--warm-up 1', '--data-bytes 100000 --case get-64x1,set-64x1', 35),

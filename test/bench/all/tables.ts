@@ -286,6 +286,26 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       ['SIGKILL of the leader', ...both(of, 'slow-disk', ['first write'], 's', 1e-3)],
     ],
   },
+  repair: {
+    sections: ['repair'],
+    rows: (of) => {
+      const [empty, repair] = [of('repair', 'empty', 'time'), of('repair', 'repair', 'time')];
+      return [
+        ['1 million znodes', 'Empty member', 'Damaged member', 'Ratio'],
+        [
+          'Process start to first read',
+          cell(empty, 's', 1e-3),
+          cell(repair, 's', 1e-3),
+          cell(repair.map((ms, round) => ms / empty[round]!)),
+        ],
+        [
+          'Disconnects of the 10 clients of the others',
+          ...['empty', 'repair'].map((name) => countCell(of('repair', name, 'disconnects'))),
+          '–',
+        ],
+      ];
+    },
+  },
   burst: {
     sections: ['burst'],
     rows: (of) => [

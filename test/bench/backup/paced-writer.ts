@@ -1,8 +1,18 @@
 import type { OkapiClient } from '../../../client/index.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
 import { toBigInt } from '../../support/s3-backup.ts';
 import { dataOf, nodePath, scatteredNode } from '../at-size/tree.ts';
 
 type Write = { readonly zxid: bigint; readonly doneMs: number };
+
+type Pace = {
+  readonly nodes: number;
+  /** Writes per second. */
+  readonly rate: number;
+  /** Whether a write may fail because the connection is lost. Other failures end the benchmark. */
+  readonly mayDisconnect?: boolean;
+};
 
 const TICK_MS = 5;
 
@@ -14,7 +24,7 @@ export class PacedWriter {
   isPaused = false;
   readonly #timer: NodeJS.Timeout;
 
-  constructor(client: OkapiClient, { nodes, rate }: { nodes: number; rate: number }) {
+  constructor(client: OkapiClient, { nodes, rate, mayDisconnect }: Pace) {
     const startMs = performance.now();
     let count = 0;
     this.#timer = setInterval(() => {
@@ -22,10 +32,14 @@ export class PacedWriter {
       for (; count < ((sentMs - startMs) * rate) / 1000; count += 1) {
         if (this.isPaused) continue;
         const node = scatteredNode(count, nodes);
-        // A failed write ends the benchmark.
-        void client.setData(nodePath(node), dataOf(node, count)).then(({ mzxid }) => {
-          this.writes.push({ zxid: toBigInt(mzxid), doneMs: performance.now() });
-        });
+        void client.setData(nodePath(node), dataOf(node, count)).then(
+          ({ mzxid }) => {
+            this.writes.push({ zxid: toBigInt(mzxid), doneMs: performance.now() });
+          },
+          (error: unknown) => {
+            if (!mayDisconnect || !isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
+          },
+        );
       }
     }, TICK_MS);
   }

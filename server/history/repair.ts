@@ -79,6 +79,21 @@ export class Repair {
    * @throws the error of damage that the member does not repair; the disk's errors
    */
   async inspect(found: FoundData): Promise<ReplicaMetadata | null> {
+    const metadata = await this.judge(found);
+    if (this.#damage === null) return null;
+    const { text } = this.#damage;
+    // The manual remedy does not apply any more when the record is read.
+    const pending = found.error === null ? text : `${found.error.file}: ${found.error.problem}`;
+    if (pending !== this.#record.pending) await this.#store({ ...this.#record, pending });
+    this.#ports.log.error(
+      { dir: dataDirectories(this.#config).snapDir, damage: text },
+      'the data of this server is damaged: it has no vote until it has caught up from the others',
+    );
+    return metadata;
+  }
+
+  /** As `inspect`, but writes nothing. */
+  async judge(found: FoundData): Promise<ReplicaMetadata | null> {
     const config = this.#config;
     const { disk, log } = this.#ports;
     const { snapDir, logDir } = dataDirectories(config);
@@ -116,11 +131,6 @@ export class Repair {
     const committed = config.forceSync ? this.#lostCommit : null;
     this.#damage = { needsQuorum: refusal !== null, committed, text };
     if (this.#record.pending === null) this.#refuseIfRepeated(text);
-    if (text !== this.#record.pending) await this.#store({ ...this.#record, pending: text });
-    log.error(
-      { dir: snapDir, damage: text },
-      'the data of this server is damaged: it has no vote until it has caught up from the others',
-    );
     return salvaged(inspection);
   }
 

@@ -1,6 +1,5 @@
 import { Repair } from '../../../server/history/repair.ts';
 import { readMetadata } from '../../../storage/metadata/replica-metadata.ts';
-import type { Disk } from '../../../storage/ports.ts';
 import type { FoundData } from '../../../storage/recovery/recovery.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
@@ -9,7 +8,6 @@ import type { Diagnosis } from './diagnosis.ts';
 
 const REPAIRS =
   'the member has no vote until it has repaired itself, which it does if a quorum of the others is up; check its disk, and follow the repair with okapi status --watch';
-const READ_ONLY = new Error('the doctor changes no file');
 
 /**
  * Reports a pending repair, and what a member would do about damage. Resolves with whether it has
@@ -28,29 +26,17 @@ export async function examineRepair(
   const { repairs } = await readMetadata(dataDirectoriesOf(source).snapDir, disk, ['repairs']);
   const pending = repairs.kind === 'valid' ? repairs.value.pending : null;
   const clock = { wallMs: () => time.nowMs() };
-  const repair = new Repair(config, { disk: readOnly(disk), clock, log });
+  const repair = new Repair(config, { disk, clock, log });
   try {
-    if (found !== null) await repair.inspect(found);
+    if (found !== null) await repair.judge(found);
   } catch (error) {
     if (error === found?.error) return false;
-    if (error !== READ_ONLY) {
-      diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
-      return true;
-    }
+    diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+    return true;
   }
   const damage = repair.damage?.text ?? pending;
   if (damage === null) return false;
   const state = pending === null ? 'the data is damaged' : 'a repair is pending';
   diagnosis.warn({ topic: 'repair', what: `${state}: ${damage}`, remedy: REPAIRS });
   return true;
-}
-
-/** Ends an inspection where it would record its result. */
-function readOnly(disk: Disk): Disk {
-  const permitted: Pick<Disk, 'listDirectory' | 'openForReading' | 'remove'> = {
-    listDirectory: disk.listDirectory.bind(disk),
-    openForReading: disk.openForReading.bind(disk),
-    remove: () => Promise.reject(READ_ONLY),
-  };
-  return permitted as Disk;
 }

@@ -80,6 +80,8 @@ export class RecoveryError extends Error {
   readonly code: RecoveryErrorCode;
   readonly file: string;
   readonly offset: number | null;
+  /** The file with the offset, as the message begins. */
+  readonly place: string;
   readonly problem: string;
   readonly remedy: string;
   /** Whether a member may replace its files with a copy from its ensemble. */
@@ -91,6 +93,7 @@ export class RecoveryError extends Error {
     this.code = facts.code;
     this.file = facts.file;
     this.offset = facts.offset;
+    this.place = place;
     this.problem = facts.problem;
     this.remedy = facts.remedy;
     this.isRepairable = DAMAGE.has(facts.code) && facts.mayBeIntact !== true;

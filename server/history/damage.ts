@@ -15,8 +15,9 @@ export type Damage = {
   readonly needsQuorum: boolean;
   /** A write that it has committed and lost; null if it knows none. */
   readonly committed: Zxid | null;
-  /** The place, the problem, and the remedy without a quorum. Other servers do not receive it. */
+  /** The place and the problem, and the remedy without a quorum. Neither is sent to others. */
   readonly text: string;
+  readonly remedy?: string;
 };
 
 /** What a start finds in the directories of a member. */

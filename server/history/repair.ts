@@ -81,12 +81,10 @@ export class Repair {
   async inspect(found: FoundData): Promise<ReplicaMetadata | null> {
     const metadata = await this.judge(found);
     if (this.#damage === null) return null;
-    const { text } = this.#damage;
-    // The manual remedy does not apply any more when the record is read.
-    const pending = found.error === null ? text : `${found.error.file}: ${found.error.problem}`;
+    const { text: pending, remedy } = this.#damage;
     if (pending !== this.#record.pending) await this.#store({ ...this.#record, pending });
     this.#ports.log.error(
-      { dir: dataDirectories(this.#config).snapDir, damage: text },
+      { dir: dataDirectories(this.#config).snapDir, damage: pending, withoutQuorum: remedy },
       'the data of this server is damaged: it has no vote until it has caught up from the others',
     );
     return metadata;
@@ -124,12 +122,22 @@ export class Repair {
           'check dataLogDir, and mount its disk; or, if the disk was replaced, create the directory, so that this server repairs its data',
       });
     }
-    const text = refusal?.message ?? lossOf(inspection) ?? this.#record.pending;
+    const { error } = found;
+    const text =
+      (error && `${error.place}: ${error.problem}`) ??
+      refusal?.message ??
+      lossOf(inspection) ??
+      this.#record.pending;
     if (text === null) return null;
     this.#lostCommit = refusal === null ? lostCommitOf(inspection) : null;
     // Without fsync, the operator has accepted that a power failure loses committed writes.
     const committed = config.forceSync ? this.#lostCommit : null;
-    this.#damage = { needsQuorum: refusal !== null, committed, text };
+    this.#damage = {
+      needsQuorum: refusal !== null,
+      committed,
+      text,
+      ...(error && { remedy: error.remedy }),
+    };
     if (this.#record.pending === null) this.#refuseIfRepeated(text);
     return salvaged(inspection);
   }

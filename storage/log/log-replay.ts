@@ -161,7 +161,11 @@ export class LogReplay {
    * Prepares the end of the log so that a new file can follow, durably. Resolves with the part that
    * was cut off the last file.
    */
-  async cleanEnd(): Promise<TornTail | null> {
+  async cleanEnd({
+    isDamaged = false,
+  }: {
+    readonly isDamaged?: boolean;
+  } = {}): Promise<TornTail | null> {
     for (const { path, bytes, problem } of this.#filesWithoutTxn) {
       this.#log.warn(
         { file: path, bytes, problem },
@@ -171,7 +175,7 @@ export class LogReplay {
     }
     const end = this.#lastEnd;
     if (end === null) return null;
-    const tornTail = end.kind === 'torn' ? this.#tornTail(end) : null;
+    const tornTail = end.kind === 'torn' ? this.#tornTail(end, isDamaged) : null;
     // After a kill of the process, the last write can be readable without being durable, and so can
     // the name of its file. This server will serve that write, so it is made durable here: if a
     // power failure lost it later, the next file would not continue the log. Preallocated zeros are
@@ -182,11 +186,13 @@ export class LogReplay {
     return tornTail;
   }
 
-  #tornTail(end: FileEnd): TornTail {
+  #tornTail(end: FileEnd, isDamaged: boolean): TornTail {
     const tornTail = tornTailOf(end);
     this.#log.warn(
       { ...tornTail, problem: end.problem },
-      'truncating the log: a crash interrupted its last write, which was not acknowledged',
+      isDamaged
+        ? 'cutting the damaged end off the log; it may have had acknowledged writes'
+        : 'truncating the log: a crash interrupted its last write, which was not acknowledged',
     );
     return tornTail;
   }

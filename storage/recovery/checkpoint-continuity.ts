@@ -53,7 +53,7 @@ export function checkContinuity(
   throw checkpointMismatch(
     store,
     `the checkpoint ends at zxid ${zxidToString(zxid)}, but the logs in ${logDir} ${end}: files are missing`,
-    `restore the newest log files; if they are lost, and all writes after the checkpoint with them, create the file ${snapDir}/${METADATA.snapDir.useCheckpoint}`,
+    `restore the newest log files; if they are lost or were truncated, keep all writes up to the checkpoint: create the file ${snapDir}/${METADATA.snapDir.useCheckpoint}`,
   );
 }
 

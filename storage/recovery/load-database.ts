@@ -403,9 +403,8 @@ function refusal(
 function warn(skipped: readonly SkippedFile[], start: StartCandidate, { log }: LoadPorts): void {
   const instead = start.path ?? 'all logs, from the first txn';
   for (const { kind, error } of skipped) {
-    const place = error.offset === null ? error.file : `${error.file} at offset ${error.offset}`;
     // Without the remedy, which is needed only if no other state can be used.
-    const fields = { error: `${place}: ${error.problem}`, instead };
+    const fields = { error: `${error.place}: ${error.problem}`, instead };
     if (kind === 'damaged') {
       log.error(
         fields,

@@ -206,10 +206,10 @@ async function recoverFrom(
   }
   const { database, start, replay } = loaded;
   const hasFiles = replay.txnCount > 0 || start.kind !== 'nothing';
-  if (await ports.inspect?.({ error: null, zxid: database.lastProcessedZxid, hasFiles })) {
-    await copyUncleanEnd(replay.uncleanEnd, directories, ports);
-  }
-  const tornTail = await replay.cleanEnd();
+  const found = { error: null, zxid: database.lastProcessedZxid, hasFiles };
+  const isDamaged = (await ports.inspect?.(found)) === true;
+  if (isDamaged) await copyUncleanEnd(replay.uncleanEnd, directories, ports);
+  const tornTail = await replay.cleanEnd({ isDamaged });
   await setAside(loaded.skipped, directories, ports);
   await adoptCheckpoint(loaded, directories, ports);
   const mayBeEmpty = (await removeInitialize(options, disk)) || options.dbAutocreate;

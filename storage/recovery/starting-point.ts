@@ -253,7 +253,7 @@ function damagedSnapshot(error: SnapshotError): RecoveryError {
     file: error.file,
     offset: error.offset,
     problem: `the snapshot is damaged: ${error.problem}`,
-    remedy: 'restore a backup, or copy the data directory of another server of the ensemble',
+    remedy: 'restore a backup, or copy the version-2 directory of another server of the ensemble',
     mayBeIntact: error.code === 'LATER_VERSION',
     cause: error,
   });

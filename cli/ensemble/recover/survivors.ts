@@ -49,7 +49,8 @@ export const MISSING_REASONS = {
   DECLARED_LOST: 'was not asked, because of --lost',
   WITNESS: 'is a witness, and has no data',
   EMPTY: 'has no data',
-  UNREADABLE: 'cannot read its data',
+  UNREADABLE:
+    'cannot read its data, which may be the newest; first stop it, apply the remedy in its log, and name its dataDir',
   FOREIGN: 'has the data of another ensemble',
   UNTOLD: 'runs, but does not report how new its data is; name a copy of its dataDir',
 } as const;

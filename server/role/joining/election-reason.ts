@@ -55,7 +55,11 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
     );
   }
   if (damaged.length === 0) return reason('election', [], text);
-  return reason('election', damaged, `${text}, and ${namesOf(damaged)} lost data; ask there`);
+  return reason(
+    'election',
+    damaged,
+    `${text}, and ${namesOf(damaged)} lost data; read the log there`,
+  );
 }
 
 /** Returns why `own` must not take the history of `other`; null if it may, or that one has none. */

@@ -74,7 +74,10 @@ export function eligibilityOf(round: ProbeRound): Eligibility {
     assert(!stands || (floor !== null && leaders.includes(own.id)), 'only the longest may stand');
   }
   if (own.damage === null) return decided;
-  const text = `${decided.reason.text} (the damage: ${own.damage.text})`;
+  // An operator must not change the files while the member repairs itself.
+  const { text: problem, remedy } = own.damage;
+  const isStuck = !['repairing', 'damaged'].includes(decided.reason.kind) && remedy !== undefined;
+  const text = `${decided.reason.text} (the damage: ${problem}${isStuck ? `; ${remedy}` : ''})`;
   return { ...decided, reason: { ...decided.reason, text } };
 }
 
@@ -280,7 +283,8 @@ function withoutQuorum(round: ProbeRound, members: KnownMembers | null): Reason 
     return reason('damaged', [], `${text}, and the others have no leader yet`);
   }
   if (silent.length > 0) return noReply(round, silent);
-  const remedy = 'nothing is replaced; repair the files by hand, or restore a backup';
+  const remedy =
+    'nothing is replaced; apply the remedy for the damage on each, and the longest history of all voters then leads';
   const lost = `${namesOf(lacking)} lost data, too`;
   return reason('no-intact-copy', lacking, `${text}, and ${lost}; ${remedy}`);
 }

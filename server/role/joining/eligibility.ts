@@ -244,9 +244,8 @@ function recoveryOf(round: ProbeRound, members: KnownMembers): Eligibility {
   const leaders = reaching(voters, floor).flatMap(({ id }) => (witnesses.has(id) ? [] : id));
   if (leaders.length === 0) {
     const ids = reaching(all, floor).map(({ id }) => id);
-    const text = ids.every((id) => witnesses.has(id))
-      ? `only the witness, ${namesOf(ids)}, knows of the last writes; restore the lost files, or run okapi recover`
-      : `the voters have lost their data, and the latest copy is on ${namesOf(ids)}, without a vote; run okapi recover there, or restore a backup`;
+    if (ids.every((id) => witnesses.has(id))) return wait(onlyWitnessed(ids));
+    const text = `the voters have lost their data, and the latest copy is on ${namesOf(ids)}, without a vote; run okapi recover there, or restore a backup`;
     return waitFor('no-intact-copy', ids, text);
   }
   const stands = leaders.includes(own.id) && !intact.some(({ id }) => leaders.includes(id));
@@ -272,13 +271,18 @@ function lossAmong(voters: readonly PeerReport[], longest: Position): Reason | n
 
 /** Returns why a damaged server finds no leader whose quorum does without it. */
 function withoutQuorum(round: ProbeRound, members: KnownMembers | null): Reason {
-  const { own, others, declared } = round;
+  const { own, others, declared, witnesses } = round;
   const unrelated = others.filter((it) => areUnrelated(own, it));
   if (unrelated.length > 0) return foreignData(own, unrelated);
   const voters = members === null ? declared : votersOf(members);
   const silent = silentOf(round, voters);
   const lacking = others.flatMap((it) => (voters.includes(it.id) && !isIntact(it) ? it.id : []));
   const text = 'this server has no vote until it has caught up';
+  const intact = others.filter((it) => voters.includes(it.id) && isIntact(it));
+  // A witness elects no server that is behind it.
+  const ahead = reaching(intact, longestOf(intact)).map(({ id }) => id);
+  const isWitnessed = ahead.length > 0 && ahead.every((id) => witnesses.has(id));
+  if (isWitnessed && silent.length === 0) return onlyWitnessed(ahead);
   if (areQuorum(others.filter(isIntact), members) || silent.length + lacking.length === 0) {
     return reason('damaged', [], `${text}, and the others have no leader yet`);
   }
@@ -287,6 +291,11 @@ function withoutQuorum(round: ProbeRound, members: KnownMembers | null): Reason 
     'nothing is replaced; apply the remedy for the damage on each, and the longest history of all voters then leads';
   const lost = `${namesOf(lacking)} lost data, too`;
   return reason('no-intact-copy', lacking, `${text}, and ${lost}; ${remedy}`);
+}
+
+function onlyWitnessed(ids: readonly ServerId[]): Reason {
+  const text = `of the intact voters, only the witness, ${namesOf(ids)}, knows the last epoch or write; repair the damaged files by hand, or run okapi recover`;
+  return reason('no-intact-copy', ids, text);
 }
 
 function catchingUp({ damage }: PeerReport, leaders: readonly ServerId[]): Reason {

@@ -58,6 +58,15 @@ test('a damaged static member gives its data to servers that have formed an empt
   deepEqual(it.kind === 'catch up' && [it.leaders, it.stands], [[1], true]);
 });
 
+test('a damaged member says so if only a witness is as far as it was', () => {
+  for (const needsQuorum of [true, false]) {
+    const own = looking(1, 3, { ...data(0), damage: { needsQuorum, committed: null, text: '' } });
+    const round = probeRound(3, own, looking(2, 3), looking(3, 3, data(11)));
+    const { reason } = eligibilityOf({ ...round, witnesses: new Set([toServerId(3)]) });
+    deepEqual([reason.kind, reason.servers], ['no-intact-copy', [3]]);
+  }
+});
+
 test('a leader continues beside a member that lags, or has yet to notice it', () => {
   equal(decided(serving(1, 3), serving(2, 3, BY_TWO), looking(3, 3)), 'vote');
   equal(decided(serving(1, 3), looking(2, 1, { members: membersOf(1, '100000001') })), 'vote');

@@ -38,6 +38,8 @@ export class DamagedMembers {
   readonly #site: Site;
   readonly #cases = new Map<SimMember, Case>();
   readonly #counts = new Map<SimMember, number>();
+  /** Members that can still have a damaged log or snapshot, which their start has not needed. */
+  readonly #latent = new Set<SimMember>();
   /** When each member last had a running server. */
   readonly #ranAtMs = new Map<SimMember, number>();
 
@@ -69,12 +71,15 @@ export class DamagedMembers {
     const files = new Map(paths.map((it) => [it, disk.contentOf(it)!]));
     const atMs = this.#site.world.nowMs;
     this.#cases.set(member, { ...damage, atMs, files, hasLeader: false, hasCaughtUp: false });
+    if (damage.loads && isData(damage.path ?? '')) this.#latent.add(member);
     this.#counts.set(member, this.countOf(member) + 1);
   }
 
   /** Observes a server that is about to start. */
   watch(member: SimMember, peer: QuorumPeer): void {
     const site = this.#site;
+    // A history that is set aside with such a file cannot be restored.
+    if (this.#latent.has(member)) site.checkers.replaced.ignore(peer.history);
     const { damage } = peer.member!.repair;
     if (this.countOf(member) === 0 && damage !== null) {
       site.world.fail(new Violation('NoFalseAlarm', `${member.name} reports: ${damage.text}`));

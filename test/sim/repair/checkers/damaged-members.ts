@@ -20,6 +20,8 @@ type Case = {
   hasLeader: boolean;
   /** Whether it has stored the history of a leader. */
   hasCaughtUp: boolean;
+  /** The server that has served, and has recorded the repair. */
+  repairedBy?: QuorumPeer;
 };
 
 /**
@@ -47,7 +49,7 @@ export class DamagedMembers {
     this.#site = site;
   }
 
-  /** The members that have not served, and recorded their repair, since their last damage. */
+  /** The members that have not served, and stored that they are whole, since their damage. */
   get all(): readonly SimMember[] {
     return [...this.#cases.keys()];
   }
@@ -106,16 +108,21 @@ export class DamagedMembers {
     });
     wrap(peer.member!, 'serve', (_args, original) => {
       original();
-      // After a stop before this, the member takes itself for damaged again.
       void peer.member!.repair.settled().then(() => {
-        if (member.peer !== peer || !this.#cases.delete(member)) return;
-        site.check(() => this.#onReturned(member, known));
+        known.repairedBy = peer;
       });
     });
   }
 
   onTurn(member: SimMember): void {
-    if (member.peer !== null) this.#ranAtMs.set(member, this.#site.world.nowMs);
+    const { peer } = member;
+    if (peer === null) return;
+    this.#ranAtMs.set(member, this.#site.world.nowMs);
+    const known = this.#cases.get(member);
+    // After a stop before both are on disk, the member has no vote again.
+    if (known?.repairedBy !== peer || !peer.member!.membership.isStored) return;
+    this.#cases.delete(member);
+    this.#site.check(() => this.#onReturned(member, known));
   }
 
   /** @throws Violation of DamagedFilesStay */

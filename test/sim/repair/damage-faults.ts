@@ -1,7 +1,7 @@
 import type { Random } from '../../support/random.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Loss } from './checkers/loss.ts';
-import { drawDamage } from './damage.ts';
+import { dirsOf, drawDamage, filesIn, kindOfFile } from './damage.ts';
 import type { Site } from './site.ts';
 
 /** One more would stop the member. */
@@ -30,7 +30,9 @@ export class DamageFaults {
     const random = this.#random;
     const { damaged, voters, ensemble, leader, world } = this.#site;
     const member = random.pick([...ensemble.members, leader ?? voters[0]!]);
-    const struck = voters.filter((it) => it === member || damaged.all.includes(it));
+    const struck = voters.filter(
+      (it) => it === member || damaged.all.includes(it) || mayForgetMembers(it),
+    );
     // A member that is down may be within the replacement of its history.
     const isEligible = this.#site.serves(member) && 2 * struck.length < voters.length;
     if (!isEligible || damaged.countOf(member) >= MAX_DAMAGE_COUNT) return;
@@ -70,4 +72,11 @@ export class DamageFaults {
       world.in(random.below(300), () => member.start());
     });
   }
+}
+
+/** A declared member that restarts before its first log takes an empty dataLogDir for a new one. */
+function mayForgetMembers({ config, disk, peer }: SimMember): boolean {
+  if (!config.ensemble?.declared || config.dataLogDir === config.dataDir) return false;
+  const hasLog = filesIn(disk, dirsOf(config)).some((it) => kindOfFile(it) === 'log');
+  return !hasLog || peer?.member?.membership.isKnown !== true;
 }

@@ -29,6 +29,8 @@ export type Loss =
 /** What can be read from a volume. Null stands for what is missing or invalid. */
 export type Content = {
   readonly lastZxid: Zxid | null;
+  /** Whether a log or snapshot has the header of a later format. */
+  readonly mayBeIntact: boolean;
   readonly metadata: ReplicaMetadata;
   readonly members: string | null;
 };
@@ -41,17 +43,22 @@ export async function contentOf({ disk, checkpoints }: Volume, config: Config): 
   const { digestEnabled, extendedTypesEnabled, emulate353TtlNodes } = config;
   const tree = { digestEnabled, extendedTypesEnabled, emulate353TtlNodes };
   const ports = { disk, clock: new SimClock(), log: QUIET, gzip: SIM_GZIP };
+  let mayBeIntact = false;
   const lastZxid = await loadDatabase(
     { directories, tree, trustEmptySnapshot: false, upTo: null },
     { ...ports, progress: SILENT_PROGRESS, checkpoints: checkpoints.storeAt(checkpoints.path) },
   ).then(
     ({ database }) => database.lastProcessedZxid,
-    (error) => (error instanceof RecoveryError ? null : Promise.reject(error)),
+    (error) => {
+      if (!(error instanceof RecoveryError)) throw error;
+      mayBeIntact = /^5a4b(4c47|534e)000000(?!0[0-2])/.test(headerOf(disk, error.file));
+      return null;
+    },
   );
   const text = disk.contentOf(membersFileOf(config.dataDir))?.toString();
   const isValid = text !== undefined && typeof parseStoredMembers(text) !== 'string';
   const metadata = await readMetadata(directories.snapDir, disk);
-  return { lastZxid, metadata, members: isValid ? text.trim() : null };
+  return { lastZxid, mayBeIntact, metadata, members: isValid ? text.trim() : null };
 }
 
 /**
@@ -65,6 +72,7 @@ export function lossOf(
   const { lastZxid, metadata } = after;
   const [accepted, current] = [valueIn(metadata.acceptedEpoch), valueIn(metadata.currentEpoch)];
   const files = [metadata.acceptedEpoch, metadata.currentEpoch, metadata.witness];
+  if (after.mayBeIntact) return 'undetectable';
   if (lastZxid === null || files.some(({ kind }) => kind === 'invalid')) return 'unreadable';
   if (accepted !== null && accepted < Math.max(current ?? 0, lastZxid.hi)) return 'unreadable';
   const record = valueIn(metadata.committed);
@@ -76,11 +84,17 @@ export function lossOf(
     return 'incomplete';
   }
   const isEmpty = equalInt64(lastZxid, INT64_ZERO) && accepted === null && current === null;
-  if (isEmpty && !config.dbAutocreate) return 'incomplete';
+  // Its disk may be unmounted, so a static member cannot tell how far its history reached.
+  if (isEmpty && !config.dbAutocreate)
+    return config.ensemble?.declared ? 'incomplete' : 'unreadable';
   const ids = valueIn(metadata.epochIds);
   // The ids and the epochs have no checksum.
   const hasOtherIds = ids !== null && ids !== '' && ids !== valueIn(before.metadata.epochIds);
   return hasOtherIds || promisesOf(before) !== promisesOf(after) ? 'undetectable' : 'harmless';
+}
+
+function headerOf(disk: Volume['disk'], path: string): string {
+  return disk.contentOf(path)?.toString('hex', 0, 8) ?? '';
 }
 
 export function valueIn<T>(stored: Stored<T>): T | null {

@@ -205,7 +205,13 @@ export class HistoryLog {
       end,
       snapshotBytes,
       maxBytes,
-    }: { readonly end: Zxid | null; readonly snapshotBytes: number; readonly maxBytes: number },
+      bases,
+    }: {
+      readonly end: Zxid | null;
+      readonly bases: readonly Zxid[];
+      readonly snapshotBytes: number;
+      readonly maxBytes: number;
+    },
   ): Promise<LoggedNeighbours | null> {
     const factor = this.#options.config.ensemble?.snapshotSizeFactor ?? null;
     if (factor === null) return null;
@@ -215,7 +221,7 @@ export class HistoryLog {
     const limitBytes = Math.min(configuredBytes, maxBytes);
     const last = end ?? this.#lastZxid;
     const { logs, snapshots } = await this.#files();
-    const zxids = snapshots.map((snapshot) => snapshot.zxid);
+    const zxids = [...snapshots.map((snapshot) => snapshot.zxid), ...bases];
     return findLogged(zxid, { logs, snapshots: zxids, last, limitBytes }, this.#ports.disk);
   }
 

@@ -513,13 +513,15 @@ export class History {
   /**
    * Searches the log for a zxid. Null if the transactions after it are larger than a snapshot, if
    * the log must not be used (`snapshotSizeFactor`), or if they are too large for the memory.
+   *
+   * @param bases the last txns of epochs, which show whether a log that ended an epoch is lost
    */
-  findLogged(zxid: Zxid): Promise<LoggedNeighbours | null> {
+  findLogged(zxid: Zxid, bases: readonly Zxid[] = []): Promise<LoggedNeighbours | null> {
     const snapshotBytes = expectedSnapshotBytes(this.database);
     // A learner keeps a whole DIFF in memory beside its tree, whereas a snapshot takes the place of
     // the tree. Its memory is unknown, so that of this server counts.
     const maxBytes = bufferLimit(this.#ports.memory, Infinity);
-    return this.#log.find(zxid, { end: this.live.window.minZxid, snapshotBytes, maxBytes });
+    return this.#log.find(zxid, { end: this.live.window.minZxid, snapshotBytes, maxBytes, bases });
   }
 
   /** Returns transactions of the log, in order; see `readLogged`. */

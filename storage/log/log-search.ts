@@ -33,7 +33,7 @@ export function logsFrom(logs: readonly ZxidFile[], zxid: Int64): readonly ZxidF
 export type LogSearch = {
   /** The log files, in ascending order. */
   readonly logs: readonly ZxidFile[];
-  /** The zxids of the snapshots in the data directory. */
+  /** Zxids that the history is known to contain: those of its snapshots and epoch bases. */
   readonly snapshots: readonly Int64[];
   /**
    * The last zxid to read. It must be durable. Later transactions are not read, because they may
@@ -72,9 +72,10 @@ export async function findLogged(
       bytes += txn.length;
       if (bytes > limitBytes) return null;
     }
-    if (compareInt64(id, last) >= 0) break;
+    if (compareInt64(id, last) >= 0) return found;
   }
-  return found;
+  // The end of the log is lost, and only a snapshot has it.
+  return found.next === null ? found : null;
 }
 
 /**

@@ -12,6 +12,7 @@ import { MAX_PACKET_DATA_BYTES } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { expectedSnapshotBytes } from '../../../storage/snapshot/snapshot-file.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
+import type { Epochs } from '../../history/epochs.ts';
 import type { History } from '../../history/history.ts';
 import type { ProgressWatch } from '../../history/progress-watch.ts';
 import type { MemoryGuard } from '../../memory/memory-guard.ts';
@@ -30,6 +31,7 @@ const MAX_SNAPSHOT_BYTES = 256 << 20;
 export type LearnerConnectionsParts = {
   readonly host: LearnerHost;
   readonly history: Pick<History, 'database' | 'findLogged' | 'readLogged'>;
+  readonly epochs: Pick<Epochs, 'ids'>;
   readonly progress: Pick<ProgressWatch, 'unlessStalled'>;
   readonly clock: Clock;
   readonly log: Log;
@@ -156,10 +158,11 @@ export class LearnerConnections {
    * cannot be read, the zxid counts as not found.
    */
   examineLog(learner: LearnerHandler, zxid: Zxid): void {
-    const { host, history, progress, log } = this.#parts;
+    const { host, history, epochs, progress, log } = this.#parts;
+    const bases = [...(epochs.ids.bases?.values() ?? [])].filter(({ lo }) => lo !== 0);
     // A snapshot needs no disk, and the quorum may need this learner in place of this server.
     progress
-      .unlessStalled(() => history.findLogged(zxid))
+      .unlessStalled(() => history.findLogged(zxid, bases))
       .then(
         (logged) => host.onLogExamined(learner, logged),
         (error: Error) => {

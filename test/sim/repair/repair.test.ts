@@ -36,6 +36,10 @@ test(`damaged members return by themselves, and nothing is lost (${SEEDS} seeds)
   deepEqual([...missing], []);
 });
 
+test('a leader whose last txn is only in a snapshot sends no DIFF without it', async () => {
+  ok((await new RepairRun({ seed: 670_882_809 }).run())['returned: harmless']);
+});
+
 test('the same seed produces the same events', async () => {
   const tell = async (): Promise<readonly string[]> => {
     const run = new RepairRun({ seed: 1, narrativeLines: 100_000 });

@@ -85,6 +85,10 @@ test('findLogged returns null when more than the limit follows the zxid', async 
   assert.deepEqual(await find(zxid(6), { last: zxid(8), limitBytes: 2 * bytes }), found);
 });
 
+test('findLogged returns null when the log ends before the history', async () => {
+  assert.equal(await find(zxid(6), { last: zxid(4, 2) }), null);
+});
+
 type GapCase = {
   readonly what: string;
   readonly txns: readonly Int64[];

@@ -56,6 +56,7 @@ class Scene implements LearnerHost, QuorumLink {
     };
     this.connections = new LearnerConnections({
       host: this,
+      epochs: { ids: new Map() },
       progress: { unlessStalled: (work) => work() },
       history,
       clock,

@@ -1,4 +1,4 @@
-import { NO_EPOCH_IDS, parseEpochIds } from '../../election/history-origin.ts';
+import { type EpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/history-origin.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { EpochFileError, startEpochs } from '../../storage/metadata/epoch-files.ts';
@@ -99,17 +99,24 @@ export function salvaged(inspection: Inspection): ReplicaMetadata {
   ];
   const isPlausible = stored !== null && stored <= (accepted ?? stored);
   const known = Math.max(isPlausible ? stored : logged, validValue(metadata.committed)?.epoch ?? 0);
-  // By its epoch, an old snapshot would win against the whole log of a server that was down.
-  const base = ids.bases?.get(known);
-  const reaches = base !== undefined && compareInt64(found.zxid, base) >= 0;
   const isCompared = found.error === null && writes === 'log';
-  const current = isCompared && !reaches ? Math.min(known, logged) : known;
+  const current = isCompared ? epochReached(known, found.zxid, ids) : known;
   return {
     ...metadata,
     acceptedEpoch: { kind: 'valid', value: Math.max(accepted ?? 0, known, logged, ...ids.keys()) },
     currentEpoch: { kind: 'valid', value: current },
     ...(metadata.witness.kind === 'invalid' && { witness: { kind: 'absent' } }),
   };
+}
+
+/**
+ * Returns the epoch with which a history that may have lost its end takes part in elections. By the
+ * recorded one, an old snapshot would win against the whole log of a server that was down.
+ */
+export function epochReached(recorded: number, lastZxid: Zxid, { bases }: EpochIds): number {
+  const base = bases?.get(recorded);
+  if (base !== undefined && compareInt64(lastZxid, base) >= 0) return recorded;
+  return Math.min(recorded, Math.max(0, epochOf(lastZxid)));
 }
 
 export function validValue<Value>(stored: Stored<Value>): Value | null {

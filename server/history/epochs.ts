@@ -35,7 +35,7 @@ export type OpenedEpochs = StartEpochs & {
   readonly standalone?: number | undefined;
   /** The last write that is known to be committed; see `CommitMark`. */
   readonly committed?: Zxid | null;
-  /** Whether the epochs are salvaged from damaged files, which may have other content. */
+  /** Whether the epochs are derived from other files, so that `acceptedEpoch` must be written. */
   readonly isSalvaged?: boolean;
 };
 

@@ -43,7 +43,8 @@ export async function openEpochs(
 ): Promise<OpenedEpochs> {
   const directories = dataDirectories(config);
   const { snapDir } = directories;
-  const { start, resumed, write } = planEpochs(salvaged ?? (await readMetadata(snapDir, disk)), {
+  const metadata = salvaged ?? (await readMetadata(snapDir, disk));
+  const { start, resumed, write } = planEpochs(metadata, {
     directories,
     isStandalone: config.ensemble === null,
     nowMs: clock.wallMs(),
@@ -55,7 +56,9 @@ export async function openEpochs(
   if (resumed !== undefined) {
     await requireSpace(snapDir, writeEpoch(snapDir, 'currentEpoch', resumed, disk));
   }
-  if (write === undefined) return salvaged === null ? start : { ...start, isSalvaged: true };
+  const isMissing = metadata.acceptedEpoch.kind === 'absent' && start.accepted > 0;
+  const isSalvaged = salvaged !== null || (isMissing && config.ensemble !== null);
+  if (write === undefined) return isSalvaged ? { ...start, isSalvaged } : start;
   const place = { snapDir, disk, random, database };
   if (write.kind === 'skip epochs') return requireSpace(snapDir, beginAlone(write.epochs, place));
   try {

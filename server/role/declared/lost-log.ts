@@ -1,3 +1,4 @@
+import { readEpochIds } from '../../../backup/restore/new-history.ts';
 import type { Config } from '../../../config/config-type.ts';
 import { formatStoredMembers, membersFileOf } from '../../../config/stored-members.ts';
 import { RECOVERY_EPOCH_STEP } from '../../../election/history-origin.ts';
@@ -8,6 +9,7 @@ import { newestZxidIn } from '../../../storage/files/newest-data.ts';
 import { writeEpoch } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../../storage/ports.ts';
+import { epochReached } from '../../history/damage.ts';
 
 /**
  * Makes a server forget its members if the volume of its log is empty. Stored members say that a
@@ -30,8 +32,7 @@ export async function checkedForLostLog(
   if (current % RECOVERY_EPOCH_STEP === 0 && current === ensemble.quorum.version.hi) return config;
   const stored = { committed: null, proposed: null, firstAddresses: [] };
   await replaceFile(disk, membersFileOf(dataDir), Buffer.from(formatStoredMembers(stored)));
-  // By its epoch, an old snapshot would win against the whole log of a server that was down.
-  const epoch = Math.max(0, lastZxid.hi);
+  const epoch = epochReached(current, lastZxid, await readEpochIds(snapDir, disk));
   if (epoch < current) await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
   const declared = { ...ensemble.declared, knowsMembers: false };
   return { ...config, ensemble: { ...ensemble, declared, stored: ensemble.stored ?? stored } };

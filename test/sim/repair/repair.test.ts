@@ -40,6 +40,15 @@ test('a leader whose last txn is only in a snapshot sends no DIFF without it', a
   ok((await new RepairRun({ seed: 670_882_809 }).run())['returned: harmless']);
 });
 
+for (const [seed, after] of [
+  [1_320_241_747, 'two restarts without a log'],
+  [1_320_241_758, 'it has derived its epochs from the log'],
+] as const) {
+  test(`a member reports no damage after ${after}`, async () => {
+    ok((await new RepairRun({ seed }).run())['acknowledged']);
+  });
+}
+
 test('the same seed produces the same events', async () => {
   const tell = async (): Promise<readonly string[]> => {
     const run = new RepairRun({ seed: 1, narrativeLines: 100_000 });

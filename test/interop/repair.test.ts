@@ -4,7 +4,13 @@ import { rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { flipByte, newestFile, removeFiles, untilRecorded } from '../support/damage.ts';
+import {
+  flipByte,
+  newestFile,
+  removeFiles,
+  removeSnapshotsOfNewestLog,
+  untilRecorded,
+} from '../support/damage.ts';
 import { Ensemble, type EnsembleMember, epochsOf } from '../support/ensemble.ts';
 import { assertMembersAgree, COMPARABLE_CONFIG } from './ensemble/members-agree.ts';
 import { Writers } from './ensemble/writers.ts';
@@ -45,7 +51,9 @@ test('a damaged member rejoins from a leader of Apache ZooKeeper', {
       await writers.untilWritten(200);
       await writeMark(member);
       await member.end('SIGKILL');
-      damage(`${member.dataDir}/version-2`);
+      const folder = `${member.dataDir}/version-2`;
+      removeSnapshotsOfNewestLog(folder);
+      damage(folder);
       await writers.untilWritten(200);
       await ensemble.start(1);
       await member.untilLogged(/the data of this server is damaged.*repaired the data of this/s);

@@ -8,9 +8,12 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import { decodeCommitRecord } from '../../storage/metadata/commit-record.ts';
 import { until } from './until.ts';
 
+function zxidOf(file: string): number {
+  return Number.parseInt(path.basename(file).split('.')[1]!, 16);
+}
+
 /** Returns the paths of the logs or snapshots in a `version-2`, the oldest first. */
 export function dataFiles(folder: string, kind: 'log' | 'snapshot'): readonly string[] {
-  const zxidOf = (name: string): number => Number.parseInt(name.slice(kind.length + 1), 16);
   return readdirSync(folder)
     .filter((name) => name.startsWith(`${kind}.`))
     .sort((a, b) => zxidOf(a) - zxidOf(b))
@@ -19,6 +22,15 @@ export function dataFiles(folder: string, kind: 'log' | 'snapshot'): readonly st
 
 export function newestFile(folder: string, kind: 'log' | 'snapshot'): string {
   return dataFiles(folder, kind).at(-1) ?? assert.fail(`${folder} has no ${kind}`);
+}
+
+/**
+ * Leaves the newest log as the only copy of its txns. A server writes a snapshot for each new log
+ * in the background, so it depends on timing whether a killed one has that, and up to which txn.
+ */
+export function removeSnapshotsOfNewestLog(snapDir: string, logDir: string = snapDir): void {
+  const first = zxidOf(newestFile(logDir, 'log'));
+  for (const file of dataFiles(snapDir, 'snapshot')) if (zxidOf(file) >= first) rmSync(file);
 }
 
 /** Inverts the byte at an offset, or the first byte of a text. Returns the path. */

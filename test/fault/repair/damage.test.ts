@@ -1,9 +1,16 @@
 /** A member with damaged files returns without an operator while the other two serve. */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { cp, mkdir, readFile, rm } from 'node:fs/promises';
+import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { dataFiles, flipByte, newestFile, removeFiles } from '../../support/damage.ts';
+import {
+  dataFiles,
+  flipByte,
+  newestFile,
+  removeFiles,
+  removeSnapshotsOfNewestLog,
+} from '../../support/damage.ts';
 import { epochsOf } from '../../support/ensemble.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
@@ -50,6 +57,15 @@ const USUAL: readonly Case[] = [
   {
     name: 'a corrupt checkpoint and a corrupt snapshot',
     corrupt: ({ data }) => [zeroCheckpoint(data), flipSnapshot(data)],
+  },
+  {
+    name: 'a corrupt checkpoint and a corrupt snapshot, with an intact older one',
+    corrupt: ({ data, logs }) => {
+      const later = `${data}/snapshot${path.extname(newestFile(logs, 'log'))}`;
+      copyFileSync(newestFile(data, 'snapshot'), later);
+      return [zeroCheckpoint(data), flipSnapshot(data)];
+    },
+    isHarmless: true,
   },
   { name: 'an empty currentEpoch', lose: ({ data }) => truncateSync(`${data}/currentEpoch`) },
   {
@@ -106,18 +122,22 @@ const ALL: readonly Case[] = [
   ),
 ];
 
-/** Leaves server 1 with a snapshot, a later checkpoint, and a log after each of them. */
-async function prepare(scene: Scene, config: Readonly<Record<string, string>>): Promise<void> {
+/** Leaves server 1 with one snapshot, a later checkpoint, and a log after each of them. */
+async function prepare(scene: Scene, dataLogDir: string): Promise<void> {
   const { ensemble } = scene;
   await ensemble.startAll([2, 3]);
   // More than the leader keeps in memory, so that it sends a snapshot.
   await scene.write('first', 600);
-  const member = await ensemble.start(1, { config });
+  const member = await ensemble.start(1, { config: { dataLogDir } });
   await scene.write('second');
   await member.end('SIGTERM');
   await ensemble.start(1);
   await scene.write('third');
   await member.end('SIGKILL');
+  const [data, logs] = [scene.folderOf(1), `${dataLogDir}/version-2`];
+  removeSnapshotsOfNewestLog(data, logs);
+  const files = [...dataFiles(data, 'snapshot'), ...dataFiles(logs, 'log')];
+  assert.match(files.map((it) => path.basename(it)).join(' '), /^snapshot\S+ log\S+ log\S+$/);
   await scene.write('missed');
 }
 
@@ -126,7 +146,7 @@ async function tryEach(t: TestContext, cases: readonly Case[], logDir: string): 
   const member = scene.ensemble.member(1);
   const { dataDir } = member;
   await mkdir(dataDir + logDir, { recursive: true });
-  await prepare(scene, { dataLogDir: dataDir + logDir });
+  await prepare(scene, dataDir + logDir);
   const intact = makeFolder('intact');
   await cp(dataDir, intact, { recursive: true });
   const epochs = await epochsOf(scene.ensemble.member(3));

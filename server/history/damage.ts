@@ -3,7 +3,7 @@ import { compareInt64 } from '../../protocol/int64.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { EpochFileError, startEpochs } from '../../storage/metadata/epoch-files.ts';
 import type { ReplicaMetadata } from '../../storage/metadata/replica-metadata.ts';
-import type { Stored } from '../../storage/metadata/stored.ts';
+import { validValue } from '../../storage/metadata/stored.ts';
 import type { FoundData } from '../../storage/recovery/recovery.ts';
 
 /** What a member knows it has lost. It counts towards no quorum until it has caught up. */
@@ -117,8 +117,4 @@ export function epochReached(recorded: number, lastZxid: Zxid, { bases }: EpochI
   const base = bases?.get(recorded);
   if (base !== undefined && compareInt64(lastZxid, base) >= 0) return recorded;
   return Math.min(recorded, Math.max(0, epochOf(lastZxid)));
-}
-
-export function validValue<Value>(stored: Stored<Value>): Value | null {
-  return stored.kind === 'valid' ? stored.value : null;
 }

@@ -12,6 +12,11 @@ export function optional<Value>(value: Value | null): Stored<Value> {
   return value === null ? { kind: 'invalid', error: null } : { kind: 'valid', value };
 }
 
+/** Returns the value; null in any other state. */
+export function validValue<Value>(stored: Stored<Value>): Value | null {
+  return stored.kind === 'valid' ? stored.value : null;
+}
+
 /**
  * Returns the value; null if it is absent, or invalid without an error.
  *

@@ -2,6 +2,7 @@ import { isOneOfTwo } from '../../../election/oracle.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { namesOf } from '../../../server/role/joining/reason.ts';
 import { CommandError } from '../../command/exit.ts';
 import { comparePositions, type Survey } from './survivors.ts';
 
@@ -72,7 +73,7 @@ function checkIsNoQuorum(
   const isQuorum = (ids: readonly ServerId[]): boolean =>
     inForce.every(({ verifier }) => verifier.containsQuorum(new Set(ids)));
   const stopped = withData.filter((id) => !running.includes(id));
-  const advice = stopped.length > 0 ? `start ${serversText(stopped)}` : 'wait for the election';
+  const advice = stopped.length > 0 ? `start ${namesOf(stopped)}` : 'wait for the election';
   if (isQuorum(withData)) {
     throw new CommandError(
       `the ensemble needs no recovery: a quorum still has its data; ${advice}`,
@@ -80,16 +81,11 @@ function checkIsNoQuorum(
   }
   if (isQuorum([...withData, ...untold])) {
     throw new CommandError(
-      `the ensemble may need no recovery: the survivors are a quorum with the running ${serversText(untold)}; ${advice}; if no leader is elected, stop all servers and run the command again`,
+      `the ensemble may need no recovery: the survivors are a quorum with the running ${namesOf(untold)}; ${advice}; if no leader is elected, stop all servers and run the command again`,
     );
   }
 }
 
 function idsOf(servers: readonly { readonly id: ServerId | null }[]): readonly ServerId[] {
   return [...new Set(servers.flatMap(({ id }) => id ?? []))].sort((a, b) => a - b);
-}
-
-/** Returns `server 1` or `servers 1, 2`. */
-export function serversText(ids: readonly ServerId[]): string {
-  return ids.length === 1 ? `server ${ids[0]}` : `servers ${ids.join(', ')}`;
 }

@@ -12,6 +12,7 @@ import {
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
+import { namesOf } from '../../../server/role/joining/reason.ts';
 import { lagOf } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
@@ -24,7 +25,7 @@ import { dataDirectoriesOf } from '../../files/load-data.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { askMembers, type Question } from './ask-members.ts';
-import { type Loss, lossOf, serversText } from './loss.ts';
+import { type Loss, lossOf } from './loss.ts';
 import {
   CHANGEABLE,
   completeRecovery,
@@ -221,7 +222,7 @@ function textOf(
   ]);
   const heading = ['id', 'survivor', 'epoch', 'last txn', 'time', 'missing txns'];
   const when = newest.ms === null ? '' : ` of ${time.format(newest.ms)}`;
-  const servers = serversText(lost);
+  const servers = namesOf(lost);
   const why = hasLaterHistory
     ? 'a later history than theirs is known to have existed'
     : `${servers} could acknowledge writes without these survivors`;

@@ -8,10 +8,11 @@ import {
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { lossOf, salvaged, validValue } from '../../../server/history/damage.ts';
+import { lossOf, salvaged } from '../../../server/history/damage.ts';
 import { configIn } from '../../../server/role/membership.ts';
 import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import { loggedFacts } from '../../files/backup/restore-point.ts';

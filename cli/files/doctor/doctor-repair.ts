@@ -1,5 +1,6 @@
 import { Repair } from '../../../server/history/repair.ts';
 import { readMetadata } from '../../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import type { FoundData } from '../../../storage/recovery/recovery.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
@@ -24,7 +25,7 @@ export async function examineRepair(
   const { config } = source;
   if (!config?.ensemble) return false;
   const { repairs } = await readMetadata(dataDirectoriesOf(source).snapDir, disk, ['repairs']);
-  const pending = repairs.kind === 'valid' ? repairs.value.pending : null;
+  const pending = validValue(repairs)?.pending ?? null;
   const clock = { wallMs: () => time.nowMs() };
   const repair = new Repair(config, { disk, clock, log });
   try {

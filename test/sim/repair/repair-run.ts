@@ -1,4 +1,5 @@
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import { Random } from '../../support/random.ts';
 import {
   type EnsembleCounts,
@@ -7,7 +8,7 @@ import {
 } from '../ensemble/ensemble-run.ts';
 import { Faults } from '../ensemble/faults.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
-import { contentOf, valueIn } from './checkers/loss.ts';
+import { contentOf } from './checkers/loss.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { DamageFaults, DETECTABLE } from './damage-faults.ts';
 import { drawRepairProfile, type RepairProfile } from './repair-profile.ts';
@@ -136,7 +137,7 @@ export class RepairRun {
     const histories = [];
     for (const member of members.filter((it) => !it.isWitness)) {
       const { lastZxid, metadata } = await contentOf(member, member.config);
-      const epoch = valueIn(metadata.currentEpoch) ?? 0;
+      const epoch = validValue(metadata.currentEpoch) ?? 0;
       histories.push({ member, epoch, zxid: lastZxid ?? INT64_ZERO });
     }
     return histories.sort((a, b) => b.epoch - a.epoch || compareInt64(b.zxid, a.zxid))[0]!.member;

@@ -1,5 +1,6 @@
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
@@ -10,7 +11,7 @@ import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { World } from '../ensemble/world.ts';
 import { DamagedMembers } from './checkers/damaged-members.ts';
-import { contentOf, type Loss, lossOf, valueIn } from './checkers/loss.ts';
+import { contentOf, type Loss, lossOf } from './checkers/loss.ts';
 import { describeReason } from './checkers/reasons.ts';
 import { type Damage, damagedCopy, subjectOf } from './damage.ts';
 import { type Layout, USUAL_LAYOUT, withLayout } from './repair-profile.ts';
@@ -165,11 +166,11 @@ export class Site {
     const witness = this.voters.find((it) => it.isWitness);
     if (witness === undefined || witness === member) return false;
     const { metadata } = await contentOf(witness, witness.config);
-    const acknowledged = valueIn(metadata.witness) ?? { epoch: 0, zxid: INT64_ZERO };
+    const acknowledged = validValue(metadata.witness) ?? { epoch: 0, zxid: INT64_ZERO };
     for (const other of this.voters) {
       if (other === member || other === witness || this.damaged.all.includes(other)) continue;
       const content = await contentOf(other, other.config);
-      const epoch = valueIn(content.metadata.currentEpoch) ?? 0;
+      const epoch = validValue(content.metadata.currentEpoch) ?? 0;
       const zxid = content.lastZxid ?? INT64_ZERO;
       if (comparePositions({ epoch, zxid }, acknowledged) >= 0) return false;
     }

@@ -7,7 +7,7 @@ import {
   type ReplicaMetadata,
   readMetadata,
 } from '../../../../storage/metadata/replica-metadata.ts';
-import type { Stored } from '../../../../storage/metadata/stored.ts';
+import { validValue } from '../../../../storage/metadata/stored.ts';
 import { SILENT_PROGRESS } from '../../../../storage/ports.ts';
 import { loadDatabase } from '../../../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../../../storage/recovery-error.ts';
@@ -70,12 +70,15 @@ export function lossOf(
   config: Config,
 ): Loss {
   const { lastZxid, metadata } = after;
-  const [accepted, current] = [valueIn(metadata.acceptedEpoch), valueIn(metadata.currentEpoch)];
+  const [accepted, current] = [
+    validValue(metadata.acceptedEpoch),
+    validValue(metadata.currentEpoch),
+  ];
   const files = [metadata.acceptedEpoch, metadata.currentEpoch, metadata.witness];
   if (after.mayBeIntact) return 'undetectable';
   if (lastZxid === null || files.some(({ kind }) => kind === 'invalid')) return 'unreadable';
   if (accepted !== null && accepted < Math.max(current ?? 0, lastZxid.hi)) return 'unreadable';
-  const record = valueIn(metadata.committed);
+  const record = validValue(metadata.committed);
   if (record !== null) {
     if (compareInt64(lastZxid, record.zxid) < 0) return 'incomplete';
     if (accepted === null || current === null || current < record.epoch) return 'incomplete';
@@ -87,9 +90,9 @@ export function lossOf(
   // Its disk may be unmounted, so a static member cannot tell how far its history reached.
   if (isEmpty && !config.dbAutocreate)
     return config.ensemble?.declared ? 'incomplete' : 'unreadable';
-  const ids = valueIn(metadata.epochIds);
+  const ids = validValue(metadata.epochIds);
   // The ids and the epochs have no checksum.
-  const hasOtherIds = ids !== null && ids !== '' && ids !== valueIn(before.metadata.epochIds);
+  const hasOtherIds = ids !== null && ids !== '' && ids !== validValue(before.metadata.epochIds);
   return hasOtherIds || promisesOf(before) !== promisesOf(after) ? 'undetectable' : 'harmless';
 }
 
@@ -97,12 +100,8 @@ function headerOf(disk: Volume['disk'], path: string): string {
   return disk.contentOf(path)?.toString('hex', 0, 8) ?? '';
 }
 
-export function valueIn<T>(stored: Stored<T>): T | null {
-  return stored.kind === 'valid' ? stored.value : null;
-}
-
 function promisesOf({ lastZxid, metadata, members }: Content): string {
   const { acceptedEpoch, currentEpoch, witness } = metadata;
-  const values = [valueIn(acceptedEpoch), valueIn(currentEpoch), valueIn(witness)];
+  const values = [validValue(acceptedEpoch), validValue(currentEpoch), validValue(witness)];
   return JSON.stringify([lastZxid, members, ...values]);
 }

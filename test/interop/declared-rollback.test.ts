@@ -1,11 +1,14 @@
-/** An ensemble with `declaredSize` is rolled back to Apache ZooKeeper, and upgraded again. */
+/** An ensemble with `declaredSize` is rolled to Apache ZooKeeper or an earlier release, and back. */
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';
 import { parseMemberReport } from '../../survey/member-report.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { removeFiles } from '../support/damage.ts';
+import { buildRelease } from '../support/earlier-release.ts';
 import { Ensemble, type StartOptions } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { SteadyWriter } from '../support/steady-clients.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -69,3 +72,32 @@ for (const firstSize of [3, 1]) {
     });
   }
 }
+
+test('static members roll to 0.4.0 with declaredSize and back, and one is repaired meanwhile', async (t) => {
+  const earlierMain = `${await buildRelease('2ff87794', makeFolder('release'))}/cli/main.js`;
+  const plans = { 1: OKAPI, 2: OKAPI, 3: OKAPI };
+  const ensemble = await Ensemble.make(plans, { config: COMPARABLE_CONFIG });
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const writer = await SteadyWriter.begin(ensemble.connectString, '/orders');
+  t.after(() => writer.client.close());
+  const restart = async (sid: number, main: string, damage?: typeof removeFiles) => {
+    const member = ensemble.member(sid);
+    await member.end('SIGTERM');
+    damage?.(`${member.dataDir}/version-2`);
+    await writer.untilWritten(10);
+    member.main = main;
+    return ensemble.start(sid, { config: { declaredSize: '3' } });
+  };
+
+  for (const sid of SIDS) await restart(sid, earlierMain);
+  await untilAllVote(ensemble);
+  await restart(1, OKAPI_MAIN);
+  const repaired = await restart(1, OKAPI_MAIN, removeFiles);
+  await repaired.untilLogged(/the data of this server is damaged.*repaired the data of this/s);
+  await restart(1, earlierMain);
+  for (const sid of SIDS) await restart(sid, OKAPI_MAIN);
+  await untilAllVote(ensemble);
+  await writer.stop();
+  await assertMembersAgree(ensemble);
+});

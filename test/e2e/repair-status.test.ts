@@ -62,7 +62,12 @@ test('a static member shows why it waits for its repair, and then the repair', a
   const file = `${two.dataDir}/version-2/currentEpoch`;
   await writeFile(file, '\x1b[31m\0');
   await Promise.all([1, 2].map((id) => ensemble.start(id, { ready: 'answering' })));
-  const waiting = await shown(two.address, ensemble.connectString, 'reason', /no-reply/);
+  const waiting = await shown(
+    two.address,
+    ensemble.connectString,
+    'reason',
+    /no reply from server 3/,
+  );
   assert.match(waiting.row.waitsFor, /server 3.*the damage: .*version-2.currentEpoch: expected/);
   assert.match(waiting.all.stdout, /Server 2 waits: .*server 3.*currentEpoch: expected.*\)\./);
   assert(!waiting.all.stdout.includes('\x1b') && !waiting.all.stdout.includes('stalled'));

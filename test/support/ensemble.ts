@@ -172,9 +172,15 @@ export class EnsembleMember {
     let text = '';
     await until(
       async () => {
-        const reply = await fetch(`http://${this.address}/readyz`);
-        text = await reply.text();
-        return reply.status === status && what.test(text);
+        try {
+          const reply = await fetch(`http://${this.address}/readyz`);
+          text = await reply.text();
+          return reply.status === status && what.test(text);
+        } catch (error) {
+          // A server closes its connections when it has loaded its data.
+          text = String(error);
+          return false;
+        }
       },
       () => `/readyz of server ${this.sid} is not ${status} with ${what}: ${text}`,
     );

@@ -14,7 +14,7 @@ import {
 import { epochsOf } from '../../support/ensemble.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
-import { assertKept, DAMAGED, REPAIRED, repairMetrics, Scene } from './scene.ts';
+import { assertKept, DAMAGED, repairMetrics, Scene, untilRepaired } from './scene.ts';
 
 /** The `version-2` of `dataDir` and of `dataLogDir`. */
 type Folders = { readonly data: string; readonly logs: string };
@@ -163,7 +163,7 @@ async function tryEach(t: TestContext, cases: readonly Case[], logDir: string): 
       await scene.ensemble.start(1);
       await scene.assertServed([member]);
       assert.equal(DAMAGED.test(member.server.log()), !isHarmless, member.server.log());
-      if (!isHarmless) await member.untilLogged(REPAIRED);
+      if (!isHarmless) await untilRepaired(member);
       assert.deepEqual(await repairMetrics(member), { pending: 0, recent: isHarmless ? 0 : 1 });
       for (const [index, file] of files.entries()) await assertKept(file, damaged[index]!);
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { flipByte, newestFile } from '../../support/damage.ts';
-import { filesIn, REPAIRED, repairMetrics, Scene } from './scene.ts';
+import { filesIn, repairMetrics, Scene, untilRepaired } from './scene.ts';
 
 const WAITS_FOR_3 = /no reply from server 3, which may have the latest data/;
 
@@ -49,7 +49,7 @@ test('a member with a lost log forms no quorum with a lagging one, also after a 
   await assertWaitsFor3(scene, damage);
 
   await assertAllReturn(scene);
-  await two.untilLogged(REPAIRED);
+  await untilRepaired(two);
   assert.deepEqual(await repairMetrics(two), { pending: 0, recent: 1 });
 });
 

@@ -4,7 +4,7 @@ import { cp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { flipByte, newestFile } from '../../support/damage.ts';
 import { startOkapi } from '../../support/okapi-server.ts';
-import { filesIn, REPAIRED, repairMetrics, Scene } from './scene.ts';
+import { filesIn, repairMetrics, Scene, untilRepaired } from './scene.ts';
 
 /** Checks that a start of server 1 fails with a message, and changes no file. */
 async function assertRefused(
@@ -59,7 +59,7 @@ test('the fourth damage within a day stops a member, until its record is removed
   };
   const assertRepaired = async (recent: number): Promise<void> => {
     await scene.ensemble.start(1);
-    await one.untilLogged(REPAIRED);
+    await untilRepaired(one);
     assert.deepEqual(await repairMetrics(one), { pending: 0, recent });
   };
 

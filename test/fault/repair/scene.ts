@@ -4,13 +4,16 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { connect } from '../../../client/io/connect.ts';
+import { decodeRepairRecord } from '../../../storage/metadata/repair-record.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import { untilRecorded } from '../../support/damage.ts';
 import { Ensemble, type EnsembleMember } from '../../support/ensemble.ts';
 import { fingerprintOf } from '../../support/fingerprint.ts';
+import { until } from '../../support/until.ts';
 
 export const DAMAGED: RegExp =
   /the data of this server is damaged: it has no vote until it has caught up/;
-export const REPAIRED: RegExp = /repaired the data of this server; check its disk/;
+const REPAIRED: RegExp = /repaired the data of this server; check its disk/;
 
 const BATCH = 20;
 
@@ -70,6 +73,16 @@ export class Scene {
       assert.deepEqual(names.toSorted(), [...this.written, 'zookeeper'].sort(), `server ${sid}`);
     }
   }
+}
+
+/** Resolves when a member has logged its repair, and then recorded it for its next start. */
+export async function untilRepaired(member: EnsembleMember): Promise<void> {
+  await member.untilLogged(REPAIRED);
+  const file = `${member.dataDir}/version-2/repairs`;
+  await until(
+    async () => validValue(decodeRepairRecord(await readFile(file), file))?.pending === null,
+    `${file} has no pending repair`,
+  );
 }
 
 /** Returns `okapi_repair_pending` and `okapi_recent_repairs`. */

@@ -36,6 +36,24 @@ describe('three members', { skip }, () => {
   const readiness = async (sid: number): Promise<number> =>
     (await fetch(`http://${servers.ensemble.member(sid).address}/readyz`)).status;
 
+  test('a card shows the reason of a member that waits, and a recent repair', async (t) => {
+    const page = await openPage(t, servers.url('#/data', 1));
+    await page.route('**/v1/ensemble', async (route) => {
+      const json = await (await route.fetch()).json();
+      const [, two, three] = json.members;
+      two.repairs = [{ atMs: json.wallMs - 7_200_000, problem: 'the logs are missing' }];
+      Object.assign(three, { state: 'missing', reason: { kind: 'fenced', text: 'move /data' } });
+      await route.fulfill({ json });
+    });
+    await page.goto(servers.url('#/ensemble', 1));
+    await card(page, 2).getByText('Repaired its data 2 h ago').waitFor();
+    await card(page, 2).getByText('The damage: the logs are missing.').waitFor();
+    await card(page, 3).getByText('Reason: move /data.').waitFor();
+    await card(page, 3).getByText('not serving', { exact: true }).waitFor();
+    await assertAccessible(page);
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+  });
+
   test('an operator finds a flooding client, drains a member, and changes the leader', async (t) => {
     const page = await open(t);
     const dialog = page.getByRole('dialog');

@@ -95,7 +95,6 @@ async function recoverPeer(
     },
     { ...ports, inspect },
   );
-  repair.onLoaded(recovery.lastZxid);
   checkDamagedMembers(config, repair.damage === null ? configIn(recovery.database.tree) : null);
   const checked =
     salvaged === null ? await checkedForLostLog(config, recovery.lastZxid, ports.disk) : config;
@@ -105,6 +104,7 @@ async function recoverPeer(
   const witness = isWitness(config)
     ? await openWitness({ config, tree, recovery, epochs, salvaged }, { ...ports, onFatal })
     : null;
+  repair.onLoaded(recovery.lastZxid, witness?.position.current ?? null);
   const start = {
     database: witness?.database ?? recovery.database,
     checkpoint: witness === null ? recovery.checkpoint : null,

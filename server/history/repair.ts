@@ -18,6 +18,7 @@ import { storedValue } from '../../storage/metadata/stored.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { FoundData } from '../../storage/recovery/recovery.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
+import type { HistoryPosition } from '../admin/server-status.ts';
 import type { Clock } from '../ports.ts';
 import {
   type Damage,
@@ -142,12 +143,17 @@ export class Repair {
     return salvaged(inspection);
   }
 
-  /** With `db.autocreate=false`, an empty directory is a lost one. Nothing needs to record that. */
-  onLoaded(lastZxid: Zxid): void {
+  /**
+   * With `db.autocreate=false`, an empty directory is a lost one. Nothing needs to record that.
+   *
+   * @param witness the position of a witness, which is all its data; null for other members
+   */
+  onLoaded(lastZxid: Zxid, witness: HistoryPosition | null): void {
     if (this.#config.ensemble?.declared || !equalInt64(lastZxid, INT64_MINUS_ONE)) return;
-    if (isWitness(this.#config)) return;
+    if (witness !== null && (witness.epoch > 0 || !equalInt64(witness.zxid, lastZxid))) return;
     const text = `there is no data, and db.autocreate is false; for a new ensemble, create the file ${this.#config.dataLogDir}/initialize, and restart this server`;
-    this.#damage = { needsQuorum: true, committed: null, text };
+    // A disk that is not mounted may have the only copy of a write, but not that of a witness.
+    this.#damage = { needsQuorum: witness === null, committed: null, text };
   }
 
   /** Called when the member has the history of an established leader, with these ids, on disk. */

@@ -40,6 +40,10 @@ test('a leader whose last txn is only in a snapshot sends no DIFF without it', a
   ok((await new RepairRun({ seed: 670_882_809 }).run())['returned: harmless']);
 });
 
+test('an emptied witness does not keep the data servers from electing the longest history', async () => {
+  ok((await new RepairRun({ seed: 1_576_988_862 }).run())['majorities that catch up']);
+});
+
 for (const [seed, after] of [
   [1_320_241_747, 'two restarts without a log'],
   [1_320_241_758, 'it has derived its epochs from the log'],

@@ -1,8 +1,10 @@
 /** The checkers of `Site` judge each step, so a scenario that converges has lost nothing. */
-import { equal, ok, rejects } from 'node:assert/strict';
+import { equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import type { SimMember } from '../ensemble/sim-member.ts';
 import { checkReasons } from './checkers/reasons.ts';
+import { dirsOf } from './damage.ts';
 import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
 
 const STOPS = usualOrFull<readonly ('crash' | 'kill')[]>(['crash'], ['crash', 'kill']);
@@ -23,6 +25,36 @@ for (const kind of ['static', 'declared'] as const) {
     });
   }
 }
+
+test('with db.autocreate=false, an emptied witness waits for the last writes, and says so', async () => {
+  const site = await started({ layout: { kind: 'with a witness', refusesEmpty: true } });
+  const [lagging, intact, witness] = site.voters as [SimMember, SimMember, SimMember];
+  lagging.stop('kill');
+  await site.write();
+  intact.stop('kill');
+  witness.stop('kill');
+  equal(
+    await site.damage(witness, { kind: 'emptied', dirs: dirsOf(witness.config) }),
+    'incomplete',
+  );
+  lagging.start();
+  for (const how of ['kill', 'crash'] as const) {
+    witness.start();
+    await checkReasons(site);
+    equal(site.leader?.name, undefined);
+    match(site.describe(), /zk3 .*no reply from server 2.*db\.autocreate is false/);
+    witness.stop(how);
+  }
+  site.ensemble.start();
+  await site.converge();
+
+  // It has its vote back, also after a restart.
+  await site.until('the record', () => site.damaged.all.length === 0);
+  intact.stop('kill');
+  witness.stop('kill');
+  witness.start();
+  await site.write();
+});
 
 for (const loss of ['unreadable', 'incomplete'] as const) {
   test(`the repair of a member that is ${loss} survives a stop at each disk operation`, async () => {

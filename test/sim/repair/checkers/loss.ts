@@ -1,4 +1,5 @@
 import type { Config } from '../../../../config/config-type.ts';
+import { isWitness } from '../../../../config/read-witnesses.ts';
 import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
@@ -87,9 +88,10 @@ export function lossOf(
     return 'incomplete';
   }
   const isEmpty = equalInt64(lastZxid, INT64_ZERO) && accepted === null && current === null;
-  // Its disk may be unmounted, so a static member cannot tell how far its history reached.
-  if (isEmpty && !config.dbAutocreate)
-    return config.ensemble?.declared ? 'incomplete' : 'unreadable';
+  if (isEmpty && !config.dbAutocreate) {
+    // The disk of a static member may be unmounted, and have the only copy of the last writes.
+    return config.ensemble?.declared || isWitness(config) ? 'incomplete' : 'unreadable';
+  }
   const ids = validValue(metadata.epochIds);
   // The ids and the epochs have no checksum.
   const hasOtherIds = ids !== null && ids !== '' && ids !== validValue(before.metadata.epochIds);

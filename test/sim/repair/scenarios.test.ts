@@ -5,6 +5,7 @@ import { usualOrFull } from '../../support/full-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { dirsOf } from './damage.ts';
+import { Site } from './site.ts';
 import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
 
 const STOPS = usualOrFull<readonly ('crash' | 'kill')[]>(['crash'], ['crash', 'kill']);
@@ -53,6 +54,24 @@ test('with db.autocreate=false, an emptied witness waits for the last writes, an
   intact.stop('kill');
   witness.stop('kill');
   witness.start();
+  await site.write();
+});
+
+test('a new witness that has started without the file initialize votes once it has it', async () => {
+  const site = new Site({ layout: { kind: 'with a witness', refusesEmpty: true } });
+  const [first, , witness] = site.voters as [SimMember, SimMember, SimMember];
+  // It cannot know that its empty directory has lost nothing.
+  site.damaged.onDamaged(witness, { loss: 'harmless', loads: true, path: null });
+  witness.start();
+  await site.until('the advice', () => site.describe().includes('/initialize'));
+  witness.stop('kill');
+  for (const member of [first, witness]) {
+    const { disk, config } = member;
+    await disk.run(disk.makeDirectory(config.dataLogDir));
+    disk.putFile(`${config.dataLogDir}/initialize`, Buffer.alloc(0));
+    member.start();
+  }
+  site.writer.start();
   await site.write();
 });
 

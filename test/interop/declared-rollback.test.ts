@@ -1,4 +1,4 @@
-/** An ensemble with `declaredSize` is rolled to Apache ZooKeeper or an earlier release, and back. */
+/** Rolls an ensemble with `declaredSize` to Apache ZooKeeper or an earlier release, and back. */
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';

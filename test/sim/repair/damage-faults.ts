@@ -1,7 +1,8 @@
 import type { Random } from '../../support/random.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Loss } from './checkers/loss.ts';
-import { dirsOf, drawDamage, filesIn, kindOfFile } from './damage.ts';
+import { drawDamage } from './damage.ts';
+import { hasForgottenMembers, mayForgetMembers } from './empty-log.ts';
 import type { Site } from './site.ts';
 
 /** One more would stop the member. */
@@ -42,6 +43,17 @@ export class DamageFaults {
     world.in(random.below(1000), () => member.start());
   }
 
+  /**
+   * Whether members that take their empty dataLogDir for a lost one have left the intact voters
+   * without a quorum, beside one that is unreadable. docs/guarantees.md states that limit.
+   */
+  get hasReachedLimit(): boolean {
+    const { damaged, voters } = this.#site;
+    const lacking = voters.filter((it) => damaged.lossOf(it) !== null || hasForgottenMembers(it));
+    const isUnreadable = voters.some((it) => damaged.lossOf(it) === 'unreadable');
+    return isUnreadable && 2 * lacking.length > voters.length;
+  }
+
   async stop(member: SimMember): Promise<void> {
     const how = this.#random.pick(['kill', 'kill', 'crash', 'orderly'] as const);
     if (how === 'orderly') {
@@ -72,11 +84,4 @@ export class DamageFaults {
       world.in(random.below(300), () => member.start());
     });
   }
-}
-
-/** A declared member that restarts before its first log takes an empty dataLogDir for a new one. */
-function mayForgetMembers({ config, disk, peer }: SimMember): boolean {
-  if (!config.ensemble?.declared || config.dataLogDir === config.dataDir) return false;
-  const hasLog = filesIn(disk, dirsOf(config)).some((it) => kindOfFile(it) === 'log');
-  return !hasLog || peer?.member?.membership.isKnown !== true;
 }

@@ -44,7 +44,7 @@ export class RepairRun {
   async run(): Promise<EnsembleCounts> {
     const { site } = this;
     const { world } = site;
-    const { layout, ending } = this.profile;
+    const { layout } = this.profile;
     const onRejection = (reason: unknown): void => world.fail(reason);
     process.on('unhandledRejection', onRejection);
     try {
@@ -52,9 +52,7 @@ export class RepairRun {
       world.count(layout.kind);
       await site.start();
       await this.#runFaults();
-      await site.converge();
-      if (ending === 'outage') await this.#runOutage();
-      if (ending === 'damaged majority') await this.#damageMajority();
+      await this.#runEnding();
     } catch (error) {
       throw new EnsembleRunFailure(this.#seed, error, world.narrative.lines, 'repair');
     } finally {
@@ -85,6 +83,27 @@ export class RepairRun {
     // The pending ends of faults restart servers, and some traps spring.
     await world.run(2000);
     site.removeTraps();
+  }
+
+  async #runEnding(): Promise<void> {
+    const { site } = this;
+    const { ending } = this.profile;
+    const isOver = (): boolean => site.ensemble.members.every(site.serves);
+    await site.until('that all serve', () => isOver() || this.#damages.hasReachedLimit);
+    if (!isOver()) {
+      site.world.count('empty logs that cost the quorum');
+      return this.#checkWaiting();
+    }
+    await site.converge();
+    if (ending === 'outage') await this.#runOutage();
+    if (ending === 'damaged majority') await this.#damageMajority();
+  }
+
+  /** Members that cannot return say why, and keep their files. */
+  async #checkWaiting(): Promise<void> {
+    const { site } = this;
+    await checkReasons(site);
+    for (const member of site.voters) site.damaged.checkFiles(member);
   }
 
   /**
@@ -128,9 +147,7 @@ export class RepairRun {
     const isStuck = isMajority && voters.some((it) => damaged.lossOf(it) === 'unreadable');
     if (isMajority) world.count(isStuck ? 'majorities that wait' : 'majorities that catch up');
     this.#start(voters);
-    if (!isStuck) return site.converge();
-    await checkReasons(site);
-    for (const member of voters) damaged.checkFiles(member);
+    return isStuck ? this.#checkWaiting() : site.converge();
   }
 
   async #longestOf(members: readonly SimMember[]): Promise<SimMember> {

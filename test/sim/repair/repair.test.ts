@@ -44,6 +44,10 @@ test('an emptied witness does not keep the data servers from electing the longes
   ok((await new RepairRun({ seed: 1_576_988_862 }).run())['majorities that catch up']);
 });
 
+test('a declared member without a log waits beside an unreadable one, and discards nothing', async () => {
+  ok((await new RepairRun({ seed: 1_742_703_631 }).run())['empty logs that cost the quorum']);
+});
+
 for (const [seed, after] of [
   [1_320_241_747, 'two restarts without a log'],
   [1_320_241_758, 'it has derived its epochs from the log'],

@@ -93,6 +93,8 @@ export type EpochAck = {
   readonly knowsProfiles: boolean;
   /** Whether it knows the packet PROGRESS. */
   readonly knowsProgress: boolean;
+  /** Whether clients with pending requests may wait on it, whose outcome its history must show. */
+  readonly retainsClients: boolean;
   /** What it has of the requests of ClickHouse Keeper, as of its last leader. */
   readonly keeper: KeeperSupport;
   readonly longMultis: KeeperSupport;
@@ -106,6 +108,7 @@ const IS_WITNESS = 8;
 const STORES_HISTORY = 16;
 const KNOWS_PROFILES = 32;
 const KNOWS_PROGRESS = 256;
+const RETAINS_CLIENTS = 2048;
 /** These two bits are the same in the abilities of a learner and of a leader. */
 const HAS_KEEPER_REQUESTS = 512;
 const ANNOUNCES_KEEPER_FLAGS = 1024;
@@ -145,6 +148,7 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.isWitness ? IS_WITNESS : 0) |
     (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
     (ack.knowsProgress ? KNOWS_PROGRESS : 0) |
+    (ack.retainsClients ? RETAINS_CLIENTS : 0) |
     (ack.storesHistory ? STORES_HISTORY : 0) |
     keeperBitsOf(ack);
   if (abilities === 0) return encodeInt(ack.currentEpoch);
@@ -164,23 +168,39 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
     storesHistory: (abilities & STORES_HISTORY) !== 0,
     knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
     knowsProgress: (abilities & KNOWS_PROGRESS) !== 0,
+    retainsClients: (abilities & RETAINS_CLIENTS) !== 0,
     ...keeperAbilitiesOf(abilities),
   };
 }
 
-/** Which requests that Apache ZooKeeper lacks a learner may forward. */
-export type LeaderAbilities = KeeperAbilities & { readonly canRaise: boolean };
+/** What a leader supports beyond Apache ZooKeeper's requests and promises. */
+export type LeaderAbilities = KeeperAbilities & {
+  readonly canRaise: boolean;
+  /**
+   * Whether it commits a fence for each session that is resumed, and settles the earlier requests
+   * of a learner with `retainsClients` before UPTODATE.
+   */
+  readonly fencesSessions: boolean;
+};
 
 const CAN_RAISE = 1;
+const FENCES_SESSIONS = 2;
 
 /** UPTODATE, ABILITIES: `data = abilities:int?`. Apache's servers neither send nor read it. */
-export function encodeLeaderAbilities({ canRaise, ...keeper }: LeaderAbilities): Buffer {
-  return encodeInt((canRaise ? CAN_RAISE : 0) | keeperBitsOf(keeper));
+export function encodeLeaderAbilities(abilities: LeaderAbilities): Buffer {
+  const { canRaise, fencesSessions } = abilities;
+  return encodeInt(
+    (canRaise ? CAN_RAISE : 0) | (fencesSessions ? FENCES_SESSIONS : 0) | keeperBitsOf(abilities),
+  );
 }
 
 export function decodeLeaderAbilities(data: Buffer | null): LeaderAbilities {
   const abilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
-  return { canRaise: (abilities & CAN_RAISE) !== 0, ...keeperAbilitiesOf(abilities) };
+  return {
+    canRaise: (abilities & CAN_RAISE) !== 0,
+    fencesSessions: (abilities & FENCES_SESSIONS) !== 0,
+    ...keeperAbilitiesOf(abilities),
+  };
 }
 
 /** An observer that is connected to a follower, and so unknown to the leader. */

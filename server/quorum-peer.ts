@@ -244,7 +244,7 @@ export class QuorumPeer {
       openFileLimit: system.maxFileDescriptorCount(),
     });
     this.#clients = this.#clientPort.clients;
-    this.history.live.subscribe(({ header }) => this.#clients.onTxnOf(header.clientId));
+    this.history.live.subscribe(this.#clients);
     this.#shared = {
       config,
       access: this.#access,

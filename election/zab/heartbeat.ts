@@ -36,6 +36,7 @@ export class Heartbeat {
   /** Time of the last step. Each PING counts as sent then, which is never too late. */
   #stepAtMs: number;
   #confirmedMs: number;
+  #unconfirmedSteps = 0;
   /** Silence limit for the next PINGs, encoded. Null if `syncLimit` applies. */
   #silenceLimit: Buffer | null = null;
   /** Limits that followers may act on: those since the last PINGs that a quorum has answered. */
@@ -69,6 +70,11 @@ export class Heartbeat {
     return this.#confirmedMs;
   }
 
+  /** Time since the last confirmation in ms, without pauses of this process. */
+  get silentMs(): number {
+    return this.#unconfirmedSteps * this.#stepMs;
+  }
+
   /** Called when the leader is established, and its learners are active. */
   onEstablished(): void {
     this.#delays = new RecentMax();
@@ -81,6 +87,7 @@ export class Heartbeat {
     this.deadlineMs = nowMs + this.#stepMs;
     this.#stepAtMs = nowMs;
     this.#steps++;
+    this.#unconfirmedSteps++;
     if (this.#steps % this.#stepsOfHalfTick === 0) this.#onHalfTick();
     this.#checkSilence();
     this.#announce(nowMs);
@@ -118,7 +125,9 @@ export class Heartbeat {
     if (sentMs <= this.#confirmedMs) return;
     const hasAnswered = ({ answeredPing }: LearnerHandler): boolean =>
       answeredPing.sentMs >= sentMs;
-    if (this.#parts.learners.isQuorum(hasAnswered)) this.#confirmedMs = sentMs;
+    if (!this.#parts.learners.isQuorum(hasAnswered)) return;
+    this.#confirmedMs = sentMs;
+    this.#unconfirmedSteps = 0;
   }
 
   get #stepMs(): number {

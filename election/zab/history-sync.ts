@@ -7,7 +7,7 @@ import type { ServerId } from '../server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
-import { LOOK_INTO_THE_LOG, planSync, type SyncPlan } from './sync-plan.ts';
+import { LOOK_INTO_THE_LOG, planSync, type SyncFacts, type SyncPlan } from './sync-plan.ts';
 
 /** State of the leader that synchronization needs. */
 export interface SyncSource {
@@ -15,6 +15,7 @@ export interface SyncSource {
   readonly lastCommittedZxid: Zxid;
   readonly lastProcessedZxid: Zxid;
   readonly epochStart: Zxid;
+  readonly bases?: SyncFacts['bases'];
   /** The encoded NEWLEADER. */
   readonly newLeader: Buffer;
   /**
@@ -84,6 +85,7 @@ export class HistorySync {
       lastCommittedZxid: source.lastCommittedZxid,
       lastProcessedZxid: source.lastProcessedZxid,
       epochStart: source.epochStart,
+      bases: source.bases,
       window: this.#window,
       logged,
       forceSnapshotSync: this.#options.forceSnapshotSync,

@@ -167,6 +167,7 @@ export interface LeaderEffects<P extends LeaderProposal> {
    * `designatedLeader` is another server, that server leads next, and `ended` follows.
    */
   activate(proposal: P, designatedLeader: ServerId): void;
+  /** A request whose preparation has not begun when its learner is closed must be dropped. */
   onRequest(learner: LearnerHandler, request: LearnerRequest, ids: readonly Id[]): void;
   /**
    * Checks whether a session is alive. The driver replies with the learner's `revalidated`, and
@@ -186,6 +187,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
   abilities(): LeaderAbilities;
   /** Reports that a learner has the history, and serves clients from now on. */
   onActive(learner: LearnerHandler, joined: 'at the start' | 'later'): void;
+  /** Calls `run` when the requests whose preparation has begun are proposed. */
+  whenProposed(run: () => void): void;
   /** Returns whether all requests that this server has received have results. */
   isIdle(): boolean;
   /**

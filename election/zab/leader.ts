@@ -1,6 +1,7 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { Fifo } from '../../lib/fifo.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
@@ -56,6 +57,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   readonly #pendingSyncs: PendingSyncs<LearnerHandler | (() => void)>;
   readonly #start: LeaderStart;
   readonly #quorum: QuorumInForce;
+  /** Synchronized learners that get UPTODATE after the commit of `zxid`. */
+  readonly #returning = new Fifo<{ readonly learner: LearnerHandler; readonly zxid: Zxid }>();
   #hasEnded = false;
   #lastCommitted: Zxid;
   #lastProposed: Zxid;
@@ -215,6 +218,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   confirmedMs(nowMs: number): number {
     const isEnough = this.isEstablished && !this.isLeaving && this.#learners.isQuorum(() => false);
     return isEnough ? nowMs : this.#heartbeat.confirmedMs;
+  }
+
+  /** As in Heartbeat. */
+  get silentMs(): number {
+    return this.#heartbeat.silentMs;
   }
 
   /** Whether a quorum, including this server, has the leader's history. */
@@ -392,6 +400,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#learners.commit(proposal, designated);
     this.#effects.committed(proposal);
     this.#pendingSyncs.onCommitted(zxid);
+    while (this.#returning.first && compareInt64(this.#returning.first.zxid, zxid) <= 0) {
+      this.#activate(this.#returning.shift()!.learner);
+    }
     if (change === null) return;
     this.#sync.resume();
     this.#witnesses.update();
@@ -480,8 +491,21 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#sync.onSynchronized(learner);
     if (!this.isEstablished) {
       this.#start.onSynchronized(learner);
-      return;
+    } else if (!learner.retainsClients) {
+      this.#activate(learner);
+    } else {
+      // It submits again what its history lacks at UPTODATE, so nothing that it has forwarded on an
+      // earlier connection may be committed later.
+      this.#witnesses.update();
+      this.#effects.whenProposed(() => {
+        if (this.outstandingCount === 0) this.#activate(learner);
+        else this.#returning.push({ learner, zxid: this.#lastProposed });
+      });
     }
+  }
+
+  #activate(learner: LearnerHandler): void {
+    if (learner.state !== 'synchronized') return;
     learner.activate(this.#effects.abilities());
     this.#witnesses.update();
     this.#effects.onActive(learner, 'later');
@@ -568,6 +592,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       },
       get epochStart() {
         return firstZxidOf(leader.epoch);
+      },
+      get bases() {
+        return leader.#options.epochIds.bases;
       },
       get newLeader() {
         const { configText } = leader.#options;

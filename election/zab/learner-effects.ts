@@ -24,6 +24,8 @@ export type LearnerOptions = {
   readonly isLogging: boolean;
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
   readonly servesObservers?: boolean;
+  /** As in EpochAck. Absent if not. */
+  readonly retainsClients?: boolean;
   /** As in EpochAck. Default `NO_KEEPER`. */
   readonly keeper?: KeeperAbilities | undefined;
   /** Version of the last seen quorum configuration. */

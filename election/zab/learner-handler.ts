@@ -126,6 +126,7 @@ export class LearnerHandler {
   #storesHistory = false;
   #knowsProfiles = false;
   #knowsProgress = false;
+  #retainsClients = false;
   #keeper: KeeperAbilities | null = null;
   /** The observers that this follower serves, as it has last reported them. */
   relayed: readonly RelayedObserver[] = [];
@@ -182,6 +183,11 @@ export class LearnerHandler {
   /** See `EpochAck`. */
   get knowsHandOver(): boolean {
     return this.#knowsHandOver;
+  }
+
+  /** See `EpochAck`. */
+  get retainsClients(): boolean {
+    return this.#retainsClients;
   }
 
   /** Whether the learner has acknowledged all proposals that it was sent. */
@@ -507,6 +513,7 @@ export class LearnerHandler {
     this.#storesHistory = ack.storesHistory;
     this.#knowsProfiles = ack.knowsProfiles;
     this.#knowsProgress = ack.knowsProgress;
+    this.#retainsClients = ack.retainsClients;
     this.#keeper = { keeper: ack.keeper, longMultis: ack.longMultis };
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);

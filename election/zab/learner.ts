@@ -174,6 +174,11 @@ export class Learner {
     return this.#hasLeftSilentLeader;
   }
 
+  /** As in LeaderSilence. */
+  get silentMs(): number {
+    return this.#silence.silentMs;
+  }
+
   /** Zxid of the last transaction in the history, which may not be on disk yet. */
   get lastZxid(): Zxid {
     return this.#history.lastZxid;
@@ -416,6 +421,7 @@ export class Learner {
       knowsHandOver: true,
       knowsProfiles: true,
       knowsProgress: true,
+      retainsClients: this.#options.retainsClients === true,
       ...(this.#options.keeper ?? NO_KEEPER),
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,

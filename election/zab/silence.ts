@@ -72,6 +72,11 @@ export class LeaderSilence {
     return Math.ceil(this.#limitMs / STEPS_OF_LIMIT);
   }
 
+  /** Length of the present silence in ms, without pauses of this process. */
+  get silentMs(): number {
+    return this.#stepCount * this.stepMs;
+  }
+
   /** Records that something was received from the leader. */
   end(): void {
     if (this.#stepCount === 0) return;

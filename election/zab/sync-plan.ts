@@ -25,6 +25,8 @@ export type SyncFacts = {
   readonly lastProcessedZxid: Zxid;
   /** Start of the leader's epoch, which may not be established yet. */
   readonly epochStart: Zxid;
+  /** The last zxid before each epoch of the leader's history, as far as it is known. */
+  readonly bases?: ReadonlyMap<number, Zxid> | undefined;
   /** The last committed transactions. Empty after the leader's server has started. */
   readonly window: CommittedLog;
   /**
@@ -103,7 +105,9 @@ function replay(
   if (previous === null || next === null) return snap(facts);
   // The learner's epoch may have started after another transaction than `previous`.
   const epoch = epochOf(learnerZxid);
-  if (epochOf(previous) !== epoch && epochOf(next) !== epoch) return snap(facts);
+  const base = facts.bases?.get(epoch);
+  const isBase = base !== undefined && equalInt64(base, previous);
+  if (!isBase && epochOf(previous) !== epoch && epochOf(next) !== epoch) return snap(facts);
   return truncateTo(previous, facts, { replays: true, fromLog });
 }
 

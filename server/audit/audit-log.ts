@@ -45,6 +45,8 @@ export class AuditLog implements RequestObserver {
   readonly #parts: AuditLogParts;
   /** Writes that this server has forwarded for clients that have disconnected, by their cxid. */
   readonly #abandoned = new Map<number, Audited>();
+  /** Lines that wait until a leader has committed their transactions; null if none need to. */
+  #tentative: AuditEvent[] | null = null;
 
   constructor(parts: AuditLogParts) {
     this.#parts = parts;
@@ -80,6 +82,16 @@ export class AuditLog implements RequestObserver {
     if (this.#abandoned.size <= MAX_ABANDONED) return;
     const [oldest] = this.#abandoned.keys();
     if (oldest !== undefined) this.#abandoned.delete(oldest);
+  }
+
+  onTentative(): void {
+    this.#tentative = [];
+  }
+
+  onDecided(outcome: 'committed' | 'unknown'): void {
+    const events = this.#tentative ?? [];
+    this.#tentative = null;
+    if (outcome === 'committed') for (const event of events) this.#output(event);
   }
 
   /** Writes the line of a request, or a line for each operation of a successful multi. */
@@ -157,7 +169,8 @@ export class AuditLog implements RequestObserver {
   }
 
   #output(event: AuditEvent): void {
-    if (!this.#isExcluded(event)) this.#parts.output.write(event);
+    if (this.#tentative !== null) this.#tentative.push(event);
+    else if (!this.#isExcluded(event)) this.#parts.output.write(event);
   }
 
   #isExcluded({ operation, result, znode, version }: AuditEvent): boolean {

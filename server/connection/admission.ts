@@ -149,6 +149,11 @@ export class Admission {
     return true;
   }
 
+  /** Takes over the reservations of a client of the previous service. */
+  adopt(connection: ClientConnection): void {
+    this.#largeBytes += connection.largeBytes;
+  }
+
   /** Releases the bytes that `reserve` has reserved for a request of this size. */
   release(connection: Requester, requestBytes: number): void {
     if (!this.#isLarge(requestBytes)) return;

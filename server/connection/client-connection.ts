@@ -83,8 +83,8 @@ export interface ConnectionHost {
   /** Whether sessions can be opened. If not, the server replies only to four-letter words. */
   readonly serving: boolean;
   /**
-   * Whether watch events wait for the next leader, which may not have the changes behind them.
-   * Connections that are closed until then discard them.
+   * Whether replies and watch events wait for the next leader, which may not have the changes
+   * behind them. Connections that are closed until then discard them.
    */
   readonly defersEvents: boolean;
   /** Whether a client may ask for xids of eight bytes. */
@@ -558,6 +558,8 @@ export class ClientConnection
       return;
     }
     this.endReason = null;
+    // The reply to its closeSession would be discarded.
+    if (this.hasClosedSession && this.#context.host.defersEvents) return;
     this.closeAfterReplies();
   }
 

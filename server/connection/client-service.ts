@@ -1,5 +1,4 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
 import type { Config } from '../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
@@ -14,6 +13,8 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { Database } from '../../storage/database.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
+import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import {
   FEATURE_FLAGS_WORD,
   fourLetterWordOfCode,
@@ -43,6 +44,7 @@ import { MAX_BUDGET_BYTES, MemoryBudget } from './memory-budget.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
+import { NOT_RETAINED, RetainedClients, type Retention } from './retained-clients.ts';
 import type { Service } from './service.ts';
 import { SERVICE_TRANSITIONS, type ServiceState } from './service-state.ts';
 import type { SessionEnd, SessionLog } from './session-log.ts';
@@ -73,12 +75,7 @@ export type ClientServiceParts = {
   } | null;
 };
 
-/**
- * Time for which clients wait for the next service in a hand-over, in ms. A new leader that is
- * ready takes a few percent of it. Afterwards, the clients can find another server that serves.
- */
-const HAND_OVER_LIMIT_MS = 1000;
-/** Longest time for which they wait in an election, in ms. It takes about a fifth of that. */
+/** Longest wait of a handshake for an election, in ms. That takes about a fifth of this time. */
 const ELECTION_LIMIT_MS = 500;
 /**
  * The same time as a part of the shortest session timeout. A client divides its timeout among the
@@ -89,6 +86,8 @@ const ELECTION_LIMIT_PART = 1 / 8;
 /** Reasons for a pause that end with a service. The admission of the next service decides anew. */
 const OF_SERVICE =
   PauseReason.DEFERRED | PauseReason.OUTSTANDING | PauseReason.THROTTLED | PauseReason.WINDOW;
+
+const STOPPED_SERVING = 'this server has stopped serving';
 
 const NO_PIPELINE = { uncommittedBytes: 0, awaitedBytes: 0 };
 
@@ -132,7 +131,7 @@ export class ClientService implements ConnectionHost {
     this.budget = new MemoryBudget({
       limitBytes: bufferLimit(parts.memory, MAX_BUDGET_BYTES),
       maxOutputBytes: 2 * bufferLimit(parts.memory, parts.memory ? Infinity : MAX_BUDGET_BYTES),
-      pipeline: () => this.current?.pipeline ?? NO_PIPELINE,
+      pipeline: () => this.#state.service?.pipeline ?? NO_PIPELINE,
       clock,
     });
     this.output = new TurnOutput({
@@ -209,6 +208,12 @@ export class ClientService implements ConnectionHost {
     return kind === 'awaiting' || kind === 'retaining';
   }
 
+  /** Whether clients without a session wait for it. */
+  get defersHandshakes(): boolean {
+    const state = this.#state;
+    return state.kind === 'retaining' ? state.retained.defersHandshakes : this.defersEvents;
+  }
+
   get acceptsWideXids(): boolean {
     return this.keeper !== null;
   }
@@ -252,10 +257,12 @@ export class ClientService implements ConnectionHost {
     if (clients === 'with clients') {
       // The leases that the last service has obtained remain valid in the next one.
       this.#leases.check();
-      const stayed = [...this.#connections].filter(({ session }) => session !== null);
-      if (this.#state.service?.watches === service.watches) service.sessions.retain(stayed);
-      else for (const connection of stayed) connection.closeAfterReplies();
+      const state = this.#state;
+      const isContinued = state.kind === 'retaining' && state.service.watches === service.watches;
+      if (!isContinued) this.#close(({ session }) => session !== null, NOT_RETAINED.reload);
+      const resubmit = service.adopt(isContinued ? state.retained.confirm() : []);
       this.#enter({ kind: 'serving', service });
+      resubmit();
       this.#resume(OF_SERVICE);
       this.output.sendAll();
       this.#startReaders();
@@ -285,29 +292,26 @@ export class ClientService implements ConnectionHost {
     this.#startReaders();
   }
 
-  /**
-   * Stops the service, and retains its clients for the next one, if that starts soon. Clients with
-   * pending requests are disconnected, because it is unknown which of their writes will remain.
-   */
-  retainClients(reason: 'hand-over' | 'election'): void {
+  /** Stops the service, and retains its clients for the next one; see {@link RetainedClients}. */
+  retainClients(reason: 'hand-over' | 'election', retention: Retention): void {
     const { readers, clock, server } = this.#parts;
     readers?.stop();
     this.output.sendAll();
-    // A role that fails before it serves does not extend the wait.
-    if (!this.defersEvents) {
-      const limitMs = reason === 'election' ? this.#electionLimitMs : HAND_OVER_LIMIT_MS;
-      const limit = clock.setTimer(limitMs, () => {
-        this.#close((connection) => !connection.awaitsFirstRequest);
-        this.#enter(REFUSING);
+    const { kind, service } = this.#state;
+    if (kind === 'serving' || kind === 'deferring') {
+      const retained = new RetainedClients({
+        ...retention,
+        service,
+        connections: this.#connections,
+        clock,
+        briefMs: this.#electionLimitMs,
+        onEmpty: () => this.#enter(REFUSING),
       });
-      const { kind, service } = this.#state;
-      if (kind === 'serving' || kind === 'deferring')
-        this.#enter({ kind: 'retaining', service, limit });
-      else this.#enter({ kind: 'awaiting', service: null, limit });
-    }
-    for (const connection of [...this.#connections]) {
-      if (reason === 'election' && connection.deferHandshake()) continue;
-      if (!connection.queue.isEmpty || connection.awaitsSession) connection.closeAfterReplies();
+      this.#enter({ kind: 'retaining', service, retained });
+      retained.start();
+    } else if (!this.defersEvents) {
+      // A role that fails before it serves does not extend a wait.
+      this.#awaitService(STOPPED_SERVING);
     }
     if (reason === 'election') server?.onMode(null);
   }
@@ -315,20 +319,23 @@ export class ClientService implements ConnectionHost {
   /**
    * Stops the service, and disconnects its clients, whose sessions and watches continue on other
    * servers. Handshakes wait for the next service.
+   *
+   * @param reason for the log
    */
-  disconnectClients(): void {
-    const { clock, server } = this.#parts;
-    if (server?.isStopping() === true) {
-      this.#refuse();
-    } else {
-      this.#close((connection) => !connection.deferHandshake());
-      const limit = clock.setTimer(this.#electionLimitMs, () => {
-        this.#enter(REFUSING);
-        this.#resume(PauseReason.DEFERRED);
-      });
-      this.#enter({ kind: 'awaiting', service: null, limit });
-    }
+  disconnectClients(reason: string = STOPPED_SERVING): void {
+    const { server } = this.#parts;
+    if (server?.isStopping() === true) this.#refuse();
+    else this.#awaitService(reason);
     server?.onMode(null);
+  }
+
+  #awaitService(reason: string): void {
+    this.#close((connection) => !connection.deferHandshake(), reason);
+    const limit = this.#parts.clock.setTimer(this.#electionLimitMs, () => {
+      this.#enter(REFUSING);
+      this.#resume(PauseReason.DEFERRED);
+    });
+    this.#enter({ kind: 'awaiting', service: null, limit });
   }
 
   /** Stops permanently and closes every connection. */
@@ -347,23 +354,27 @@ export class ClientService implements ConnectionHost {
 
   /** Changes the state, and stops the timer and the service that the next state does not run. */
   #enter(next: ServiceState): void {
-    const { kind } = this.#state;
+    const state = this.#state;
     assert(
-      SERVICE_TRANSITIONS[kind].includes(next.kind),
-      `clients: ${next.kind} cannot follow ${kind}`,
+      SERVICE_TRANSITIONS[state.kind].includes(next.kind),
+      `clients: ${next.kind} cannot follow ${state.kind}`,
     );
-    if ('limit' in this.#state) this.#state.limit.cancel();
+    if (state.kind === 'awaiting') state.limit.cancel();
+    if (state.kind === 'retaining') state.retained.stop();
     const before = this.current;
     this.#state = next;
     if (before !== this.current) before?.stop();
   }
 
   /** Closes connections while the state still has their service, which must forget them. */
-  #close(mustClose: (connection: ClientConnection) => boolean): void {
+  #close(
+    mustClose: (connection: ClientConnection) => boolean,
+    reason: string = STOPPED_SERVING,
+  ): void {
     this.#parts.readers?.stop();
     for (const connection of [...this.#connections]) {
       if (!mustClose(connection)) continue;
-      connection.endReason = 'this server has stopped serving';
+      connection.endReason = reason;
       connection.closeAfterReplies();
     }
   }
@@ -381,13 +392,13 @@ export class ClientService implements ConnectionHost {
 
   // -- connections --------------------------------------------------------------------------------
 
-  /**
-   * Closes the retained connection of a session, if a transaction of the session arrives: the
-   * client has sent it through another server. An earlier request that waits here would follow it.
-   */
-  onTxnOf(sessionId: Int64): void {
-    const { kind, service } = this.#state;
-    if (kind === 'retaining') service.sessions.connectionOf(sessionId)?.closeForSession();
+  /** As in ApplyListener, like the next one. A running service learns of its own transactions. */
+  onApplying(txn: EncodedTxn): void {
+    if (this.#state.kind === 'retaining') this.#state.retained.onApplying(txn);
+  }
+
+  onApplied(txn: EncodedTxn, result: TxnResult): void {
+    if (this.#state.kind === 'retaining') this.#state.retained.onApplied(txn, result);
   }
 
   /** Returns the watches of the retained clients; null if there are none on `database`. */
@@ -495,7 +506,8 @@ export class ClientService implements ConnectionHost {
   }
 
   admit(connection: ClientConnection, frames: FrameReader): boolean {
-    if (this.#state.kind === 'deferring' || this.defersEvents) {
+    const isDeferred = connection.session === null ? this.defersHandshakes : this.defersEvents;
+    if (isDeferred || this.#state.kind === 'deferring') {
       connection.pauseFor(PauseReason.DEFERRED);
       return false;
     }

@@ -1,4 +1,5 @@
 import type { Timer } from '../../lib/clock.ts';
+import type { RetainedClients } from './retained-clients.ts';
 import type { Service } from './service.ts';
 
 /**
@@ -19,11 +20,11 @@ export type ServiceState =
   /** A hand-over is being prepared. Pending requests get replies, and new ones wait unread. */
   | { readonly kind: 'deferring'; readonly service: Service }
   /**
-   * The leader changes, and `service` has stopped. Clients without pending requests stay connected
-   * until `limit`. Their requests wait unread. Their watch events wait as well, because the next
-   * leader may lack the transactions that caused them.
+   * The leader changes, and `service` has stopped. Its clients stay connected, and their new
+   * requests wait unread. Replies and watch events wait as well, because the next leader may lack
+   * the transactions that caused them.
    */
-  | { readonly kind: 'retaining'; readonly service: Service; readonly limit: Timer }
+  | { readonly kind: 'retaining'; readonly service: Service; readonly retained: RetainedClients }
   | { readonly kind: 'stopped'; readonly service: null };
 
 type Kind = ServiceState['kind'];

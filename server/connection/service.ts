@@ -26,6 +26,7 @@ import type { Sessions } from '../session/sessions.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
 import { Admission } from './admission.ts';
+import type { ClientConnection } from './client-connection.ts';
 import type { KeeperClients } from './keeper-clients.ts';
 
 /** Configuration and dependencies that all services of a server share. */
@@ -63,8 +64,7 @@ export type ServiceRole = {
 
 /**
  * Serves clients while a server has one role: sessions, watches, and the processing of requests.
- * Each role has its own service. The clients of the previous service were disconnected, unless the
- * leadership was handed over; the database remains.
+ * Each role has its own service, which adopts the retained clients of the previous one.
  */
 export class Service implements PipelineOwner {
   readonly mode: ServerMode;
@@ -76,12 +76,17 @@ export class Service implements PipelineOwner {
   readonly pipeline: RequestPipeline;
   readonly admission: Admission;
   readonly canRaise: boolean;
+  readonly observer: RequestObserver;
   readonly #containers: ContainerManager | null;
+  readonly #log: Log;
+  #isStopped = false;
 
   constructor(parts: ServiceParts, role: ServiceRole) {
     const { config, database, access, clock, log, stats, metrics } = parts;
     this.mode = role.mode;
     this.canRaise = role.canRaise;
+    this.observer = parts.observer;
+    this.#log = log;
     this.startedMs = clock.monotonicMs();
     this.database = database;
     this.sessions = role.sessions;
@@ -140,8 +145,28 @@ export class Service implements PipelineOwner {
     this.#containers?.start();
   }
 
+  /**
+   * Continues the sessions of retained clients, and takes over their pending requests. Returns the
+   * function that submits those again, to be called when this service runs.
+   */
+  adopt(retained: readonly ClientConnection[]): () => void {
+    this.sessions.retain(retained);
+    const stayed = retained.filter(({ isOpen }) => isOpen);
+    for (const connection of stayed) this.admission.adopt(connection);
+    const waiting = stayed.flatMap((connection) => this.pipeline.adopt(connection));
+    if (stayed.length > 0) {
+      const counts = { clients: stayed.length, resubmitted: waiting.length };
+      this.#log.info(counts, 'clients have stayed connected');
+    }
+    return () => {
+      // A request can end the role. The next service then submits the rest.
+      for (const request of waiting) if (!this.#isStopped) this.pipeline.resubmit(request);
+    };
+  }
+
   /** Starts no more transactions. Clients that are still connected get watch events. */
   stop(): void {
+    this.#isStopped = true;
     this.sessions.stop();
     this.#containers?.stop();
   }

@@ -515,9 +515,14 @@ export class History {
    * the log must not be used (`snapshotSizeFactor`), or if they are too large for the memory.
    *
    * @param bases the last txns of epochs, which show whether a log that ended an epoch is lost
+   * @param avoidsSnapshot whether even a small snapshot is worse, because it disconnects clients
    */
-  findLogged(zxid: Zxid, bases: readonly Zxid[] = []): Promise<LoggedNeighbours | null> {
-    const snapshotBytes = expectedSnapshotBytes(this.database);
+  findLogged(
+    zxid: Zxid,
+    bases: readonly Zxid[] = [],
+    avoidsSnapshot: boolean = false,
+  ): Promise<LoggedNeighbours | null> {
+    const snapshotBytes = avoidsSnapshot ? Infinity : expectedSnapshotBytes(this.database);
     // A learner keeps a whole DIFF in memory beside its tree, whereas a snapshot takes the place of
     // the tree. Its memory is unknown, so that of this server counts.
     const maxBytes = bufferLimit(this.#ports.memory, Infinity);

@@ -14,6 +14,13 @@ export interface CommitListener {
   onCommitted(txn: EncodedTxn, result: TxnResult): void;
 }
 
+/** Follows every transaction, also while the server has no leader. */
+export interface ApplyListener {
+  /** Called while the database still lacks `txn`. */
+  onApplying(txn: EncodedTxn): void;
+  onApplied(txn: EncodedTxn, result: TxnResult): void;
+}
+
 /**
  * The database of a running server, whatever its role is, and the transactions in the log that are
  * not in the database yet, because they are not known to be committed.
@@ -32,7 +39,7 @@ export class LiveDatabase {
   readonly #ports: Pick<HistoryPorts, 'metrics' | 'log'>;
   readonly #uncommitted = new UncommittedTxns();
   #database: Database;
-  #onApplied: (txn: EncodedTxn) => void = () => {};
+  #listener: ApplyListener | null = null;
 
   constructor(
     start: { readonly database: Database; readonly isCommitted: boolean },
@@ -49,9 +56,9 @@ export class LiveDatabase {
     return this.#database;
   }
 
-  /** Calls `listener` after each transaction; there is one listener. */
-  subscribe(listener: (txn: EncodedTxn) => void): void {
-    this.#onApplied = listener;
+  /** There is one listener. */
+  subscribe(listener: ApplyListener): void {
+    this.#listener = listener;
   }
 
   /** As `History.hasZnodes`. */
@@ -89,6 +96,7 @@ export class LiveDatabase {
    * @param packet encoded PROPOSAL, for the window; empty on a server that never has learners
    */
   apply(txn: EncodedTxn, packet: Buffer): TxnResult {
+    this.#listener?.onApplying(txn);
     const { digest } = txn;
     const { ttlTotals } = this.#database.tree;
     const { added, deleted } = ttlTotals;
@@ -100,7 +108,7 @@ export class LiveDatabase {
       checkDigest(this.#database, txn, digest, this.#ports);
     }
     if (this.isCommitted && isWrite(txn.type)) this.#advanceMark(txn.header.zxid);
-    this.#onApplied(txn);
+    this.#listener?.onApplied(txn, result);
     return result;
   }
 

@@ -184,10 +184,10 @@ export class ServerTree implements Port.TreePort {
     );
   }
 
-  /** Waits as the requests of clients do, which is a second at most. */
+  /** Waits as the handshakes of clients do, which is half a second at most. */
   async #afterHandOver(): Promise<void> {
     const { clients, clock } = this.#parts;
-    while (clients.defersEvents) await delay(clock, POLL_MS);
+    while (clients.defersHandshakes) await delay(clock, POLL_MS);
   }
 
   #service(): Service {

@@ -31,6 +31,7 @@ import {
   type Session,
 } from './request.ts';
 import type { RequestObserver } from './request-observer.ts';
+import { isFence } from './session-fence.ts';
 import {
   KEEPER_OPERATIONS,
   type ListOperation,
@@ -50,6 +51,8 @@ export interface SessionEvents {
   onSessionCreated(id: Int64): Requester | null;
   /** Called when a session is closed and its ephemeral nodes are deleted. */
   onSessionClosed(id: Int64): void;
+  /** Called when a fence of the session is committed; see `session-fence.ts`. */
+  onFenced?(id: Int64): void;
 }
 
 /**
@@ -167,12 +170,39 @@ export class RequestPipeline {
     request.windowBytes = request.bytes;
     if (isWaiting) request.windowBytes += bytesOfIds(origin.ids);
     else request.replyBytes = replyBytesOf(request, database.tree, connection.queue.longestBytes);
-    this.window.add(request.windowBytes, connection.heardMs);
+    this.#enqueue(connection, request, connection.heardMs);
+    if (isWaiting) writes.submit(request, this);
+    return false;
+  }
+
+  #enqueue(connection: Requester, request: Request, nowMs: number): void {
+    this.window.add(request.windowBytes, nowMs);
     this.#awaitedBytes += request.replyBytes;
     connection.queue.push(request);
     this.#requestCount += 1;
-    if (isWaiting) writes.submit(request, this);
-    return false;
+  }
+
+  /**
+   * Takes over the requests that a client has sent to the previous service. None of them has taken
+   * effect, or ever will. Returns the writes and syncs among them, in order, for `resubmit`.
+   */
+  adopt(connection: Requester): Request[] {
+    const { queue } = connection;
+    const earlier: Request[] = [];
+    while (!queue.isEmpty) earlier.push(queue.shift() as Request);
+    const nowMs = this.#parts.clock.monotonicMs();
+    const present = originOf(connection);
+    return earlier.flatMap((before) => {
+      const { ids } = before.origin;
+      // An identity that the client has added since does not apply.
+      const request = before.repeatFrom(ids === present.ids ? present : { ...present, ids });
+      this.#enqueue(connection, request, nowMs);
+      return request.isWaiting ? request : [];
+    });
+  }
+
+  resubmit(request: Request): void {
+    if (request.origin.connection?.isOpen === true) this.#parts.writes.submit(request, this);
   }
 
   /** Records the reply to a read, which may have been answered elsewhere; see `submit`. */
@@ -298,7 +328,8 @@ export class RequestPipeline {
       this.#answerWrite(connection, request, txn, result, nowMs);
     }
     if (txn.type === OpCode.closeSession) sessionEvents.onSessionClosed(clientId);
-    if (connection?.isOpen === true) this.#drain(connection);
+    else if (connection?.isOpen === true) this.#drain(connection);
+    else if (isFence(txn, result)) sessionEvents.onFenced?.(clientId);
     if (request === null) return;
     owner.onRequestDone(connection, request.bytes, nowMs);
     connection?.releaseRequest(request.buffer);

@@ -12,6 +12,7 @@ import { readRaisingRequest, readWriteRequest } from '../../protocol/write-reque
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import { prepareKeeperWrite } from './keeper/write/keeper-writes.ts';
 import type { Request } from './request.ts';
+import { FENCE } from './session-fence.ts';
 import { prepareCreate } from './write/create.ts';
 import { prepareDelete, prepareDeleteContainer } from './write/delete.ts';
 import { prepareMulti } from './write/multi.ts';
@@ -241,6 +242,8 @@ export class Preparer {
       case OpCode.createSession:
         // The tracker already has the session; the transaction makes it durable.
         return context.txn.createSession(readCreateSessionTxn(reader).timeOut);
+      case FENCE.type:
+        return FENCE.err;
       default:
         // Another server has forwarded the request. Apache's followers do so with a check that is
         // not part of a multi. No server, not even Apache's, can read such a check as a

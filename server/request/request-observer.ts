@@ -20,4 +20,8 @@ export interface RequestObserver {
    * to `onApplied` then.
    */
   onAbandoned(request: Request): void;
+  /** Called when further transactions may never be committed, because there is no leader. */
+  onTentative?(): void;
+  /** Called when those are committed, or when this server no longer learns whether they are. */
+  onDecided?(outcome: 'committed' | 'unknown'): void;
 }

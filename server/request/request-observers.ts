@@ -23,4 +23,12 @@ export class RequestObservers implements RequestObserver {
   onAbandoned(request: Request): void {
     for (const observer of this.#observers) observer.onAbandoned(request);
   }
+
+  onTentative(): void {
+    for (const observer of this.#observers) observer.onTentative?.();
+  }
+
+  onDecided(outcome: 'committed' | 'unknown'): void {
+    for (const observer of this.#observers) observer.onDecided?.(outcome);
+  }
 }

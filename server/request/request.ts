@@ -4,6 +4,7 @@ import { keepExample } from '../../lib/keep-example.ts';
 import type { ErrorCode } from '../../protocol/error-code.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { INT64_ZERO, int64Key, int64ToHex } from '../../protocol/int64.ts';
+import { OpCode } from '../../protocol/op-code.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
@@ -125,6 +126,8 @@ export class Session {
   moveCount = 0;
   /** Whether a server has reported the client since this leader was elected. */
   isPlaced = false;
+  /** Whether the client has resumed the session, and the fence of that is not committed yet. */
+  awaitsFence = false;
   /** Whether the session exists only on this server (`localSessionsEnabled`). */
   isLocal = false;
   /** Connection of the client to this server; null if there is none. */
@@ -243,6 +246,18 @@ export class Request {
     this.readMs = receivedMs;
   }
 
+  /** Returns the request as it was before a write path had it. */
+  repeatFrom(origin: RequestOrigin): Request {
+    const { xid, type, receivedMs, buffer, start, end } = this;
+    const request = new Request(origin, xid, type, receivedMs, buffer, start, end);
+    request.readMs = this.readMs;
+    request.isWaiting = this.isWaiting;
+    request.verdict = this.verdict;
+    request.windowBytes = this.windowBytes;
+    request.replyBytes = this.replyBytes;
+    return request;
+  }
+
   /** Size of the whole request in bytes, including its header. */
   get bytes(): number {
     return HEADER_BYTES + this.end - this.start;
@@ -291,6 +306,19 @@ export class RequestQueue {
 
   get first(): Request | null {
     return this.#head;
+  }
+
+  get last(): Request | null {
+    return this.#tail;
+  }
+
+  /** The oldest write that waits for its commit; null if there is none. */
+  get firstWrite(): Request | null {
+    let request = this.#head;
+    while (request !== null && (!request.isWaiting || request.type === OpCode.sync)) {
+      request = request.next;
+    }
+    return request;
   }
 
   push(request: Request): void {

@@ -19,6 +19,7 @@ import {
 import type { PeerState } from '../../protocol/notification.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
+import { NOT_RETAINED } from '../connection/retained-clients.ts';
 import type { Service } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';
 import type { Repair } from '../history/repair.ts';
@@ -48,6 +49,8 @@ import { RoleRetries } from './role-retries.ts';
  * only send, the others would elect it again, and try to connect to it for `initLimit`.
  */
 const LISTEN_MS = 1000;
+/** Time without a message after which a silence has ended a role, not a closed connection. */
+const SILENT_MS = 1000;
 
 export type MemberParts = Omit<RoleParts, 'host'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
@@ -99,6 +102,10 @@ export class Member implements RoleHost {
   readonly #portChanges: PortChanges;
   /** The leader that this server has left because it was silent; null if there is none. */
   #silentLeader: ServerId | null = null;
+  /** Time in ms for which the last role that served had heard nothing when it ended. */
+  #silentMs = 0;
+  /** Epoch in which this server has last served. */
+  #servedEpoch = 0;
   readonly #retries: RoleRetries;
   readonly #readOnly: ReadOnlyMode;
   /** False after this server was elected and could not listen for followers. */
@@ -111,6 +118,7 @@ export class Member implements RoleHost {
     this.#readOnly = new ReadOnlyMode({
       ...parts,
       isEnabled: parts.config.readOnlyModeEnabled && parts.position === null,
+      hasLeftEarly: () => this.#silentMs >= SILENT_MS,
       serve: (service) => this.#serveClients(service, 'with clients'),
     });
     this.#gauges = new RoleGauges(parts.metrics.registry);
@@ -321,6 +329,7 @@ export class Member implements RoleHost {
   checkDisk(): void {
     const { progress } = this.#parts;
     const { role, state } = this;
+    this.#releaseClientsIfStalled();
     if (state === 'preparing') {
       this.#leaveElectionIfWaiting();
     } else if (role instanceof LeadingRole && state !== 'synchronizing') {
@@ -336,10 +345,17 @@ export class Member implements RoleHost {
     }
   }
 
+  /** Without its disk, this server cannot follow the next leader, so its clients must move. */
+  #releaseClientsIfStalled(): void {
+    const { progress, history, clients } = this.#parts;
+    const isStalled = progress.isDiskSlow || (history.isLogBehind && this.#silentMs >= SILENT_MS);
+    if (isStalled && clients.state === 'retaining') clients.disconnectClients(NOT_RETAINED.disk);
+  }
+
   // -- RoleHost -----------------------------------------------------------------------------------
 
   serve(service: Service, epoch: number): void {
-    const { log, metrics, clock, ensemble } = this.#parts;
+    const { log, metrics, clock, ensemble, clients } = this.#parts;
     const role = this.#caller;
     this.#enter({ kind: 'established', role });
     this.#election.establishEpoch(int64FromNumber(epoch));
@@ -356,8 +372,17 @@ export class Member implements RoleHost {
     log.info({ mode, epoch, ms }, mode === 'witness' ? 'voting without data' : 'serving clients');
     const isAlone = service.mode === 'leader' && !ensemble.leaderServes;
     const hasNoClients = isAlone || service.mode === 'witness';
+    if (this.#mayHaveMissedApache(epoch)) clients.disconnectClients(NOT_RETAINED.apache);
+    this.#servedEpoch = epoch;
     this.#serveClients(service, hasNoClients ? 'without clients' : 'with clients');
     if (this.leaderId !== null) this.handOvers.onLeader(this.leaderId);
+  }
+
+  /** Whether Apache's server may have led while clients were retained. It commits no fences. */
+  #mayHaveMissedApache(epoch: number): boolean {
+    const { clients, serverId } = this.#parts;
+    if (clients.state !== 'retaining' || epoch <= this.#servedEpoch + 1) return false;
+    return [...this.membership.committed.voters].some((id) => id !== serverId && !this.isOkapi(id));
   }
 
   get configVersions(): ConfigVersions {
@@ -429,7 +454,9 @@ export class Member implements RoleHost {
     // stayed.
     if (this.#designated === null || this.#masterPort !== null) return;
     this.#enter({ kind: 'handing over', role: this.#caller });
-    this.#parts.clients.retainClients('hand-over');
+    // No request is pending, and no report of a moved session can be missing, whoever has led.
+    const retention = { limitMs: this.#patienceMs, keepsRequests: true };
+    this.#parts.clients.retainClients('hand-over', retention);
   }
 
   handOverCancelled(refusal: string): void {
@@ -460,15 +487,28 @@ export class Member implements RoleHost {
   }
 
   /**
-   * Ends the service of a role that has failed. Clients wait for the next leader, except those of a
-   * server that has led, and of an observer that may follow through a follower next.
+   * Ends the service of a role that has failed. Clients wait for the next leader, except those of
+   * an observer that may follow through a follower next.
    */
   #stopServing(role: MemberRole): void {
     const { clients } = this.#parts;
-    const hasLed = role instanceof LeadingRole && this.#state.kind === 'established';
-    if (hasLed || role instanceof WitnessRole || this.#masterPort !== null)
-      clients.disconnectClients();
-    else clients.retainClients('election');
+    if (role instanceof WitnessRole || this.#masterPort !== null) {
+      clients.disconnectClients(NOT_RETAINED.observerMaster);
+      return;
+    }
+    if (this.#state.kind === 'established') this.#silentMs = role.silentMs;
+    const isLeader = role instanceof LeadingRole;
+    const keepsRequests = isLeader || role.learner.leaderAbilities.fencesSessions;
+    const limitMs = keepsRequests ? this.#patienceMs - role.silentMs : 0;
+    // The others have left this leader long ago, so they may serve already.
+    const isLate = isLeader && limitMs <= 0 && this.#state.kind === 'established';
+    if (isLate) clients.disconnectClients(NOT_RETAINED.late);
+    else clients.retainClients('election', { limitMs, keepsRequests });
+  }
+
+  /** Time without a leader after which clients must move: just before Apache's server says so. */
+  get #patienceMs(): number {
+    return this.#parts.config.tickTimeMs * (this.#parts.ensemble.syncLimitTicks - 0.5);
   }
 
   cannotLead(): void {
@@ -479,7 +519,7 @@ export class Member implements RoleHost {
   #takeBackoff(role: MemberRole, failure?: QuorumFailure): number {
     const isLeader = role instanceof LeadingRole;
     const delayMs = this.#retries.onEnded(isLeader);
-    if (failure === 'LOST') return Math.max(delayMs, LISTEN_MS);
+    if (failure === 'LOST' && isLeader && !role.hasHeardVoter) return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
   }
@@ -518,13 +558,11 @@ export class Member implements RoleHost {
    */
   #look(): void {
     const { history, epochs, position, clock, metrics } = this.#parts;
-    const hadRole = this.role !== null;
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
     metrics.lookingCount.add(1);
     this.#leaveElectionIfWaiting();
-    // Without its disk, this server cannot follow the next leader, so its clients must move.
-    if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
+    this.#releaseClientsIfStalled();
     this.#expectReadOnly();
     void history
       .whenIdle()
@@ -628,7 +666,8 @@ export class Member implements RoleHost {
     const isAhead = (epoch - vote.peerEpoch.lo || compareInt64(zxid, vote.zxid)) > 0;
     if (isAhead && this.#retries.hasFailedRepeatedly) this.#canLead = true;
     // Apache's leaders cannot be told which clients have stayed.
-    if (role !== 'LEADING' && !this.isOkapi(vote.leader)) this.#parts.clients.disconnectClients();
+    const isApache = role !== 'LEADING' && !this.isOkapi(vote.leader);
+    if (isApache) this.#parts.clients.disconnectClients(NOT_RETAINED.apache);
     const next = this.#newRole(role, vote.leader);
     this.#enter({ kind: 'synchronizing', role: next });
     next.start();

@@ -2,6 +2,7 @@ import type { Config } from '../../config/config-type.ts';
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ClientService } from '../connection/client-service.ts';
+import { NOT_RETAINED } from '../connection/retained-clients.ts';
 import type { Service, ServiceParts } from '../connection/service.ts';
 import type { History } from '../history/history.ts';
 import type { Clock } from '../ports.ts';
@@ -16,7 +17,9 @@ export type ReadOnlyModeParts = {
   readonly history: Pick<History, 'hasDatabase'>;
   readonly clock: Clock;
   readonly log: Log;
-  readonly clients: Pick<ClientService, 'readOnly' | 'disconnectClients'>;
+  readonly clients: Pick<ClientService, 'readOnly' | 'state' | 'disconnectClients'>;
+  /** Returns whether a silence has ended the last role, which Apache's server tolerates longer. */
+  readonly hasLeftEarly: () => boolean;
   readonly serviceParts: () => ServiceParts;
   /** Runs the service until `clients.disconnectClients`. */
   readonly serve: (service: Service) => void;
@@ -53,13 +56,15 @@ export class ReadOnlyMode {
   }
 
   #serve(): void {
-    const { history, log, serviceParts, serve } = this.#parts;
+    const { history, clients, hasLeftEarly, log, serviceParts, serve } = this.#parts;
     this.#timer = null;
-    if (!history.hasDatabase) {
-      // Clients would read an empty tree.
+    const isRetaining = clients.state === 'retaining';
+    // Without a database, clients would read an empty tree.
+    if (!history.hasDatabase || (isRetaining && hasLeftEarly())) {
       this.expect();
       return;
     }
+    if (isRetaining) clients.disconnectClients(NOT_RETAINED.late);
     log.warn({}, 'no leader: serving read-only clients');
     serve(readOnlyService(serviceParts()));
   }

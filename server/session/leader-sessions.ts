@@ -15,6 +15,7 @@ import {
   type SessionConnection,
   type SessionOwner,
 } from '../request/request.ts';
+import { FENCE } from '../request/session-fence.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 import { EndingSessions } from './ending-sessions.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
@@ -199,6 +200,11 @@ export class LeaderSessions implements Sessions {
     return openSession(session);
   }
 
+  onFenced(id: Int64): void {
+    const session = this.#parts.tracker.get(id);
+    if (session !== undefined) session.awaitsFence = false;
+  }
+
   onSessionClosed(id: Int64): void {
     const { tracker, local } = this.#parts;
     const session = tracker.get(id) ?? local?.get(id);
@@ -233,13 +239,15 @@ export class LeaderSessions implements Sessions {
   }
 
   /**
-   * Handles a learner's report that the client of a session has stayed connected to it while the
-   * leader changed. If the client has gone to another server since, requests from the old
-   * connection must not follow those from the new one.
+   * Handles a learner's report that the client of a session has stayed connected to it while it had
+   * no leader. If the client has gone to another server since, requests from the old connection
+   * must not follow those from the new one.
    */
   stayed(owner: SessionOwner, sessionId: Int64, timeoutMs: number): void {
     const session = this.#parts.tracker.get(sessionId);
-    if (session?.isPlaced === false) this.#place(session, owner, timeoutMs);
+    const isReturning = owner.sid != null && session?.owner?.sid === owner.sid;
+    const isFree = session?.closing === false && (!session.isPlaced || isReturning);
+    if (isFree) this.#place(session, owner, timeoutMs);
     else owner.sessionMoved?.(sessionId);
   }
 
@@ -271,6 +279,7 @@ export class LeaderSessions implements Sessions {
     // The client has left its connection to this server.
     session.connection?.closeForSession();
     answer(true);
+    this.#fence(session);
   }
 
   /**
@@ -322,6 +331,13 @@ export class LeaderSessions implements Sessions {
     tracker.touch(session, nowMs);
   }
 
+  /** Proposes a fence, unless one is pending, which serves as well; see `session-fence.ts`. */
+  #fence(session: Session): void {
+    if (session.awaitsFence || this.#parts.confirmedMs === null) return;
+    session.awaitsFence = true;
+    this.#pipeline.submitWithoutConnection(ownOrigin(session), FENCE.type, NOTHING, FENCE.xid);
+  }
+
   // -----------------------------------------------------------------------------------------------
 
   #create(connection: SessionConnection, timeoutMs: number): void {
@@ -358,8 +374,10 @@ export class LeaderSessions implements Sessions {
       else session.onRemoved.push(() => refuseSession(connection, request, log));
       return;
     }
+    const hasMoved = !session.isPlaced || session.owner !== null;
     this.#place(session, null, timeoutMs);
     attach(session, connection);
+    if (hasMoved) this.#fence(session);
     connection.sessionOpened(session, password);
   }
 

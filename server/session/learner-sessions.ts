@@ -27,6 +27,8 @@ export type LearnerSessionsParts = HandshakeParts & {
 
 /** Requests that a learner can send to its leader. */
 export interface LeaderLink {
+  /** As in LeaderAbilities. */
+  readonly fencesSessions: boolean;
   /** Forwards a request. The result arrives as a transaction. */
   request(request: LearnerRequest, ids: readonly Id[]): void;
   /** Asks whether a session is alive. The reply arrives in `onRevalidated`. */
@@ -191,6 +193,14 @@ export class LearnerSessions implements Sessions {
     return this.#parts.local?.end(sessionId, onEnded) === true;
   }
 
+  /** Any fence but the first after the handshake is that of a later connection. */
+  onFenced(id: Int64): void {
+    const session = this.#sessions.get(int64Key(id));
+    if (session === undefined || !this.#parts.leader.fencesSessions) return;
+    if (session.awaitsFence) session.awaitsFence = false;
+    else session.connection?.closeForSession();
+  }
+
   onSessionClosed(id: Int64): void {
     const local = this.#parts.local?.get(id);
     if (local !== undefined) this.#local.remove(local);
@@ -218,6 +228,7 @@ export class LearnerSessions implements Sessions {
     }
     const session = new Session(id, timeoutMs);
     session.reportedMs = askedMs;
+    session.awaitsFence = this.#parts.leader.fencesSessions;
     session.pendingWriteCount = this.#sessions.get(key)?.pendingWriteCount ?? 0;
     this.#attach(session, connection);
     connection.sessionOpened(session, sessionPassword(id));

@@ -12,7 +12,7 @@ import type { LeaderLink } from '../session/learner-sessions.ts';
 import type { Sessions } from '../session/sessions.ts';
 
 export type ForwarderParts = {
-  readonly leader: Pick<LeaderLink, 'request'> & LeaderAbilities;
+  readonly leader: Pick<LeaderLink, 'request'> & Omit<LeaderAbilities, 'fencesSessions'>;
   readonly requestIds: RequestIds;
   readonly sessions: Pick<Sessions, 'connectionOf'>;
 };

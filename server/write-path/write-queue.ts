@@ -50,6 +50,11 @@ export class WriteQueue implements WritePath {
     return !this.#isDraining && (this.#waiting.count > 0 || !this.#parts.quorum.hasRoom);
   }
 
+  /** Whether a long write is in preparation. */
+  get isPreparing(): boolean {
+    return this.#steps !== null;
+  }
+
   /** Whether jobs wait for something other than the end of a hold. */
   get hasBacklog(): boolean {
     return !this.#isHeld && this.#waiting.count > 0;

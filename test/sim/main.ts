@@ -8,8 +8,9 @@
  * those with wrong elections, `keeper` those with the requests of ClickHouse Keeper, `election-all`
  * and similar ones elections, `failover` leases of virtual addresses, `recipes` the client's
  * recipes, `backup` an operator with backups and accidents, `overload` bursts and sick disks,
- * `declared` changes of `declaredSize`, `repair` damaged volumes, and `threads` a server with
- * socket threads. Stops at the first failure, prints how to reproduce it, and exits with code 1.
+ * `declared` changes of `declaredSize`, `repair` damaged volumes, `retention` clients that stay
+ * connected in failovers, and `threads` a server with socket threads. Stops at the first failure,
+ * prints how to reproduce it, and exits with code 1.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -24,6 +25,7 @@ import { FailoverRun, FailoverRunFailure } from './failover/failover-run.ts';
 import { overloadRun } from './overload/overload-run.ts';
 import { recipesRun } from './recipes/recipes-run.ts';
 import { RepairRun } from './repair/repair-run.ts';
+import { retentionRun } from './retention/retention-run.ts';
 import { Counts } from './storage/counts.ts';
 import { FAULTS, type Faults } from './storage/profile.ts';
 import { report } from './storage/report.ts';
@@ -51,6 +53,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
     async (seed) => Object.entries(await new EnsembleRun({ seed, profile: KEEPER }).run()),
   ],
   ['overload', async (seed) => Object.entries(await overloadRun({ seed }).run())],
+  ['retention', async (seed) => Object.entries(await retentionRun({ seed }).run())],
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['declared', async (seed) => Object.entries(await new DeclaredRun({ seed }).run())],

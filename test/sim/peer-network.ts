@@ -23,6 +23,8 @@ export type PeerNetworkOptions = {
    * at growing intervals. Defaults to 500.
    */
   readonly retransmitMs?: number;
+  /** Interval at which a dial repeats its SYN on a blocked route, in ms. By default it does not. */
+  readonly synRetryMs?: number | undefined;
   /** Size of a connection's buffer, in bytes. Writes that exceed it wait. Defaults to 4096. */
   readonly sendBufferBytes?: number;
   /** Limits the links of the hosts. It replaces `sendBufferBytes` and `throttle`. */
@@ -44,7 +46,9 @@ export class SimPeerNetwork {
   readonly random: Random;
   /** Null if it is unlimited. */
   readonly bandwidth: Bandwidth | null;
-  readonly #options: Required<Omit<PeerNetworkOptions, 'clock' | 'random' | 'bandwidth'>>;
+  readonly #options: Required<
+    Omit<PeerNetworkOptions, 'clock' | 'random' | 'bandwidth' | 'synRetryMs'>
+  >;
   readonly #hosts = new Map<string, SimPeerHost>();
   /** Interrupted routes, as `from>to`. */
   readonly #blocked = new Set<string>();
@@ -54,9 +58,11 @@ export class SimPeerNetwork {
   readonly #listenDelays = new Map<string, number>();
   readonly #pipes = new Set<Pipe>();
   readonly #rates = new Map<string, number>();
+  readonly synRetryMs: number;
 
   constructor(options: PeerNetworkOptions) {
     const { clock, random, latencyMs = [1, 5], retransmitMs = 500 } = options;
+    this.synRetryMs = options.synRetryMs ?? Number.POSITIVE_INFINITY;
     this.clock = clock;
     this.random = random;
     this.bandwidth = options.bandwidth === undefined ? null : new Bandwidth(options.bandwidth);
@@ -233,11 +239,15 @@ export class SimPeerHost implements Network {
     network.clock.setTimer(timeoutMs, () => {
       if (!link.isOpen) link.close(`no connection within ${timeoutMs} ms`);
     });
-    network.clock.setTimer(network.latency(), () => {
+    const onSyn = (leftMs: number): void => {
+      const { synRetryMs } = network;
       const isCut =
         network.isBlocked(this.name, endpoint.host) || network.isBlocked(endpoint.host, this.name);
       if (!isCut && !this.#connect(link, endpoint)) fail(network.latency(), 'connection refused');
-    });
+      if (!isCut || synRetryMs >= leftMs) return;
+      network.clock.setTimer(synRetryMs, () => onSyn(leftMs - synRetryMs));
+    };
+    network.clock.setTimer(network.latency(), () => onSyn(timeoutMs));
     return link;
   }
 

@@ -66,7 +66,7 @@ export class ForwardedRequests {
   onStep(nowMs: number): void {
     for (const [learner, lane] of this.#lanes) {
       if (learner.state !== 'closed') continue;
-      // No client waits for these requests, and the network could have lost them as well.
+      // The network could have lost these requests as well.
       this.#laterBytes -= lane.laterBytes;
       lane.later.clear();
       this.#lanes.delete(learner);

@@ -98,7 +98,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #followers: FollowersMemory;
   /** Null without `clickhouse.enabled`. */
   readonly #keeperMembers: KeeperMembers | null;
-  #abilities: LeaderAbilities = { canRaise: true, ...NO_KEEPER };
+  #abilities: LeaderAbilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
   /**
@@ -106,6 +106,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
    * was elected; null if there is none.
    */
   #disloyalSinceMs: number | null = null;
+  /** Monotonic time in ms at which a voter has last looked for a leader. */
+  #lastVoteMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: RoleParts) {
     this.#parts = parts;
@@ -215,6 +217,15 @@ export class LeadingRole implements Role, Quorum, LogListener {
     return this.#leader.isDiscovering;
   }
 
+  get silentMs(): number {
+    return this.#leader.silentMs;
+  }
+
+  /** Whether a vote has arrived since a quorum has last confirmed this leader. */
+  get hasHeardVoter(): boolean {
+    return this.#lastVoteMs > this.#leader.confirmedMs(this.#parts.clock.monotonicMs());
+  }
+
   get observers(): readonly ObserverStatus[] {
     return this.#connections.observers;
   }
@@ -278,11 +289,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
    * (`leader.maxTimeToWaitForEpoch`).
    */
   onVoterLooking(): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    this.#lastVoteMs = nowMs;
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
     const { isEstablished, isSynchronizing } = this.#leader;
     if (isSynchronizing) this.#disloyalSinceMs = null;
     if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
-    const nowMs = this.#parts.clock.monotonicMs();
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;
     this.#parts.metrics.quitLeadingDueToDisloyalVoter.add(1);
@@ -394,6 +406,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#parts.directory.onLearnerActive(learner);
         if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
       },
+      whenProposed: (run) => {
+        if (this.#service?.writes.isPreparing === true) this.#service.writes.whenIdle(run);
+        else run();
+      },
       isIdle: () =>
         this.#running.service.pipeline.requestCount === 0 && !this.#running.writes.hasBacklog,
       handedOver: (next) => {
@@ -468,7 +484,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   /**
    * Executes a request when the earlier ones permit it. A hand-over that starts meanwhile waits for
-   * the request; while writes are held, it can disconnect the client instead.
+   * the request, unless writes are held.
    */
   readonly #execute: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     const service = this.#service;
@@ -491,6 +507,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
     ids: readonly Id[],
     owner: SessionOwner,
   ): void {
+    // The learner submits the request again, unless its client has left.
+    if (learner.state === 'closed') return;
     if (request.type === OpCode.sync) this.#leader.sync(learner);
     else this.#service?.onRequest(owner, request, ids);
   }

@@ -162,7 +162,7 @@ export class LearnerConnections {
     const bases = [...(epochs.ids.bases?.values() ?? [])].filter(({ lo }) => lo !== 0);
     // A snapshot needs no disk, and the quorum may need this learner in place of this server.
     progress
-      .unlessStalled(() => history.findLogged(zxid, bases))
+      .unlessStalled(() => history.findLogged(zxid, bases, learner.retainsClients))
       .then(
         (logged) => host.onLogExamined(learner, logged),
         (error: Error) => {

@@ -10,6 +10,7 @@ import { firstZxidOf, type Zxid, zxidToString } from '../../../protocol/zxid.ts'
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
+import { NOT_RETAINED } from '../../connection/retained-clients.ts';
 import type { LogListener } from '../../history/history.ts';
 import type { CommitListener } from '../../history/live-database.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
@@ -68,6 +69,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
           committed: epochs.commitMark.write,
         },
         isLogging: history.isLogging,
+        retainsClients: parts.clients.state === 'retaining',
         keeper: parts.clients.keeper?.abilities,
         servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
         configVersion: parts.host.membership.versionFor(master?.sid),
@@ -92,6 +94,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
 
   get isTentative(): boolean {
     return this.#learner.isDiscovering;
+  }
+
+  get silentMs(): number {
+    return this.#learner.silentMs;
   }
 
   /** The server that sends transactions to this one. */
@@ -159,7 +165,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
           ),
         ),
       truncate: (zxid) => {
-        clients.disconnectClients();
+        if (history.live.isAfter(zxid)) clients.disconnectClients(NOT_RETAINED.reload);
         log.warn(
           { zxid: zxidToString(zxid), last: zxidToString(history.lastZxid) },
           'the leader does not have the last transactions of this server: truncating them',
@@ -172,7 +178,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         }, onFailed);
       },
       receiveSnapshot: (zxid) => {
-        clients.disconnectClients();
+        clients.disconnectClients(NOT_RETAINED.snapshot);
         log.info({ leader: this.#learner.epoch }, 'receiving a snapshot from the leader');
         const snapshot = {
           zxid,
@@ -272,7 +278,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
 
   onCommitted(txn: EncodedTxn, result: TxnResult): void {
     const { metrics, clock } = this.#parts;
-    if (this.#service === null) return;
+    if (this.#service === null || this.#isOver) return;
     const tookMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
     metrics.learnerCommitReceivedCount.add(1);
     metrics.commitPropagationLatency.add(Math.max(0, tookMs));

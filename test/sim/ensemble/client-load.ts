@@ -10,7 +10,7 @@ export type ClientLoadParts = {
   readonly observer: ClientObserver;
   readonly profile: Pick<
     Profile,
-    'sessionTimeoutMs' | 'restartsXids' | 'thinkMs' | 'movesPermille'
+    'sessionTimeoutMs' | 'restartsXids' | 'thinkMs' | 'movesPermille' | 'sparesSessions'
   >;
   /** Returns the hosts to which clients connect at present. */
   readonly servers: () => readonly string[];
@@ -30,6 +30,7 @@ export class ClientLoad {
   phase: 'faulty' | 'calm' | 'well' | 'over' = 'faulty';
   readonly #parts: ClientLoadParts;
   #clients: SimClient[] = [];
+  readonly #operations = new WeakMap<SimClient, NextOperation>();
   #clientCount = 0;
 
   constructor(parts: ClientLoadParts) {
@@ -52,8 +53,15 @@ export class ClientLoad {
     };
     const client = new SimClient(options, world, network, observer);
     this.#clients.push(client);
+    this.#operations.set(client, next);
     client.start();
     this.#drive(client, next);
+  }
+
+  /** Lets a client send its next request now, if it may have another one pending. */
+  prompt(client: SimClient): void {
+    const next = this.#operations.get(client)!;
+    if (client.isConnected && client.sentCount < MAX_SENT) client.send(next(client));
   }
 
   #drive(client: SimClient, next: NextOperation): void {
@@ -64,7 +72,7 @@ export class ClientLoad {
         if (this.phase !== 'over') this.add(next);
         return;
       }
-      if (client.isConnected && this.phase !== 'over') this.#act(client, next);
+      if (client.isConnected && this.phase !== 'over') this.#act(client);
       this.#drive(client, next);
     });
   }
@@ -76,12 +84,13 @@ export class ClientLoad {
     else client.rest(Math.floor((client.timeoutMs * random.between(80, 150)) / 100));
   }
 
-  #act(client: SimClient, next: NextOperation): void {
+  #act(client: SimClient): void {
     const { random } = this.#parts.world;
-    const { movesPermille } = this.#parts.profile;
-    if (this.phase === 'faulty' && random.below(1000) < 10) this.#vanish(client);
+    const { movesPermille, sparesSessions = false } = this.#parts.profile;
+    const mayVanish = this.phase === 'faulty' && !sparesSessions;
+    if (mayVanish && random.below(1000) < 10) this.#vanish(client);
     else if (random.below(1000) < (this.phase === 'well' ? 20 : movesPermille)) client.move();
     else if (random.below(1000) < 4) client.send({ kind: 'close' });
-    else if (client.sentCount < MAX_SENT) client.send(next(client));
+    else this.prompt(client);
   }
 }

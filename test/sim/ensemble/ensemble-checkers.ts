@@ -5,6 +5,7 @@ import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { DirectoryView } from './checkers/directory-view.ts';
+import { ExactlyOnce } from './checkers/exactly-once.ts';
 import { KeeperFlags } from './checkers/keeper-flags.ts';
 import { type Proposal, Proposals } from './checkers/proposals.ts';
 import { ReferenceTree } from './checkers/reference-tree.ts';
@@ -39,6 +40,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   readonly life: SessionLife = new SessionLife();
   readonly owners: ToldOwners = new ToldOwners(this.tree);
   readonly writes: WriteOrder = new WriteOrder();
+  readonly once: ExactlyOnce = new ExactlyOnce();
   readonly watches: Watches;
   readonly directories: DirectoryView = new DirectoryView();
   readonly replaced: ReplacedHistories;
@@ -61,6 +63,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
         if (proposal.txn.type === OpCode.reconfig) this.flags.onMembers(this.tree.members!);
         this.life.onCommitted(proposal);
         this.writes.onCommitted(proposal.txn);
+        this.once.onCommitted(proposal.txn);
         for (const shape of rareShapesIn(proposal.txn)) world.count(shape);
         for (const listener of this.#commitListeners) listener(proposal);
       },
@@ -158,6 +161,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
       this.owners.onClosing(request.sessionId);
     }
     this.order.onSent(request);
+    this.once.onSent(request);
     this.writes.onSent(request, this.#probeOfName(client.server)?.service ?? null);
   }
 
@@ -170,6 +174,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.#check(client, () => {
       this.flags.onAnswer(client, request, answer);
       this.order.onAnswer(request, answer);
+      this.once.onAnswer(request, answer);
       this.writes.onAnswer(request, probe?.service ?? null);
       this.watches.onAnswer(client, request, answer);
     });

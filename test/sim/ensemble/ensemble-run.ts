@@ -99,6 +99,7 @@ export class EnsembleRun {
   readonly world: World;
   readonly checkers: EnsembleCheckers;
   readonly ensemble: Ensemble;
+  readonly load: ClientLoad;
   readonly #seed: number;
   /** Value of `--filter` that repeats this run. */
   readonly #filter: string;
@@ -112,7 +113,6 @@ export class EnsembleRun {
   readonly #keeperWorkload: KeeperWorkload | null;
   readonly #keeperKeys: KeeperKeys | null;
   readonly #applications: Applications | null;
-  readonly #load: ClientLoad;
 
   constructor({ seed, profile, sabotage, narrativeLines, applications }: EnsembleRunOptions) {
     const random = new Random(seed);
@@ -127,7 +127,7 @@ export class EnsembleRun {
     if (this.#profile.volumeFaults.length === 0)
       this.checkers.checkPromises(this.#profile.ensemble);
     this.ensemble = new Ensemble(this.#profile.ensemble, this.world, this.checkers);
-    this.#load = new ClientLoad({
+    this.load = new ClientLoad({
       world: this.world,
       network: this.ensemble.network,
       observer: this.checkers,
@@ -147,14 +147,14 @@ export class EnsembleRun {
       profile: this.#profile,
       isLeading: (member) => this.checkers.probeOf(member)?.isLeading === true,
       onProposal: (listener) => this.checkers.proposals.listen(listener),
-      clients: () => [...this.#load.clients, ...(this.#applications?.hosts ?? [])],
+      clients: () => [...this.load.clients, ...(this.#applications?.hosts ?? [])],
       onFault: (fault) => this.world.count(fault),
     });
     const changes = {
       world: this.world,
       ensemble: this.ensemble,
       checkers: this.checkers,
-      clients: () => this.#load.clients,
+      clients: () => this.load.clients,
     };
     // Without changes, no random numbers are drawn for them, so that these seeds remain the same.
     this.#memberChanges = this.#profile.changesMembers ? new MemberChanges(changes) : null;
@@ -190,8 +190,8 @@ export class EnsembleRun {
       const next: NextOperation = (client) => this.#keeperWorkload?.next(client) ?? workload.next();
       this.#keeperKeys?.start();
       this.ensemble.start();
-      for (let i = 0; i < this.#profile.clientCount; i++) this.#load.add(next);
-      this.#load.add(({ sessionId }) => workload.nextOfHolder(sessionId));
+      for (let i = 0; i < this.#profile.clientCount; i++) this.load.add(next);
+      this.load.add(({ sessionId }) => workload.nextOfHolder(sessionId));
       await this.#volumeFaults.start();
       this.#memberChanges?.start();
       this.#handOvers?.start();
@@ -206,7 +206,7 @@ export class EnsembleRun {
       this.#keeperKeys?.end();
       this.#applications?.endFaults();
       this.#faults.healAll();
-      this.#load.phase = 'calm';
+      this.load.phase = 'calm';
       await this.#converge();
     } finally {
       process.off('unhandledRejection', onRejection);
@@ -239,18 +239,19 @@ export class EnsembleRun {
       throw new Violation('Convergence', `${missing.map(({ name }) => name)} do not serve`);
     }
     // A client that was disconnected until now may still lose its session.
-    const { sessionTimeoutMs } = this.#profile;
-    await world.run(2 * sessionTimeoutMs);
+    const { sessionTimeoutMs, sparesSessions = false } = this.#profile;
+    const settleMs = sparesSessions ? 500 : 2 * sessionTimeoutMs;
+    await world.run(settleMs);
     checkers.life.allIsWell();
     checkers.flags.allIsWell();
-    this.#load.phase = 'well';
-    await world.run(2 * sessionTimeoutMs);
+    this.load.phase = 'well';
+    await world.run(settleMs);
     const before = checkers.order.acknowledgedCount;
     const hasWritten = (): boolean => checkers.order.acknowledgedCount > before + 10;
     if (!(await world.runUntil(hasWritten, CONVERGENCE_MS))) {
       throw new Violation('Convergence', 'no writes go through');
     }
-    this.#load.phase = 'over';
+    this.load.phase = 'over';
     await this.#applications?.finish();
     const last = (): boolean => this.#difference() === null;
     if (!(await world.runUntil(last, CONVERGENCE_MS))) {
@@ -289,7 +290,7 @@ export class EnsembleRun {
       );
       if (configs.size > 1) return `the servers have ${configs.size} configurations`;
     }
-    const living = new Set(this.#load.clients.map(({ sessionId }) => int64Key(sessionId)));
+    const living = new Set(this.load.clients.map(({ sessionId }) => int64Key(sessionId)));
     for (const key of this.checkers.tree.sessions.keys()) {
       if (!living.has(key)) return `session ${key} lives, and its client does not`;
     }

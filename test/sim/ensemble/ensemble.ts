@@ -29,6 +29,8 @@ export type EnsembleOptions = {
   readonly configVersions?: readonly number[];
   /** Minimum and maximum latency of a message, in ms. */
   readonly latencyMs: readonly [low: number, high: number];
+  /** See PeerNetworkOptions. */
+  readonly synRetryMs?: number;
   /** Absent if it is unlimited. */
   readonly bandwidth?: BandwidthOptions;
   /** Maximum deviation of a clock's speed, in thousandths. */
@@ -66,6 +68,7 @@ export class Ensemble {
       random: random.fork(),
       latencyMs: options.latencyMs,
       bandwidth: options.bandwidth,
+      synRetryMs: options.synRetryMs,
     });
     const skew = options.clockSkewPermille;
     this.members = sidsOf(options).map((sid) => {

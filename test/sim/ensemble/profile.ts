@@ -62,6 +62,11 @@ export type Profile = {
   readonly restartsXids: boolean;
   /** Number of client actions out of 1000 in which the client moves to another server. */
   readonly movesPermille: number;
+  /**
+   * Whether no client dies or rests, and no fault lasts as long as a session. The run then need not
+   * wait until sessions have expired. Default false.
+   */
+  readonly sparesSessions?: boolean;
   /** Maximum time between two faults, in ms. */
   readonly faultMs: number;
   readonly faults: readonly Fault[];

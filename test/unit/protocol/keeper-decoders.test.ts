@@ -158,7 +158,8 @@ test('no byte is taken from the first bytes of other connections', () => {
 test('the abilities of a leader are decoded as they were encoded', () => {
   for (const keeper of ['none', 'withheld', 'announced'] as const) {
     for (const canRaise of [true, false]) {
-      const abilities = { canRaise, keeper, longMultis: canRaise ? keeper : 'none' } as const;
+      const longMultis = canRaise ? keeper : 'none';
+      const abilities = { canRaise, fencesSessions: !canRaise, keeper, longMultis } as const;
       assert.deepEqual(decodeLeaderAbilities(encodeLeaderAbilities(abilities)), abilities);
     }
   }

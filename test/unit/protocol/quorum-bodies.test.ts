@@ -58,7 +58,7 @@ test('a LearnerInfo without data is that of a server without a sid', () => {
 test('other bodies are decoded as they were encoded', () => {
   const id = { hi: 0x0100_0024, lo: -5 };
   assert.equal(decodeInt(encodeInt(-1)), -1);
-  for (let abilities = 0; abilities < 128; abilities++) {
+  for (let abilities = 0; abilities < 256; abilities++) {
     const ack = {
       currentEpoch: 7,
       truncatesExactly: (abilities & 1) !== 0,
@@ -68,6 +68,7 @@ test('other bodies are decoded as they were encoded', () => {
       storesHistory: (abilities & 16) !== 0,
       knowsProfiles: (abilities & 32) !== 0,
       knowsProgress: (abilities & 64) !== 0,
+      retainsClients: (abilities & 128) !== 0,
       keeper: (['none', 'withheld', 'announced'] as const)[abilities % 3]!,
       longMultis: (['none', 'withheld', 'announced'] as const)[(abilities >> 2) % 3]!,
     };

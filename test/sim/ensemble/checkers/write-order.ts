@@ -8,7 +8,8 @@ import type { SentRequest } from '../sim-client.ts';
  * Checks that the writes of a session take effect in the order in which the client has sent them,
  * also those whose connection was lost. A write that waits on a server that the client has left
  * must not follow those that it has sent to another server since. Nor may a write take effect after
- * its server has answered the session on a later connection, unless that server lost its leader.
+ * its server has answered the session on a later connection, unless that server lost its leader,
+ * or after any server has answered a later sync.
  */
 export class WriteOrder {
   /** Number of each write, by its data, which is unique. */
@@ -22,12 +23,13 @@ export class WriteOrder {
   /** Data of the lost writes that can no longer take effect. */
   readonly #settled = new Set<string>();
 
+  /** @param service null if the server has none at present */
   onSent({ operation }: SentRequest, service: object | null): void {
     if (operation.kind !== 'create' && operation.kind !== 'setData') return;
     this.#sent.set(operation.data, this.#sent.size);
     // Scripted scenarios repeat their data, which then identifies no write.
     const isUnique = operation.data !== '' && !this.#services.has(operation.data);
-    this.#services.set(operation.data, isUnique ? service : null);
+    this.#services.set(operation.data, isUnique ? (service ?? {}) : null);
     this.#settled.delete(operation.data);
   }
 
@@ -37,9 +39,11 @@ export class WriteOrder {
     this.#lost.set(session, [...(this.#lost.get(session) ?? []), operation.data]);
   }
 
-  onAnswer({ sessionId }: SentRequest, service: object | null): void {
+  onAnswer({ sessionId, operation }: SentRequest, service: object | null): void {
     for (const data of this.#lost.get(sessionOf(sessionId)) ?? []) {
-      if (service !== null && this.#services.get(data) === service) this.#settled.add(data);
+      const sentTo = this.#services.get(data) ?? null;
+      const isBarrier = operation.kind === 'sync' || sentTo === service;
+      if (sentTo !== null && isBarrier) this.#settled.add(data);
     }
   }
 

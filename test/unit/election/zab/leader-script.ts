@@ -92,7 +92,13 @@ export class LeaderScript {
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
         onProfile: () => {},
-        abilities: () => ({ canRaise: true, keeper: 'none', longMultis: 'none' }),
+        abilities: () => ({
+          canRaise: true,
+          fencesSessions: true,
+          keeper: 'none',
+          longMultis: 'none',
+        }),
+        whenProposed: (run) => run(),
         isIdle: () => this.isIdle,
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
@@ -182,6 +188,7 @@ export class LeaderScript {
       knowsHandOver: isOkapi,
       knowsProfiles: isOkapi,
       knowsProgress: false,
+      retainsClients: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };

@@ -45,7 +45,7 @@ test('the leader sends nothing before it is on disk in discovery, synchronizatio
   script.acks(2, '4:0');
   assert.deepEqual(script.take(), [], 'its own epoch is not on disk');
   script.leader.onCurrentEpochWritten();
-  assert.deepEqual(script.take(), ['established 4:0', 'to 2: UPTODATE -1 00000001']);
+  assert.deepEqual(script.take(), ['established 4:0', 'to 2: UPTODATE -1 00000003']);
   script.acks(2, '4:0');
   script.proposes('4:1');
   script.proposes('4:2');
@@ -109,7 +109,7 @@ test('a follower that joins later receives pending proposals after its history',
   assert.deepEqual(script.take(), [
     'commit 2:3',
     'to 2: COMMIT 2:3',
-    'to 3: UPTODATE -1 00000001',
+    'to 3: UPTODATE -1 00000003',
     'to 3: COMMIT 2:3',
   ]);
 });
@@ -126,7 +126,7 @@ test('an observer receives committed txns as INFORM, and its ACKs are not counte
     'to 9: LEADERINFO 2:0 00010000',
     'to 9: DIFF 1:1',
     'to 9: NEWLEADER 2:0',
-    'to 9: UPTODATE -1 00000001',
+    'to 9: UPTODATE -1 00000003',
   ]);
   script.acks(9, '2:1');
   script.acks(2, '2:1');

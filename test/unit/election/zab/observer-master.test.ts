@@ -28,7 +28,12 @@ class MasterScript {
       {
         sid: toServerId(1),
         epoch: 2,
-        leaderAbilities: { canRaise: true, keeper: 'none', longMultis: 'none' },
+        leaderAbilities: {
+          canRaise: true,
+          fencesSessions: true,
+          keeper: 'none',
+          longMultis: 'none',
+        },
         origin: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
         configVersion: zxid('0:7'),
         configText: Buffer.from('config'),
@@ -155,6 +160,7 @@ function epochAck(currentEpoch: number): Buffer {
     storesHistory: true,
     knowsProfiles: true,
     knowsProgress: false,
+    retainsClients: false,
     keeper: 'none',
     longMultis: 'none',
   });
@@ -169,7 +175,7 @@ test('an observer receives the epoch, its missing txns, and then committed ones'
     'to 4: PROPOSAL 2:1 txn',
     'to 4: COMMIT 2:1',
     'to 4: NEWLEADER 2:0 config',
-    'to 4: UPTODATE -1 00000001',
+    'to 4: UPTODATE -1 00000003',
   ]);
   script.commit('2:2');
   assert.deepEqual(script.take(), ['to 4: INFORM 2:2 txn']);

@@ -35,7 +35,7 @@ test('a client that connects to a server without a quorum is rejected after a mo
   const leader = script.inMode('leader');
   const before = await script.session(leader);
   for (const sid of script.sids) if (sid !== leader) script.ensemble.member(sid).stop('crash');
-  await script.until(() => before.isClosed);
+  await script.until(() => script.modeOf(leader) === null);
   const startMs = script.nowMs;
   const client = script.client(leader);
   assert.equal(await client.handshake(before.credentials), null);

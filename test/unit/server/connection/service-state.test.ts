@@ -36,6 +36,8 @@ class Subject {
   serve(whom: 'with clients' | 'without clients'): void {
     const service = {
       watches: {},
+      observer: {},
+      adopt: () => () => {},
       start: () => this.runningCount++,
       stop: () => this.runningCount--,
     };
@@ -43,12 +45,14 @@ class Subject {
   }
 }
 
+const RETENTION = { limitMs: 9000, keepsRequests: true };
+
 const EVENTS = {
   serve: (it) => it.serve('with clients'),
   alone: (it) => it.serve('without clients'),
   defer: (it) => it.clients.deferRequests(),
   resume: (it) => it.clients.resumeRequests(),
-  retain: (it) => it.clients.retainClients('hand-over'),
+  retain: (it) => it.clients.retainClients('hand-over', RETENTION),
   disconnect: (it) => it.clients.disconnectClients(),
   leave: (it) => {
     it.isStopping = true;
@@ -121,8 +125,8 @@ test('the time limit of a wait does not end the next service', () => {
 test('a role that fails before it serves does not extend the wait of retained clients', () => {
   const subject = new Subject();
   for (const event of ['serve', 'retain'] as const) EVENTS[event](subject);
-  subject.clock.pass(999);
-  subject.clients.retainClients('election');
+  subject.clock.pass(499);
+  subject.clients.retainClients('election', RETENTION);
   subject.clock.pass(1);
   subject.clock.fireTimers();
   assert.equal(subject.clients.state, 'refusing');

@@ -39,23 +39,6 @@ for (const [name, options] of Object.entries({
   });
 }
 
-test('a client of a follower is disconnected if a write is pending, or if no leader follows', async () => {
-  const script = await EnsembleScript.start();
-  const leader = script.inMode('leader');
-  const [next = 0, last = 0] = script.sids.filter((sid) => sid !== leader);
-  const [writer, reader] = [await script.session(next), await script.session(next)];
-  writer.send(create('/a'));
-  await script.run(1);
-  script.ensemble.member(leader).stop('kill');
-  await script.until(() => writer.isClosed);
-  await script.until(() => [next, last].every((sid) => script.modeOf(sid) !== null));
-  assert.equal(reader.isClosed, false);
-  assert.notEqual(await reader.errorOf(create('/b')), null);
-
-  script.ensemble.member(last).stop('kill');
-  await script.until(() => reader.isClosed);
-});
-
 test('a connection without a request outlasts the wait for a leader, since it may be a probe', async () => {
   const script = await EnsembleScript.start();
   const left = script.inMode('follower');

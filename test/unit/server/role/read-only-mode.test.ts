@@ -8,8 +8,13 @@ test('read-only clients are not served while the database is being loaded again'
   const clock = new SimClock();
   const history = { hasDatabase: false };
   const serviceParts = () => assert.fail('a service is created');
-  const clients = { readOnly: false, disconnectClients: () => {} };
-  const parts = { config: { tickTimeMs: 2000 }, isEnabled: true, log: new SimLog() };
+  const clients = { readOnly: false, state: 'refusing' as const, disconnectClients: () => {} };
+  const parts = {
+    config: { tickTimeMs: 2000 },
+    isEnabled: true,
+    log: new SimLog(),
+    hasLeftEarly: () => false,
+  };
   new ReadOnlyMode({ ...parts, clock, history, clients, serviceParts, serve: () => {} }).expect();
   clock.pass(10_000);
   assert(clock.fireTimers());

@@ -27,6 +27,7 @@ async function start() {
     ids: {} as LearnerSessionsParts['ids'],
     local: null,
     leader: {
+      fencesSessions: true,
       request: () => {},
       revalidate: () => {},
       askForLease: () => {},

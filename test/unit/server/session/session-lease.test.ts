@@ -6,6 +6,7 @@ import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
+import { LearnerSessions } from '../../../../server/session/learner-sessions.ts';
 import { auth, create, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
 
@@ -112,6 +113,8 @@ test('a late handshake with a shorter timeout does not undercut the lease on ano
 test('a session lives for the timeout that an observer reports, which has not heard of its move', async (t) => {
   // Followers of Apache ZooKeeper and of earlier releases do not pass the notice on.
   t.mock.method(ObserverMaster.prototype, 'onMoved', () => {});
+  // Nor do the observers of those releases know fences.
+  t.mock.method(LearnerSessions.prototype, 'onFenced', () => {});
   const settings = { observerMasterPort: 2191 };
   const options = { ...TIMINGS, syncLimitTicks: 30, observerCount: 1, settings };
   const script = await EnsembleScript.start(options);

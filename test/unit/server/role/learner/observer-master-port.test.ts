@@ -1,8 +1,9 @@
 /** Followers that serve observers (`observerMasterPort`), in whole ensembles. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
+import { LearnerSessions } from '../../../../../server/session/learner-sessions.ts';
 import { create, onPath, read, setData } from '../../../../vectors/requests.ts';
 import { EnsembleScript } from '../../ensemble-script.ts';
 
@@ -12,6 +13,11 @@ const TIMEOUT_MS = 4000;
 
 function masterOf(script: EnsembleScript, sid: number): number | null {
   return script.ensemble.member(sid).peer?.member?.status?.observerMasterId ?? null;
+}
+
+/** Lets observers keep an abandoned connection, as those of Apache and of earlier releases do. */
+function ignoreFences(t: TestContext): void {
+  t.mock.method(LearnerSessions.prototype, 'onFenced', () => {});
 }
 
 function gaugesOf(script: EnsembleScript, sid: number): Map<string, number> {
@@ -75,7 +81,8 @@ test('a follower closes the old connection of a client when it moves to an obser
   assert.equal(await moved.errorOf(create('/a')), ErrorCode.OK);
 });
 
-test('a delayed request is not executed when its client has moved to another observer', async () => {
+test('a delayed request is not executed when its client has moved to another observer', async (t) => {
+  ignoreFences(t);
   // There is one follower. The leader sees it as the server of all its clients and of those of its
   // observers.
   const script = await EnsembleScript.start({ ...OPTIONS, voterCount: 2 });
@@ -100,7 +107,8 @@ test('a delayed request is not executed when its client has moved to another obs
   }
 });
 
-test('a delayed request is not executed after its client has left its next server, too', async () => {
+test('a delayed request is not executed after its client has left its next server, too', async (t) => {
+  ignoreFences(t);
   const script = await EnsembleScript.start({ ...OPTIONS, voterCount: 2 });
   const [from = 0, to = 0] = script.sids.filter((sid) => script.modeOf(sid) === 'observer');
   for (const next of [script.inMode('follower'), to]) {

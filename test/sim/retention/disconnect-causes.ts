@@ -1,0 +1,95 @@
+import { int64Key } from '../../../protocol/int64.ts';
+import type { ClientConnection } from '../../../server/connection/client-connection.ts';
+import { NOT_RETAINED } from '../../../server/connection/retained-clients.ts';
+import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { Violation } from '../checkers/violation.ts';
+import type { EnsembleRun } from '../ensemble/ensemble-run.ts';
+import type { SimMember } from '../ensemble/sim-member.ts';
+
+/** Time in which a leader commits the fence of a resumed session, also with slow disks. */
+const FENCE_MS = 500;
+
+/**
+ * Checks that a running server closes the connection of a session only for a cause that
+ * docs/guarantees.md lists. Causes are established from what the simulation knows, and not from the
+ * reason that the server gives, which only has to agree.
+ */
+export class DisconnectCauses {
+  /** The member that is cut off for longer than its clients may wait; null if there is none. */
+  isolated: SimMember | null = null;
+  readonly #run: EnsembleRun;
+  /** When each connection has got its session. */
+  readonly #opened = new WeakMap<ClientConnection, { atMs: number; isNew: boolean }>();
+  /** The connections on which servers have been asked to resume each session, in order. */
+  readonly #handshakes = new Map<string, ClientConnection[]>();
+  /** Time at which the last event began. */
+  faultSinceMs = 0;
+
+  constructor(run: EnsembleRun) {
+    this.#run = run;
+  }
+
+  /** Observes a server that has not started yet. */
+  watch(member: SimMember, peer: QuorumPeer): void {
+    const { world } = this.#run;
+    const { clients } = peer.consoleParts;
+    const { connect, sessionOpened, closed } = clients;
+    let hasBeenElected = false;
+    clients.connect = (connection, request) => {
+      const key = int64Key(request.sessionId);
+      this.#handshakes.set(key, [...(this.#handshakes.get(key) ?? []), connection]);
+      connect.call(clients, connection, request);
+    };
+    clients.sessionOpened = (connection, isNew) => {
+      this.#opened.set(connection, { atMs: world.nowMs, isNew });
+      sessionOpened.call(clients, connection, isNew);
+    };
+    const { live } = peer.history;
+    const commit = live.commit.bind(live);
+    live.commit = (zxid, listener) => {
+      hasBeenElected = zxid === null;
+      commit(zxid, listener);
+    };
+    clients.closed = (connection) => {
+      if (this.#opened.has(connection)) this.#check(member, connection, hasBeenElected);
+      closed.call(clients, connection);
+    };
+  }
+
+  #check(member: SimMember, connection: ClientConnection, hasBeenElected: boolean): void {
+    const { world } = this.#run;
+    const cause = this.#causeOf(member, connection, hasBeenElected);
+    if (cause !== null) {
+      world.count(`disconnect: ${cause}`);
+      return;
+    }
+    const what = `${member.name} disconnects ${connection.remote}: ${connection.endReason}`;
+    world.fail(new Violation('DisconnectsHaveCauses', what));
+  }
+
+  #causeOf(member: SimMember, connection: ClientConnection, wasElected: boolean): string | null {
+    const { endReason, session, transport } = connection;
+    const { load, checkers } = this.#run;
+    const client = load.clients.find(({ name }) => name === transport.remoteAddress);
+    if (endReason === 'closed by the client' || client?.isConnected !== true) return 'client left';
+    if (client.server !== member.name) return 'client left';
+    if (member.isStopping) return 'server stops';
+    if (connection.hasClosedSession || !checkers.tree.sessions.has(session!.key)) return 'ended';
+    const { atMs, isNew } = this.#opened.get(connection)!;
+    const others = this.#handshakes.get(session!.key) ?? [];
+    const isLast = others.at(-1) === connection || (isNew && others.length === 0);
+    switch (endReason) {
+      case NOT_RETAINED.late:
+        return member === this.isolated ? 'isolated' : null;
+      case NOT_RETAINED.handshake:
+        return !isNew && atMs > this.faultSinceMs - FENCE_MS ? 'just resumed' : null;
+      case NOT_RETAINED.reload:
+        return wasElected ? 'elected in vain' : null;
+      case NOT_RETAINED.moved:
+      case null:
+        return isLast ? null : 'later handshake';
+      default:
+        return null;
+    }
+  }
+}

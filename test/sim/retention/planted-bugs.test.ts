@@ -1,0 +1,100 @@
+import { fail, ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Retention } from '../../../server/connection/retained-clients.ts';
+import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { FENCE } from '../../../server/request/session-fence.ts';
+import { EnsembleRunFailure, type Sabotage } from '../ensemble/ensemble-run.ts';
+import type { Event } from './events.ts';
+import { retentionRun } from './retention-run.ts';
+
+type PlantedBug = {
+  readonly sabotage: Sabotage;
+  /** The property that the bug must violate in one of the seeds. */
+  readonly property: string;
+  readonly events: readonly Event[];
+};
+
+const SEEDS = 30;
+
+const PLANTED: Readonly<Record<string, PlantedBug>> = {
+  'submit a write again that the next leader has': {
+    sabotage: ({ history }) =>
+      history.live.subscribe({ onApplying: () => {}, onApplied: () => {} }),
+    property: 'ExactlyOnce',
+    events: ['kill the leader'],
+  },
+  'submit pending writes in another order': {
+    sabotage: ({ consoleParts: { clients } }) => {
+      const serve = clients.serve.bind(clients);
+      clients.serve = (service, whom) => {
+        const adopt = service.pipeline.adopt.bind(service.pipeline);
+        // On a leader, an assertion finds this first.
+        if (service.mode !== 'leader') service.pipeline.adopt = (it) => adopt(it).reverse();
+        serve(service, whom);
+      };
+    },
+    property: 'FifoOrder',
+    events: ['pause the leader', 'cut off a learner'],
+  },
+  'let a returning learner serve while its earlier writes are in flight': {
+    sabotage: ({ member }) => {
+      const serve = member!.serve.bind(member);
+      member!.serve = (service, epoch) => {
+        const { role } = member!;
+        if (role !== null && 'leader' in role) {
+          const onNewLeaderAck = role.leader.onNewLeaderAck.bind(role.leader);
+          role.leader.onNewLeaderAck = (learner) =>
+            onNewLeaderAck(Object.defineProperty(learner, 'retainsClients', { value: false }));
+        }
+        serve(service, epoch);
+      };
+    },
+    property: 'ExactlyOnce',
+    events: ['reset the links of a learner'],
+  },
+  'overlook the fence of a client that has left': {
+    sabotage: ({ consoleParts: { clients } }) => {
+      const onApplying = clients.onApplying.bind(clients);
+      clients.onApplying = (txn) => txn.header.cxid !== FENCE.xid && onApplying(txn);
+    },
+    property: 'RepliesFollowWrites',
+    events: ['leave a learner unnoticed'],
+  },
+  'disconnect clients with pending requests': {
+    sabotage: (peer) => retainOn(peer, { keepsRequests: false }),
+    property: 'DisconnectsHaveCauses',
+    events: ['kill the leader'],
+  },
+  'release clients after half a second': {
+    sabotage: (peer) => retainOn(peer, { limitMs: 500 }),
+    property: 'DisconnectsHaveCauses',
+    events: ['cut all links'],
+  },
+  'keep the clients of an isolated member beyond syncLimit': {
+    sabotage: (peer) => retainOn(peer, { limitMs: Number.POSITIVE_INFINITY }),
+    property: 'ClientsAreReleased',
+    events: ['isolate a member'],
+  },
+};
+
+for (const [bug, { sabotage, property, events }] of Object.entries(PLANTED)) {
+  test(`the checkers find within ${SEEDS} seeds: ${bug}`, async (t) => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      try {
+        await retentionRun({ seed, sabotage, events }).run();
+      } catch (error) {
+        ok(error instanceof EnsembleRunFailure, String(error));
+        // A bug can violate several properties, and a run ends at the first.
+        if (error.violation?.property !== property) continue;
+        t.diagnostic(`seed ${seed}: ${error.violation.message}`);
+        return;
+      }
+    }
+    fail(`no seed violates ${property}`);
+  });
+}
+
+function retainOn({ consoleParts: { clients } }: QuorumPeer, terms: Partial<Retention>): void {
+  const retainClients = clients.retainClients.bind(clients);
+  clients.retainClients = (reason, retention) => retainClients(reason, { ...retention, ...terms });
+}

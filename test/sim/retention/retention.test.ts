@@ -1,0 +1,20 @@
+import { ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import { usualOrFull } from '../../support/full-run.ts';
+import { EVENTS } from './events.ts';
+import { retentionRun } from './retention-run.ts';
+
+const SEEDS = usualOrFull(40, 300);
+
+test(`clients stay connected through failovers, and each write happens once (${SEEDS} seeds)`, async () => {
+  const total = new Map<string, number>();
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const [what, count] of Object.entries(await retentionRun({ seed }).run())) {
+      total.set(what, (total.get(what) ?? 0) + count);
+    }
+  }
+  const outcomes = ['answered from the history', 'closed in the history', 'submitted again'];
+  for (const what of [...EVENTS, ...outcomes, 'disconnect: isolated']) {
+    ok(total.has(what), `no seed has reached '${what}'`);
+  }
+});

@@ -1,5 +1,6 @@
 /** The procedure of docs/upgrading.md, with the real programs of earlier releases. */
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { CONFIG_PATH } from '../../protocol/path.ts';
@@ -28,11 +29,23 @@ for (const release of RELEASES) {
     upgradeAndDowngrade(t, release));
 }
 
-async function upgradeAndDowngrade(t: TestContext, { version, commit }: Release): Promise<void> {
+test('an upgrade from the last release and back loses nothing if the leader crashes at each step', (t) =>
+  upgradeAndDowngrade(t, RELEASES.at(-1)!, { crashes: true }));
+
+async function upgradeAndDowngrade(
+  t: TestContext,
+  { version, commit }: Release,
+  { crashes = false } = {},
+): Promise<void> {
   const temp = await makeTempDir('release');
   const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, OPTIONS);
   t.after(() => ensemble.remove().then(() => temp.remove()));
   const dist = await buildRelease(commit, temp.path);
+  // Until the next release, today's program has the version of the last one.
+  const label = `${version}-${commit}`;
+  const manifest = path.join(temp.path, 'package.json');
+  const fields = JSON.parse(await readFile(manifest, 'utf8'));
+  await writeFile(manifest, JSON.stringify({ ...fields, version: label }));
   const earlierMain = path.join(dist, 'cli/main.js');
   for (const member of ensemble.members.values()) member.main = earlierMain;
   await ensemble.startAll();
@@ -49,7 +62,7 @@ async function upgradeAndDowngrade(t: TestContext, { version, commit }: Release)
   t.after(() => writer.client.close());
 
   const isEarlier = async (sid: number): Promise<boolean> =>
-    (await ensemble.member(sid).figure('zk_version'))!.includes(`okapi.${version},`);
+    (await ensemble.member(sid).figure('zk_version'))!.includes(`okapi.${label},`);
   const moveTo = async (main: string): Promise<void> => {
     const leader = await ensemble.leader();
     for (const member of [...ensemble.running.filter((it) => it !== leader), leader]) {
@@ -60,7 +73,15 @@ async function upgradeAndDowngrade(t: TestContext, { version, commit }: Release)
       member.main = main;
       await ensemble.start(member.sid);
       assert.equal(await isEarlier(member.sid), main === earlierMain);
+      if (crashes) await crashLeader();
     }
+  };
+  const crashLeader = async (): Promise<void> => {
+    const leader = await ensemble.leader();
+    await writer.untilWritten(3);
+    await leader.end('SIGKILL');
+    await writer.untilWritten(3);
+    await ensemble.start(leader.sid);
   };
 
   await moveTo(OKAPI_MAIN);

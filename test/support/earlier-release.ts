@@ -13,6 +13,7 @@ export const LAST_RELEASE: Release = { version: '0.3.0', commit: '2522031c' };
 export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: 'e89c71f3' },
   LAST_RELEASE,
+  { version: '0.4.0', commit: '2ff87794' },
 ];
 
 const run = promisify(execFile);

@@ -24,7 +24,6 @@ export type SectionName =
   | 'freeze'
   | 'slow-disk'
   | 'cut'
-  | 'cut-tolerated'
   | 'handover'
   | 'repair'
   | 'burst'
@@ -83,11 +82,6 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     seconds: 55,
   },
   cut: { command: 'failover --fault cut --rounds 2', quick: '--rounds 1', seconds: 50 },
-  'cut-tolerated': {
-    command: 'failover --fault cut --sync-limit 12 --alone --rounds 2',
-    quick: '--rounds 1',
-    seconds: 25,
-  },
   handover: { command: 'handover --rounds 2', quick: '--rounds 1', seconds: 70 },
   repair: { command: 'repair --rounds 3', quick: '--nodes 5000 --rounds 1', seconds: 120 },
   burst: { command: 'burst --rounds 1', quick: '--writes 5', seconds: 240 },

@@ -263,16 +263,14 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     ],
   },
   cut: {
-    sections: ['cut', 'cut-tolerated'],
+    sections: ['cut'],
     rows: (of) => {
       const row = (label: string, name: string, show: typeof countCell): string[] => [
         label,
-        ...[of('cut', OKAPI, name), of('cut-tolerated', OKAPI, name), of('cut', APACHE, name)].map(
-          show,
-        ),
+        ...[of('cut', OKAPI, name), of('cut', APACHE, name)].map(show),
       ];
       return [
-        ['All links are cut for 3 s', 'Okapi', 'Okapi, `syncLimit=12`', 'Apache'],
+        ['All links are cut for 3 s', 'Okapi', 'Apache'],
         row('Time without a write', 'first write', (values) => cell(values, 's', 1e-3)),
         row('Elections', 'elections', countCell),
         row('Disconnected clients, of 3', 'disconnected clients', countCell),
@@ -470,7 +468,7 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
         ...both(of, 'kill', ['first write'], 'ms'),
       ],
       [
-        'Idle clients of the other servers when the leader is killed',
+        'Clients of the other servers, with writes in flight, when the leader is killed',
         'stay connected',
         'are disconnected',
       ],

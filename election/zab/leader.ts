@@ -578,6 +578,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     }
     this.#witnesses.onEstablished();
     this.#heartbeat.onEstablished();
+    // The syncs of retained clients have begun a round of PINGs before any learner was active.
+    if (this.pendingSyncCount > 0) this.#askFollowers();
   }
 
   /** Returns the view of this leader that HistorySync uses. */

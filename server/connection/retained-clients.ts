@@ -32,6 +32,7 @@ export const NOT_RETAINED = {
   handshake: 'the leader has changed while the session was opened or resumed',
   ending: 'the session was about to end when the leader changed',
   unknownOutcome: 'the outcome of its requests is unknown after the change of the leader',
+  repeated: 'its write has been pending in three changes of the leader, and may be their cause',
   moved: 'the session has ended, or its client has used another connection',
   late: 'this server has found no leader in time',
   disk: 'the disk of this server is stalled or full',
@@ -43,6 +44,8 @@ export const NOT_RETAINED = {
 
 /** Part of a session timeout that a released client has at least to resume elsewhere. */
 const RESERVE_PART = 1 / 4;
+/** Number of times that a write is submitted again, in case it makes each leader fail. */
+const MAX_REPEATS = 2;
 /** Number of checks in `briefMs`. */
 const BRIEF_STEPS = 5;
 
@@ -90,6 +93,8 @@ export class RetainedClients {
       if (connection.session === null) return false;
       connection.flush();
       if (connection.hasClosedSession) connection.closeAfterReplies();
+      // A request that is answered while the others are submitted again would resume the client.
+      else connection.pauseFor(PauseReason.DEFERRED);
       return connection.isOpen;
     });
   }
@@ -129,6 +134,7 @@ export class RetainedClients {
     if (awaitsSession || session.awaitsFence) return NOT_RETAINED.handshake;
     // A leader drops the requests of a closing session, and its own lease does not cover it.
     if (session.closing && queue.last?.type !== OpCode.closeSession) return NOT_RETAINED.ending;
+    if ((queue.firstWrite?.repeatCount ?? 0) >= MAX_REPEATS) return NOT_RETAINED.repeated;
     return queue.isEmpty || this.#parts.keepsRequests ? null : NOT_RETAINED.unknownOutcome;
   }
 

@@ -224,6 +224,8 @@ export class Request {
   windowBytes = 0;
   /** Expected length of the reply to a read. */
   replyBytes = 0;
+  /** Number of earlier services that have had this request. */
+  repeatCount = 0;
   next: Request | null = null;
 
   constructor(
@@ -255,6 +257,7 @@ export class Request {
     request.verdict = this.verdict;
     request.windowBytes = this.windowBytes;
     request.replyBytes = this.replyBytes;
+    request.repeatCount = this.repeatCount + 1;
     return request;
   }
 

@@ -347,9 +347,9 @@ export class Member implements RoleHost {
 
   /** Without its disk, this server cannot follow the next leader, so its clients must move. */
   #releaseClientsIfStalled(): void {
-    const { progress, history, clients } = this.#parts;
-    const isStalled = progress.isDiskSlow || (history.isLogBehind && this.#silentMs >= SILENT_MS);
-    if (isStalled && clients.state === 'retaining') clients.disconnectClients(NOT_RETAINED.disk);
+    const { progress, clients } = this.#parts;
+    const isStalled = progress.isDiskSlow && clients.state === 'retaining';
+    if (isStalled) clients.disconnectClients(NOT_RETAINED.disk);
   }
 
   // -- RoleHost -----------------------------------------------------------------------------------
@@ -361,7 +361,7 @@ export class Member implements RoleHost {
     this.#election.establishEpoch(int64FromNumber(epoch));
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
-    this.#retries.onServing();
+    this.#retries.onServing(epoch > this.#servedEpoch);
     this.repair.complete(this.epochs.ids);
     this.joining.onServing();
     this.#canLead = true;
@@ -374,15 +374,18 @@ export class Member implements RoleHost {
     const hasNoClients = isAlone || service.mode === 'witness';
     if (this.#mayHaveMissedApache(epoch)) clients.disconnectClients(NOT_RETAINED.apache);
     this.#servedEpoch = epoch;
+    this.#silentMs = 0;
     this.#serveClients(service, hasNoClients ? 'without clients' : 'with clients');
     if (this.leaderId !== null) this.handOvers.onLeader(this.leaderId);
   }
 
-  /** Whether Apache's server may have led while clients were retained. It commits no fences. */
+  /**
+   * Whether Apache's server may have led while clients were retained. It commits no fences, and its
+   * followers forget the ids of earlier epochs.
+   */
   #mayHaveMissedApache(epoch: number): boolean {
-    const { clients, serverId } = this.#parts;
-    if (clients.state !== 'retaining' || epoch <= this.#servedEpoch + 1) return false;
-    return [...this.membership.committed.voters].some((id) => id !== serverId && !this.isOkapi(id));
+    const isMissed = epoch > this.#servedEpoch + 1 && !this.epochs.ids.has(this.#servedEpoch);
+    return isMissed && this.#parts.clients.state === 'retaining';
   }
 
   get configVersions(): ConfigVersions {
@@ -486,24 +489,26 @@ export class Member implements RoleHost {
     }
   }
 
-  /**
-   * Ends the service of a role that has failed. Clients wait for the next leader, except those of
-   * an observer that may follow through a follower next.
-   */
+  /** Ends the service of a role that has failed. As a rule, clients wait for the next leader. */
   #stopServing(role: MemberRole): void {
-    const { clients } = this.#parts;
+    const { clients, history } = this.#parts;
     if (role instanceof WitnessRole || this.#masterPort !== null) {
       clients.disconnectClients(NOT_RETAINED.observerMaster);
       return;
     }
-    if (this.#state.kind === 'established') this.#silentMs = role.silentMs;
     const isLeader = role instanceof LeadingRole;
     const keepsRequests = isLeader || role.learner.leaderAbilities.fencesSessions;
     const limitMs = keepsRequests ? this.#patienceMs - role.silentMs : 0;
-    // The others have left this leader long ago, so they may serve already.
-    const isLate = isLeader && limitMs <= 0 && this.#state.kind === 'established';
-    if (isLate) clients.disconnectClients(NOT_RETAINED.late);
-    else clients.retainClients('election', { limitMs, keepsRequests });
+    const hasServed = this.#state.kind === 'established';
+    if (hasServed) this.#silentMs = role.silentMs;
+    if (hasServed && isLeader && limitMs <= 0) {
+      clients.disconnectClients(NOT_RETAINED.late);
+    } else if (!isLeader && history.isLogBehind && role.silentMs >= SILENT_MS) {
+      // It has not read from its leader, because its log made no progress.
+      clients.disconnectClients(NOT_RETAINED.disk);
+    } else {
+      clients.retainClients('election', { limitMs, keepsRequests });
+    }
   }
 
   /** Time without a leader after which clients must move: just before Apache's server says so. */

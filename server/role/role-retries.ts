@@ -37,7 +37,9 @@ export class RoleRetries {
     this.#servesSinceMs = null;
   }
 
-  onServing(): void {
+  /** @param hasNewLeader whether the epoch has changed, so that this server was not at fault */
+  onServing(hasNewLeader: boolean): void {
+    if (hasNewLeader) this.#delay.reset();
     this.#servesSinceMs = this.#clock.monotonicMs();
   }
 

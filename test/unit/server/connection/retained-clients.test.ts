@@ -4,10 +4,13 @@ import { test } from 'node:test';
 import { Learner } from '../../../../election/zab/learner.ts';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
+import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { NO_KEEPER } from '../../../../protocol/keeper.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { LeaderPace } from '../../../../server/role/leader/leader-pace.ts';
-import type { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
+import { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
+import { Forwarder } from '../../../../server/write-path/forwarder.ts';
 import type { EnsembleOptions } from '../../../sim/ensemble/ensemble.ts';
 import type { SimMember } from '../../../sim/ensemble/sim-member.ts';
 import type { Reply } from '../../../sim/network-client.ts';
@@ -230,3 +233,124 @@ test('the read-only mode waits for a short outage, but not for a quorum that has
   await script.run(2500);
   assert.deepEqual([script.modeOf(first.sid), client.isClosed], ['read-only', true]);
 });
+
+test('failovers in quick succession do not make an observer back off', async () => {
+  const { script, session } = await start({ observerCount: 1 });
+  const client = await session({ sid: 4 });
+  for (let round = 0; round < 12; round++) {
+    const leader = script.ensemble.member(script.inMode('leader'));
+    leader.stop('kill');
+    const startMs = script.nowMs;
+    assert.equal(await client.errorOf(create(`/n${round}`)), ErrorCode.OK);
+    assert(script.nowMs - startMs < 1000, `round ${round}: ${script.nowMs - startMs} ms`);
+    leader.start();
+    await script.until(() => script.sids.every((sid) => script.modeOf(sid) !== null));
+  }
+});
+
+test('a write that the next service refuses at once lets no unread write pass', async (t) => {
+  const settings = { globalOutstandingLimit: 2 };
+  const { script, network, leader, first, session, replies } = await start({ settings });
+  const client = await session(first);
+  await client.errorOf(create('/a'));
+  network.block(first.name, leader.name);
+  client.send(create('/refused'));
+  for (const version of [0, 1, 2]) client.send(setData('/a', 'new', version));
+  await script.run(100);
+  // As when memory has become low meanwhile.
+  const { submit } = Forwarder.prototype;
+  t.mock.method(
+    Forwarder.prototype,
+    'submit',
+    function (this: Forwarder, ...args: Parameters<typeof submit>) {
+      if (args[0].type === OpCode.create) args[1].answer(args[0], ErrorCode.SYSTEMERROR);
+      else submit.apply(this, args);
+    },
+  );
+  leader.stop('kill');
+  const errors = (await replies(client, 4)).map(({ err }) => err);
+  assert.deepEqual(errors, [ErrorCode.SYSTEMERROR, 0, 0, 0]);
+});
+
+test('a write that ends each leader is given up after the third', async (t) => {
+  const { script, first, session } = await start();
+  const [client, other] = [await session(first), await session(first)];
+  const { propose } = LeadingRole.prototype;
+  let endedCount = 0;
+  t.mock.method(
+    LeadingRole.prototype,
+    'propose',
+    function (this: LeadingRole, ...args: Parameters<typeof propose>) {
+      if (args[0].type === OpCode.setData && ++endedCount > 0) this.leader.end('stopped');
+      propose.apply(this, args);
+    },
+  );
+  client.send(setData('/', 'poison'));
+  await script.until(() => client.isClosed);
+  assert.equal(await other.errorOf(create('/a')), ErrorCode.OK);
+  assert.equal(endedCount, 3);
+});
+
+test('a sync that is submitted again does not wait for a heartbeat', async () => {
+  const { script, network, leader, first, second, session } = await start();
+  const clients = [await session(first), await session(second)];
+  for (const { name } of [first, second]) network.block(name, leader.name);
+  for (const client of clients) client.send(SYNC);
+  await script.run(50);
+  leader.stop('kill');
+  await script.until(() => [first, second].some(({ sid }) => script.modeOf(sid) === 'leader'));
+  await script.run(30);
+  assert(clients.every(({ received }) => received.length === 1));
+});
+
+for (const missed of ['Okapi', 'Apache'] as const) {
+  test(`a member that has missed an epoch of ${missed} keeps its clients only if that has fences`, async () => {
+    const { script, first, route, session } = await start({ voterCount: 5 });
+    const client = await session(first);
+    await client.errorOf(create('/a'));
+    route('block', first);
+    for (let round = 0; round < 2; round++) {
+      const others = script.ensemble.members.filter((it) => it !== first);
+      // The followers of Apache's leader have no epoch ids.
+      for (const { peer } of round === 1 && missed === 'Apache' ? others : []) {
+        const { epochs } = peer!.member!;
+        epochs.enter(epochs.current, new Map(), () => {});
+      }
+      await script.run(100);
+      const leader = others.find(({ peer }) => peer?.mode === 'leader')!;
+      (leader.peer!.member!.role as LeadingRole).leader.end('stopped');
+      await script.run(1500);
+    }
+    route('unblock', first);
+    assert.equal(await client.errorOf(create('/b')), missed === 'Okapi' ? ErrorCode.OK : null);
+  });
+}
+
+for (const leaving of ['leader', 'follower'] as const) {
+  test(`pipelines on all members continue when the ${leaving} is removed`, async () => {
+    const settings = { reconfigEnabled: true, standaloneEnabled: false, skipACL: 'yes' };
+    const { script, leader, first, session, replies } = await start({
+      voterCount: 5,
+      hasFiles: true,
+      settings,
+    });
+    const clients = await Promise.all(script.ensemble.members.map((it) => session(it)));
+    const request = {
+      joiningServers: null,
+      leavingServers: String((leaving === 'leader' ? leader : first).sid),
+      newMembers: null,
+      curConfigId: INT64_MINUS_ONE,
+    };
+    const operator = await session(first);
+    operator.send({ op: OpCode.reconfig, write: (it) => writeReconfigRequest(it, request) });
+    for (let i = 0; i < 30; i++) {
+      for (const [k, client] of clients.entries()) client.send(create(`/n${k}-${i}`));
+      await script.run(1);
+    }
+    assert.equal((await replies(operator, 1))[0]?.err, ErrorCode.OK);
+    for (const client of clients) {
+      const errors = (await replies(client, 30)).map(({ err }) => err);
+      assert.deepEqual(errors, Array(30).fill(ErrorCode.OK));
+    }
+  });
+}

@@ -415,7 +415,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
         };
       });
     },
-    properties: ['WritesKeepTheirOrder'],
+    properties: ['WritesKeepTheirOrder', 'ExactlyOnce', 'FifoOrder'],
     // A write must wait on a cut link that outlasts the move of its client, but ends no role.
     profile: {
       ...SAME_MEMBERS,

@@ -164,6 +164,7 @@ export class TimelineRun {
     const { random } = this;
     if (random.chance(10)) return request.setAcl(this.#path(), random.pick(ACLS));
     if (random.chance(10)) return this.#raise();
+    if (random.chance(3)) return this.#emptyContainer();
     if (random.chance(75)) return this.#operation();
     const parts = Array.from({ length: random.between(1, 3) }, () => this.#operation());
     // A multi that changes one znode several times.
@@ -171,6 +172,13 @@ export class TimelineRun {
     if (random.chance(40)) {
       parts.push(request.create(path), request.setData(path, this.#data()), request.remove(path));
     }
+    return request.multi(OpCode.multi, parts);
+  }
+
+  /** Random paths rarely leave a container that has had a child, which the leader deletes. */
+  #emptyContainer(): request.Operation {
+    const container = { op: OpCode.createContainer, flags: CreateMode.CONTAINER };
+    const parts = [request.create('/c', container), request.create('/c/a'), request.remove('/c/a')];
     return request.multi(OpCode.multi, parts);
   }
 

@@ -45,7 +45,7 @@ test('an emptied witness does not keep the data servers from electing the longes
 });
 
 test('a declared member without a log waits beside an unreadable one, and discards nothing', async () => {
-  ok((await new RepairRun({ seed: 1_742_703_631 }).run())['empty logs that cost the quorum']);
+  ok((await new RepairRun({ seed: 1_742_707_486 }).run())['empty logs that cost the quorum']);
 });
 
 for (const [seed, after] of [

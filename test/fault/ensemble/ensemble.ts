@@ -18,6 +18,8 @@ export type EnsembleOptions = {
   readonly dataDirs?: Readonly<Record<string, string>>;
   /** Ids of the members that are servers of Apache ZooKeeper. Default none. */
   readonly apaches?: readonly number[];
+  /** Additional environment variables of all members. */
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 /** Servers that are members of one ensemble, each on its own machine. */
@@ -28,11 +30,12 @@ export class Ensemble {
   readonly #machines: readonly string[];
   /** Id of the member without data; undefined if there is none. */
   readonly #witness: string | undefined;
+  readonly #isReconfigurable: boolean;
   readonly #network: MachineNetwork;
 
   /** Starts all members, and stops them at the end of the test. */
   static async start(
-    t: TestContext,
+    t: Pick<TestContext, 'after'>,
     network: MachineNetwork,
     options: EnsembleOptions,
   ): Promise<Ensemble> {
@@ -47,16 +50,18 @@ export class Ensemble {
   }
 
   private constructor(network: MachineNetwork, options: EnsembleOptions, folder: string) {
-    const { machines, config, dataDirs, apaches = [] } = options;
+    const { machines, config, dataDirs, apaches = [], env = {} } = options;
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     this.#machines = machines;
     this.#witness = config['witness'];
+    this.#isReconfigurable = config['reconfigEnabled'] === 'true';
     this.#network = network;
     this.apacheServers = apaches.map(
       (id) => `${network.addressOf(machines[id - 1]!)}:${CLIENT_PORT}`,
     );
     const servers = machines.map((machine, index) => [
       `server.${index + 1}`,
-      `${network.addressOf(machine)}:${QUORUM_PORT}:${ELECTION_PORT}`,
+      this.#addressesOf(machine),
     ]);
     this.members = machines.map(
       (machine, index) =>
@@ -70,7 +75,8 @@ export class Ensemble {
             ...config,
             ...Object.fromEntries(servers),
           },
-          commandFor: (program, args) => network.commandOn(machine, program, args),
+          commandFor: (program, args) =>
+            network.commandOn(machine, 'env', [...variables, program, ...args]),
         }),
     );
   }
@@ -94,6 +100,16 @@ export class Ensemble {
     return this.#machines[member.id - 1]!;
   }
 
+  /** Returns the address at which clients reach a member. */
+  clientAddressOf(member: Member): string {
+    return `${this.#network.addressOf(this.machineOf(member))}:${CLIENT_PORT}`;
+  }
+
+  /** Returns the line of a member in zoo.cfg. */
+  serverLineOf(member: Member): string {
+    return `server.${member.id}=${this.#addressesOf(this.machineOf(member))}`;
+  }
+
   /** Resolves when one member leads and all others follow it. Rejects after `timeoutMs`. */
   async whenWhole(timeoutMs: number): Promise<void> {
     const signal = AbortSignal.timeout(timeoutMs);
@@ -109,5 +125,11 @@ export class Ensemble {
       const modes = this.members.map(({ id, state }) => `${id}: ${state}`);
       throw new Error(`the ensemble is not whole after ${timeoutMs} ms: ${modes.join(', ')}`);
     }
+  }
+
+  #addressesOf(machine: string): string {
+    // `reconfig` accepts only lines with a client port.
+    const client = this.#isReconfigurable ? `;${CLIENT_PORT}` : '';
+    return `${this.#network.addressOf(machine)}:${QUORUM_PORT}:${ELECTION_PORT}${client}`;
   }
 }

@@ -53,7 +53,8 @@ function named(members: readonly Member[]): string {
   return members.map(({ id, mode }) => `${id} (${mode ?? 'no leader'})`).join(', ');
 }
 
-function killed(members: readonly Member[]): Fault {
+/** Kills members, and starts them again. */
+export function killed(members: readonly Member[]): Fault {
   return {
     name: `kill -9 of ${named(members)}`,
     begin: async () => {
@@ -106,6 +107,15 @@ export function partitioned(
   const others = ensemble.members.filter((it) => it !== member).map((it) => ensemble.machineOf(it));
   const ways = others.flatMap((other) => [[machine, other] as const, [other, machine] as const]);
   return cut(place, { name: `partition of ${named([member])}`, kind, ways });
+}
+
+/** Separates each member from all others. Clients reach all members. */
+export function allLinksCut(place: Pick<FaultPlace, 'ensemble' | 'network'>, kind: CutKind): Fault {
+  const machines = place.ensemble.members.map((it) => place.ensemble.machineOf(it));
+  const ways = machines.flatMap((from) =>
+    machines.filter((to) => to !== from).map((to) => [from, to] as const),
+  );
+  return cut(place, { name: 'no links between the members', kind, ways });
 }
 
 function cutOneWay(

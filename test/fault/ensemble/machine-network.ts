@@ -25,7 +25,10 @@ export class MachineNetwork {
    * Creates the machines until the end of the test. Null if this process lacks the permission; the
    * test is then skipped.
    */
-  static make(t: TestContext, machines: readonly string[]): MachineNetwork | null {
+  static make(
+    t: Pick<TestContext, 'after' | 'skip'>,
+    machines: readonly string[],
+  ): MachineNetwork | null {
     const obstacle = findObstacle();
     if (obstacle !== null) {
       if (process.env['CI'] === 'true') throw new Error(obstacle);

@@ -47,6 +47,10 @@ export class Member extends EventEmitter<MemberEvents> {
     return this.#place.id;
   }
 
+  get isApache(): boolean {
+    return this.#place.isApache === true;
+  }
+
   get mode(): MemberMode {
     return this.#mode;
   }
@@ -83,10 +87,9 @@ export class Member extends EventEmitter<MemberEvents> {
       await writeFile(configFile, lines.join(''));
     }
     this.#hasStarted = true;
-    const [command = '', ...options] =
-      this.#place.isApache === true
-        ? apacheMemberCommand(configFile)
-        : [process.execPath, OKAPI_MAIN, 'server', configFile];
+    const [command = '', ...options] = this.isApache
+      ? apacheMemberCommand(configFile)
+      : [process.execPath, OKAPI_MAIN, 'server', configFile];
     const [program = '', ...args] = commandFor(command, options);
     const spawned = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const child = new ChildHandle(spawned);
@@ -145,7 +148,7 @@ export class Member extends EventEmitter<MemberEvents> {
       this.#setMode((JSON.parse(line) as { readonly mode: MemberMode }).mode);
     } else if (line.includes('"msg":"looking for a leader again"')) {
       this.#setMode(null);
-    } else if (this.#place.isApache === true) {
+    } else if (this.isApache) {
       this.#onApacheLine(line);
     }
   }

@@ -2,12 +2,10 @@ import { int64Key } from '../../../protocol/int64.ts';
 import type { ClientConnection } from '../../../server/connection/client-connection.ts';
 import { NOT_RETAINED } from '../../../server/connection/retained-clients.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { isFence } from '../../../server/request/session-fence.ts';
 import { Violation } from '../checkers/violation.ts';
 import type { EnsembleRun } from '../ensemble/ensemble-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
-
-/** Time in which a leader commits the fence of a resumed session, also with slow disks. */
-const FENCE_MS = 500;
 
 /**
  * Checks that a running server closes the connection of a session only for a cause that
@@ -18,12 +16,10 @@ export class DisconnectCauses {
   /** The member that is cut off for longer than its clients may wait; null if there is none. */
   isolated: SimMember | null = null;
   readonly #run: EnsembleRun;
-  /** When each connection has got its session. */
-  readonly #opened = new WeakMap<ClientConnection, { atMs: number; isNew: boolean }>();
+  /** How each connection has got its session, and whether its server has applied a fence since. */
+  readonly #opened = new WeakMap<ClientConnection, { isNew: boolean; isFenced: boolean }>();
   /** The connections on which servers have been asked to resume each session, in order. */
   readonly #handshakes = new Map<string, ClientConnection[]>();
-  /** Time at which the last event began. */
-  faultSinceMs = 0;
 
   constructor(run: EnsembleRun) {
     this.#run = run;
@@ -31,9 +27,8 @@ export class DisconnectCauses {
 
   /** Observes a server that has not started yet. */
   watch(member: SimMember, peer: QuorumPeer): void {
-    const { world } = this.#run;
     const { clients } = peer.consoleParts;
-    const { connect, sessionOpened, closed } = clients;
+    const { connect, sessionOpened, onApplied, closed } = clients;
     let hasBeenElected = false;
     clients.connect = (connection, request) => {
       const key = int64Key(request.sessionId);
@@ -41,8 +36,14 @@ export class DisconnectCauses {
       connect.call(clients, connection, request);
     };
     clients.sessionOpened = (connection, isNew) => {
-      this.#opened.set(connection, { atMs: world.nowMs, isNew });
+      this.#opened.set(connection, { isNew, isFenced: false });
       sessionOpened.call(clients, connection, isNew);
+    };
+    clients.onApplied = (txn, result) => {
+      const connection = clients.current?.sessions.connectionOf(txn.header.clientId);
+      const opened = connection && this.#opened.get(connection as ClientConnection);
+      if (opened && isFence(txn, result)) opened.isFenced = true;
+      onApplied.call(clients, txn, result);
     };
     const { live } = peer.history;
     const commit = live.commit.bind(live);
@@ -75,14 +76,14 @@ export class DisconnectCauses {
     if (client.server !== member.name) return 'client left';
     if (member.isStopping) return 'server stops';
     if (connection.hasClosedSession || !checkers.tree.sessions.has(session!.key)) return 'ended';
-    const { atMs, isNew } = this.#opened.get(connection)!;
+    const { isNew, isFenced } = this.#opened.get(connection)!;
     const others = this.#handshakes.get(session!.key) ?? [];
     const isLast = others.at(-1) === connection || (isNew && others.length === 0);
     switch (endReason) {
       case NOT_RETAINED.late:
         return member === this.isolated ? 'isolated' : null;
       case NOT_RETAINED.handshake:
-        return !isNew && atMs > this.faultSinceMs - FENCE_MS ? 'just resumed' : null;
+        return isNew || isFenced ? null : 'just resumed';
       case NOT_RETAINED.reload:
         return wasElected ? 'elected in vain' : null;
       case NOT_RETAINED.moved:

@@ -57,7 +57,6 @@ export class Events {
     await world.run(event === 'isolate a member' ? 600 : this.#random.pick([0, 600, 600]));
     world.tell('world', event);
     world.count(event);
-    this.#causes.faultSinceMs = world.nowMs;
     await this.#burst();
     await this.#play(event);
     this.#heal();

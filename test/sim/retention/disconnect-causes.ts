@@ -79,6 +79,8 @@ export class DisconnectCauses {
     const { isNew, isFenced } = this.#opened.get(connection)!;
     const others = this.#handshakes.get(session!.key) ?? [];
     const isLast = others.at(-1) === connection || (isNew && others.length === 0);
+    // A handshake that the client has given up can reach the leader after the next one.
+    const hasAbandoned = others.some((it) => !this.#opened.has(it));
     switch (endReason) {
       case NOT_RETAINED.late:
         return member === this.isolated ? 'isolated' : null;
@@ -88,7 +90,7 @@ export class DisconnectCauses {
         return wasElected ? 'elected in vain' : null;
       case NOT_RETAINED.moved:
       case null:
-        return isLast ? null : 'later handshake';
+        return isLast && !hasAbandoned ? null : 'another handshake';
       default:
         return null;
     }

@@ -273,11 +273,6 @@ export class ClientConnection
     return this.#state === 'connecting';
   }
 
-  /** Whether no request has arrived yet. It can still be a four-letter word, or HTTP. */
-  get awaitsFirstRequest(): boolean {
-    return this.#state === 'new' && !this.isPaused;
-  }
-
   /** `/address:port`, as ZooKeeper shows a client. */
   get remote(): string {
     return `/${this.transport.remoteAddress}:${this.transport.remotePort}`;

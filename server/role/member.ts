@@ -457,7 +457,7 @@ export class Member implements RoleHost {
     // stayed.
     if (this.#designated === null || this.#masterPort !== null) return;
     this.#enter({ kind: 'handing over', role: this.#caller });
-    // No request is pending, and no report of a moved session can be missing, whoever has led.
+    // With a leader of any release, no request is pending, and each MOVED has arrived.
     const retention = { limitMs: this.#patienceMs, keepsRequests: true };
     this.#parts.clients.retainClients('hand-over', retention);
   }

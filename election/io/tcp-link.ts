@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { Readable } from 'node:stream';
 import { setBytes } from '../../lib/copy-bytes.ts';
 import { tlsReason } from '../../lib/tls/tls-reason.ts';
 import type { Link, LinkEvents } from '../ports.ts';
@@ -27,6 +28,8 @@ export class TcpLink implements Link {
   readonly #socket: Socket;
   #events: LinkEvents | null;
   #isScheduled = false;
+  /** Most turns end with one buffer, which an uncorked socket sends with less work. */
+  #isCorked = false;
   /** Short writes of this turn, one after the other. */
   #copies: Buffer = NOTHING;
   #copiedBytes = 0;
@@ -54,6 +57,19 @@ export class TcpLink implements Link {
     this.#events?.onOpen();
   }
 
+  /**
+   * Takes the input of a socket with the option `onread`, whose buffer the next read overwrites.
+   * It skips the stream, except during a pause. Returns whether the socket may read on.
+   */
+  onRead(buffer: Buffer, length: number): boolean {
+    const chunk = Buffer.allocUnsafe(length);
+    buffer.copy(chunk, 0, 0, length);
+    const socket = this.#socket;
+    if (socket.isPaused() || socket.readableLength > 0) return socket.push(chunk);
+    this.#events?.onData(chunk);
+    return true;
+  }
+
   get unsentBytes(): number {
     return this.#socket.writableLength + this.#copiedBytes;
   }
@@ -61,13 +77,13 @@ export class TcpLink implements Link {
   write(bytes: Buffer, done?: () => void): void {
     if (!this.#isScheduled) {
       this.#isScheduled = true;
-      this.#socket.cork();
       setImmediate(this.#endTurn);
     }
     if (done === undefined && bytes.length <= MAX_COPIED_BYTES) {
       this.#copy(bytes);
       return;
     }
+    this.#cork();
     this.#passCopies();
     if (done === undefined) {
       this.#socket.write(bytes);
@@ -79,7 +95,8 @@ export class TcpLink implements Link {
   }
 
   pause(): void {
-    this.#socket.pause();
+    // With `onread`, the socket's own method stops reading, so that a close would go unnoticed.
+    Readable.prototype.pause.call(this.#socket);
   }
 
   resume(): void {
@@ -105,12 +122,18 @@ export class TcpLink implements Link {
 
   #copy(bytes: Buffer): void {
     if (bytes.length > this.#copies.length - this.#copiedBytes) {
+      this.#cork();
       this.#passCopies();
       this.#copies = Buffer.allocUnsafe(Math.max(this.#bufferBytes, bytes.length));
       this.#bufferBytes = Math.min(2 * this.#bufferBytes, MAX_BUFFER_BYTES);
     }
     setBytes(this.#copies, bytes, this.#copiedBytes);
     this.#copiedBytes += bytes.length;
+  }
+
+  #cork(): void {
+    if (!this.#isCorked) this.#socket.cork();
+    this.#isCorked = true;
   }
 
   /** Passes the copies to the socket, which owns their buffer from then on. */
@@ -125,6 +148,8 @@ export class TcpLink implements Link {
   readonly #endTurn = (): void => {
     this.#isScheduled = false;
     this.#passCopies();
+    if (!this.#isCorked) return;
+    this.#isCorked = false;
     this.#socket.uncork();
   };
 }

@@ -24,6 +24,9 @@ import type { TlsPeers } from './tls-peers.ts';
  */
 const NEXT_ADDRESS_MS = 500;
 
+/** As many as Node.js reads at once into memory of its own. */
+const READ_BYTES = 64 << 10;
+
 /** Limits of each port for servers. The total is the number of learners that a server accepts. */
 const PORT_QUOTA: ConnectionQuotaLimits = { perAddress: 200, total: 1000 };
 
@@ -40,6 +43,7 @@ export type TcpNetworkOptions = {
 export class TcpNetwork implements Network {
   readonly #names: PeerNames;
   readonly #tls: TlsPeers | null;
+  readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES);
 
   constructor({ resolve, tls = null, log }: TcpNetworkOptions = {}) {
     this.#names = new PeerNames(resolve, log);
@@ -65,8 +69,13 @@ export class TcpNetwork implements Network {
       clearTimeout(timer);
       link.open();
     };
-    const socket = tls === null ? connect(options, onOpen) : tls.connect(options, onOpen);
-    const link = new TcpLink(socket, events);
+    // Input skips the stream. Node.js has no such option for accepted sockets, and with TLS the
+    // stream must hold it back until the peer is verified.
+    const buffer = this.#readBuffer;
+    const onread = { buffer, callback: (length: number): boolean => link.onRead(buffer, length) };
+    const socket =
+      tls === null ? connect({ ...options, onread }, onOpen) : tls.connect(options, onOpen);
+    const link: TcpLink = new TcpLink(socket, events);
     let awaited = isIP(endpoint.host) === 0 ? 'answer from DNS' : 'connection';
     socket.once('lookup', () => {
       awaited = 'connection';

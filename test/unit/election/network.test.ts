@@ -1,10 +1,10 @@
 import assert, { deepEqual, equal, match } from 'node:assert/strict';
-import { connect, isIP, Server } from 'node:net';
-import { test } from 'node:test';
+import { connect, isIP, Server, Socket } from 'node:net';
+import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Resolve } from '../../../election/io/peer-names.ts';
 import { TcpNetwork } from '../../../election/io/tcp-network.ts';
-import type { Link, ListenEndpoint, Listener } from '../../../election/ports.ts';
+import type { Link, LinkEvents, ListenEndpoint, Listener } from '../../../election/ports.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimPeerNetwork } from '../../sim/peer-network.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -258,6 +258,118 @@ test('TcpNetwork delivers bytes of all lengths in the order in which they were w
   await closed;
   deepEqual(Buffer.concat(received), Buffer.concat(sent));
   equal(link.unsentBytes, 0);
+});
+
+/** Returns both ends of a link to a host whose first address refuses connections. */
+async function linkPair(t: TestContext, events: Omit<LinkEvents, 'onOpen'>) {
+  const port = await freePort();
+  const network = networkWith('zk1', '127.0.0.2', '127.0.0.1');
+  let far: Promise<Link> | undefined;
+  await new Promise((onListening) => {
+    far = new Promise((resolve) => {
+      const listener = network.listen([{ host: '127.0.0.1', port }], {
+        onListening,
+        onFailed: assert.fail,
+        onLink: (link) => {
+          resolve(link);
+          return { onData: () => {}, onClosed: () => {} };
+        },
+      });
+      t.after(() => listener.close());
+    });
+  });
+  const near = network.dial({ host: 'zk1', port }, 5000, { ...events, onOpen: () => {} });
+  t.after(() => near.destroy());
+  return { near, far: await far! };
+}
+
+test('a dialled link delivers chunks that stay intact, and none while it is paused', async (t) => {
+  const random = new Random(2);
+  const received: Buffer[] = [];
+  let [isPaused, pauseCount, earlyCount] = [false, 0, 0];
+  let close: (reason: string) => void = () => {};
+  const closed = new Promise<string>((resolve) => {
+    close = resolve;
+  });
+  const { near, far } = await linkPair(t, {
+    onClosed: close,
+    onData: async (chunk) => {
+      received.push(chunk);
+      if (isPaused) earlyCount++;
+      if (random.chance(50)) return;
+      // A follower whose log is behind can do this within one turn.
+      near.pause();
+      near.resume();
+      near.pause();
+      isPaused = true;
+      pauseCount++;
+      for (let turn = 0; turn < 3; turn++) await nextTurn();
+      isPaused = false;
+      near.resume();
+    },
+  });
+  const sent = Array.from({ length: 1000 }, (_, i) =>
+    Buffer.alloc(random.below(random.pick([50, 2100, 40_000])), i),
+  );
+  for (const bytes of sent) {
+    far.write(bytes);
+    if (random.chance(10)) await nextTurn();
+  }
+  far.end();
+  equal(await closed, 'closed by the other side');
+  assert(Buffer.concat(received).equals(Buffer.concat(sent)));
+  assert(pauseCount > 10);
+  equal(earlyCount, 0);
+});
+
+test('a dialled link reports a close while it is paused', async (t) => {
+  let close: (reason: string) => void = () => {};
+  const closed = new Promise<string>((resolve) => {
+    close = resolve;
+  });
+  const { near, far } = await linkPair(t, {
+    onData: () => {
+      near.pause();
+      far.destroy();
+    },
+    onClosed: close,
+  });
+  far.write(Buffer.from('NEWLEADER'));
+  equal(await closed, 'closed by the other side');
+});
+
+test('a dialled link stops reading while it is paused', async (t) => {
+  const { near, far } = await linkPair(t, { onData: () => assert.fail(), onClosed: () => {} });
+  t.after(() => far.destroy());
+  near.pause();
+  // The system buffers some MB. A link that read on would take all bytes.
+  const bytes = Buffer.alloc(32 << 10);
+  for (let turn = 0; turn < 2048; turn++) {
+    far.write(bytes);
+    await nextTurn();
+  }
+  assert(far.unsentBytes > 16 << 20, `${far.unsentBytes} bytes are unsent`);
+});
+
+test('a link passes the writes of a turn to the system in one call', async (t) => {
+  let receivedBytes = 0;
+  const { far } = await linkPair(t, {
+    onData: (chunk) => {
+      receivedBytes += chunk.length;
+    },
+    onClosed: () => {},
+  });
+  // The documented methods by which a stream writes one buffer, or several.
+  const stream = Socket.prototype as Required<Socket>;
+  const calls = [t.mock.method(stream, '_write'), t.mock.method(stream, '_writev')];
+  let sentBytes = 0;
+  const turns = [[20], [20, 200, 20], [900, 900, 900], [20, 5000, 20], [20]];
+  for (const [turn, lengths] of turns.entries()) {
+    for (const length of lengths) far.write(Buffer.alloc(length));
+    sentBytes += lengths.reduce((sum, length) => sum + length);
+    while (receivedBytes < sentBytes) await nextTurn();
+    equal(calls[0]!.mock.callCount() + calls[1]!.mock.callCount(), turn + 1);
+  }
 });
 
 test('TcpNetwork keeps listening when a connection could not be accepted', async (t) => {

@@ -14,10 +14,8 @@ import { SkippedCaseError } from '../skipped-case-error.ts';
 import { resultsSvg } from '../svg.ts';
 import { askMember, type BenchAccess, BenchTarget } from './bench-target.ts';
 import type { LoadContext } from './load-context.ts';
-import { runRequestLoad } from './request-load.ts';
-import { runSessionLoad } from './session-load.ts';
+import { measureCase } from './measure-case.ts';
 import { readCpuTimeMs } from './usage-meter.ts';
-import { runWatchLoad } from './watch-load.ts';
 
 /** A higher load average means that other programs compete for the processors. */
 const HIGH_LOAD = 1;
@@ -169,7 +167,7 @@ export class BenchRun {
     }));
   }
 
-  async #measure(
+  #measure(
     benchCase: BenchCase,
     target: BenchTarget,
     { hasKeeperRequests }: { readonly hasKeeperRequests: boolean },
@@ -184,19 +182,7 @@ export class BenchRun {
       signal: this.#signal,
     };
     const sources = { root, znodeCount, dataBytes, acl, hasKeeperRequests };
-    switch (benchCase.kind) {
-      case 'requests':
-        return runRequestLoad(benchCase.groups, sources, context);
-      case 'watches':
-        return [await runWatchLoad(benchCase.watcherCount, root, context)];
-      case 'sessions': {
-        const { groups, connectionCount } = benchCase;
-        if (groups.length === 0) return [await runSessionLoad(connectionCount, context)];
-        return runRequestLoad(groups, sources, { ...context, process: null }, () =>
-          runSessionLoad(connectionCount, { ...context, process: null, rate: null }),
-        );
-      }
-    }
+    return measureCase(benchCase, sources, context);
   }
 
   async #print(row: ResultRow, table: BenchTable): Promise<void> {

@@ -11,7 +11,7 @@
  *                 leaves the others as they are. Its results are in .scratch/bench/partial.json
  * --render        measures nothing, and writes the tables from the results
  * --results FILE  where the results are kept; by default .scratch/bench/results.json
- * --minutes N     the last section leaves out a round that would end later than this; default 70
+ * --minutes N     the last section leaves out a round that would end later than this; default 120
  * --quick         tries the sections with small sizes, also in a changed tree. Results and pages go
  *                 to .scratch/bench/quick/, and their figures mean nothing.
  *
@@ -49,7 +49,7 @@ const { values } = parseArgs({
     partial: { type: 'boolean', default: false },
     render: { type: 'boolean', default: false },
     results: { type: 'string' },
-    minutes: { type: 'string', default: '70' },
+    minutes: { type: 'string', default: '120' },
     quick: { type: 'boolean', default: false },
   },
 });

@@ -13,7 +13,7 @@
  * --rate N          requests a second; 6000
  * --rounds N        3
  * --seconds N       of a round; 35, in which the writes exceed the default snapCount
- * --warm-up N       seconds of load that each server gets first; 15
+ * --warm-up N       seconds after which a server that has not levelled off fails the run; 300
  * --idle-seconds N  of a round without clients; 8
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -42,7 +42,7 @@ const { values } = parseArgs({
     rate: { type: 'string', default: '6000' },
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '35' },
-    'warm-up': { type: 'string', default: '15' },
+    'warm-up': { type: 'string', default: '300' },
     'idle-seconds': { type: 'string', default: '8' },
     dir: { type: 'string', default: tmpdir() },
   },
@@ -72,8 +72,8 @@ for (const it of contestants) {
     dataBytes: DATA_BYTES,
     ...(it.acl && { acl: it.acl }),
   });
-  await warmUp(it, { ...options, seconds: Number(values['warm-up']) });
 }
+await warmUp(contestants, { ...options, maxSeconds: Number(values['warm-up']) });
 for (let round = 0; round < rounds; round++) {
   for (const it of contestants) add(it, await measureLoad(it, options));
 }

@@ -1,83 +1,91 @@
 /**
- * Starts Okapi and Apache ZooKeeper on this machine, and compares them with `okapi bench`. Options
- * after `--` go to that command.
+ * Starts Okapi and Apache ZooKeeper on this machine, and compares them with the cases of
+ * `okapi bench`. Before its rounds, each server runs a case until it has levelled off.
  *
- *   npm run bench -- throughput --dir /var/tmp -- --rounds 5
- *   npm run bench -- throughput --members 3 -- --case get-64x1,set-64x1,set-16x32
+ *   npm run bench -- throughput --dir /var/tmp -- --case get-64x1,set
+ *   npm run bench -- throughput --members 3 --limit -- --case set-1x1
  *   npm run bench -- throughput --main ../earlier/dist/cli/main.js --config socketThreads=1
- *   npm run bench -- throughput --tls --auth
- *   npm run bench -- throughput --serial -- --rounds 5
  *
- * --main FILE         compares with another build of Okapi instead
- * --members 3         ensembles; the clients connect to the leader
+ * --main FILE         compares with another build of Okapi instead; can be repeated
+ * --members 3         ensembles; the clients are spread over the members, at least one on each
+ * --limit             also measures three minimal processes, which answer only the cases of `set`
+ * --round-trip-ms N   adds this to each round trip between members; needs root, nft and gcc
  * --config K=V        a line of zoo.cfg for this build of Okapi; can be repeated
- * --other-config K=V  a line of zoo.cfg for the other server; can be repeated
+ * --other-config K=V  a line of zoo.cfg for the other servers; can be repeated
  * --tls               clients connect by TLS with certificates; Apache's server then uses Netty
  * --auth              the servers require a digest login, and the znodes have an ACL for its user
- * --serial            prints the CPU time of the busiest thread that cannot be multiplied, of three
- *                     servers in turn: Apache's, and Okapi with socketThreads=0 and with 1, or with
- *                     the number of --config
- * --warm-up SECONDS   time of each case that the servers get first, which is not counted
+ * --warm-up SECONDS   time after which a server that has not levelled off fails the run; 300.
+ *                     With 0, there is no warm-up, and the figures mean nothing
+ *
+ * After `--`, as for `okapi bench`: --case, --seconds (5), --rounds (5), --rate, --data-bytes and
+ * --znodes.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
-import { selectCases } from '../../cli/bench/cases.ts';
-import { FIGURE_NAMES, type Figures } from '../../cli/bench/figures.ts';
+import { benchPlan } from '../../cli/bench/bench-plan.ts';
+import { benchText } from '../../cli/bench/bench-text.ts';
+import { type BenchCase, rowsOf } from '../../cli/bench/cases.ts';
+import { FIGURE_NAMES } from '../../cli/bench/figures.ts';
+import { BenchTarget } from '../../cli/bench/io/bench-target.ts';
 import { findServerProcess } from '../../cli/bench/io/server-process.ts';
+import { Arguments } from '../../cli/command/arguments.ts';
+import { parseArguments } from '../../cli/command/io/yargs-parser.ts';
+import { findLogin } from '../../cli/connect/login/io/find-login.ts';
+import { findServerAccess } from '../../cli/connect/tls/io/find-server-access.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { until } from '../support/until.ts';
+import { markdownTable, spread } from './all/markdown.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { BenchEnsemble } from './failover/bench-ensemble.ts';
-import { isRecording, record } from './samples.ts';
+import { levelOff } from './levelling.ts';
+import { enterOwnNetwork } from './own-network.ts';
+import { record } from './samples.ts';
+import { settle } from './settle.ts';
+import { delayLinks } from './throughput/delayed-links.ts';
+import { startMinimalEnsemble } from './throughput/minimal-ensemble.ts';
+import { type Contestant, measureRound, type RoundFigures, shareOf } from './throughput/rounds.ts';
 import { DIGEST_LOGIN, prepareTls } from './throughput/security.ts';
-import {
-  type CaseRounds,
-  recordSerial,
-  type ServerRound,
-  serialTables,
-} from './throughput/serial-threads.ts';
 
 type Config = Readonly<Record<string, string>>;
-/** A standalone server, or the leader of an ensemble. */
-type Target = { readonly address: string; readonly pid: number; stop(): Promise<void> };
+type Entrant = { readonly name: string; readonly kind: ServerKind; readonly config: Config };
 
 const HEAP_MB = 1000;
 /** Type of a tmpfs in statfs(2). */
 const TMPFS = 0x01021994;
-const WARM_UP_CASES = 'get-64x1,set,create-16x32';
-const SERIAL_CASES = 'get-64x1,mixed-64x1,set-64x1,set-16x32';
+const MEMBER_IDS = [1, 2, 3];
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     members: { type: 'string', default: '1' },
-    main: { type: 'string' },
+    main: { type: 'string', multiple: true, default: [] },
     dir: { type: 'string', default: tmpdir() },
     config: { type: 'string', multiple: true, default: [] },
     'other-config': { type: 'string', multiple: true, default: [] },
+    limit: { type: 'boolean', default: false },
+    'round-trip-ms': { type: 'string', default: '0' },
     tls: { type: 'boolean', default: false },
     auth: { type: 'boolean', default: false },
-    serial: { type: 'boolean', default: false },
-    'warm-up': { type: 'string' },
+    'warm-up': { type: 'string', default: '300' },
   },
 });
+const [roundTripMs, maxSeconds] = [Number(values['round-trip-ms']), Number(values['warm-up'])];
+if (!(roundTripMs >= 0 && maxSeconds >= 0)) {
+  throw new Error('--round-trip-ms and --warm-up need a number');
+}
 if (values.members !== '1' && values.members !== '3') throw new Error('--members must be 1 or 3');
 const isEnsemble = values.members === '3';
 if (values.tls && isEnsemble) throw new Error('--tls needs a standalone server; omit --members');
-if (values.serial && values.main !== undefined) {
-  throw new Error('--serial compares with Apache ZooKeeper; omit --main');
+if (!isEnsemble && (values.limit || roundTripMs > 0)) {
+  throw new Error('--limit and --round-trip-ms need ensembles; add --members 3');
 }
 if (statfsSync(values.dir).type === TMPFS) {
   throw new Error(`${values.dir} is in memory, where a sync costs nothing; choose a disk by --dir`);
 }
-const [ownConfig, otherConfig] = [configOf(values.config), configOf(values['other-config'])];
-const other = otherKind();
+if (roundTripMs > 0) enterOwnNetwork('throughput');
+const entrants = [{ name: OKAPI.name, kind: OKAPI, config: configOf(values.config) }, ...others()];
 const directory = mkdtempSync(path.join(values.dir, 'okapi-bench-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
@@ -85,77 +93,98 @@ const security = [
   ...(values.tls ? [await prepareTls(path.join(directory, 'tls'))] : []),
   ...(values.auth ? [DIGEST_LOGIN] : []),
 ];
-
-await (values.serial ? compareSerialThreads() : compareTwo());
-
-async function compareTwo(): Promise<void> {
-  const targets = [
-    await start(OKAPI, 'first', ownConfig),
-    await start(other, 'second', otherConfig),
-  ];
-  await warmUp(targets, WARM_UP_CASES, '2');
-  if (isRecording()) recordRows(await bench(targets, [...positionals, '--json'], 'pipe'));
-  else await bench(targets, positionals, 'inherit');
-  await Promise.all(targets.map((target) => target.stop()));
+const { operands, options } = parseArguments(
+  [...security.flatMap((it) => it.options), ...positionals],
+  benchText,
+);
+const given = new Arguments(operands, options);
+const args = given.withOptions({
+  seconds: given.text('seconds') ?? '5',
+  rounds: given.text('rounds') ?? '5',
+  case: given.text('case') ?? (isEnsemble ? 'set' : null),
+});
+// Each contestant has its own address.
+const plan = benchPlan(args, 'localhost');
+for (const benchCase of plan.cases) {
+  shareOf(benchCase, 0, Number(values.members));
+  if (values.limit && !benchCase.name.startsWith('set-')) {
+    throw new Error(`the limit cannot run ${benchCase.name}; omit one of them`);
+  }
 }
+if (roundTripMs > 0 && args.text('data-bytes') !== null) {
+  throw new Error('long data could block the relay of --round-trip-ms; omit --data-bytes');
+}
+const serverAccess = await findServerAccess(args.text('client-configuration'));
+const access = { ...serverAccess, login: await findLogin(args, serverAccess) };
 
-/** Records the rounds in the output of `okapi bench --json`. */
-function recordRows(out: string): void {
-  // The first line is the plan.
-  for (const line of out.trim().split('\n').slice(1)) {
-    const row: { case: string; servers: { rounds: Figures[] }[] } = JSON.parse(line);
-    for (const [i, { rounds }] of row.servers.entries()) {
-      for (const [figure, value] of rounds.flatMap((it) =>
-        FIGURE_NAMES.map((name) => [name, it[name]] as const),
-      )) {
-        if (value !== null) record([[OKAPI, other][i]!.name, row.case, figure], value);
-      }
+const quorumPorts: number[] = [];
+while (quorumPorts.length <= MEMBER_IDS.length * entrants.length) {
+  quorumPorts.push(await freePort());
+}
+if (roundTripMs > 0) {
+  const measuredMs = await delayLinks(quorumPorts, { roundTripMs, directory });
+  record(['round trip'], measuredMs);
+  say(`A round trip between members takes ${measuredMs.toFixed(2)} ms.`);
+}
+const contestants: Contestant[] = [];
+for (const entrant of entrants) contestants.push(await start(entrant));
+if (values.limit) {
+  contestants.push(await startMinimalEnsemble(path.join(directory, 'limit'), quorumPorts.pop()!));
+}
+for (const benchCase of plan.cases) await compare(benchCase);
+await Promise.all(contestants.map((it) => it.stop()));
+
+async function compare(benchCase: BenchCase): Promise<void> {
+  const loaded = contestants.map((contestant) => ({
+    name: `${benchCase.name}: ${contestant.name}`,
+    pids: contestant.members.map(({ pid }) => pid),
+    async load(seconds: number) {
+      const period = { ...plan, caseMs: 1000 * seconds, rate: null };
+      return (await measureRound(contestant, benchCase, period))[0]!.opsPerSecond!;
+    },
+  }));
+  await levelOff(loaded, maxSeconds);
+  /** By contestant, round and row. */
+  const results = contestants.map((): (readonly RoundFigures[])[] => []);
+  let last = loaded.flatMap(({ pids }) => pids);
+  for (let round = 0; round < plan.roundCount; round++) {
+    for (const [i, contestant] of contestants.entries()) {
+      await settle(last, directory);
+      results[i]!.push(await measureRound(contestant, benchCase, plan));
+      last = loaded[i]!.pids;
     }
+  }
+  for (const [row, name] of rowsOf(benchCase).entries()) {
+    report(name, (i, figure) => results[i]!.flatMap((round) => round[row]![figure] ?? []));
   }
 }
 
-async function compareSerialThreads(): Promise<void> {
-  const [names, withoutCases] = takeOption(positionals, 'case', SERIAL_CASES);
-  const [roundText, options] = takeOption(withoutCases, 'rounds', '3');
-  const roundCount = Number(roundText);
-  if (!Number.isInteger(roundCount) || roundCount < 1) throw new Error('--rounds needs a count');
-  const cases = names.split(',').flatMap((name) => selectCases([name]));
-  const { socketThreads = '1' } = ownConfig;
-  const targets = [
-    await start(other, 'apache', otherConfig),
-    await start(OKAPI, 'alone', { ...ownConfig, socketThreads: '0' }),
-    await start(OKAPI, 'threaded', { ...ownConfig, socketThreads }),
-  ];
-  // The JVM's compiler needs several times as long as V8's.
-  for (const [i, target] of targets.entries()) await warmUp([target], names, i === 0 ? '6' : '1');
-  const results: CaseRounds[] = [];
-  for (const { name } of cases) {
-    const servers = targets.map((): ServerRound[] => []);
-    for (let round = 0; round < roundCount; round++) {
-      for (const [i, target] of targets.entries()) {
-        const out = await bench([target], [...options, '--case', name, '--json'], 'pipe');
-        // The first line is the plan.
-        servers[i]!.push(JSON.parse(out.split('\n')[1]!).servers[0]);
-      }
+function report(
+  row: string,
+  of: (contestant: number, figure: keyof RoundFigures) => number[],
+): void {
+  const cell = (rounds: readonly number[]): string => (rounds.length === 0 ? '–' : spread(rounds));
+  const lines = contestants.map(({ name }, i) => {
+    for (const figure of FIGURE_NAMES) {
+      for (const value of of(i, figure)) record([name, row, figure], value);
     }
-    results.push({ name, servers });
-  }
-  const titles = [other.name, ...['0', socketThreads].map((it) => `Okapi, socketThreads=${it}`)];
-  recordSerial(titles, results);
-  process.stdout.write(serialTables(titles, results));
-  await Promise.all(targets.map((target) => target.stop()));
-}
-
-/** Returns the value of an option, with commas between repeated ones, and the other arguments. */
-function takeOption(
-  args: readonly string[],
-  name: string,
-  preset: string,
-): readonly [string, readonly string[]] {
-  const rest = args.flatMap((it) => (it.startsWith(`--${name}=`) ? it.split('=') : it));
-  const found: string[] = [];
-  while (rest.includes(`--${name}`)) found.push(rest.splice(rest.indexOf(`--${name}`), 2)[1] ?? '');
-  return [found.length === 0 ? preset : found.join(','), rest];
+    const ratios = (figure: keyof RoundFigures): number[] =>
+      i === 0 ? [] : of(0, figure).map((own, round) => own / of(i, figure)[round]!);
+    const [rate, cpu] = ['opsPerSecond', 'cpuMicrosPerOp'] as const;
+    const cells = [of(i, rate), ratios(rate), of(i, 'p50Ms'), of(i, 'p99Ms'), of(i, cpu)];
+    return [name, ...[...cells, ratios(cpu), of(i, 'generatorShare')].map(cell)];
+  });
+  const head = [
+    row,
+    'op/s',
+    'Okapi ÷ this',
+    'p50, ms',
+    'p99, ms',
+    'CPU, µs/op',
+    'Okapi ÷ this',
+    'Generator busy',
+  ];
+  say(`\n${markdownTable([head, ...lines])}\n`);
 }
 
 function configOf(lines: readonly string[]): Config {
@@ -168,25 +197,64 @@ function configOf(lines: readonly string[]): Config {
   );
 }
 
-function otherKind(): ServerKind {
-  if (values.main !== undefined) {
-    const main = path.resolve(values.main);
-    return { ...OKAPI, args: (home) => [main, 'server', path.join(home, 'zoo.cfg')] };
+function others(): readonly Entrant[] {
+  const config = configOf(values['other-config']);
+  if (values.main.length > 0) {
+    return values.main.map((name) => {
+      const main = path.resolve(name);
+      const args = (home: string): string[] => [main, 'server', path.join(home, 'zoo.cfg')];
+      return { name, kind: { ...OKAPI, args }, config };
+    });
   }
   const kind = isEnsemble ? apache(HEAP_MB, 'quorum.QuorumPeerMain') : apache(HEAP_MB);
   if ('missing' in kind) throw new Error(`Apache ZooKeeper cannot be started: ${kind.missing}`);
-  return kind;
+  return [{ name: kind.name, kind, config }];
 }
 
-async function start(kind: ServerKind, name: string, settings: Config): Promise<Target> {
-  const home = path.join(directory, name);
+async function start({ name, kind, config: settings }: Entrant): Promise<Contestant> {
+  const home = path.join(directory, `${contestants.length}`);
   const config: Config = Object.assign({}, ...security.map((it) => it.config), settings);
-  if (isEnsemble) {
-    const ensemble = await BenchEnsemble.start(kind, home, config);
-    const { port, pid } = (await ensemble.whenWhole()).leader.server;
-    return { address: `127.0.0.1:${port}`, pid, stop: () => ensemble.stop() };
-  }
   const securePort = values.tls ? await freePort() : null;
+  const servers = isEnsemble
+    ? await startEnsemble(kind, home, config)
+    : [await startStandalone(kind, home, config, securePort)];
+  const [server] = benchPlan(args, `127.0.0.1:${securePort ?? servers[0]!.port}`).servers;
+  const znodes = await BenchTarget.connect(server!, access);
+  await znodes.prepare(plan, () => {});
+  return {
+    name,
+    znodes,
+    members: servers.map(({ port, pid }) => ({
+      address: { ...znodes.address, port: securePort ?? port },
+      pid,
+    })),
+    async stop() {
+      await znodes.close();
+      await Promise.all(servers.map((it) => it.kill('SIGKILL')));
+    },
+  };
+}
+
+async function startEnsemble(
+  kind: ServerKind,
+  home: string,
+  config: Config,
+): Promise<readonly BenchServer[]> {
+  const lines: Record<string, string> = { ...config };
+  for (const id of MEMBER_IDS) {
+    lines[`server.${id}`] = `127.0.0.1:${quorumPorts.pop()}:${await freePort()}`;
+  }
+  const ensemble = await BenchEnsemble.start(kind, home, lines);
+  await ensemble.whenWhole();
+  return ensemble.servers;
+}
+
+async function startStandalone(
+  kind: ServerKind,
+  home: string,
+  config: Config,
+  securePort: number | null,
+): Promise<BenchServer> {
   const secure = securePort === null ? {} : { secureClientPort: `${securePort}` };
   const server = await BenchServer.start(kind, home, { ...config, ...secure });
   const port = securePort ?? server.port;
@@ -195,33 +263,9 @@ async function start(kind: ServerKind, name: string, settings: Config): Promise<
     async () => findServerProcess({ host: '127.0.0.1', port }, server.pid).whyNoThreads === null,
     () => `${kind.name} does not listen on port ${port}:\n${server.log}`,
   );
-  return { address: `127.0.0.1:${port}`, pid: server.pid, stop: () => server.stop() };
+  return server;
 }
 
-async function warmUp(targets: readonly Target[], cases: string, preset: string): Promise<void> {
-  const seconds = values['warm-up'] ?? preset;
-  await bench(targets, ['--case', cases, '--rounds', '1', '--seconds', seconds], 'pipe');
-}
-
-/** Runs `okapi bench` on one server or two. Resolves with its output if that is piped. */
-async function bench(
-  [first, second]: readonly Target[],
-  options: readonly string[],
-  output: 'pipe' | 'inherit',
-): Promise<string> {
-  const args = [
-    ...[OKAPI_MAIN, 'bench', first!.address, '--pid', `${first!.pid}`, '--yes'],
-    ...(second === undefined
-      ? []
-      : ['--against', second.address, '--against-pid', `${second.pid}`]),
-    ...security.flatMap((it) => it.options),
-    ...options,
-  ];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', output, 'inherit'] });
-  const [out, [code]] = await Promise.all([
-    child.stdout === null ? '' : text(child.stdout),
-    once(child, 'exit'),
-  ]);
-  if (code !== 0) throw new Error(`okapi bench ended with ${code}`);
-  return out;
+function say(text: string): void {
+  process.stdout.write(`${text}\n`);
 }

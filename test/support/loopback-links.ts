@@ -31,6 +31,15 @@ export function cutLinks(ports: readonly number[]): () => void {
   return () => run('nft delete table inet cut');
 }
 
+/** Sends new connections to `ports` to a relay instead, except for the relay's own. */
+export function redirectLinks(
+  ports: readonly number[],
+  { toPort, exceptMark }: { readonly toPort: number; readonly exceptMark: number },
+): void {
+  const rule = `meta mark != ${exceptMark} tcp dport { ${ports.join()} } redirect to :${toPort};`;
+  run(`nft table ip relayed { chain out { type nat hook output priority 0; ${rule} }; }`);
+}
+
 function run(command: string): void {
   assertLoopbackOnly();
   const [program = '', ...args] = command.split(' ');

@@ -54,12 +54,16 @@ export function renderPage(
         throw new RefusalError(`the table ${name} cannot be updated in part; add ${lacking}`);
       }
       if (sections.length === 0) table = withEarlierRows(table, page);
-      else commands.unshift(`# Measured on commit ${results.setting.commit.slice(0, 8)}.`);
+      else commands.unshift(provenanceOf(results));
     }
     const above = commands.length === 0 ? '' : `\`\`\`sh\n${commands.join('\n')}\n\`\`\`\n\n`;
     text = replaceBlock(text, name, above + table);
   }
   return { text, missing: [...missing] };
+}
+
+function provenanceOf({ setting: { commit, apache } }: Results): string {
+  return `# Measured on commit ${commit.slice(0, 8)}, with Apache ZooKeeper ${apache}.`;
 }
 
 /** Replaces each row that lacks figures by the row of `page` with the same label. */

@@ -13,6 +13,7 @@ export type Section = {
 export type SectionName =
   | 'throughput'
   | 'ensemble'
+  | 'zones'
   | 'everyday'
   | 'everyday-ensemble'
   | 'churn'
@@ -28,14 +29,10 @@ export type SectionName =
   | 'repair'
   | 'burst'
   | 'idle'
-  | 'long-data'
-  | 'tls'
-  | 'serial'
   | 'steps'
   | 'clickhouse'
   | 'undo'
   | 'backup'
-  | 'lock'
   | 'cache'
   | 'vip';
 
@@ -44,14 +41,14 @@ export const GROWTH_NODES = [1_000_000, 10_000_000] as const;
 
 function throughput(options: string, benchOptions: string, seconds: number): Section {
   return {
-    command: `throughput ${options} -- --rounds 3 --seconds 1 ${benchOptions}`,
-    quick: '--rounds 1 --seconds 0.1 --warm-up 0.1',
+    command: `throughput ${options} -- --seconds 5 ${benchOptions}`,
+    quick: '--rounds 1 --seconds 0.1 --warm-up 0',
     seconds,
   };
 }
 
 function everyday(options: string, seconds: number): Section {
-  const quick = '--nodes 5000 --rounds 1 --seconds 1 --warm-up 1 --idle-seconds 1';
+  const quick = '--nodes 5000 --rounds 1 --seconds 1 --warm-up 0 --idle-seconds 1';
   return { command: `everyday ${options} --rounds 3`, quick, seconds };
 }
 
@@ -63,18 +60,27 @@ function growth(nodes: number, options: string, seconds: number): Section {
 /** In the order in which they run: those of the README first, and the longest one last. */
 export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   throughput: throughput(
-    '--warm-up 2',
-    '--case get,set,create-64x1,mixed-64x1,bulk,watches,sessions,children,greedy',
-    150,
+    '--warm-up 300',
+    '--rounds 3 --case get-64x1,set,watches,sessions,children,greedy',
+    850,
   ),
-  ensemble: throughput('--members 3 --warm-up 2', '--case get-64x1,set-64x1,set-16x32', 60),
-  everyday: everyday('--seconds 35 --warm-up 15', 440),
+  ensemble: throughput(
+    '--members 3 --limit --warm-up 300',
+    '--rounds 7 --case set-1x1,set-64x1',
+    700,
+  ),
+  zones: throughput(
+    '--members 3 --limit --round-trip-ms 1 --warm-up 300',
+    '--rounds 5 --case set-1x1',
+    450,
+  ),
+  everyday: everyday('--seconds 35', 560),
   churn: { command: 'churn', quick: '--scale 0.01 --settle-seconds 1', seconds: 480 },
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 220),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 350),
-  'everyday-ensemble': everyday('--members 3 --rate 3000 --seconds 25 --warm-up 25', 430),
+  'everyday-ensemble': everyday('--members 3 --rate 3000 --seconds 25', 650),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
   'slow-disk': {
     command: 'failover --fault slow-disk --rounds 2',
@@ -86,9 +92,6 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   repair: { command: 'repair --rounds 3', quick: '--nodes 5000 --rounds 1', seconds: 120 },
   burst: { command: 'burst --rounds 1', quick: '--writes 5', seconds: 240 },
   idle: { command: 'idle --rounds 2', quick: '--rounds 1', seconds: 100 },
-  'long-data': throughput('--warm-up 1', '--data-bytes 100000 --case get-64x1,set-64x1', 35),
-  tls: throughput('--tls --warm-up 2', '--case get-64x1,get-16x32,set-64x1', 55),
-  serial: throughput('--serial --warm-up 3', '--case get-64x1,set-64x1', 55),
   steps: { command: 'steps --brief --rounds 3', quick: '--rounds 1', seconds: 90 },
   clickhouse: {
     command: 'clickhouse --rounds 3 --warm-up 2',
@@ -101,11 +104,6 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     seconds: 230,
   },
   backup: { command: 'backup', quick: '--nodes 5000 --rounds 1 --seconds 1', seconds: 360 },
-  lock: {
-    command: 'recipes --parts lock --seconds 0.3 --rounds 5',
-    quick: '--rounds 1',
-    seconds: 35,
-  },
   cache: {
     command: 'recipes --parts cache --clients Okapi,Curator --rounds 3',
     quick: '--rounds 1 --nodes 1000',

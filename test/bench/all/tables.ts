@@ -5,6 +5,7 @@ import { BURST_CASES } from '../burst/cases.ts';
 import { APACHE_HISTORIES, HISTORIES } from '../churn/histories.ts';
 import { EVERYDAY_FIGURES, type Figure, okapiWith } from '../everyday/figures.ts';
 import { PUBLISHED_STEPS } from '../long-steps/published.ts';
+import { LIMIT } from '../throughput/minimal-ensemble.ts';
 import { spread } from './markdown.ts';
 import type { Results } from './results.ts';
 import { GROWTH_NODES, type SectionName } from './sections.ts';
@@ -52,8 +53,6 @@ function both(
 }
 
 const CASE_LABELS: Readonly<Record<string, string>> = {
-  'mixed-64x1': '90 % get, 64×1',
-  bulk: 'create 50,000 in multis of 50',
   watches: 'events to 1,000 watchers of a znode',
   sessions: 'sessions opened and closed, 32 at a time',
   children: 'list 10,000 children, 16×1',
@@ -94,6 +93,33 @@ function throughput(section: SectionName, cases: readonly string[]): Block {
     ];
   };
   return { sections: [section], rows };
+}
+
+const ENSEMBLE_LOADS: readonly (readonly [label: string, section: SectionName, name: string])[] = [
+  ['One writer on each member', 'ensemble', 'set-1x1'],
+  ['The same, across zones', 'zones', 'set-1x1'],
+  ['64 writers', 'ensemble', 'set-64x1'],
+];
+
+function ensembleRows(of: Lookup): Rows {
+  const servers = { Okapi: OKAPI, Apache: APACHE, limit: LIMIT };
+  return [
+    ['Load', 'Server', 'Writes per second', 'Okapi ÷ this', 'Median, ms', 'p99, ms', 'CPU, µs'],
+    ...ENSEMBLE_LOADS.flatMap(([label, section, name]) =>
+      Object.entries(servers).map(([title, server]) => {
+        const figure = (it: string): readonly number[] => of(section, server, name, it);
+        const rates = figure('opsPerSecond');
+        const ratios = of(section, OKAPI, name, 'opsPerSecond').map((it, i) => it / rates[i]!);
+        return [
+          server === OKAPI ? label : '',
+          title,
+          cell(rates),
+          server === OKAPI ? '' : cell(ratios),
+          ...['p50Ms', 'p99Ms', 'cpuMicrosPerOp'].map((it) => cell(figure(it))),
+        ];
+      }),
+    ),
+  ];
 }
 
 /** A table with Apache's figures, and with those of each of `servers` and their ratios. */
@@ -161,8 +187,6 @@ function vipCell(of: Lookup, program: string, fault: string): string {
   return cell(silent, 'ms') + after;
 }
 
-const LOCK_CLIENTS = ['Okapi', 'Curator', 'kazoo'];
-
 /** The tables of docs/reference/performance.md, by the names of their markers. */
 export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
   setting: {
@@ -181,8 +205,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     ],
   },
   throughput: throughput('throughput', [
-    ...['get-1x1', 'get-64x1', 'get-16x32', 'set-1x1', 'set-64x1', 'set-16x32'],
-    'create-64x1',
+    ...['get-64x1', 'set-1x1', 'set-64x1', 'set-16x32'],
     ...Object.keys(CASE_LABELS),
   ]),
   everyday: everyday('everyday', ['0', '2'].map(okapiWith)),
@@ -204,28 +227,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       ]),
     ],
   },
-  'long-data': throughput('long-data', ['get-64x1', 'set-64x1']),
-  tls: throughput('tls', ['get-64x1', 'get-16x32', 'set-64x1']),
-  ensemble: throughput('ensemble', ['get-64x1', 'set-64x1', 'set-16x32']),
-  serial: {
-    sections: ['serial'],
-    rows: (of) => {
-      const cases = ['get-64x1', 'set-64x1'];
-      const row = (label: string, server: string, figure: string): string[] => [
-        label,
-        ...cases.map((name) => cell(of('serial', server, name, figure))),
-      ];
-      return [
-        ['CPU time per operation, µs', ...cases.map(caseLabel)],
-        row("Apache's busiest serial thread", APACHE, 'serial'),
-        row("Okapi's main thread, `socketThreads=0`", 'Okapi, socketThreads=0', 'serial'),
-        row("Okapi's main thread, `socketThreads=1`", 'Okapi, socketThreads=1', 'serial'),
-        row('That socket thread', 'Okapi, socketThreads=1', 'other'),
-        row('All threads of Apache', APACHE, 'all'),
-        row('All threads of Okapi, `socketThreads=1`', 'Okapi, socketThreads=1', 'all'),
-      ];
-    },
-  },
+  ensemble: { sections: ['ensemble', 'zones'], rows: ensembleRows },
   start: {
     sections: ['start', 'idle'],
     rows: (of) => [
@@ -346,13 +348,13 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
   clickhouse: {
     sections: ['clickhouse'],
     rows: (of) => {
-      const servers = ['Okapi with the key', 'Okapi without it', APACHE];
+      const servers = ['Okapi with the key', 'Okapi without it'];
       const row = (label: string, query: string): string[] => [
         label,
         ...servers.map((server) => cell(of('clickhouse', server, query), 'ms')),
       ];
       return [
-        ['Query', 'Okapi, `clickhouse.enabled=true`', 'Okapi, default', APACHE],
+        ['Query', 'Okapi, `clickhouse.enabled=true`', 'Okapi, default'],
         row('insert 12,000 rows into a KeeperMap', 'insert'),
         row('scan them', 'scan'),
         row('drop a KeeperMap of 10,000 rows', 'drop'),
@@ -388,22 +390,6 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         cell(of('backup', name), unit),
       ]),
     ],
-  },
-  lock: {
-    sections: ['lock'],
-    rows: (of) => {
-      const rows = (label: string, name: string, unit = '', factor = 1): Rows =>
-        ['2', '100'].map((count) => [
-          `${label}, ${count} contenders`,
-          ...LOCK_CLIENTS.map((client) => cell(of('lock', client, count, name), unit, factor)),
-        ]);
-      return [
-        ['Lock handoffs', "Okapi's client", 'Curator', 'kazoo'],
-        ...rows('Per second', 'hand-overs (1/s)'),
-        ...rows('Client CPU time per handoff', 'CPU time of the client (µs)', 'µs'),
-        ...rows('Traffic per handoff', 'requests and replies (B)', 'kB', 1e-3),
-      ];
-    },
   },
   cache: {
     sections: ['cache'],
@@ -449,8 +435,12 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
       ],
       ['Writes per second: same setup', ...both(of, 'throughput', ['set-64x1', 'opsPerSecond'])],
       [
-        'Writes per second: three servers on one machine',
+        'Writes per second: three servers on one machine, 64 clients',
         ...both(of, 'ensemble', ['set-64x1', 'opsPerSecond']),
+      ],
+      [
+        'Writes per second: the same, with one client on each server',
+        ...both(of, 'ensemble', ['set-1x1', 'opsPerSecond']),
       ],
       [
         'Latency, p99.9: one server, 6,000 requests per second, half of them writes of 200 B',

@@ -1,21 +1,18 @@
-import { execFileSync } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readThreadTimes } from '../../../cli/bench/io/thread-times.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Load, type LoadOptions, type LoadResult } from '../at-size/open-loop.ts';
-import { cpuMs, deviceWrittenBytes } from '../at-size/process-facts.ts';
+import { deviceWrittenBytes } from '../at-size/process-facts.ts';
 import type { RawConnection } from '../at-size/raw-connection.ts';
 import { quantile } from '../at-size/report.ts';
 import { dataOf, nodePath, RequestEncoder } from '../at-size/tree.ts';
+import { levelOff } from '../levelling.ts';
+import { settle, totalCpuMs } from '../settle.ts';
 import type { Deployment } from './deployment.ts';
 import type { Figure } from './figures.ts';
 
 export const DATA_BYTES = 200;
 const SESSIONS = 200;
-/** A process has settled when it needs no more CPU time than this in a second. */
-const SETTLED_CPU_MS = 30;
-/** Less than the timeout of the sessions, which send nothing meanwhile. */
-const MAX_SETTLE_SECONDS = 20;
 
 export type RoundOptions = {
   readonly nodes: number;
@@ -26,9 +23,21 @@ export type RoundOptions = {
 };
 
 /** Sends the load in a closed loop, so that a server with cold code builds up no backlog. */
-export async function warmUp(deployment: Deployment, options: RoundOptions): Promise<void> {
-  await withSessions(deployment, (sessions) => sendLoad(sessions, { ...options, rate: null }));
-  await settle(deployment, options.directory);
+export async function warmUp(
+  deployments: readonly (Deployment & { readonly name: string })[],
+  { nodes, directory, maxSeconds }: RoundOptions & { readonly maxSeconds: number },
+): Promise<void> {
+  const loaded = deployments.map((deployment) => ({
+    name: deployment.name,
+    pids: pidsOf(deployment),
+    load: (seconds: number) =>
+      withSessions(
+        deployment,
+        async (sessions) => (await sendLoad(sessions, { nodes, seconds, rate: null })).rate,
+      ),
+  }));
+  await levelOff(loaded, maxSeconds);
+  await settle(deployments.flatMap(pidsOf), directory);
 }
 
 /** Sends the load in an open loop. The costs of opening and closing the sessions do not count. */
@@ -38,12 +47,15 @@ export function measureLoad(
 ): Promise<Partial<Record<Figure, number>>> {
   const { directory, seconds } = options;
   return withSessions(deployment, async (sessions) => {
-    const [startCpuMs, startBytes] = [totalCpuMs(deployment), deviceWrittenBytes(directory)];
+    const [startCpuMs, startBytes] = [
+      totalCpuMs(pidsOf(deployment)),
+      deviceWrittenBytes(directory),
+    ];
     const { latencyMs } = await sendLoad(sessions, options);
-    await settle(deployment, directory);
+    await settle(pidsOf(deployment), directory);
     latencyMs.sort();
     return {
-      cpu: (1000 * (totalCpuMs(deployment) - startCpuMs)) / latencyMs.length,
+      cpu: (1000 * (totalCpuMs(pidsOf(deployment)) - startCpuMs)) / latencyMs.length,
       device: (deviceWrittenBytes(directory) - startBytes) / 1e6 / seconds,
       p50: quantile(latencyMs, 0.5),
       p99: quantile(latencyMs, 0.99),
@@ -103,16 +115,6 @@ async function sendLoad(
   return result;
 }
 
-/** Waits for background work, such as a checkpoint, and until its data is on the device. */
-async function settle(deployment: Deployment, directory: string): Promise<void> {
-  for (let second = 0; second < MAX_SETTLE_SECONDS; second++) {
-    const startMs = totalCpuMs(deployment);
-    await delay(1000);
-    if (totalCpuMs(deployment) - startMs <= SETTLED_CPU_MS * deployment.servers().length) break;
-  }
-  execFileSync('sync', ['--file-system', directory]);
-}
-
-function totalCpuMs(deployment: Deployment): number {
-  return deployment.servers().reduce((sum, { pid }) => sum + cpuMs(pid), 0);
+function pidsOf(deployment: Deployment): readonly number[] {
+  return deployment.servers().map(({ pid }) => pid);
 }

@@ -44,7 +44,7 @@ export class BenchEnsemble {
   ): Promise<BenchEnsemble> {
     const config: Record<string, string> = { ...CONFIG, ...settings };
     for (const id of MEMBERS) {
-      config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
+      config[`server.${id}`] ??= `127.0.0.1:${await freePort()}:${await freePort()}`;
     }
     const members = await Promise.all(
       MEMBERS.map(async (id) => {

@@ -62,7 +62,7 @@ test('a partial run rewrites only the rows that it has measured, and names its c
     '| Failover: killed leader to next acknowledged write | 1.00 ms (one run) | 2.00 ms (one run) |',
   ]);
   assert.deepEqual(render('docs/reference/performance.md', 'slow-disk'), [
-    '# Measured on commit aaaaaaaa.',
+    '# Measured on commit aaaaaaaa, with Apache ZooKeeper 3.9.7.',
     '| SIGKILL of the leader | 0.00100 s (one run) | 0.00200 s (one run) |',
   ]);
   assert.throws(() => render('docs/reference/performance.md', 'kill'), /in part; add freeze/);

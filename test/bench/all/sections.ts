@@ -15,7 +15,6 @@ export type SectionName =
   | 'ensemble'
   | 'zones'
   | 'everyday'
-  | 'everyday-ensemble'
   | 'churn'
   | 'start'
   | 'kill'
@@ -62,25 +61,24 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   throughput: throughput(
     '--warm-up 300',
     '--rounds 3 --case get-64x1,set,watches,sessions,children,greedy',
-    850,
+    1000,
   ),
   ensemble: throughput(
     '--members 3 --limit --warm-up 300',
     '--rounds 7 --case set-1x1,set-64x1',
-    700,
+    870,
   ),
   zones: throughput(
     '--members 3 --limit --round-trip-ms 1 --warm-up 300',
     '--rounds 5 --case set-1x1',
-    450,
+    570,
   ),
-  everyday: everyday('--seconds 35', 560),
+  everyday: everyday('--seconds 35', 700),
   churn: { command: 'churn', quick: '--scale 0.01 --settle-seconds 1', seconds: 480 },
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 220),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 350),
-  'everyday-ensemble': everyday('--members 3 --rate 3000 --seconds 25', 650),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
   'slow-disk': {
     command: 'failover --fault slow-disk --rounds 2',

@@ -123,12 +123,8 @@ function ensembleRows(of: Lookup): Rows {
 }
 
 /** A table with Apache's figures, and with those of each of `servers` and their ratios. */
-function everyday(
-  section: SectionName,
-  servers: readonly string[],
-  more: readonly Figure[] = [],
-): Block {
-  const figures: readonly Figure[] = ['cpu', 'idle', 'device', 'p50', 'p99', 'p99.9', ...more];
+function everyday(section: SectionName, servers: readonly string[]): Block {
+  const figures: readonly Figure[] = ['cpu', 'idle', 'device', 'p50', 'p99', 'p99.9'];
   const rows = (of: Lookup): Rows => [
     ['', 'Apache', ...servers.flatMap((server) => [server, 'Ratio'])],
     ...figures.map((figure) => {
@@ -209,11 +205,6 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     ...Object.keys(CASE_LABELS),
   ]),
   everyday: everyday('everyday', ['0', '2'].map(okapiWith)),
-  'everyday-ensemble': everyday(
-    'everyday-ensemble',
-    [okapiWith('0')],
-    ['empty restart', 'restart'],
-  ),
   churn: {
     sections: ['churn'],
     rows: (of) => [

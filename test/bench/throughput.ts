@@ -6,6 +6,7 @@
  *   npm run bench -- throughput --members 3 --limit -- --case set-1x1
  *   npm run bench -- throughput --main ../earlier/dist/cli/main.js --config socketThreads=1
  *
+ * --dir DIR           where the servers have their data, on a disk; the temporary directory
  * --main FILE         compares with another build of Okapi instead; can be repeated
  * --members 3         ensembles; the clients are spread over the members, at least one on each
  * --limit             also measures three minimal processes, which answer only the cases of `set`
@@ -15,10 +16,13 @@
  * --tls               clients connect by TLS with certificates; Apache's server then uses Netty
  * --auth              the servers require a digest login, and the znodes have an ACL for its user
  * --warm-up SECONDS   time after which a server that has not levelled off fails the run; 300.
- *                     With 0, there is no warm-up, and the figures mean nothing
+ *                     At least 18; with 0, there is no warm-up, and the figures mean nothing
  *
  * After `--`, as for `okapi bench`: --case, --seconds (5), --rounds (5), --rate, --data-bytes and
  * --znodes.
+ *
+ * "Generator busy" is the share of the time in which this process was busy. Near 1, it limits the
+ * throughput, and not the server.
  */
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -55,6 +59,8 @@ const HEAP_MB = 1000;
 /** Type of a tmpfs in statfs(2). */
 const TMPFS = 0x01021994;
 const MEMBER_IDS = [1, 2, 3];
+/** The options of `okapi bench` that have an effect here. */
+const LOAD_OPTION = /^--(case|seconds|rounds|rate|data-bytes|znodes)(=|$)/;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -93,6 +99,10 @@ const security = [
   ...(values.tls ? [await prepareTls(path.join(directory, 'tls'))] : []),
   ...(values.auth ? [DIGEST_LOGIN] : []),
 ];
+const refused = positionals.find((it) => it.startsWith('-') && !LOAD_OPTION.test(it));
+if (refused !== undefined) {
+  throw new Error(`${refused} cannot follow --; see npm run bench -- throughput --help`);
+}
 const { operands, options } = parseArguments(
   [...security.flatMap((it) => it.options), ...positionals],
   benchText,
@@ -131,6 +141,7 @@ for (const entrant of entrants) contestants.push(await start(entrant));
 if (values.limit) {
   contestants.push(await startMinimalEnsemble(path.join(directory, 'limit'), quorumPorts.pop()!));
 }
+if (maxSeconds === 0) say('Without a warm-up, these figures mean nothing.');
 for (const benchCase of plan.cases) await compare(benchCase);
 await Promise.all(contestants.map((it) => it.stop()));
 
@@ -177,11 +188,11 @@ function report(
   const head = [
     row,
     'op/s',
-    'Okapi ÷ this',
+    'Okapi ÷ this, op/s',
     'p50, ms',
     'p99, ms',
     'CPU, µs/op',
-    'Okapi ÷ this',
+    'Okapi ÷ this, CPU',
     'Generator busy',
   ];
   say(`\n${markdownTable([head, ...lines])}\n`);

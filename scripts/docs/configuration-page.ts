@@ -103,18 +103,12 @@ service would not inherit it.
 
 ## Keys
 
-The Notes column uses these labels:
+Apache ZooKeeper does not have the keys marked *Okapi only*, and reads those marked *JVM flag* only
+from \`-D\`; Okapi also reads them from the file. If a key has aliases, shown in parentheses, Apache
+ZooKeeper ignores them. A key without listed values takes text.
 
-| Note | Meaning |
-| --- | --- |
-| Okapi only | Apache ZooKeeper does not have this key |
-| \`-D\` in Apache | Apache ZooKeeper reads the key only from a \`-D\` flag; Okapi also reads it from the file |
-| ignored | the key is accepted, but does not apply to Okapi |
-| not implemented | the feature is not in this release; the note adds whether the key is ignored or is a startup error |
-
-If a key has several names, Apache ZooKeeper reads only the first. For the behaviour at each limit,
-see [Limits](limits.md). For how the \`history.*\` keys work together, see
-[History](../history.md#retention).
+See also [Limits](limits.md) for the behaviour at each limit, and [History](../history.md#retention)
+for the \`history.*\` keys.
 `;
 
 const GROUPS: readonly (readonly [heading: string, keys: readonly ConfigKey[]])[] = [
@@ -128,31 +122,58 @@ const GROUPS: readonly (readonly [heading: string, keys: readonly ConfigKey[]])[
 
 /** Returns the text of the whole page. */
 export function configurationPage(): string {
-  return [INTRODUCTION, ...GROUPS.map(([heading, keys]) => section(heading, keys))].join('\n');
+  const sections = GROUPS.map(([heading, keys]) => section(heading, keys.filter(hasEffect)));
+  const ignored = GROUPS.flatMap(([, keys]) => keys).filter((it) => !hasEffect(it));
+  return [INTRODUCTION, ...sections, ignoredSection(ignored)].join('\n');
+}
+
+/** Preventing startup is an effect, too. */
+function hasEffect({ status }: ConfigKey): boolean {
+  return status.kind === 'used' || (status.kind === 'later' && status.refused !== null);
 }
 
 function section(heading: string, keys: readonly ConfigKey[]): string {
-  const rows = keys.map((key) =>
-    [name(key), range(key), defaultOf(key), key.meaning, notes(key)].map(cell).join(' | '),
-  );
+  const cellsOf = (key: ConfigKey): string =>
+    [rangeOf(key.type), defaultOf(key), key.meaning + note(key)].map(cell).join(' | ');
   return [
     `### ${heading}`,
     '',
-    '| Key | Values | Default | Description | Notes |',
-    '| --- | --- | --- | --- | --- |',
-    ...rows.map((row) => `| ${row} |`),
+    '| Key | Values | Default | Description |',
+    '| --- | --- | --- | --- |',
+    ...rows(keys, cellsOf),
     '',
   ].join('\n');
 }
 
-function name(key: ConfigKey): string {
-  const aliases = (key.aliases ?? []).map((alias) => `, \`${alias}\``).join('');
-  return `\`${key.name}\`${aliases}`;
+/** Omits what a key does in Apache ZooKeeper, unless the text says what applies instead. */
+function ignoredSection(keys: readonly ConfigKey[]): string {
+  const remarkOf = ({ name, status, meaning }: ConfigKey): string => {
+    const isFamily = /[* ]/.test(name);
+    if (isFamily || /;|always/.test(meaning)) return meaning;
+    return status.kind === 'later' ? 'not implemented' : 'does not apply to Okapi';
+  };
+  return [
+    '### Ignored keys',
+    '',
+    'These keys are accepted, but have no effect.',
+    '',
+    '| Key | Remark |',
+    '| --- | --- |',
+    ...rows(keys, (key) => cell(remarkOf(key))),
+    '',
+  ].join('\n');
 }
 
-function range(key: ConfigKey): string {
-  if (key.status.kind === 'notApplicable') return '';
-  return rangeOf(key.type);
+/** Returns one row for all keys whose other cells are equal. */
+function rows(keys: readonly ConfigKey[], cellsOf: (key: ConfigKey) => string): string[] {
+  return [...new Set(keys.map(cellsOf))].map((cells) => {
+    const names = keys.filter((it) => cellsOf(it) === cells).map(name);
+    return `| ${names.join(', ')} | ${cells} |`;
+  });
+}
+
+function name({ name, aliases = [] }: ConfigKey): string {
+  return `\`${name}\`${aliases.map((alias) => ` (\`${alias}\`)`).join('')}`;
 }
 
 function rangeOf(type: ValueType): string {
@@ -171,30 +192,22 @@ function rangeOf(type: ValueType): string {
     case 'choice':
       return type.values.map((value) => (value === '' ? 'empty' : value)).join(', ');
     case 'text':
-      return 'text';
+      return '';
   }
 }
 
 function defaultOf(key: ConfigKey): string {
   const { type } = key;
   if (type.kind === 'integer' && type.hasAuto === true) return 'auto';
-  if (key.status.kind === 'notApplicable' || type.default === null || type.default === '')
-    return '';
+  if (type.default === null || type.default === '') return '';
   if (type.kind === 'yesNo') return type.default ? 'yes' : 'no';
   return String(type.default);
 }
 
-function notes(key: ConfigKey): string {
-  const { status } = key;
-  switch (status.kind) {
-    case 'used':
-      if (key.own) return 'Okapi only';
-      return key.jvmOnly ? '`-D` in Apache' : '';
-    case 'notApplicable':
-      return 'ignored';
-    case 'later':
-      return `not implemented; ${status.refused === null ? 'ignored' : 'startup error'}`;
-  }
+function note(key: ConfigKey): string {
+  if (key.status.kind === 'later') return ' *(not implemented: a startup error)*';
+  if (key.own) return ' *(Okapi only)*';
+  return key.jvmOnly ? ' *(JVM flag)*' : '';
 }
 
 function cell(text: string): string {

@@ -4,14 +4,14 @@ import { removeIfThere } from '../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../storage/disk/new-file.ts';
 import { temporaryPath } from '../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../storage/files/data-directories.ts';
-import type { Disk } from '../storage/ports.ts';
-import { purgeAuthors } from '../storage/timeline/author-purge.ts';
+import { purgeAuthors } from '../storage/history/author-purge.ts';
 import {
   AUTHOR_FILE_BYTES,
   authorsDirectory,
   findAuthorFiles,
   firstDamagedLine,
-} from '../storage/timeline/authors.ts';
+} from '../storage/history/authors.ts';
+import type { Disk } from '../storage/ports.ts';
 import type { FolderStore } from './store/folder-store.ts';
 import { type BackupManifest, newestZxid } from './store/manifest.ts';
 

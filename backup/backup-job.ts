@@ -2,7 +2,7 @@ import { INT64_ZERO } from '../protocol/int64.ts';
 import { RecoveryError } from '../storage/recovery-error.ts';
 import { BackupError, isBackupError } from './backup-error.ts';
 import type { CopyContext, Damage, JobPorts, KnownSnapshot } from './copy/copy-context.ts';
-import { checkDatedKinship } from './copy/dated-kinship.ts';
+import { checkDatedLineage } from './copy/dated-lineage.ts';
 import { type Claim, standingOf } from './copy/ownership.ts';
 import { Shipment } from './copy/shipment.ts';
 import { takeBack } from './copy/take-back.ts';
@@ -198,7 +198,7 @@ export class BackupJob {
     const { writer, files, standing, gaps, notes, problems } = context;
     const { store, retention } = this.#options;
     const dated = store instanceof FolderStore ? store.dated : null;
-    if (dated !== null) await checkDatedKinship(dated, context);
+    if (dated !== null) await checkDatedLineage(dated, context);
     const hasNewNames = writer.manifest.owners.at(-1)?.names.join() !== standing.names.join();
     // Nothing is committed before the server has passed the checks.
     writer.set({ owners: standing.nextOwners });

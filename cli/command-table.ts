@@ -173,12 +173,12 @@ export const COMMAND_TABLE: CommandTable = {
         row(
           'history',
           'show who changed a znode, when, and how',
-          () => import('./data/timeline/history.ts'),
+          () => import('./data/history/history.ts'),
         ),
         row(
           'undo',
           'revert a change, or all changes since a given time',
-          () => import('./data/timeline/undo.ts'),
+          () => import('./data/history/undo.ts'),
         ),
       ],
     },

@@ -26,14 +26,14 @@ export type ConfigWarningCode =
   | 'NOT_IN_THIS_RELEASE';
 
 /** Location of a setting. */
-export type Place = {
+export type SourceLocation = {
   /** The file, or `-D<property>`; null for arguments of the command. */
   readonly source: string | null;
   /** Line number from 1; null for the whole source, or if there are no lines. */
   readonly line: number | null;
 };
 
-type About<Code> = Place & {
+type About<Code> = SourceLocation & {
   readonly code: Code;
   /** Name of the key as in the documentation. */
   readonly key: string;
@@ -70,12 +70,12 @@ export class Findings {
   readonly #problems: ConfigProblem[] = [];
   readonly #warnings: ConfigWarning[] = [];
 
-  error(code: ConfigErrorCode, place: Place, key: string, text: string): void {
+  error(code: ConfigErrorCode, place: SourceLocation, key: string, text: string): void {
     const { source, line } = place;
     this.#problems.push({ code, key, source, line, text, message: withPlace(place, text) });
   }
 
-  warn(code: ConfigWarningCode, place: Place, key: string, text: string): void {
+  warn(code: ConfigWarningCode, place: SourceLocation, key: string, text: string): void {
     const { source, line } = place;
     this.#warnings.push({ code, key, source, line, message: withPlace(place, text) });
   }
@@ -123,11 +123,11 @@ export class Findings {
   }
 }
 
-function inOrder<T extends Place>(found: readonly T[]): readonly T[] {
+function inOrder<T extends SourceLocation>(found: readonly T[]): readonly T[] {
   return found.toSorted((a, b) => (a.line ?? Number.MAX_VALUE) - (b.line ?? Number.MAX_VALUE));
 }
 
-function withPlace({ source, line }: Place, text: string): string {
+function withPlace({ source, line }: SourceLocation, text: string): string {
   if (source === null) return text;
   return line === null ? `${source}: ${text}` : `${source}:${line}: ${text}`;
 }

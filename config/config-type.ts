@@ -1,5 +1,5 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
-import type { AdmissionRules } from '../election/sasl/peer-admission.ts';
+import type { PeerAuthorizationRules } from '../election/sasl/peer-authorization.ts';
 import type { ServerId } from '../election/server-id.ts';
 import type { ServerLine } from '../election/server-line.ts';
 import type { KeytabEntry } from '../lib/kerberos/keytab.ts';
@@ -8,7 +8,7 @@ import type { LoginOptions } from '../lib/kerberos/login-options.ts';
 import type { Principal } from '../lib/kerberos/principal.ts';
 import type { TlsSettings } from '../lib/tls/tls-settings.ts';
 import type { SnapshotCompression } from '../storage/snapshot/snapshot-format.ts';
-import type { ConfigProblem, Place } from './config-error.ts';
+import type { ConfigProblem, SourceLocation } from './config-error.ts';
 import type { DeclaredConfig } from './declared-config.ts';
 import type { GivenSetting } from './given-settings.ts';
 import type { StoredMembers } from './stored-members.ts';
@@ -284,7 +284,7 @@ export type HttpConfig = {
   /** Whether the API answers questions about the past. */
   readonly hasHistory: boolean;
   /** How far back it answers them without a proof (`history.retainHours`). */
-  readonly pastHours: number;
+  readonly openHistoryHours: number;
   /** Whether the address of a request to the API is an identity of the scheme `ip`. */
   readonly hasIpAcls: boolean;
   /** Whether `admin.enableServer` is set. Apache's default is false from 3.10 on. */
@@ -542,7 +542,7 @@ export type PeerKerberosConfig = {
   readonly conf: Krb5Conf;
   /** Keys for the tickets of those who connect; null if they use passwords. */
   readonly server: KeytabLogin | null;
-  readonly admission: AdmissionRules;
+  readonly admission: PeerAuthorizationRules;
   /** As whom this server connects; null if it uses a password, or does not authenticate. */
   readonly learner: LoginOptions | null;
   /** Principal of the other members, in which `_HOST` stands for the host of each. */
@@ -551,7 +551,7 @@ export type PeerKerberosConfig = {
 };
 
 /** Where the users of SASL are, and the setting that says so. */
-export type JaasSource = Place & {
+export type JaasSource = SourceLocation & {
   readonly path: string;
   readonly section: string;
   /** Whether all clients must authenticate by SASL. */
@@ -563,7 +563,7 @@ export type JaasSource = Place & {
 /** Where the configuration of Kerberos is, and what overrides it. */
 export type Krb5Source = {
   /** Null for the default krb5.conf, which need not exist. */
-  readonly file: (Place & { readonly path: string }) | null;
+  readonly file: (SourceLocation & { readonly path: string }) | null;
   /** The default realm, and its KDCs as `host[:port]`; null and empty if krb5.conf decides. */
   readonly realm: string | null;
   readonly kdcs: readonly string[];
@@ -573,7 +573,7 @@ export type Krb5Source = {
 /** How the principal of a client becomes its id. */
 export type KerberosNames = {
   /** `security.auth_to_local`. */
-  readonly rules: Place & { readonly text: string };
+  readonly rules: SourceLocation & { readonly text: string };
   readonly removesHost: boolean;
   readonly removesRealm: boolean;
 };

@@ -1,7 +1,7 @@
 import { toServerId } from '../election/server-id.ts';
 import { bracketed, type ServerLine } from '../election/server-line.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
-import { type ConfigWarning, Findings, type Place } from './config-error.ts';
+import { type ConfigWarning, Findings, type SourceLocation } from './config-error.ts';
 import type { Config } from './config-type.ts';
 import { withSecurePort } from './secure-port.ts';
 
@@ -121,7 +121,7 @@ function warnOfOtherPrincipal(config: Config, findings: Findings): void {
 }
 
 /** Throws a ConfigError if the first line is not a number. */
-function readId(text: string, place: Place, findings: Findings): number {
+function readId(text: string, place: SourceLocation, findings: Findings): number {
   const firstLine = firstLineOf(text);
   if (!isId(firstLine)) {
     const remedy = 'write this server’s number from its server line, 1 to 255';
@@ -132,7 +132,12 @@ function readId(text: string, place: Place, findings: Findings): number {
 }
 
 /** Throws a ConfigError if this is not the id of a member. */
-function checkMember(config: Config, serverId: number, place: Place, findings: Findings): void {
+function checkMember(
+  config: Config,
+  serverId: number,
+  place: SourceLocation,
+  findings: Findings,
+): void {
   const isMissing = lineOf(config, serverId) === undefined;
   const { quorum, hasServerLinesInFile, overridden } = config.ensemble!;
   if (isMissing && overridden !== null) {
@@ -160,7 +165,7 @@ function lineOf({ servers, ensemble }: Config, serverId: number): ServerLine | u
   return own ?? ensemble?.proposed?.servers.get(toServerId(serverId));
 }
 
-function placeOfMyid({ dataDir }: Config): Place {
+function placeOfMyid({ dataDir }: Config): SourceLocation {
   return { source: `${dataDir}/myid`, line: null };
 }
 

@@ -1,10 +1,10 @@
-import type { Place } from './config-error.ts';
+import type { SourceLocation } from './config-error.ts';
 import { parseProperties, unescapedByJava } from './properties.ts';
 import type { Settings } from './settings.ts';
 import { findSlipOfPath, type ValueSlip } from './value-slip.ts';
 
 /** A directory that zoo.cfg names, with all other readings of the value. */
-export type NamedDirectory = Place & {
+export type NamedDirectory = SourceLocation & {
   readonly key: 'dataDir' | 'dataLogDir';
   /** The value. */
   readonly path: string;

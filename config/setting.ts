@@ -1,8 +1,8 @@
-import type { Place } from './config-error.ts';
+import type { SourceLocation } from './config-error.ts';
 import type { ConfigKey } from './keys/key.ts';
 
 /** An accepted setting with its key, text and place. */
-export type Setting = Place & {
+export type Setting = SourceLocation & {
   readonly key: ConfigKey;
   /** Name as written, without `zookeeper.`: the key, an alias, or a member of a family. */
   readonly name: string;

@@ -1,6 +1,6 @@
 import assert from 'node:assert';
 import { isSetByProperty } from './apache-value.ts';
-import type { ConfigWarningCode, Findings, Place } from './config-error.ts';
+import type { ConfigWarningCode, Findings, SourceLocation } from './config-error.ts';
 import type { JvmFlag } from './flags/jvm-flags.ts';
 import { isSecretName } from './given-settings.ts';
 import type { ConfigKey, Value } from './keys/key.ts';
@@ -28,7 +28,7 @@ export type SettingSources = {
 
 /** A line or a flag that has no effect. That is an error if it asks for a protection. */
 type LostSetting = {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly code: ConfigWarningCode;
   readonly written: string;
   /** Name of the key that it was to set; undefined if that is unknown. */
@@ -51,7 +51,7 @@ export class Settings {
   readonly #findings: Findings;
   readonly #byName: Map<string, Setting> = new Map();
   /** Unknown keys by the key that was probably intended. */
-  readonly #lookalikes: Map<string, Place & { readonly written: string }> = new Map();
+  readonly #lookalikes: Map<string, SourceLocation & { readonly written: string }> = new Map();
   readonly #values: Map<Setting, Value | undefined> = new Map();
   readonly #lost: LostSetting[] = [];
   readonly #sources: SettingSources;
@@ -95,7 +95,7 @@ export class Settings {
    *
    * @param remedy what to add
    */
-  missing(name: string, place: Place, text: string, remedy: string): void {
+  missing(name: string, place: SourceLocation, text: string, remedy: string): void {
     const lookalike = this.#lookalikes.get(name);
     if (lookalike === undefined) {
       this.#findings.error('MISSING_KEY', place, name, `${text}; ${remedy}`);
@@ -169,7 +169,7 @@ export class Settings {
     });
   }
 
-  #add(place: Place, written: string, value: Pick<Setting, 'text' | 'raw'>): void {
+  #add(place: SourceLocation, written: string, value: Pick<Setting, 'text' | 'raw'>): void {
     const name = written.replace(/^zookeeper\./, '');
     const key = findKey(name);
     if (key === undefined) {
@@ -242,7 +242,7 @@ export class Settings {
     } else this.#findings.warn(code, place, written, message);
   }
 
-  #addUnknown(place: Place, written: string, text: string): void {
+  #addUnknown(place: SourceLocation, written: string, text: string): void {
     const member = /^(server|group|weight)\..*$/i.exec(written)?.[0];
     if (member !== undefined) {
       // If such a line were ignored, as in Apache ZooKeeper, each member would become a standalone

@@ -132,7 +132,7 @@ const OPEN_TO_CLIENTS: readonly Row[] = [
   ['http.history', 'true', (it) => it.http?.hasHistory],
   ['http.console', 'true', ({ http }) => (http ? CONSOLE_VALUES[http.console] : undefined)],
   ['http.ipAcls', 'false', (it) => it.http?.hasIpAcls],
-  ['history.retainHours', '24', (it) => it.http?.pastHours],
+  ['history.retainHours', '24', (it) => it.http?.openHistoryHours],
   ['history.authors', 'true', (it) => it.recordsAuthors],
   ['IPAuthenticationProvider.usexforwardedfor', 'false', (it) => it.http?.trustsForwardedFor],
   [

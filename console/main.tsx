@@ -1,9 +1,9 @@
 /** Entry file of the console. docs/internals/code-tour.md describes the folders. */
 
 import { render } from 'preact';
+import { logIn, watchServer } from './api/caller.ts';
 import { hasLoginEnded } from './api/client.ts';
 import { startEvents } from './api/events.ts';
-import { logIn, watchServer } from './api/visitor.ts';
 import { App } from './app.tsx';
 import { startRouter, takeCode } from './frame/router.ts';
 import { startTheme } from './frame/theme.tsx';

@@ -115,7 +115,7 @@ function parseClient(text: string): ClientAddress | null | string {
  *
  * @param portOf returns the port to listen on
  */
-export function listeningPlacesOfLine(
+export function listeningEndpointsOfLine(
   line: Pick<ServerLine, 'addresses'> | undefined,
   portOf: (address: ServerAddress) => number,
   onAllIps: boolean,

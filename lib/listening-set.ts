@@ -1,5 +1,5 @@
 /** Where a server is to listen: a host name or an address; null: every interface. */
-export type ListeningPlace = { readonly host: string | null; readonly port: number };
+export type ListenAddress = { readonly host: string | null; readonly port: number };
 
 /** A socket that listens at one address. */
 export type OpenSocket = {
@@ -40,7 +40,7 @@ const NOT_HERE: readonly (string | undefined)[] = ['EADDRNOTAVAIL', 'EAFNOSUPPOR
  * long as it has one of them.
  */
 export class ListeningSet {
-  readonly #places: readonly ListeningPlace[];
+  readonly #places: readonly ListenAddress[];
   readonly #ports: ListeningSetPorts;
   readonly #events: ListeningSetEvents;
   readonly #open = new Map<string, OpenSocket>();
@@ -48,7 +48,7 @@ export class ListeningSet {
   #isClosed = false;
 
   constructor(
-    places: readonly ListeningPlace[],
+    places: readonly ListenAddress[],
     ports: ListeningSetPorts,
     events: ListeningSetEvents,
   ) {
@@ -111,7 +111,7 @@ export class ListeningSet {
     return found;
   }
 
-  async #openPlace({ host, port: asked }: ListeningPlace): Promise<Problem | null> {
+  async #openPlace({ host, port: asked }: ListenAddress): Promise<Problem | null> {
     let addresses: readonly (string | null)[] = [null];
     try {
       if (host !== null) addresses = [...new Set(await this.#ports.resolve(host))];

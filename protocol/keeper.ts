@@ -63,13 +63,13 @@ export function encodeFeatureFlags(flags: readonly FeatureFlag[]): Buffer {
  */
 export type KeeperSupport = 'none' | 'withheld' | 'announced';
 
-export type KeeperAbilities = {
+export type KeeperCapabilities = {
   readonly keeper: KeeperSupport;
   /** The same for multis above `jute.maxbuffer`, which are executed while they are announced. */
-  readonly longMultis: KeeperSupport;
+  readonly largeMultis: KeeperSupport;
 };
 
-export const NO_KEEPER: KeeperAbilities = { keeper: 'none', longMultis: 'none' };
+export const NO_KEEPER: KeeperCapabilities = { keeper: 'none', largeMultis: 'none' };
 
 /** Which children a filteredList returns. Containers and znodes with a TTL are persistent. */
 export const ListFilter = { ALL: 0, PERSISTENT: 1, EPHEMERAL: 2 } as const;

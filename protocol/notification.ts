@@ -17,8 +17,9 @@ export const NO_PROPOSAL: Int64 = { hi: -0x8000_0000, lo: 0 };
  * Message on the election port: the vote of the sender, and its state.
  *
  *   notification = int state, long leader, long zxid, long electionEpoch      28 bytes: before 3.4
- *                  [long peerEpoch, int ignored                               40 bytes: version 0, 3.4
- *                  | long peerEpoch, int version, [int length, config]]       the config from version 2 on
+ *                  [long peerEpoch, int ignored                               40 bytes: version 0,
+ *                  3.4 | long peerEpoch, int version, [int length, config]]       the config from
+ *                  version 2 on
  */
 export type Notification = {
   readonly state: PeerState;
@@ -40,7 +41,7 @@ export type Notification = {
    * What an Okapi member tells of its history; null from others. It is a comment at the end of the
    * configuration, which Apache's servers read as Java properties.
    */
-  readonly origin: string | null;
+  readonly lineage: string | null;
 };
 
 /** Notification to send, always in the current form. */
@@ -54,7 +55,7 @@ const CONFIG_OFFSET = 44;
 /** Versions below this one have no config. */
 const FIRST_VERSION_WITH_CONFIG = 2;
 
-const ORIGIN_PREFIX = '\n# okapi ';
+const LINEAGE_PREFIX = '\n# okapi ';
 
 const PEER_STATES: readonly PeerState[] = ['LOOKING', 'FOLLOWING', 'LEADING', 'OBSERVING'];
 
@@ -85,18 +86,18 @@ export function decodeNotification(body: Buffer): Notification | undefined {
   return { ...start, peerEpoch, version, ...splitText(text) };
 }
 
-const NO_TEXT = { config: null, origin: null } as const;
+const NO_TEXT = { config: null, lineage: null } as const;
 
-function splitText(text: string): Pick<Notification, 'config' | 'origin'> {
-  const at = text.lastIndexOf(ORIGIN_PREFIX);
-  if (at < 0) return { config: text, origin: null };
-  return { config: text.slice(0, at), origin: text.slice(at + ORIGIN_PREFIX.length) };
+function splitText(text: string): Pick<Notification, 'config' | 'lineage'> {
+  const at = text.lastIndexOf(LINEAGE_PREFIX);
+  if (at < 0) return { config: text, lineage: null };
+  return { config: text.slice(0, at), lineage: text.slice(at + LINEAGE_PREFIX.length) };
 }
 
 /** Encodes a frame in the current form. */
 export function encodeNotification(notification: OutgoingNotification): Buffer {
-  const { config, origin } = notification;
-  const text = origin === null ? config : `${config}${ORIGIN_PREFIX}${origin}`;
+  const { config, lineage } = notification;
+  const text = lineage === null ? config : `${config}${LINEAGE_PREFIX}${lineage}`;
   const configBytes = Buffer.byteLength(text);
   const body = Buffer.allocUnsafe(CONFIG_OFFSET + configBytes);
   body.writeInt32BE(PEER_STATE_CODES[notification.state], 0);

@@ -68,9 +68,9 @@ export const PacketType = {
   PROGRESS: 1011,
   /**
    * Ld→L: the data of UPTODATE has changed. Only for learners that have Keeper's requests.
-   * L→Ld: the observers of a follower have changed. Only for leaders that know long multis.
+   * L→Ld: the observers of a follower have changed. Only for leaders that know large multis.
    */
-  ABILITIES: 1012,
+  CAPABILITIES: 1012,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

@@ -3,7 +3,7 @@
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
 import { INT64_ZERO } from './int64.ts';
-import type { KeeperAbilities, KeeperSupport } from './keeper.ts';
+import type { KeeperCapabilities, KeeperSupport } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
 import { dataOfPacket, encodePacket } from './quorum-packet.ts';
 import { QuorumPacketError } from './quorum-packet-reader.ts';
@@ -44,12 +44,12 @@ export function encodeLearnerInfo(info: LearnerInfo): Buffer {
  * LEADERINFO: `data = protocolVersion:int origin:text`. Okapi leaders tell of their history behind
  * the version, where Apache's learners do not look.
  */
-export function encodeLeaderInfo(origin: string): Buffer {
-  return Buffer.concat([encodeInt(PROTOCOL_VERSION), Buffer.from(origin)]);
+export function encodeLeaderInfo(lineage: string): Buffer {
+  return Buffer.concat([encodeInt(PROTOCOL_VERSION), Buffer.from(lineage)]);
 }
 
 /** What an Okapi leader tells of its history; null from others. */
-export function decodeLeaderOrigin(data: Buffer | null): string | null {
+export function decodeLeaderLineage(data: Buffer | null): string | null {
   return data === null || data.length <= 4 ? null : data.toString('utf8', 4);
 }
 
@@ -97,7 +97,7 @@ export type EpochAck = {
   readonly retainsClients: boolean;
   /** What it has of the requests of ClickHouse Keeper, as of its last leader. */
   readonly keeper: KeeperSupport;
-  readonly longMultis: KeeperSupport;
+  readonly largeMultis: KeeperSupport;
 };
 
 const TRUNCATES_EXACTLY = 1;
@@ -109,18 +109,21 @@ const STORES_HISTORY = 16;
 const KNOWS_PROFILES = 32;
 const KNOWS_PROGRESS = 256;
 const RETAINS_CLIENTS = 2048;
-/** These two bits are the same in the abilities of a learner and of a leader. */
+/** These two bits are the same in the capabilities of a learner and of a leader. */
 const HAS_KEEPER_REQUESTS = 512;
 const ANNOUNCES_KEEPER_FLAGS = 1024;
-/** The same two bits for long multis are so much higher: 65,536 and 131,072. */
-const LONG_MULTIS_SHIFT = 7;
+/** The same two bits for large multis are so much higher: 65,536 and 131,072. */
+const LARGE_MULTIS_SHIFT = 7;
 
-function keeperBitsOf({ keeper, longMultis }: KeeperAbilities): number {
-  return supportBitsOf(keeper) | (supportBitsOf(longMultis) << LONG_MULTIS_SHIFT);
+function keeperBitsOf({ keeper, largeMultis }: KeeperCapabilities): number {
+  return supportBitsOf(keeper) | (supportBitsOf(largeMultis) << LARGE_MULTIS_SHIFT);
 }
 
-function keeperAbilitiesOf(bits: number): KeeperAbilities {
-  return { keeper: keeperSupportOf(bits), longMultis: keeperSupportOf(bits >> LONG_MULTIS_SHIFT) };
+function keeperCapabilitiesOf(bits: number): KeeperCapabilities {
+  return {
+    keeper: keeperSupportOf(bits),
+    largeMultis: keeperSupportOf(bits >> LARGE_MULTIS_SHIFT),
+  };
 }
 
 function supportBitsOf(keeper: KeeperSupport): number {
@@ -128,20 +131,20 @@ function supportBitsOf(keeper: KeeperSupport): number {
   return keeper === 'withheld' ? HAS_KEEPER_REQUESTS : 0;
 }
 
-function keeperSupportOf(abilities: number): KeeperSupport {
-  if ((abilities & HAS_KEEPER_REQUESTS) === 0) return 'none';
-  return (abilities & ANNOUNCES_KEEPER_FLAGS) === 0 ? 'withheld' : 'announced';
+function keeperSupportOf(capabilities: number): KeeperSupport {
+  if ((capabilities & HAS_KEEPER_REQUESTS) === 0) return 'none';
+  return (capabilities & ANNOUNCES_KEEPER_FLAGS) === 0 ? 'withheld' : 'announced';
 }
 
 /**
  * ACKEPOCH:
  *
- *     data = currentEpoch:int  {abilities:int}?
+ *     data = currentEpoch:int  {capabilities:int}?
  *
  * Apache's servers send the first int, and read no more than that.
  */
 export function encodeEpochAck(ack: EpochAck): Buffer {
-  const abilities =
+  const capabilities =
     (ack.truncatesExactly ? TRUNCATES_EXACTLY : 0) |
     (ack.knowsSilenceLimit ? KNOWS_SILENCE_LIMIT : 0) |
     (ack.knowsHandOver ? KNOWS_HAND_OVER : 0) |
@@ -151,30 +154,30 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.retainsClients ? RETAINS_CLIENTS : 0) |
     (ack.storesHistory ? STORES_HISTORY : 0) |
     keeperBitsOf(ack);
-  if (abilities === 0) return encodeInt(ack.currentEpoch);
-  return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(abilities)]);
+  if (capabilities === 0) return encodeInt(ack.currentEpoch);
+  return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(capabilities)]);
 }
 
 /** @throws QuorumPacketError */
 export function decodeEpochAck(data: Buffer | null): EpochAck {
   const currentEpoch = decodeInt(data);
-  const abilities = data !== null && data.length >= 8 ? data.readInt32BE(4) : 0;
+  const capabilities = data !== null && data.length >= 8 ? data.readInt32BE(4) : 0;
   return {
     currentEpoch,
-    truncatesExactly: (abilities & TRUNCATES_EXACTLY) !== 0,
-    knowsSilenceLimit: (abilities & KNOWS_SILENCE_LIMIT) !== 0,
-    knowsHandOver: (abilities & KNOWS_HAND_OVER) !== 0,
-    isWitness: (abilities & IS_WITNESS) !== 0,
-    storesHistory: (abilities & STORES_HISTORY) !== 0,
-    knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
-    knowsProgress: (abilities & KNOWS_PROGRESS) !== 0,
-    retainsClients: (abilities & RETAINS_CLIENTS) !== 0,
-    ...keeperAbilitiesOf(abilities),
+    truncatesExactly: (capabilities & TRUNCATES_EXACTLY) !== 0,
+    knowsSilenceLimit: (capabilities & KNOWS_SILENCE_LIMIT) !== 0,
+    knowsHandOver: (capabilities & KNOWS_HAND_OVER) !== 0,
+    isWitness: (capabilities & IS_WITNESS) !== 0,
+    storesHistory: (capabilities & STORES_HISTORY) !== 0,
+    knowsProfiles: (capabilities & KNOWS_PROFILES) !== 0,
+    knowsProgress: (capabilities & KNOWS_PROGRESS) !== 0,
+    retainsClients: (capabilities & RETAINS_CLIENTS) !== 0,
+    ...keeperCapabilitiesOf(capabilities),
   };
 }
 
 /** What a leader supports beyond Apache ZooKeeper's requests and promises. */
-export type LeaderAbilities = KeeperAbilities & {
+export type LeaderCapabilities = KeeperCapabilities & {
   readonly canRaise: boolean;
   /**
    * Whether it commits a fence for each session that is resumed, and settles the earlier requests
@@ -186,29 +189,33 @@ export type LeaderAbilities = KeeperAbilities & {
 const CAN_RAISE = 1;
 const FENCES_SESSIONS = 2;
 
-/** UPTODATE, ABILITIES: `data = abilities:int?`. Apache's servers neither send nor read it. */
-export function encodeLeaderAbilities(abilities: LeaderAbilities): Buffer {
-  const { canRaise, fencesSessions } = abilities;
+/**
+ * UPTODATE, CAPABILITIES: `data = capabilities:int?`. Apache's servers neither send nor read it.
+ */
+export function encodeLeaderCapabilities(capabilities: LeaderCapabilities): Buffer {
+  const { canRaise, fencesSessions } = capabilities;
   return encodeInt(
-    (canRaise ? CAN_RAISE : 0) | (fencesSessions ? FENCES_SESSIONS : 0) | keeperBitsOf(abilities),
+    (canRaise ? CAN_RAISE : 0) |
+      (fencesSessions ? FENCES_SESSIONS : 0) |
+      keeperBitsOf(capabilities),
   );
 }
 
-export function decodeLeaderAbilities(data: Buffer | null): LeaderAbilities {
-  const abilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
+export function decodeLeaderCapabilities(data: Buffer | null): LeaderCapabilities {
+  const capabilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
   return {
-    canRaise: (abilities & CAN_RAISE) !== 0,
-    fencesSessions: (abilities & FENCES_SESSIONS) !== 0,
-    ...keeperAbilitiesOf(abilities),
+    canRaise: (capabilities & CAN_RAISE) !== 0,
+    fencesSessions: (capabilities & FENCES_SESSIONS) !== 0,
+    ...keeperCapabilitiesOf(capabilities),
   };
 }
 
 /** An observer that is connected to a follower, and so unknown to the leader. */
-export type RelayedObserver = KeeperAbilities & { readonly sid: Int64 };
+export type RelayedObserver = KeeperCapabilities & { readonly sid: Int64 };
 
 const RELAYED_OBSERVER_BYTES = 12;
 
-/** ABILITIES of a follower: `data = {sid:long abilities:int}*`. */
+/** CAPABILITIES of a follower: `data = {sid:long capabilities:int}*`. */
 export function encodeRelayedObservers(observers: readonly RelayedObserver[]): Buffer {
   return Buffer.concat(
     observers.flatMap((it) => [encodeLong(it.sid), encodeInt(keeperBitsOf(it))]),
@@ -219,8 +226,8 @@ export function encodeRelayedObservers(observers: readonly RelayedObserver[]): B
 export function decodeRelayedObservers(data: Buffer | null): RelayedObserver[] {
   const observers: RelayedObserver[] = [];
   for (let at = 0; data !== null && at < data.length; at += RELAYED_OBSERVER_BYTES) {
-    const abilities = keeperAbilitiesOf(decodeInt(data.subarray(at + 8)));
-    observers.push({ sid: decodeLong(data.subarray(at, at + 8)), ...abilities });
+    const capabilities = keeperCapabilitiesOf(decodeInt(data.subarray(at + 8)));
+    observers.push({ sid: decodeLong(data.subarray(at, at + 8)), ...capabilities });
   }
   return observers;
 }

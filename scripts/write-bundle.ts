@@ -77,7 +77,11 @@ const bundles = await build([
   { ...input, input: 'cli/run/temporary/io/sweeper-process.ts', output },
   { ...input, input: 'cli/data/lock/io/lock-guard-process.ts', output },
   // Apart from those, so that their files do not split into shared ones.
-  { ...input, input: 'server/io/http/past-worker.ts', output: { ...output, codeSplitting: false } },
+  {
+    ...input,
+    input: 'server/io/http/history-worker.ts',
+    output: { ...output, codeSplitting: false },
+  },
   // What every command needs is one file. Each command then loads its own files.
   {
     ...input,

@@ -9,12 +9,12 @@ import type { ReplicaMetadata } from '../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type FoundData, type Recovery, recover } from '../storage/recovery/recovery.ts';
-import { checkDamagedMembers } from './history/damaged-members.ts';
-import { openEpochs } from './history/open-epochs.ts';
-import { openWitness } from './history/open-witness.ts';
-import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
-import { Repair } from './history/repair.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
+import { checkDamagedMembers } from './replica/damaged-members.ts';
+import { openEpochs } from './replica/open-epochs.ts';
+import { openWitness } from './replica/open-witness.ts';
+import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
+import { Repair } from './replica/repair.ts';
 import { checkedForLostLog } from './role/declared/lost-log.ts';
 import { configIn } from './role/membership.ts';
 
@@ -31,7 +31,7 @@ export type CreatePeerPorts = Omit<QuorumPeerPorts, 'disk'> & {
   /** Receives the progress of recovery; by default, it is not reported. */
   readonly progress?: Progress;
   /** Receives what watches the disk until the server is created. */
-  readonly onStartWatch?: (watch: ProgressWatch) => void;
+  readonly onStartWatch?: (watch: ProgressWatchdog) => void;
 };
 
 /** A server that is about to start, and how its data was recovered. */
@@ -52,7 +52,7 @@ export async function createPeer(
     snapDir !== logDir && (path === config.dataDir || path.startsWith(snapDir));
   const ports = { ...given, disk: new WatchedDisk(given.disk, isBesideLog) };
   // No probes: the directories may not exist yet, and recovery keeps the disk busy.
-  const watch = new ProgressWatch(
+  const watch = new ProgressWatchdog(
     { ...progressOptionsOf(config), isProbing: false },
     { ...ports, logPausedMs: () => 0, waitsAfter: () => null, onStep: () => {}, onFatal: () => {} },
   );

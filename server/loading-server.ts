@@ -6,7 +6,6 @@ import { fourLetterWord } from './admin/four-letter-word.ts';
 import type { Environment, ServerStatus } from './admin/server-status.ts';
 import { AccessControl } from './auth/access-control.ts';
 import { ClientPort } from './connection/client-port.ts';
-import type { ProgressWatch } from './history/progress-watch.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { DEFAULT_TRACE_MASK } from './management/status-reporter.ts';
 import { roleFamily } from './metrics/okapi-families.ts';
@@ -15,6 +14,7 @@ import { PrometheusExposition } from './metrics/prometheus.ts';
 import { ServerMetrics } from './metrics/server-metrics.ts';
 import { ServerStats } from './metrics/server-stats.ts';
 import type { Clock, Transport, TransportHandler } from './ports.ts';
+import type { ProgressWatchdog } from './replica/progress-watchdog.ts';
 
 /** Connections need no limit here, because each is closed after its reply. */
 const NO_LIMIT = 0;
@@ -38,7 +38,7 @@ export type LoadingServerPorts = {
  */
 export class LoadingServer implements Progress {
   /** Null until recovery begins. */
-  watch: Pick<ProgressWatch, 'diskProblem' | 'heldMs'> | null = null;
+  watch: Pick<ProgressWatchdog, 'diskProblem' | 'heldMs'> | null = null;
   readonly #port: ClientPort;
   readonly #prometheus: PrometheusExposition;
   readonly #settings: Config['given'];

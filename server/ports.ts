@@ -36,7 +36,7 @@ export interface Transport {
   readonly tls?: TransportTls;
   /** Present if the client is a part of this process, which need not authenticate. */
   readonly isOwn?: true;
-  /** Present for a visitor of the console: the identities that its HTTP request has proven. */
+  /** Present for a caller of the console: the identities that its HTTP request has proven. */
   readonly ids?: readonly Id[];
   /**
    * Sends `bytes`, which belong to the transport until `done` is called. `done` is called in order,

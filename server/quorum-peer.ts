@@ -3,10 +3,11 @@ import type { Int64 } from 'jute-ts';
 import type { ConfigFiles } from '../config/config-files.ts';
 import type { Config } from '../config/config-type.ts';
 import type { Network } from '../election/ports.ts';
-import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
+import { hostsOfMembers } from '../election/sasl/peer-authorization.ts';
 import { SaslNetwork } from '../election/sasl/sasl-network.ts';
 import { type PeerKerberos, type PeerPort, saslPeersOf } from '../election/sasl/sasl-peers.ts';
 import { toServerId } from '../election/server-id.ts';
+import { listeningPort } from '../health/member-report.ts';
 import { settledInTime } from '../lib/settled-in-time.ts';
 import type { ACL } from '../protocol/generated/data.ts';
 import { INT64_ZERO, int64Key } from '../protocol/int64.ts';
@@ -15,9 +16,8 @@ import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
 import { SlabPool } from '../storage/tree/memory/slab-pool.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
-import { listeningPort } from '../survey/member-report.ts';
+import { LargeNodeLog } from './admin/large-node-log.ts';
 import { limitedLog } from './admin/limited-log.ts';
-import { LongNodeLog } from './admin/long-node-log.ts';
 import type { Environment } from './admin/server-status.ts';
 import type { AuditOutput } from './audit/audit-event.ts';
 import { AuditLog } from './audit/audit-log.ts';
@@ -29,13 +29,6 @@ import { Blame } from './blame/blame.ts';
 import { ClientPort } from './connection/client-port.ts';
 import type { ClientService } from './connection/client-service.ts';
 import type { ServiceParts } from './connection/service.ts';
-import { Epochs, type OpenedEpochs } from './history/epochs.ts';
-import { History } from './history/history.ts';
-import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
-import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
-import type { Repair } from './history/repair.ts';
-import { StopLimit } from './history/stop-limit.ts';
-import type { WitnessPosition } from './history/witness-position.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { ReadyDelay, readinessOf } from './http/readiness.ts';
 import type { Users } from './http/users.ts';
@@ -43,7 +36,7 @@ import type { ConsoleParts } from './management/console-parts.ts';
 import { type ReportedMember, reportMember } from './management/report-member.ts';
 import { ServerBackups } from './management/server-backups.ts';
 import { ServerCommands } from './management/server-commands.ts';
-import { ServerPast } from './management/server-past.ts';
+import { ServerHistory } from './management/server-history.ts';
 import { type RestorableServer, ServerTransfers } from './management/server-transfers.ts';
 import { StatusReporter, type SystemFacts } from './management/status-reporter.ts';
 import { MemoryGuard, type TreeMemory } from './memory/memory-guard.ts';
@@ -57,6 +50,13 @@ import { RecentTraffic } from './metrics/recent-traffic.ts';
 import { ServerMetrics } from './metrics/server-metrics.ts';
 import { ServerStats } from './metrics/server-stats.ts';
 import type { Transport, TransportHandler, TreeReaders } from './ports.ts';
+import { Epochs, type OpenedEpochs } from './replica/epochs.ts';
+import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
+import type { Repair } from './replica/repair.ts';
+import type { ReplicaPorts, ReplicaStart } from './replica/replica-ports.ts';
+import { ReplicaStore } from './replica/replica-store.ts';
+import { ShutdownDeadline } from './replica/shutdown-deadline.ts';
+import type { WitnessPosition } from './replica/witness-position.ts';
 import { RequestIds } from './request/request-ids.ts';
 import { RequestObservers } from './request/request-observers.ts';
 import { CombinedGrowthLimits } from './request/write/combined-growth-limits.ts';
@@ -72,7 +72,7 @@ import { SessionIds } from './session/session-tracker.ts';
 import { WatchManager } from './watch/watch-manager.ts';
 import { watchMetricsOf } from './watch/watch-metrics.ts';
 
-export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' | 'onFatal'> & {
+export type QuorumPeerPorts = Omit<ReplicaPorts, 'memory' | 'stats' | 'metrics' | 'onFatal'> & {
   readonly disk: WatchedDisk;
   /** Returns an unpredictable text, never the same twice. */
   readonly newNonce: () => string;
@@ -113,7 +113,7 @@ export type QuorumPeerOptions = {
   /** Version in the output of `srvr`. */
   readonly version: string;
   /** Result of recovery, and the options with which it created the tree. */
-  readonly start: HistoryStart;
+  readonly start: ReplicaStart;
   readonly tree: DataTreeOptions;
   /** Epochs of a member of an ensemble; see `openEpochs`. */
   readonly epochs: OpenedEpochs;
@@ -140,7 +140,7 @@ const DRAIN_LIMIT_MS = 2000;
 const BUSY_CLIENTS_MS = 500;
 /** Time that a standalone server spends on a checkpoint before it disconnects its clients. */
 const CHECKPOINT_LIMIT_MS = 1000;
-/** Time that a stop waits for the commit mark, which is written without a sync. */
+/** Time that a stop waits for the commit record, which is written without a sync. */
 const MARK_LIMIT_MS = 200;
 
 /**
@@ -153,8 +153,8 @@ export class QuorumPeer {
   readonly blame: Blame;
   readonly metrics: ServerMetrics = new ServerMetrics();
   readonly stats: ServerStats = new ServerStats(this.metrics);
-  readonly history: History;
-  readonly progress: ProgressWatch;
+  readonly replica: ReplicaStore;
+  readonly progress: ProgressWatchdog;
   readonly backups: ServerBackups;
   readonly requestIds: RequestIds;
   /** Null for a standalone server. */
@@ -175,7 +175,7 @@ export class QuorumPeer {
   readonly #traffic = new RecentTraffic();
   /** Memory of removed watches. It outlives a service, because clients restore their watches. */
   readonly #watchSlabs = new SlabPool();
-  readonly #longNodes: LongNodeLog;
+  readonly #largeNodes: LargeNodeLog;
   readonly #readyDelay: ReadyDelay;
   #isStopped = false;
   #isStopAnnounced = false;
@@ -190,16 +190,16 @@ export class QuorumPeer {
     const { config } = options;
     const { clock, log, random, system, environment } = ports;
     const { metrics, stats } = this;
-    this.history = new History(config, options.tree, start, {
+    this.replica = new ReplicaStore(config, options.tree, start, {
       ...ports,
       metrics,
       stats,
       onFatal: (error) => this.#fatal(error, 'cannot write the transaction log'),
     });
-    this.progress = new ProgressWatch(progressOptionsOf(config), {
+    this.progress = new ProgressWatchdog(progressOptionsOf(config), {
       ...ports,
-      logPausedMs: () => (this.position ?? this.history).pausedMs,
-      waitsAfter: () => (this.member?.state === 'established' ? this.history.waitsAfter : null),
+      logPausedMs: () => (this.position ?? this.replica).pausedMs,
+      waitsAfter: () => (this.member?.state === 'established' ? this.replica.waitsAfter : null),
       onStep: () => this.member?.checkDisk(),
       onFatal: (error) => this.#fatal(error, 'cannot sync a data directory'),
     });
@@ -213,19 +213,19 @@ export class QuorumPeer {
     this.blame = new Blame({
       access: this.#access,
       clock,
-      tree: () => this.history.database.tree,
-      isGlobal: (session) => this.history.database.sessions.has(int64Key(session)),
+      tree: () => this.replica.database.tree,
+      isGlobal: (session) => this.replica.database.sessions.has(int64Key(session)),
       connections: () => this.#clients.connections,
       service: () => this.#clients.current,
       serverId: config.ensemble === null ? null : config.serverId,
-      authors: config.recordsAuthors && this.history.isLogging ? this.history.authors : null,
+      authors: config.recordsAuthors && this.replica.isLogging ? this.replica.authors : null,
     });
     const throttle = new ConnectionThrottle(config.connectionThrottle, clock.monotonicMs(), random);
     const markOfSessions = config.ensemble === null ? STANDALONE_SERVER_ID : (config.serverId ?? 0);
     this.requestIds = new RequestIds(markOfSessions, clock.wallMs());
     this.#readyDelay = new ReadyDelay(config.readyDelayMs, clock);
     const onMode = (mode: ServerMode | null): void => {
-      this.#readyDelay.onMode(mode, this.history);
+      this.#readyDelay.onMode(mode, this.replica);
       ports.onMode?.(mode);
     };
     this.#clientPort = new ClientPort({
@@ -244,7 +244,7 @@ export class QuorumPeer {
       openFileLimit: system.maxFileDescriptorCount(),
     });
     this.#clients = this.#clientPort.clients;
-    this.history.live.subscribe(this.#clients);
+    this.replica.live.subscribe(this.#clients);
     this.#shared = {
       config,
       access: this.#access,
@@ -253,7 +253,7 @@ export class QuorumPeer {
       sessionIds: new SessionIds(markOfSessions, clock.wallMs()),
       requestIds: this.requestIds,
       growthLimit: new CombinedGrowthLimits([
-        this.history.diskSpace,
+        this.replica.diskSpace,
         ...(this.#memory === null ? [] : [this.#memory]),
       ]),
       memory: this.#memory,
@@ -275,13 +275,13 @@ export class QuorumPeer {
     this.backups = new ServerBackups({
       ...ports,
       config,
-      history: this.history,
+      replica: this.replica,
       clients: this.#clients,
       epochs: reported?.epochs ?? null,
       audit: audit?.output ?? null,
     });
-    this.#longNodes = new LongNodeLog({
-      tree: () => this.history.database.tree,
+    this.#largeNodes = new LargeNodeLog({
+      tree: () => this.replica.database.tree,
       maxReplyBytes: config.juteMaxBufferBytes,
       clock,
       log,
@@ -290,7 +290,7 @@ export class QuorumPeer {
     const reporter = new StatusReporter({
       config,
       version: options.version,
-      history: this.history,
+      replica: this.replica,
       progress: this.progress,
       disk: ports.disk,
       member: this.member,
@@ -320,7 +320,7 @@ export class QuorumPeer {
       transfers: new ServerTransfers({
         ...ports,
         config,
-        history: this.history,
+        replica: this.replica,
         guard: this.#memory,
         standalone: member === null ? this.#restorable() : null,
         metrics,
@@ -357,7 +357,7 @@ export class QuorumPeer {
           traffic: this.#traffic,
           usedBytes: () => this.#reporter.usedBytes(),
           resources: () => {
-            const disk = this.history.diskSpace.monitor.tightest;
+            const disk = this.replica.diskSpace.monitor.tightest;
             return {
               freeBytes: disk?.freeBytes ?? null,
               isDiskLow: disk !== null && disk.freeBytes < disk.lowWaterBytes,
@@ -369,7 +369,7 @@ export class QuorumPeer {
       blame: this.blame,
       backups: this.backups,
       authorization: this.#users,
-      api: new ServerPast({ ...this.#shared, history: this.history, clients: this.#clients }),
+      api: new ServerHistory({ ...this.#shared, replica: this.replica, clients: this.#clients }),
     };
   }
 
@@ -378,7 +378,7 @@ export class QuorumPeer {
     return {
       ...this.#shared,
       config: this.#options.config,
-      history: this.history,
+      replica: this.replica,
       clients: this.#clients,
       audit: this.#ports.audit?.output ?? null,
       http: this.http,
@@ -387,10 +387,10 @@ export class QuorumPeer {
   }
 
   get #users(): Users {
-    const { history } = this;
+    const { replica } = this;
     // The ACL of a placeholder would admit everybody.
     const rootAcl = (): readonly ACL[] =>
-      history.hasDatabase ? history.database.tree.acl(ROOT_SLOT) : NO_ACCESS;
+      replica.hasDatabase ? replica.database.tree.acl(ROOT_SLOT) : NO_ACCESS;
     return { access: this.#access, rootAcl };
   }
 
@@ -398,10 +398,10 @@ export class QuorumPeer {
   start(): void {
     this.#clients.start();
     if (this.member === null) this.#serveAlone();
-    this.history.start();
+    this.replica.start();
     this.progress.start();
     this.#memory?.start();
-    this.#longNodes.start();
+    this.#largeNodes.start();
     this.#ports.peerKerberos?.onTicketsBack(() => this.member?.reconnect());
     this.#ports.revocations?.onChange(() => this.member?.role?.onSettingsChanged());
     this.#announceMembers();
@@ -448,14 +448,16 @@ export class QuorumPeer {
    */
   async prepareStop(): Promise<void> {
     if (this.member !== null) return;
-    await settledInTime(this.history.prepareStop(), CHECKPOINT_LIMIT_MS, this.#ports.clock);
+    await settledInTime(this.replica.prepareStop(), CHECKPOINT_LIMIT_MS, this.#ports.clock);
   }
 
   /**
    * Makes another server lead if this one does, moves the clients to the others, and closes the
    * server. Requests that have arrived get replies, and sessions remain in the log.
    */
-  async stop(limit: StopLimit = new StopLimit(Infinity, this.#ports.clock)): Promise<void> {
+  async stop(
+    limit: ShutdownDeadline = new ShutdownDeadline(Infinity, this.#ports.clock),
+  ): Promise<void> {
     if (this.#isStopped) return;
     this.#isStopped = true;
     limit.waitingFor = 'the next leader';
@@ -468,12 +470,12 @@ export class QuorumPeer {
     this.member?.stop();
     this.#ports.peerKerberos?.close();
     this.#memory?.stop();
-    this.#longNodes.stop();
+    this.#largeNodes.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
     if (this.member !== null) {
       const marked = Promise.all([
-        this.member.epochs.commitMark.close(),
+        this.member.epochs.commitRecorder.close(),
         this.member.repair.settled(),
       ]);
       await settledInTime(
@@ -482,7 +484,7 @@ export class QuorumPeer {
         this.#ports.clock,
       );
     }
-    await this.history.stop(limit);
+    await this.replica.stop(limit);
   }
 
   /** Returns what a restore over HTTP needs from a standalone server. */
@@ -507,7 +509,7 @@ export class QuorumPeer {
 
   /** Returns the parts for a service on the current database. */
   #serviceParts(): ServiceParts {
-    const { database } = this.history;
+    const { database } = this.replica;
     const watches = this.#clients.retainedWatchesOn(database) ?? this.#makeWatches();
     return { ...this.#shared, database, watches };
   }
@@ -518,13 +520,13 @@ export class QuorumPeer {
   }
 
   #serveAlone(start: { readonly isRestored?: boolean } = {}): void {
-    const { service } = new StandAlone(this.#serviceParts(), this.history, start).leader;
+    const { service } = new StandAlone(this.#serviceParts(), this.replica, start).leader;
     this.#clients.serve(service, 'with clients');
   }
 
   #makeExposition(startedFrom: Int64): PrometheusExposition {
     const { clock, checkpoints, processMetrics, tlsFamilies = () => [] } = this.#ports;
-    const { metrics, history } = this;
+    const { metrics, replica } = this;
     const { version, config } = this.#options;
     const nowMs = (): number => clock.monotonicMs();
     processMetrics?.onPause((ms) => metrics.jvmPauseTimeMs.add(ms));
@@ -541,16 +543,16 @@ export class QuorumPeer {
       wallMs: () => clock.wallMs(),
       mode: () => this.#clients.answering?.mode ?? null,
       disk: () => {
-        const level = history.diskSpace.monitor.tightest;
+        const level = replica.diskSpace.monitor.tightest;
         return level === null ? null : { ...level, availableBytes: level.freeBytes };
       },
       memory: () => this.#memory?.tightest ?? null,
       connections: () => this.#clients.connections,
-      lastZxid: () => history.database.lastProcessedZxid,
+      lastZxid: () => replica.database.lastProcessedZxid,
       startedFrom: checkpoints === null ? null : startedFrom,
       maxBufferBytes: config.juteMaxBufferBytes,
       ticketRemainingMs: () => this.#ports.peerKerberos?.remainingMs ?? null,
-      childListBytes: (atMs) => history.database.tree.longestListBytes(atMs),
+      childListBytes: (atMs) => replica.database.tree.longestListBytes(atMs),
     });
     const backups = new BackupFamilies(dataDirectories(config).snapDir, this.#ports);
     return new PrometheusExposition({
@@ -566,9 +568,9 @@ export class QuorumPeer {
     const { memory: source, clock, log } = this.#ports;
     if (source === null) return null;
     const { memoryLowWaterBytes: lowWaterBytes } = this.#options.config;
-    const tree = (): TreeMemory => this.history.database.tree;
+    const tree = (): TreeMemory => this.replica.database.tree;
     const releaseCaches = (): number =>
-      this.history.live.window.releaseOld() +
+      this.replica.live.window.releaseOld() +
       this.#clientPort.releaseBuffers() +
       this.#watchSlabs.release();
     const service = (): object | null => this.#clients.current;
@@ -597,9 +599,9 @@ export class QuorumPeer {
             log,
           });
     const { snapDir } = dataDirectories(config);
-    const logged = (zxid: Int64): Promise<void> => this.history.logged(zxid);
+    const logged = (zxid: Int64): Promise<void> => this.replica.logged(zxid);
     const epochs = new Epochs(snapDir, this.#options.epochs, { ...this.#ports, onFatal, logged });
-    this.history.live.commitMark = epochs.commitMark;
+    this.replica.live.commitRecorder = epochs.commitRecorder;
     const directory = new MemberDirectory({
       serverId,
       config,
@@ -617,7 +619,7 @@ export class QuorumPeer {
       config,
       ensemble,
       serverId: toServerId(serverId),
-      history: this.history,
+      replica: this.replica,
       progress: this.progress,
       epochs,
       repair,

@@ -57,7 +57,7 @@ export const TurnBudget = {
   // -- long writes --------------------------------------------------------------------------------
 
   /** Size of the body of a multi from which on the multi is prepared in steps. */
-  LONG_MULTI_BYTES: 32_768,
+  LARGE_MULTI_BYTES: 32_768,
   /** Number of ephemeral nodes from which on the end of their session is prepared in steps. */
   LONG_SESSION_EPHEMERALS: 2000,
   /** Nodes that a recursive remove can visit and still be prepared in the turn of its request. */

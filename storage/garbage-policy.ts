@@ -19,7 +19,7 @@ const URGENT_BYTES = 32 << 20;
 const MIN_FREED_BYTES = 4 << 20;
 /** Growth of the buffers at which sent ones are taken to have reached the old generation. */
 const MAX_GROWTH_BYTES = 32 << 20;
-const SURVEY_MS = 15_000;
+const SAMPLE_MS = 15_000;
 /** More than a thread has under an everyday load. */
 const MAX_SLACK_BYTES = 24 << 20;
 /** If a collection has changed the slack by less, that is in use. */
@@ -39,8 +39,8 @@ export class GarbagePolicy {
   #youngMs = -Infinity;
   /** A collection that was already under way can have missed what was freed. */
   #isRepeatDue = false;
-  #surveyMs: number | null = null;
-  #surveyedBytes = 0;
+  #sampleMs: number | null = null;
+  #listedBytes = 0;
 
   constructor(heap: ThreadHeap, monotonicMs: () => number) {
     this.#heap = heap;
@@ -95,17 +95,17 @@ export class GarbagePolicy {
 
   /** Called every few seconds. */
   onTick(nowMs: number): void {
-    this.#surveyMs ??= nowMs + SURVEY_MS;
+    this.#sampleMs ??= nowMs + SAMPLE_MS;
     if (this.#old.freedBytes >= MIN_FREED_BYTES) {
       this.#collectInSteps();
-    } else if (nowMs >= this.#surveyMs) {
+    } else if (nowMs >= this.#sampleMs) {
       const { slackBytes } = this.#heap;
-      const isNew = Math.abs(slackBytes - this.#surveyedBytes) >= SAME_BYTES;
+      const isNew = Math.abs(slackBytes - this.#listedBytes) >= SAME_BYTES;
       const isDue = this.#isRepeatDue || (isNew && slackBytes > MAX_SLACK_BYTES);
       if (isDue && !this.#collectInSteps()) return;
       this.#isRepeatDue = false;
-      this.#surveyedBytes = slackBytes;
-      this.#surveyMs = nowMs + SURVEY_MS;
+      this.#listedBytes = slackBytes;
+      this.#sampleMs = nowMs + SAMPLE_MS;
     }
   }
 
@@ -131,7 +131,7 @@ export class GarbagePolicy {
   }
 
   #resetOld(): void {
-    if (this.#old.freedBytes >= MIN_FREED_BYTES) [this.#isRepeatDue, this.#surveyMs] = [true, null];
+    if (this.#old.freedBytes >= MIN_FREED_BYTES) [this.#isRepeatDue, this.#sampleMs] = [true, null];
     this.#old = { processedBytes: 0, freedBytes: 0, sentBytes: 0, minBufferBytes: Infinity };
   }
 }

@@ -3,10 +3,10 @@ import type { Log } from '../lib/log.ts';
 import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { zxidToString } from '../protocol/zxid.ts';
 import type { Database } from './database.ts';
-import { drawLimit } from './draw-limit.ts';
 import type { DataDirectories } from './files/data-directories.ts';
+import { withJitter } from './jitter.ts';
 import type { Disk, LogClock } from './ports.ts';
-import { lastSnapshotOf, surveyFiles } from './retention/file-survey.ts';
+import { lastSnapshotOf, listFileSizes } from './retention/file-listing.ts';
 import { NeededFiles } from './retention/needed-files.ts';
 import {
   expectedSnapshotBytes,
@@ -160,7 +160,7 @@ export class Snapshotter {
     this.#ports = ports;
     this.#lastMs = ports.clock.monotonicMs() - START_CREDIT_MS;
     this.#txnCount = options.replayedTxnCount ?? 0;
-    this.#txnLimit = drawLimit(options.snapCount, ports.random);
+    this.#txnLimit = withJitter(options.snapCount, ports.random);
   }
 
   /**
@@ -336,10 +336,10 @@ export class Snapshotter {
     const { lastTxnZxid } = database;
     const removed = await removeUnfinishedSnapshots(directories.snapDir, disk);
     if (removed.length > 0) log.info({ files: removed }, 'removed unfinished snapshots');
-    const survey = await surveyFiles(directories, disk);
-    const found = lastSnapshotOf(survey, lastTxnZxid);
+    const listing = await listFileSizes(directories, disk);
+    const found = lastSnapshotOf(listing, lastTxnZxid);
     if (found !== null) this.files.setSnapshot(found.snapshot);
-    this.files.addEarlierLogs(survey.logs);
+    this.files.addEarlierLogs(listing.logs);
     const last = this.#isNeeded ? null : found;
     this.#last = last === null ? 'none' : { bytes: last.snapshot.bytes };
     this.#logBytes = last?.logBytes ?? 0;
@@ -373,7 +373,7 @@ export class Snapshotter {
     this.#isNeeded = false;
     this.#logBytes -= loggedBefore;
     this.#txnCount -= txnsBefore;
-    this.#txnLimit = drawLimit(this.#options.snapCount, this.#ports.random);
+    this.#txnLimit = withJitter(this.#options.snapCount, this.#ports.random);
     this.#retryMs = FIRST_RETRY_MS;
     if (bytes >= REST.fromBytes) this.#restFor(Math.min(REST.factor * ms, REST.maxMs));
     log.info(

@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { isAcrossRecovery } from '../../election/history-origin.ts';
+import { isAcrossRecovery } from '../../election/lineage.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { isSuccessor, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
@@ -10,7 +10,7 @@ import { checksumOf, digestAfter, digestBefore, isSameDigest } from '../read/txn
 import { newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { dropTail, type Fork } from './drop-tail.ts';
-import { checkKinship } from './kinship.ts';
+import { checkLineage } from './lineage.ts';
 import { LogSegment } from './log-segment.ts';
 import { isEntitled } from './ownership.ts';
 import { type LogEntry, serverTxns } from './server-logs.ts';
@@ -236,7 +236,7 @@ export class LogCopier {
   }
 
   async #checkRelated(position: { readonly isAhead: boolean }): Promise<void> {
-    if (!this.#isRelated) await checkKinship(this.#survey, position, this.#context);
+    if (!this.#isRelated) await checkLineage(this.#survey, position, this.#context);
     this.#isRelated = true;
   }
 

@@ -1,4 +1,4 @@
-import { isAcrossRecovery } from '../../election/history-origin.ts';
+import { isAcrossRecovery } from '../../election/lineage.ts';
 import {
   compareInt64,
   equalInt64,
@@ -8,15 +8,15 @@ import {
 } from '../../protocol/int64.ts';
 import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
+import { previousZxid } from '../../storage/history/old-values.ts';
+import { beginsHistory, EMPTY_TREE_DIGEST } from '../../storage/history/pieces.ts';
 import { SILENT_PROGRESS } from '../../storage/ports.ts';
-import { previousZxid } from '../../storage/timeline/old-values.ts';
-import { beginsHistory, EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { digestBefore, isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
 import type { CopyContext } from './copy-context.ts';
-import { checkKinship } from './kinship.ts';
+import { checkLineage } from './lineage.ts';
 import { type LogBreak, LogCopier } from './log-copier.ts';
 import { isEntitled } from './ownership.ts';
 import { serverTxns } from './server-logs.ts';
@@ -89,7 +89,7 @@ export class Shipment {
     // A snapshot can be named after the start of an epoch, which is above the last txn.
     const isNew = !isSame || order > 0 || (order < 0 && this.#newest?.lo !== 0);
     if (isNew || !isEntitled(this.#survey, context)) {
-      await checkKinship(this.#survey, { isAhead: order >= 0 }, context);
+      await checkLineage(this.#survey, { isAhead: order >= 0 }, context);
     }
     if (order > 0) await this.#commitPiece(await this.#copyFresh(zxid));
     this.#recordServer();

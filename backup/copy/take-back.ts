@@ -1,4 +1,4 @@
-import { NO_EPOCH_IDS } from '../../election/history-origin.ts';
+import { NO_EPOCH_IDS } from '../../election/lineage.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
@@ -7,7 +7,7 @@ import { BackupReader } from '../read/backup-reader.ts';
 import { digestAfter } from '../read/txn-facts.ts';
 import { type BackupOwner, generationEnds, newestZxid, pieceOf } from '../store/manifest.ts';
 import type { CopyContext, Standing } from './copy-context.ts';
-import { checkKinship } from './kinship.ts';
+import { checkLineage } from './lineage.ts';
 import { isOfGeneration, ownerText, unchangedText } from './ownership.ts';
 
 /**
@@ -27,7 +27,7 @@ export async function takeBack(context: CopyContext): Promise<boolean> {
   const isAhead = compareInt64(survey.committed?.zxid ?? point, point) >= 0;
   const asOwner = { ...context, known: new Map(), standing: { ...standing, otherOwner: null } };
   try {
-    await checkKinship(survey, { isAhead }, asOwner);
+    await checkLineage(survey, { isAhead }, asOwner);
   } catch (error) {
     if (isBackupError(error, 'OTHER_HISTORY')) return false;
     throw error;

@@ -6,7 +6,7 @@ import {
   parseEpochIds,
   RECOVERY_EPOCH_STEP,
   withEpochId,
-} from '../../election/history-origin.ts';
+} from '../../election/lineage.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';

@@ -1,4 +1,4 @@
-import { isAcrossRecovery } from '../../election/history-origin.ts';
+import { isAcrossRecovery } from '../../election/lineage.ts';
 import { parseCompactUtcTime } from '../../lib/utc-time.ts';
 import { removeFolder } from '../../storage/disk/disk-promises.ts';
 import { firstBytes } from '../../storage/disk/new-file.ts';

@@ -3,10 +3,10 @@ import {
   type Endpoint,
   parseConnectString,
 } from '../../client/connect-string.ts';
+import { addressText } from '../../health/address.ts';
 import { toCountText, toPlural } from '../../lib/text/quantities.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { addressText } from '../../survey/address.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../data/node/acl-operand.ts';

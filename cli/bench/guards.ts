@@ -1,5 +1,5 @@
+import type { MemberAnswer } from '../../health/member-answer.ts';
 import { toPlural } from '../../lib/text/quantities.ts';
-import type { MemberAnswer } from '../../survey/member-answer.ts';
 import { pathText } from '../output/value-text.ts';
 import type { RootChildren } from './bench-tree.ts';
 

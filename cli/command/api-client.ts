@@ -1,6 +1,6 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
-import { API_PREFIX, type PastCall, targetOf } from '../../znodes/api/api-query.ts';
+import { API_PREFIX, type HistoryCall, targetOf } from '../../znodes/api/api-query.ts';
 import type * as Api from '../../znodes/api/api-types.ts';
 import { CommandError } from './exit.ts';
 
@@ -17,7 +17,7 @@ export type ApiTransport = (target: string) => Promise<LinesReply>;
  * The API of one server. Paths are those of the server, without a chroot. Methods fail with
  * ApiError if the server refuses, and with CommandError if it does not answer.
  */
-export class ApiClient implements Api.PastApi {
+export class ApiClient implements Api.HistoryApi {
   /** As in `zk1:2181`. */
   readonly server: string;
   readonly #get: ApiTransport;
@@ -75,7 +75,7 @@ export class ApiClient implements Api.PastApi {
     return values[0] as T;
   }
 
-  async *#stream<T>(call: PastCall): AsyncGenerator<T> {
+  async *#stream<T>(call: HistoryCall): AsyncGenerator<T> {
     for await (const value of this.#values(targetOf(call))) {
       const last = value as Api.ApiLastLine;
       if (last.kind === 'end') return;

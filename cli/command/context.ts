@@ -1,7 +1,7 @@
 import type { ClientOptions } from '../../client/client-options.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import type { EnsemblePorts } from '../../health/ensemble-ports.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
-import type { EnsemblePorts } from '../../survey/ensemble-ports.ts';
 import type { ApiClient } from './api-client.ts';
 import type { Arguments } from './arguments.ts';
 import type { DiskPorts } from './disk-ports.ts';

@@ -1,6 +1,7 @@
 import type { Bucket } from '../../backup/ports.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts';
 import type { Network } from '../../election/ports.ts';
+import type { SrvrAnswer } from '../../health/srvr-answer.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
@@ -11,7 +12,6 @@ import type { StartMachine } from '../../server/startup/start-machine.ts';
 import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import type { CheckpointStore, Disk, LogClock } from '../../storage/ports.ts';
 import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
-import type { SrvrAnswer } from '../../survey/srvr-answer.ts';
 import type { Environment } from './environment.ts';
 
 /** What commands on the files of a server use; `Context.openDisk` returns it. */
@@ -21,7 +21,7 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   /** Prints warnings and errors on standard error, and drops the rest. */
   readonly log: Log;
   readonly gzip: GzipCodec;
-  /** As in TimelinePorts. */
+  /** As in HistoryPorts. */
   readonly openScratch?: () => Promise<ScratchFile>;
   /** Returns the store of checkpoints in a directory, not opened yet. */
   checkpoints(directory: string, options: CheckpointAccess): CheckpointStore;
@@ -63,7 +63,7 @@ export interface ToolMachine extends StartMachine {
   /** Memory in bytes of the machine, or of the container. */
   readonly memoryBytes: number;
   /** Sends `srvr` to a server; never rejects. */
-  askServer(place: ClientPlace): Promise<SrvrAnswer>;
+  askServer(place: ClientEndpoint): Promise<SrvrAnswer>;
   /**
    * Returns the networks with which a member of this ensemble dials election ports.
    *
@@ -77,7 +77,7 @@ export interface ToolMachine extends StartMachine {
   /** Returns a path that does not depend on the current directory. */
   absolutePath(path: string): string;
   /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
-  askWord(place: ClientPlace, word: string): Promise<string | null>;
+  askWord(place: ClientEndpoint, word: string): Promise<string | null>;
   /**
    * Returns the reason why a server cannot make checkpoints in a directory, which need not exist
    * yet; null if none is found. Writes a small checkpoint to the temporary directory, and, if `dir`
@@ -96,7 +96,7 @@ export type ElectionNetworks = {
 };
 
 /** Where a server accepts clients. */
-export type ClientPlace = {
+export type ClientEndpoint = {
   /** Null for all addresses of its machine. */
   readonly host: string | null;
   readonly port: number;

@@ -1,9 +1,9 @@
 import type { OkapiClient } from '../../client/index.ts';
-import type { ConfigFiles } from '../../failover/config/config-files.ts';
-import type { VipConfig } from '../../failover/config/model.ts';
-import type { FenceRefusal } from '../../failover/kernel/fence-refusal.ts';
-import type { MachineFacts } from '../../failover/machine/machine-facts.ts';
 import type { MonotonicClock } from '../../lib/clock.ts';
+import type { ConfigFiles } from '../../vip/config/config-files.ts';
+import type { VipConfig } from '../../vip/config/model.ts';
+import type { FenceRefusal } from '../../vip/kernel/fence-refusal.ts';
+import type { MachineFacts } from '../../vip/machine/machine-facts.ts';
 import type { Environment } from './environment.ts';
 
 /** What the commands of the group `okapi vip` use; `Context.openVip` returns it. */

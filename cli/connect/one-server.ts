@@ -1,7 +1,7 @@
-import { type Address, addressText } from '../../survey/address.ts';
-import type { EnsemblePorts } from '../../survey/ensemble-ports.ts';
-import { examineMember } from '../../survey/member-answer.ts';
-import { namedServers } from '../../survey/named-servers.ts';
+import { type Address, addressText } from '../../health/address.ts';
+import type { EnsemblePorts } from '../../health/ensemble-ports.ts';
+import { examineMember } from '../../health/member-answer.ts';
+import { namedServers } from '../../health/named-servers.ts';
 import { InvocationError } from '../command/exit.ts';
 
 /** Resolves with the first running server of a name, and says so if the name has several. */

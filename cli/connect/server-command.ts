@@ -1,8 +1,8 @@
 import { parseConnectString } from '../../client/connect-string.ts';
+import { type Address, addressText } from '../../health/address.ts';
+import { learnEnsemble } from '../../health/learn-ensemble.ts';
+import { namedServers } from '../../health/named-servers.ts';
 import { MEMBERS, notWhitelisted } from '../../protocol/admin-words.ts';
-import { type Address, addressText } from '../../survey/address.ts';
-import { learnEnsemble } from '../../survey/learn-ensemble.ts';
-import { namedServers } from '../../survey/named-servers.ts';
 import type { HttpAnswer } from '../command/context.ts';
 import { DEFAULT_SERVER, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';

@@ -1,7 +1,7 @@
 import { parseConnectString } from '../../client/connect-string.ts';
-import { addressText } from '../../survey/address.ts';
-import { examineMember } from '../../survey/member-answer.ts';
-import { namedServers } from '../../survey/named-servers.ts';
+import { addressText } from '../../health/address.ts';
+import { examineMember } from '../../health/member-answer.ts';
+import { namedServers } from '../../health/named-servers.ts';
 import { DEFAULT_SERVER, type Target } from '../command/context.ts';
 
 /**

@@ -2,8 +2,8 @@ import path from 'node:path';
 import { endpointToString } from '../../client/connect-string.ts';
 import { isAboutMembers } from '../../config/dynamic-config.ts';
 import { asAscii, parseProperties } from '../../config/properties.ts';
+import { isLoopback } from '../../health/same-ensemble.ts';
 import { withSlashes } from '../../lib/file-path.ts';
-import { isLoopback } from '../../survey/same-ensemble.ts';
 import { ADMIN, type Client, clientFolder, type Member, memberFolder } from './authority.ts';
 import type { Roster } from './changes.ts';
 

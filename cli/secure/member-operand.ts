@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url';
 import { parseServerLine } from '../../election/server-line.ts';
-import { isLoopback, isSameHost } from '../../survey/same-ensemble.ts';
+import { isLoopback, isSameHost } from '../../health/same-ensemble.ts';
 import { InvocationError } from '../command/exit.ts';
 import type { Member } from './authority.ts';
 

@@ -1,6 +1,6 @@
-import type { VipConfig, VrrpInstance } from '../../failover/config/model.ts';
-import { STATE_WORDS } from '../../failover/notify/notification.ts';
-import type { UnitFacts, VipFacts } from '../../failover/vip-facts.ts';
+import type { VipConfig, VrrpInstance } from '../../vip/config/model.ts';
+import { STATE_WORDS } from '../../vip/notify/notification.ts';
+import type { UnitFacts, VipFacts } from '../../vip/vip-facts.ts';
 
 /** Counters of VRRP packets, of which there are none. Monitoring scripts expect each line. */
 const PACKET_ERRORS = [

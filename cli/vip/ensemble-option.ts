@@ -1,5 +1,5 @@
 import { isSrvName } from '../../client/connect-string.ts';
-import { SRV_REMEDY } from '../../failover/config/okapi-settings.ts';
+import { SRV_REMEDY } from '../../vip/config/okapi-settings.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 

@@ -1,4 +1,4 @@
-import type { VipFacts } from '../../failover/vip-facts.ts';
+import type { VipFacts } from '../../vip/vip-facts.ts';
 
 /** Returns the state of this machine for its log: a summary, and a line for each lease. */
 export function stateLines({ units, checks, virtualServers }: VipFacts): readonly string[] {

@@ -1,4 +1,4 @@
-import { readVipStatus } from '../../failover/report/vip-status.ts';
+import { readVipStatus } from '../../vip/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

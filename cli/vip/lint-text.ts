@@ -1,28 +1,30 @@
-import { placeText } from '../../failover/config/place.ts';
-import type { Remark } from '../../failover/config/remark.ts';
-import type { Forecast, Outcome } from '../../failover/forecast/forecast.ts';
 import { toPlural } from '../../lib/text/quantities.ts';
+import type { Diagnostic } from '../../vip/config/diagnostic.ts';
+import { locationText } from '../../vip/config/source-location.ts';
+import type { Forecast, Outcome } from '../../vip/forecast/forecast.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 
-/** Returns remarks that differ only in their place together. */
-export function groupRemarks(remarks: readonly Remark[]): readonly (readonly Remark[])[] {
-  const groups = new Map<string, Remark[]>();
-  for (const remark of remarks) {
-    const key = JSON.stringify({ ...remark, place: null });
-    groups.set(key, [...(groups.get(key) ?? []), remark]);
+/** Returns diagnostics that differ only in their place together. */
+export function groupDiagnostics(
+  diagnostics: readonly Diagnostic[],
+): readonly (readonly Diagnostic[])[] {
+  const groups = new Map<string, Diagnostic[]>();
+  for (const diagnostic of diagnostics) {
+    const key = JSON.stringify({ ...diagnostic, place: null });
+    groups.set(key, [...(groups.get(key) ?? []), diagnostic]);
   }
   return [...groups.values()];
 }
 
 /**
- * Returns the lines that describe remarks with the same text: one for each place, in the form of
- * compilers, and the explanation.
+ * Returns the lines that describe diagnostics with the same text: one for each place, in the form
+ * of compilers, and the explanation.
  */
-export function remarkLines(remarks: readonly Remark[]): readonly string[] {
-  const { severity, what, instead, keepalived, remedy } = remarks[0]!;
+export function diagnosticLines(diagnostics: readonly Diagnostic[]): readonly string[] {
+  const { severity, what, instead, keepalived, remedy } = diagnostics[0]!;
   return [
-    ...remarks.map(({ place }) => {
-      return `${place === null ? '' : `${placeText(place)}: `}${severity}: ${what}`;
+    ...diagnostics.map(({ place }) => {
+      return `${place === null ? '' : `${locationText(place)}: `}${severity}: ${what}`;
     }),
     ...fittedTable(
       [
@@ -60,9 +62,9 @@ function pointsText({ holders, priority }: Outcome): string {
 }
 
 /** Returns the last lines: whether `okapi vip` runs with the configuration. */
-export function verdictText(remarks: readonly Remark[]): string {
-  const count = (severity: Remark['severity']): number =>
-    remarks.filter((remark) => remark.severity === severity).length;
+export function verdictText(diagnostics: readonly Diagnostic[]): string {
+  const count = (severity: Diagnostic['severity']): number =>
+    diagnostics.filter((diagnostic) => diagnostic.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
   if (errors > 0) return `\nokapi vip would not start: ${toPlural(errors, 'error')}`;
   return `\nokapi vip would run: ${warnings === 0 ? 'no mistakes' : toPlural(warnings, 'mistake')}`;

@@ -1,15 +1,15 @@
-import { type LoadedConfig, loadConfig } from '../../failover/config/load-config.ts';
-import type { Remark } from '../../failover/config/remark.ts';
-import type { Machine } from '../../failover/forecast/candidates.ts';
-import { compareMachines } from '../../failover/forecast/compare-machines.ts';
-import { forecast } from '../../failover/forecast/forecast.ts';
-import { checkMachine } from '../../failover/machine/check-machine.ts';
+import type { Diagnostic } from '../../vip/config/diagnostic.ts';
+import { type LoadedConfig, loadConfig } from '../../vip/config/load-config.ts';
+import type { Machine } from '../../vip/forecast/candidates.ts';
+import { compareMachines } from '../../vip/forecast/compare-machines.ts';
+import { forecast } from '../../vip/forecast/forecast.ts';
+import { checkMachine } from '../../vip/machine/check-machine.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { ensembleOption } from './ensemble-option.ts';
-import { forecastText, groupRemarks, remarkLines, verdictText } from './lint-text.ts';
+import { diagnosticLines, forecastText, groupDiagnostics, verdictText } from './lint-text.ts';
 import { nameMachines } from './machine-names.ts';
 import { DEFAULT_FILE } from './site.ts';
 
@@ -70,8 +70,8 @@ async function run(args: Arguments, context: Context): Promise<number> {
   const loaded = await loadMachines(files, args.text('i'), ports);
   const readable = loaded.filter((it) => it.files.length > 0);
   const machines = readable.map(({ name, config }): Machine => ({ name, config }));
-  const remarks = unique([
-    ...loaded.flatMap((it) => it.remarks),
+  const diagnostics = unique([
+    ...loaded.flatMap((it) => it.diagnostics),
     ...compareMachines(machines),
     ...(files.length === 1 ? await checkHere(loaded[0]!, ports) : []),
     ...(files.length === 1 ? await checkFence(loaded[0]!, ports) : []),
@@ -80,18 +80,22 @@ async function run(args: Arguments, context: Context): Promise<number> {
   const forecasts = forecast(machines);
   const { out } = ports;
   if (args.flag('json')) {
-    for (const { place, ...remark } of remarks) {
-      out.json({ file: place?.file ?? null, line: place?.line ?? null, ...remark });
+    for (const { place, ...diagnostic } of diagnostics) {
+      out.json({ file: place?.file ?? null, line: place?.line ?? null, ...diagnostic });
     }
     for (const it of forecasts) out.json(it);
-    out.json({ total: true, starts: !hasSeverity(remarks, 'error'), remarks: remarks.length });
+    out.json({
+      total: true,
+      starts: !hasSeverity(diagnostics, 'error'),
+      remarks: diagnostics.length,
+    });
   } else {
-    for (const same of groupRemarks(remarks)) out.line(remarkLines(same).join('\n'));
+    for (const same of groupDiagnostics(diagnostics)) out.line(diagnosticLines(same).join('\n'));
     for (const it of forecasts) out.line(forecastText(it, machines.length).join('\n'));
-    out.line(verdictText(remarks));
+    out.line(verdictText(diagnostics));
   }
-  if (hasSeverity(remarks, 'error')) return EXIT.cannotStart;
-  return hasSeverity(remarks, 'warning') ? EXIT.mistakes : EXIT.fine;
+  if (hasSeverity(diagnostics, 'error')) return EXIT.cannotStart;
+  return hasSeverity(diagnostics, 'warning') ? EXIT.mistakes : EXIT.fine;
 }
 
 type LoadedMachine = LoadedConfig & { readonly name: string };
@@ -123,12 +127,15 @@ async function loadMachines(
 function checkHere(
   { config }: LoadedMachine,
   { machine, environmentVariable }: VipPorts,
-): Promise<readonly Remark[]> {
+): Promise<readonly Diagnostic[]> {
   const searchPath = environmentVariable('PATH') ?? '/usr/sbin:/usr/bin:/sbin:/bin';
   return checkMachine(config, { facts: machine, searchPath });
 }
 
-async function checkFence({ config }: LoadedMachine, ports: VipPorts): Promise<readonly Remark[]> {
+async function checkFence(
+  { config }: LoadedMachine,
+  ports: VipPorts,
+): Promise<readonly Diagnostic[]> {
   const refusal = await ports.tryFence(config);
   if (refusal === null) return [];
   const { kind, what, remedy } = refusal;
@@ -141,7 +148,7 @@ async function checkFence({ config }: LoadedMachine, ports: VipPorts): Promise<r
   return [{ severity, place: null, what, instead, keepalived: null, remedy }];
 }
 
-function findMissingEnsemble(machines: readonly Machine[]): readonly Remark[] {
+function findMissingEnsemble(machines: readonly Machine[]): readonly Diagnostic[] {
   const lacksIt = ({ okapi, instances }: Machine['config']): boolean =>
     okapi.ensemble === null && instances.length > 0;
   if (!machines.some(({ config }) => lacksIt(config))) return [];
@@ -158,10 +165,15 @@ function findMissingEnsemble(machines: readonly Machine[]): readonly Remark[] {
 }
 
 /** Leaves out what was found for several machines in the same file. */
-function unique(remarks: readonly Remark[]): readonly Remark[] {
-  return [...new Map(remarks.map((remark) => [JSON.stringify(remark), remark])).values()];
+function unique(diagnostics: readonly Diagnostic[]): readonly Diagnostic[] {
+  return [
+    ...new Map(diagnostics.map((diagnostic) => [JSON.stringify(diagnostic), diagnostic])).values(),
+  ];
 }
 
-function hasSeverity(remarks: readonly Remark[], severity: Remark['severity']): boolean {
-  return remarks.some((remark) => remark.severity === severity);
+function hasSeverity(
+  diagnostics: readonly Diagnostic[],
+  severity: Diagnostic['severity'],
+): boolean {
+  return diagnostics.some((diagnostic) => diagnostic.severity === severity);
 }

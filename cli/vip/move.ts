@@ -1,11 +1,11 @@
 import type { OkapiClient } from '../../client/index.ts';
-import type { VipConfig } from '../../failover/config/model.ts';
-import { leasePath, requestPath, routerNode } from '../../failover/lease/lease-paths.ts';
-import { decodeRecord, type LeaseRecord } from '../../failover/lease/lease-record.ts';
-import { encodeRequest } from '../../failover/lease/move-request.ts';
-import { leaseNodesOf, leaseUnitsOf, routerIdOf } from '../../failover/lease-unit.ts';
-import { readVipStatus, type VipStatus } from '../../failover/report/vip-status.ts';
 import type { MonotonicClock } from '../../lib/clock.ts';
+import type { VipConfig } from '../../vip/config/model.ts';
+import { leasePath, requestPath, routerNode } from '../../vip/lease/lease-paths.ts';
+import { decodeRecord, type LeaseRecord } from '../../vip/lease/lease-record.ts';
+import { encodeRequest } from '../../vip/lease/move-request.ts';
+import { leaseNodesOf, leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
+import { readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

@@ -1,10 +1,10 @@
 import { type ACL, ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
-import { loadConfig } from '../../failover/config/load-config.ts';
-import { requestPath } from '../../failover/lease/lease-paths.ts';
-import { ownerOf } from '../../failover/lease/node-owner.ts';
-import { leaseUnitsOf, routerIdOf } from '../../failover/lease-unit.ts';
-import { ownedLeases } from '../../failover/owned-leases.ts';
-import { decodeReport, reportsPath } from '../../failover/report/machine-report.ts';
+import { loadConfig } from '../../vip/config/load-config.ts';
+import { requestPath } from '../../vip/lease/lease-paths.ts';
+import { ownerOf } from '../../vip/lease/node-owner.ts';
+import { leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
+import { ownedLeases } from '../../vip/owned-leases.ts';
+import { decodeReport, reportsPath } from '../../vip/report/machine-report.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

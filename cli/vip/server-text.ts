@@ -1,5 +1,5 @@
-import { type PoolServer, serverName, tunnelText } from '../../failover/balancer/service.ts';
-import type { MachineReport } from '../../failover/report/machine-report.ts';
+import { type PoolServer, serverName, tunnelText } from '../../vip/balancer/service.ts';
+import type { MachineReport } from '../../vip/report/machine-report.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 
 /** Returns the lines about the virtual servers of the machine that holds their addresses. */

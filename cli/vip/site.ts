@@ -1,7 +1,7 @@
 import type { OkapiClient } from '../../client/index.ts';
-import { loadConfig } from '../../failover/config/load-config.ts';
-import type { VipConfig } from '../../failover/config/model.ts';
-import type { VipStatus } from '../../failover/report/vip-status.ts';
+import { loadConfig } from '../../vip/config/load-config.ts';
+import type { VipConfig } from '../../vip/config/model.ts';
+import type { VipStatus } from '../../vip/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import { CommandError } from '../command/exit.ts';
@@ -39,10 +39,10 @@ export async function openSite(
   morePasswords: readonly string[] = [],
 ): Promise<{ readonly client: OkapiClient; readonly site: string; readonly config: VipConfig }> {
   const file = args.text('f') ?? DEFAULT_FILE;
-  const { config, remarks } = await loadConfig(file, ports);
+  const { config, diagnostics } = await loadConfig(file, ports);
   const servers = ensembleOption(args) ?? config.okapi.ensemble;
   if (servers === null) {
-    const error = remarks.find(({ severity }) => severity === 'error');
+    const error = diagnostics.find(({ severity }) => severity === 'error');
     throw new CommandError(
       `no ensemble is known: ${error?.what ?? `${file} has no line @okapi ensemble`}; ` +
         'add the line, or use --ensemble zk1:2181,zk2:2181',

@@ -1,8 +1,4 @@
-import {
-  type MachineStatus,
-  readVipStatus,
-  type VipStatus,
-} from '../../failover/report/vip-status.ts';
+import { type MachineStatus, readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

@@ -1,14 +1,14 @@
-import { serverName } from '../../failover/balancer/service.ts';
-import type { ServerReport } from '../../failover/balancer/service-report.ts';
-import type { ServerCounts } from '../../failover/ensemble-watch.ts';
-import { STATE_WORDS } from '../../failover/notify/notification.ts';
-import type { VipFacts } from '../../failover/vip-facts.ts';
 import {
   type Labels,
   labelledGauge,
   type MetricFamily,
   singleValue,
 } from '../../server/metrics/metric-family.ts';
+import { serverName } from '../../vip/balancer/service.ts';
+import type { ServerReport } from '../../vip/balancer/service-report.ts';
+import type { ServerCounts } from '../../vip/ensemble-watch.ts';
+import { STATE_WORDS } from '../../vip/notify/notification.ts';
+import type { VipFacts } from '../../vip/vip-facts.ts';
 
 const STATES = Object.keys(STATE_WORDS) as readonly (keyof typeof STATE_WORDS)[];
 

@@ -1,9 +1,9 @@
 import { ConfigError } from '../../config/config-error.ts';
 import { asAscii } from '../../config/properties.ts';
-import { VIP_ROOT } from '../../failover/lease/lease-paths.ts';
-import { PEER_PORT } from '../../failover/lease/peer-message.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
+import { VIP_ROOT } from '../../vip/lease/lease-paths.ts';
+import { PEER_PORT } from '../../vip/lease/peer-message.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

@@ -11,7 +11,7 @@ import {
 import { LoginError } from '../../lib/kerberos/login-error.ts';
 import { pathOfFileName } from '../../lib/kerberos/login-options.ts';
 import { HOST_PATTERN } from '../../lib/kerberos/service-names.ts';
-import { TicketKeeper, type TicketKeeperPorts } from '../../lib/kerberos/ticket-keeper.ts';
+import { TicketRenewer, type TicketRenewerPorts } from '../../lib/kerberos/ticket-renewer.ts';
 import { gssapiLogin } from '../../lib/sasl/gssapi/gssapi-login.ts';
 import type { SaslLogin } from '../../lib/sasl/mechanism.ts';
 import type { SaslKerberos } from '../sasl-options.ts';
@@ -42,8 +42,8 @@ export function openKerberosLogin(
     const canonical = canonicalizeHostNames ? await canonicalHost(address) : null;
     if (canonical !== null && canonical !== host.toLowerCase()) yield canonical;
   }
-  let fetch: TicketKeeperPorts['fetch'] | null = null;
-  const tickets = new TicketKeeper({
+  let fetch: TicketRenewerPorts['fetch'] | null = null;
+  const tickets = new TicketRenewer({
     clock: TICKET_CLOCK,
     fetch: async (host, previous) => {
       if (fetch === null) {

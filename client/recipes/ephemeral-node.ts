@@ -8,7 +8,7 @@ import {
   OPEN_ACL_UNSAFE,
 } from '../index.ts';
 import { DATA } from '../request-checks.ts';
-import { NodeKeeper } from './node-keeper.ts';
+import { PersistentNode } from './persistent-node.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from './recipe-checks.ts';
 import { abortable, awaitCleanup, type WaitOptions } from './waiting.ts';
 
@@ -33,7 +33,7 @@ const OPTIONS: Check = optionsOf({ data: omissible(DATA), acl: ACL_OPTION, takeO
 export class EphemeralNode {
   readonly path: string;
   readonly #client: OkapiClient;
-  readonly #keeper: NodeKeeper<Buffer>;
+  readonly #persistentNode: PersistentNode<Buffer>;
   #isStarted = false;
 
   /** `start` must follow. */
@@ -45,7 +45,7 @@ export class EphemeralNode {
     const { data = '', acl = OPEN_ACL_UNSAFE, takeOver = false } = options;
     this.path = path;
     this.#client = client;
-    this.#keeper = new NodeKeeper(client, {
+    this.#persistentNode = new PersistentNode(client, {
       path,
       acl,
       value: copyOf(data),
@@ -66,12 +66,12 @@ export class EphemeralNode {
 
   /** Aborts when the znode is no longer kept: after `close`, or with its client. */
   get signal(): AbortSignal {
-    return this.#keeper.signal;
+    return this.#persistentNode.signal;
   }
 
   /** Why the last attempt to write the znode has failed, such as NOAUTH; otherwise null. */
   get error(): unknown {
-    return this.#keeper.error;
+    return this.#persistentNode.error;
   }
 
   /** Resolves when the znode exists. If it rejects, this object is closed. */
@@ -79,7 +79,7 @@ export class EphemeralNode {
     WAIT_OPTIONS(options, 'EphemeralNode.start: options');
     this.#isStarted = true;
     try {
-      await this.#keeper.write(this.#keeper.wanted, options.signal);
+      await this.#persistentNode.write(this.#persistentNode.wanted, options.signal);
     } catch (error) {
       await this[Symbol.asyncDispose]();
       throw error;
@@ -95,7 +95,7 @@ export class EphemeralNode {
 
   /** Resolves when the znode exists in the client's present session. */
   async whenCreated(options: WaitOptions = {}): Promise<void> {
-    await this.#write('whenCreated', this.#keeper.wanted, options);
+    await this.#write('whenCreated', this.#persistentNode.wanted, options);
   }
 
   /**
@@ -105,7 +105,7 @@ export class EphemeralNode {
   async close(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'EphemeralNode.close: options');
     const reason = new Error(`${this.path}: the EphemeralNode is closed; create a new one`);
-    await abortable(this.#keeper.stop(reason), options.signal);
+    await abortable(this.#persistentNode.stop(reason), options.signal);
   }
 
   /** Closes, but does not wait for a connection. */
@@ -115,7 +115,7 @@ export class EphemeralNode {
 
   #write(method: string, data: Buffer, options: WaitOptions): Promise<void> {
     WAIT_OPTIONS(options, `EphemeralNode.${method}: options`);
-    if (this.#isStarted) return this.#keeper.write(data, options.signal);
+    if (this.#isStarted) return this.#persistentNode.write(data, options.signal);
     throw new Error(`EphemeralNode.${method}: ${this.path} is not started; call start first`);
   }
 }

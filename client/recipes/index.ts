@@ -20,12 +20,12 @@ export {
 export { fenceOf, type Held, LockLostError, type LossCause } from './locks/held.ts';
 export type { Contender } from './locks/line.ts';
 export { Lock, type LockOptions } from './locks/lock.ts';
-export type { ContenderOptions } from './locks/lock-line.ts';
 export { type MultiHeld, type MultiHolding, MultiLock } from './locks/multi-lock.ts';
 export { type LockSide, ReadWriteLock, type RunnableLockSide } from './locks/read-write-lock.ts';
 export type { Holding, LockedWork } from './locks/run.ts';
 export { Semaphore, type SemaphoreOptions } from './locks/semaphore.ts';
 export { TokenResetError } from './locks/token-floor.ts';
+export type { ContenderOptions } from './locks/wait-queue.ts';
 export { type PutOptions, Queue, QueueFullError, type QueueOptions } from './queue/queue.ts';
 export { ClaimLostError, type QueueItem, type ReleaseOptions } from './queue/queue-item.ts';
 export type { WaitOptions } from './waiting.ts';

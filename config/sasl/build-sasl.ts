@@ -1,4 +1,4 @@
-import type { Findings, Place } from '../config-error.ts';
+import type { Findings, SourceLocation } from '../config-error.ts';
 import type { EnforceAuthConfig, KerberosNames, Krb5Source, SaslConfig } from '../config-type.ts';
 import type { Settings } from '../settings.ts';
 
@@ -100,7 +100,7 @@ function readKerberosNames(settings: Settings, findings: Findings): KerberosName
   };
 }
 
-function placeOf(settings: Settings, key: string): Place {
+function placeOf(settings: Settings, key: string): SourceLocation {
   const { source = null, line = null } = settings.get(key) ?? {};
   return { source, line };
 }

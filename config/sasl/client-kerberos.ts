@@ -5,7 +5,7 @@ import { NameRules } from '../../lib/kerberos/rules/name-rules.ts';
 import type { Findings } from '../config-error.ts';
 import type { ClientKerberos, KerberosNames, SaslConfig } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE, NAME_RULES } from './build-sasl.ts';
-import type { SaslFiles, SectionPlace } from './jaas-section.ts';
+import type { SaslFiles, SectionLocation } from './jaas-section.ts';
 import { readKerberosConf, readKeytabLogin } from './kerberos-files.ts';
 
 /**
@@ -16,7 +16,7 @@ import { readKerberosConf, readKeytabLogin } from './kerberos-files.ts';
  */
 export async function readClientKerberos(
   module: LoginModule,
-  { place, sasl }: { readonly place: SectionPlace; readonly sasl: SaslConfig },
+  { place, sasl }: { readonly place: SectionLocation; readonly sasl: SaslConfig },
   files: SaslFiles,
   findings: Findings,
 ): Promise<ClientKerberos | null> {

@@ -17,12 +17,12 @@ export type SaslFiles = {
 };
 
 /** A section, and the path of its JAAS file. */
-export type SectionPlace = { readonly path: string; readonly section: string };
+export type SectionLocation = { readonly path: string; readonly section: string };
 
 /** Returns the passwords by user. */
 export function usersOf(
   modules: readonly LoginModule[],
-  place: SectionPlace,
+  place: SectionLocation,
   findings: Findings,
 ): Map<string, string> {
   const users = new Map<string, string>();
@@ -49,7 +49,7 @@ export function usersOf(
 /** Reports a value that Java would expand. Returns whether there is none. */
 export function checkValues(
   { options, line }: LoginModule,
-  { path: source }: SectionPlace,
+  { path: source }: SectionLocation,
   findings: Findings,
 ): boolean {
   const expanded = [...options].find(([, value]) => /\$\{(?!\{)/.test(value));

@@ -27,7 +27,7 @@ import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import type { Findings } from '../config-error.ts';
 import type { KeytabLogin, Krb5Source } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE } from './build-sasl.ts';
-import type { SaslFiles, SectionPlace } from './jaas-section.ts';
+import type { SaslFiles, SectionLocation } from './jaas-section.ts';
 
 /**
  * Returns the configuration of Kerberos, with `java.security.krb5.realm` and `.kdc` applied. It is
@@ -70,7 +70,7 @@ export async function readKerberosConf(
  */
 export async function readKeytabLogin(
   module: LoginModule,
-  { place, conf }: { readonly place: SectionPlace; readonly conf: Krb5Conf },
+  { place, conf }: { readonly place: SectionLocation; readonly conf: Krb5Conf },
   files: SaslFiles,
   findings: Findings,
 ): Promise<KeytabLogin | null> {

@@ -1,9 +1,9 @@
 import {
-  type AdmissionRules,
   hostsOfMembers,
+  type PeerAuthorizationRules,
   refusalOf,
   TRUSTED_PRINCIPALS,
-} from '../../election/sasl/peer-admission.ts';
+} from '../../election/sasl/peer-authorization.ts';
 import type { LoginModule } from '../../lib/jaas-file.ts';
 import type { Krb5Conf } from '../../lib/kerberos/krb5-conf.ts';
 import { LoginError } from '../../lib/kerberos/login-error.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../lib/kerberos/principal.ts';
 import { principalOf, serviceNamesOf } from '../../lib/kerberos/service-names.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
-import type { Findings, Place } from '../config-error.ts';
+import type { Findings, SourceLocation } from '../config-error.ts';
 import type { Config, PeerKerberosConfig, PeerSaslConfig } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE } from './build-sasl.ts';
 import type { SaslFiles } from './jaas-section.ts';
@@ -65,7 +65,7 @@ export async function readPeerKerberos(
       ...{ conf, server: server ?? null, learner },
       servicePrincipal: peers.kerberosSettings.servicePrincipal,
       canonicalizesHosts: peers.kerberosSettings.canonicalizesHosts,
-      admission: admissionRules(peers, { own, server: server?.principal ?? null, conf }),
+      admission: peerAuthorizationRules(peers, { own, server: server?.principal ?? null, conf }),
     };
     if (dials) warnOfMistakes(kerberos, config, place, findings);
     return kerberos;
@@ -78,10 +78,10 @@ export async function readPeerKerberos(
 }
 
 /** @throws LoginError */
-function admissionRules(
+function peerAuthorizationRules(
   { kerberosSettings: settings }: PeerSaslConfig,
   { own, server, conf }: Readonly<Record<'own' | 'server', Principal | null>> & { conf: Krb5Conf },
-): AdmissionRules {
+): PeerAuthorizationRules {
   const realm = server?.realm ?? own?.realm ?? conf.defaultRealm;
   const listed = (key: string, text: string): Principal => {
     try {
@@ -106,7 +106,7 @@ function admissionRules(
 function warnOfMistakes(
   { conf, server, admission, servicePrincipal, canonicalizesHosts }: PeerKerberosConfig,
   { ensemble }: Config,
-  place: Place,
+  place: SourceLocation,
   findings: Findings,
 ): void {
   const { own } = admission;

@@ -1,7 +1,7 @@
 import { listenHost, type ServerLine } from '../../election/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { chooseMembers, type MemberSources } from '../choose-members.ts';
-import type { Findings, Place } from '../config-error.ts';
+import type { Findings, SourceLocation } from '../config-error.ts';
 import type { Config } from '../config-type.ts';
 import { FOUR_LETTER_WORDS } from '../four-letter-words.ts';
 import type { GivenSetting } from '../given-settings.ts';
@@ -154,7 +154,7 @@ function readListener(
     hasTlsLines || (quorum !== null && servers.some(({ client }) => client !== null));
   const isMissing = fromLine === null && !isInLines && securePort === null;
   if (settings.get('clientPort') === undefined && (isMissing || address !== null)) {
-    const place: Place = settings.get('clientPortAddress') ?? { source: file, line: null };
+    const place: SourceLocation = settings.get('clientPortAddress') ?? { source: file, line: null };
     const because = address === null ? '' : ' although clientPortAddress is given';
     settings.missing('clientPort', place, `clientPort is missing${because}`, 'add clientPort=2181');
   }

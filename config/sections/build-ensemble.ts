@@ -1,6 +1,6 @@
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import type { ChosenMembers } from '../choose-members.ts';
-import type { Findings, Place } from '../config-error.ts';
+import type { Findings, SourceLocation } from '../config-error.ts';
 import type { EnsembleConfig } from '../config-type.ts';
 import { readWitnesses } from '../read-witnesses.ts';
 import { readPeerSasl } from '../sasl/peer-sasl.ts';
@@ -17,7 +17,7 @@ export function readEnsemble(
   findings: Findings,
 ): EnsembleConfig {
   const { quorum, proposed, stored, overridden, damagedMembers, declared = null } = members;
-  const place: Place = { source: file, line: null };
+  const place: SourceLocation = { source: file, line: null };
   const initLimitTicks = readLimit('initLimit', { place, example: 10 }, settings, findings);
   const snapshotSizeFactor = settings.number('snapshotSizeFactor');
   const maxTimeToWaitForEpochMs = settings.number('leader.maxTimeToWaitForEpoch');
@@ -68,7 +68,7 @@ export function readEnsemble(
 /** Reads a limit that has no default in Apache ZooKeeper either. */
 function readLimit(
   key: 'initLimit' | 'syncLimit',
-  { place, example }: { readonly place: Place; readonly example: number },
+  { place, example }: { readonly place: SourceLocation; readonly example: number },
   settings: Settings,
   findings: Findings,
 ): number {

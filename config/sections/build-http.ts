@@ -17,7 +17,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     allowedHosts,
     tokenFile: settings.text('http.tokenFile'),
     hasHistory: settings.boolean('http.history'),
-    pastHours: settings.number('history.retainHours'),
+    openHistoryHours: settings.number('history.retainHours'),
     hasIpAcls: settings.boolean('http.ipAcls'),
     console: CONSOLE_MODES[settings.text('http.console') as keyof typeof CONSOLE_MODES],
     ...readAdmin(settings, findings),

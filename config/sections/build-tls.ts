@@ -4,7 +4,7 @@ import {
   type StoreFile,
   type TlsSettings,
 } from '../../lib/tls/tls-settings.ts';
-import { Findings, type Place } from '../config-error.ts';
+import { Findings, type SourceLocation } from '../config-error.ts';
 import type { ClientTls, Config, PeerTls, TlsConfig } from '../config-type.ts';
 import { DEFAULT_HANDSHAKE_MS } from '../keys/keys-tls.ts';
 import type { Settings } from '../settings.ts';
@@ -31,7 +31,7 @@ export function readStandbyTls(
 }
 
 function readTlsOfClients(
-  cause: Place & { readonly name: string },
+  cause: SourceLocation & { readonly name: string },
   settings: Settings,
   findings: Findings,
 ): ClientTls {
@@ -123,7 +123,7 @@ function readHandshakeTimeout(settings: Settings, findings: Findings): number {
  */
 function readTls(
   prefix: TlsPrefix,
-  cause: Place & { readonly name: string },
+  cause: SourceLocation & { readonly name: string },
   settings: Settings,
   findings: Findings,
 ): Pick<TlsConfig, 'settings' | 'clientAuth' | 'checksAddresses' | 'looksUpNames'> {

@@ -27,7 +27,7 @@ export class ApiFailure extends Error {
 export const lostSinceMs: Signal<number | undefined> = signal(undefined);
 /** Grows when replies may be outdated: after a login, a logout, and the return of the server. */
 export const generation: Signal<number> = signal(0);
-/** Whether the server has ended the login, and the visitor has not logged in or out since. */
+/** Whether the server has ended the login, and the caller has not logged in or out since. */
 export const hasLoginEnded: Signal<boolean> = signal(false);
 
 /** Servers behind one proxy share an origin, so the key has the page's path. */

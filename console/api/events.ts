@@ -5,8 +5,8 @@
 import { computed, effect, type Signal, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ApiTreeEvent } from '../../znodes/api/tree-types.ts';
+import { isVisible } from './caller.ts';
 import { ApiFailure, generation, lines, lostSinceMs } from './client.ts';
-import { isVisible } from './visitor.ts';
 
 export type TreeChange = Extract<ApiTreeEvent, { kind: 'tree' }>;
 type Listener = { readonly paths: readonly string[]; readonly tell: (change: TreeChange) => void };

@@ -1,22 +1,22 @@
-/** What drain, hand-over and the end of a session share: they need the operator's proof. */
+/** What drain, hand-over and the end of a session share: they need admin credentials. */
 import type { VNode } from 'preact';
 import type { ApiDone } from '../../server/http/api/ensemble-types.ts';
+import { me } from '../api/caller.ts';
 import { post } from '../api/client.ts';
-import { me } from '../api/visitor.ts';
 import { Notice } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 
-/** Returns whether the visitor has a proof, or can get one by a login. */
-export function canProve(): boolean {
+/** Returns whether the caller has admin credentials, or can get them by a login. */
+export function canBeAdmin(): boolean {
   if (me.value === undefined) return false;
   const { logins, hasSuperUser } = me.value.console;
   return me.value.hasProof || logins.includes('token') || (hasSuperUser && logins.length > 0);
 }
 
-/** Says what to configure if no login gives a proof. */
-export function NeedsProof(): VNode | null {
-  if (canProve()) return null;
+/** Says what to configure if no login gives admin credentials. */
+export function NeedsAdmin(): VNode | null {
+  if (canBeAdmin()) return null;
   return (
     <Notice>
       This requires the operator token. Set <code>http.tokenFile</code> on the servers, and{' '}

@@ -1,21 +1,21 @@
 /** The lines that say what a reply about members or clients lacks. */
 import type { VNode } from 'preact';
 import type { ApiHidden, ApiPartial } from '../../server/http/api/ensemble-types.ts';
-import { me, openLogin } from '../api/visitor.ts';
+import { me, openLogin } from '../api/caller.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { marked } from '../ui/text.tsx';
-import { canProve } from './operator-action.tsx';
+import { canBeAdmin } from './operator-action.tsx';
 import { formatList } from './wording.ts';
 
-/** One line: what the visitor may not see, and what unlocks it. */
+/** One line: what the caller may not see, and what unlocks it. */
 export function Unlock({ hidden }: { readonly hidden: ApiHidden | null }): VNode | null {
   if (hidden === null) return null;
   return (
     <p class="reply-note unlock">
       <Icon name="lock" />
       <span>{marked(`To see ${formatList(hidden.what.split(', '))}, ${hidden.remedy}.`)}</span>
-      {canProve() && !me.value?.hasProof && (
+      {canBeAdmin() && !me.value?.hasProof && (
         <button type="button" class="button small" onClick={openLogin}>
           Log in
         </button>

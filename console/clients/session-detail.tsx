@@ -5,9 +5,9 @@ import type {
   ApiSessionDetail,
   EndSessionRequest,
 } from '../../server/http/api/ensemble-types.ts';
+import { me } from '../api/caller.ts';
 import { get, hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
-import { me } from '../api/visitor.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatDuration, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
@@ -16,7 +16,7 @@ import { Loading, Notice, PartialList, Problem } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { memberOf, Users } from './client-name.tsx';
-import { act, canProve, NeedsProof } from './operator-action.tsx';
+import { act, canBeAdmin, NeedsAdmin } from './operator-action.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
 import { formatFigure } from './wording.ts';
 
@@ -143,8 +143,8 @@ type EndProps = {
 function EndSession({ detail, onClose, onDone }: EndProps): VNode {
   const { session, connection, ephemerals, ephemeralCount, watchCount } = detail;
   const count = ephemeralCount ?? ephemerals?.length;
-  // A login can reveal the list, which the visitor must see before the session ends.
-  const isBlind = ephemerals === null && canProve() && !me.value?.hasProof;
+  // A login can reveal the list, which the caller must see before the session ends.
+  const isBlind = ephemerals === null && canBeAdmin() && !me.value?.hasProof;
   const run = async (): Promise<unknown> =>
     isBlind ? 'stay' : act('end-session', { session } satisfies EndSessionRequest).then(onDone);
   return (
@@ -152,8 +152,8 @@ function EndSession({ detail, onClose, onDone }: EndProps): VNode {
       title={`End session ${session}?`}
       action={isBlind ? 'Log in and review' : 'End session'}
       isDanger={!isBlind}
-      needsProof
-      isDisabled={!canProve()}
+      needsAdmin
+      isDisabled={!canBeAdmin()}
       onClose={onClose}
       run={run}
     >
@@ -178,7 +178,7 @@ function EndSession({ detail, onClose, onDone }: EndProps): VNode {
       )}
       {watchCount ? <p>It loses {formatCount(watchCount, 'watch', 'watches')}.</p> : null}
       <Absent absent={detail.absent} />
-      <NeedsProof />
+      <NeedsAdmin />
     </Confirm>
   );
 }

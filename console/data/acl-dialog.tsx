@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
 import { PERMISSIONS } from '../../lib/text/permission-letters.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
-import { me } from '../api/visitor.ts';
+import { me } from '../api/caller.ts';
 import { formatCount } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
@@ -31,17 +31,17 @@ const DIGEST_ID = {
 
 type AclDialogProps = { readonly node: ApiNode; readonly onClose: () => void };
 
-/** Edits the ACL of a znode or subtree. A visitor who may lose access has to accept that first. */
+/** Edits the ACL of a znode or subtree. A caller who may lose access has to accept that first. */
 export function AclDialog({ node, onClose }: AclDialogProps): VNode {
   const { path, stat } = node;
   const [acl, setAcl] = useState(node.acl);
   const [accepted, setAccepted] = useState<readonly ApiAclEntry[]>();
   const [recursive, setRecursive] = useState(false);
   const isUnchanged = acl === node.acl && !recursive;
-  const visitor = me.value!;
-  // The login of a visitor who has none yet is part of the confirmation.
-  const users = visitor.isLoggedIn ? visitor.users : [...visitor.users, 'digest:'];
-  const kept = certainPermissions(acl, node.acl, { ...visitor, users });
+  const caller = me.value!;
+  // The login of a caller who has none yet is part of the confirmation.
+  const users = caller.isLoggedIn ? caller.users : [...caller.users, 'digest:'];
+  const kept = certainPermissions(acl, node.acl, { ...caller, users });
   const lost = [kept & READ ? [] : 'read this znode', kept & ADMIN ? [] : 'change its ACL again'];
   const risk = isUnchanged ? '' : lost.flat().join(' or ');
   const isMasked = acl.some((it) => it.isMasked);
@@ -123,7 +123,7 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
 type EntryProps = {
   readonly entry: ApiAclEntry;
   readonly number: number;
-  /** Whether the visitor has typed the id. */
+  /** Whether the caller has typed the id. */
   readonly isNew: boolean;
   /** Is given undefined to remove the entry. */
   readonly onChange: (entry: ApiAclEntry | undefined) => void;

@@ -18,21 +18,21 @@ export function toOperand(acl: readonly ApiAclEntry[]): string {
 }
 
 /**
- * Returns the permissions that `acl` certainly gives the visitor. A page knows no hashes, so a
+ * Returns the permissions that `acl` certainly gives the caller. A page knows no hashes, so a
  * `digest` entry counts only by its name, and only if it is among the entries of `before`.
  */
 export function certainPermissions(
   acl: readonly ApiAclEntry[],
   before: readonly ApiAclEntry[],
-  visitor: Pick<ApiMe, 'address' | 'users' | 'ignoresAddress'>,
+  caller: Pick<ApiMe, 'address' | 'users' | 'ignoresAddress'>,
 ): number {
   const applies = ({ scheme, id }: ApiAclEntry): boolean => {
     if (scheme === 'world') return id === 'anyone';
-    if (scheme === 'auth') return visitor.users.some((it) => !it.startsWith('ip:'));
-    if (scheme === 'ip') return id === visitor.address && !visitor.ignoresAddress;
-    if (scheme !== 'digest') return visitor.users.includes(`${scheme}:${id}`);
+    if (scheme === 'auth') return caller.users.some((it) => !it.startsWith('ip:'));
+    if (scheme === 'ip') return id === caller.address && !caller.ignoresAddress;
+    if (scheme !== 'digest') return caller.users.includes(`${scheme}:${id}`);
     const isKnown = before.some((it) => it.scheme === scheme && it.id === id);
-    return isKnown && visitor.users.includes(`digest:${id?.split(':')[0]}`);
+    return isKnown && caller.users.includes(`digest:${id?.split(':')[0]}`);
   };
   return acl.filter(applies).reduce((sum, it) => sum | it.perms, 0);
 }

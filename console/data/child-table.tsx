@@ -13,7 +13,7 @@ import { Name, NodeName, Size } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { useSteadyOrder } from '../ui/use-steady-order.ts';
 import { Action } from './action.tsx';
-import { go, linkTo, readPlace } from './place.ts';
+import { go, linkTo, readDataRoute } from './data-route.ts';
 
 const FIRST_ROWS = 50;
 const MAX_ROWS = 1000;
@@ -34,7 +34,7 @@ export function ChildTable({ path, at, stat }: ChildTableProps): VNode {
   const order = param('sort') ?? 'name';
   const sort = Object.keys(COLUMNS).find((it) => order.endsWith(it)) ?? 'name';
   const descending = order.startsWith('-');
-  const place = readPlace();
+  const place = readDataRoute();
   const filter = place.filter?.parent === path ? place.filter.text : '';
   const [limit, setLimit] = useState(FIRST_ROWS);
   const isLive = at === undefined && stat.numChildren <= MAX_LIVE_CHILDREN;

@@ -5,7 +5,7 @@ import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Name } from '../ui/text.tsx';
-import { go } from './place.ts';
+import { go } from './data-route.ts';
 import { useTransfer } from './use-transfer.tsx';
 
 type CopyDialogProps = {

@@ -6,7 +6,7 @@ import { useQuery } from '../api/use-query.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { ALL, READ, toOperand } from './acl-words.ts';
-import { go } from './place.ts';
+import { go } from './data-route.ts';
 import { readNode, sendChanges } from './requests.ts';
 
 const OPEN: ApiAclEntry = { scheme: 'world', id: 'anyone', perms: ALL };

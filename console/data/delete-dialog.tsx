@@ -9,8 +9,8 @@ import { Confirm } from '../ui/confirm.tsx';
 import { Loading, Notice, Problem } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
+import { go, hasHistory, readDataRoute } from './data-route.ts';
 import { parentOf, sharedTop, topsOf } from './paths.ts';
-import { go, hasHistory, readPlace } from './place.ts';
 import { putBack } from './put-back.tsx';
 import { readNode, readSizes, seen, sendChanges } from './requests.ts';
 
@@ -52,7 +52,7 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
       if (hasCode(error, 'CONFLICT', 'NOT_EMPTY', 'NO_NODE')) counted.reload();
       throw error;
     });
-    const shown = tops.find((it) => isBelow(readPlace().path, it));
+    const shown = tops.find((it) => isBelow(readDataRoute().path, it));
     if (shown !== undefined) go({ path: parentOf(shown) });
     reportDeletion(tops, changed);
     onDone?.();

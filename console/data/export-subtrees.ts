@@ -5,8 +5,8 @@ import { formatCount } from '../text/format.ts';
 import { visible } from '../text/visible.ts';
 import { commandText, copyText, download } from '../ui/command.tsx';
 import { toast } from '../ui/toast.tsx';
+import { atOption } from './data-route.ts';
 import { comparePaths, lineageOf, nameOf, sharedTop, topsOf } from './paths.ts';
-import { atOption } from './place.ts';
 import { readNode } from './requests.ts';
 
 /** The lines of an export between its first and its last, and what the last one says. */

@@ -4,7 +4,7 @@ import type { ApiImported, ImportBody } from '../../znodes/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
-import { go } from './place.ts';
+import { go } from './data-route.ts';
 import { useTransfer } from './use-transfer.tsx';
 import { toApiData } from './value-codec.ts';
 
@@ -12,7 +12,7 @@ const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
 type Existing = NonNullable<ImportBody['existing']>;
 
-/** Creates the znodes of a file of `okapi export`. A visitor with a login sees the effect first. */
+/** Creates the znodes of a file of `okapi export`. A caller with a login sees the effect first. */
 export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNode {
   const [file, setFile] = useState<File>();
   const [path, setPath] = useState('');

@@ -7,11 +7,11 @@ import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatLocal, momentProblem, toMoment } from '../history/moment-text.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { PastBand } from '../ui/notices.tsx';
+import { HistoryBand } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { Action } from './action.tsx';
-import { go, readPlace } from './place.ts';
+import { go, readDataRoute } from './data-route.ts';
 
 const MINUTE_MS = 60_000;
 const PRESETS = [
@@ -32,14 +32,14 @@ export function MomentBand({ at }: { readonly at: string }): VNode {
   const ms = isZxid ? point.data : Date.parse(toMoment(at, Date.now()) ?? '');
   return (
     <>
-      <PastBand onLeave={() => go({ at: undefined })}>
+      <HistoryBand onLeave={() => go({ at: undefined })}>
         <span class="moment">
           <span>The tree at {ms ? <Time ms={ms} /> : <Name text={at} />}</span>
           <button type="button" class="button small" onClick={() => setChoosing(true)}>
             Change
           </button>
         </span>
-      </PastBand>
+      </HistoryBand>
       {isChoosing && <MomentDialog ms={ms || undefined} onClose={() => setChoosing(false)} />}
     </>
   );
@@ -50,7 +50,7 @@ type MomentDialogProps = { readonly ms?: number | undefined; readonly onClose: (
 export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
   const [local, setLocal] = useState(() => formatLocal(ms ?? Date.now() - MINUTE_MS));
   const reach = useQuery(async (abort) => {
-    const { path } = readPlace();
+    const { path } = readDataRoute();
     return (await get<ApiHistory>('history', { path, limit: 1 }, abort)).reach;
   }, []).data;
   const oldestMs = reach?.from?.wallMs ?? reach?.changesFrom?.wallMs ?? undefined;

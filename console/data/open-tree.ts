@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
 import type { ApiTreeChildren, TreeChildrenQuery } from '../../znodes/api/tree-types.ts';
 import { generation, get, hasCode } from '../api/client.ts';
-import type { Place } from './place.ts';
+import type { DataRoute } from './data-route.ts';
 import { TreeModel, type TreePorts } from './tree-model.ts';
 import type { Child } from './tree-rows.ts';
 
@@ -13,7 +13,7 @@ export const treeVersion = signal(0);
 const treeMoment = signal<string | undefined>(undefined);
 
 /** A server lets only a few queries about the past wait, so the tree sends one at a time. */
-const pastQueue: { last: Promise<unknown> } = { last: Promise.resolve() };
+const historyQueue: { last: Promise<unknown> } = { last: Promise.resolve() };
 
 /** The tree outlives the screen, so that its parents are still open after a look at another. */
 export const tree = new TreeModel({
@@ -24,7 +24,7 @@ export const tree = new TreeModel({
 });
 
 /** Makes {@link tree} follow the address, the login, and the return of a lost server. */
-export function useTreeAt(place: Place): void {
+export function useTreeAt(place: DataRoute): void {
   useLayoutEffect(() => {
     treeMoment.value = place.at;
     tree.reload();
@@ -44,10 +44,10 @@ async function loadChildren(query: TreeChildrenQuery): ReturnType<TreePorts['chi
   const at = treeMoment.peek();
   try {
     if (at === undefined) return await get<ApiTreeChildren>('children', query);
-    const reply = pastQueue.last.then(() =>
+    const reply = historyQueue.last.then(() =>
       at === treeMoment.peek() ? get<ApiTreeChildren>('children', { ...query, at }) : undefined,
     );
-    pastQueue.last = reply.catch(() => undefined);
+    historyQueue.last = reply.catch(() => undefined);
     const page = await reply;
     if (page === undefined) return 'missing';
     return { ...page, children: await markDeleted(query, page.children) };

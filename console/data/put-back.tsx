@@ -2,8 +2,8 @@ import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import type { UndoTarget } from '../../znodes/api/undo-types.ts';
 import { navigate, route } from '../frame/router.ts';
+import { go } from './data-route.ts';
 import { OnDemand } from './on-demand.tsx';
-import { go } from './place.ts';
 
 const asked = signal<UndoTarget | undefined>(undefined);
 

@@ -15,7 +15,7 @@ export function sendChanges(changes: readonly ApiEdit[]): Promise<ApiChanged> {
   return post<ApiChanged>('changes', { changes });
 }
 
-/** Returns the condition that a znode still has the data that the visitor has seen. */
+/** Returns the condition that a znode still has the data that the caller has seen. */
 export function seen(path: string, { version, czxid }: ApiStat): ApiSeen {
   return { path, version, czxid };
 }

@@ -31,7 +31,7 @@ type SaveDialogProps = {
 
 /**
  * Shows the difference of a new value, and writes it. It overwrites only a version that it has
- * shown, and after a conflict only when the visitor has chosen how.
+ * shown, and after a conflict only when the caller has chosen how.
  */
 export function SaveDialog(props: SaveDialogProps): VNode {
   const { base, bytes, present, isPacked, onClose, onSaved } = props;
@@ -74,7 +74,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
       const stored = await readNode({ path });
       const now = isPacked && stored !== null ? await unpacked(stored) : stored;
       if (now?.stat.mzxid === target?.stat.mzxid) throw error;
-      // After a lost reply, the conflict can be with the visitor's own write.
+      // After a lost reply, the conflict can be with the caller's own write.
       if (now === null || !equalData(toBytes(now.data), written)) {
         setTarget(now);
         setChoice(undefined);

@@ -9,6 +9,7 @@ import { Problem } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { Action } from './action.tsx';
 import { CreateDialog } from './create-dialog.tsx';
+import { type DataRoute, go, hasHistory, isNarrow, isWritable } from './data-route.ts';
 import { DeleteDialog } from './delete-dialog.tsx';
 import { drafts, isUnsaved } from './drafts.ts';
 import { exportSubtrees } from './export-subtrees.ts';
@@ -16,11 +17,10 @@ import { ImportDialog } from './import-dialog.tsx';
 import { MomentDialog } from './moment.tsx';
 import { tree, treeVersion } from './open-tree.ts';
 import { nameOf, parentOf } from './paths.ts';
-import { go, hasHistory, isNarrow, isWritable, type Place } from './place.ts';
 import { TreeView } from './tree-view.tsx';
 
 /** The tree with its filter, its actions, and those of a selection of several znodes. */
-export function TreePane({ place }: { readonly place: Place }): VNode {
+export function TreePane({ place }: { readonly place: DataRoute }): VNode {
   const [checked, setChecked] = useState<ReadonlySet<string>>();
   const [dialog, setDialog] = useState<VNode>();
   const onClose = (): void => setDialog(undefined);
@@ -108,7 +108,7 @@ export function TreePane({ place }: { readonly place: Place }): VNode {
 }
 
 /** Filters the children of the selected znode, or its siblings if it has no children. */
-function FilterField({ place }: { readonly place: Place }): VNode {
+function FilterField({ place }: { readonly place: DataRoute }): VNode {
   void treeVersion.value;
   const isLeaf = tree.stat(place.path)?.numChildren === 0;
   const parent = place.filter?.parent ?? (isLeaf ? parentOf(place.path) : place.path);
@@ -141,7 +141,7 @@ function FilterField({ place }: { readonly place: Place }): VNode {
 }
 
 /** Says what the rows do not show. */
-function TreeStatus({ place }: { readonly place: Place }): VNode {
+function TreeStatus({ place }: { readonly place: DataRoute }): VNode {
   void treeVersion.value;
   const listing = place.filter && tree.listing(place.filter.parent);
   const isToldElsewhere =

@@ -6,10 +6,10 @@ import { formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
 import { NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
+import { type DataRoute, go, isNarrow } from './data-route.ts';
 import { drafts, isUnsaved } from './drafts.ts';
 import { tree, treeVersion, useTreeAt } from './open-tree.ts';
 import { lineageOf, parentOf } from './paths.ts';
-import { go, isNarrow, type Place } from './place.ts';
 import { indexOf, type Row, rowAt } from './tree-rows.ts';
 import { useRowWindow } from './use-row-window.ts';
 
@@ -23,7 +23,7 @@ const GLOW_MS = 1200;
 const MAX_WATCHED = 90;
 
 type TreeViewProps = {
-  readonly place: Place;
+  readonly place: DataRoute;
   /** The paths of a selection of several znodes; undefined while none is being made. */
   readonly checked: ReadonlySet<string> | undefined;
   readonly onCheck: (checked: ReadonlySet<string> | undefined) => void;
@@ -224,7 +224,7 @@ function indexAt(event: Event): number | undefined {
   return id === undefined ? undefined : Number(id.slice('row-'.length));
 }
 
-function drawRow(row: Row, index: number, place: Place, checked?: ReadonlySet<string>): VNode {
+function drawRow(row: Row, index: number, place: DataRoute, checked?: ReadonlySet<string>): VNode {
   const { path, child } = row;
   const style = { '--depth': Math.min(row.depth, 16) };
   if (path === undefined || child === undefined) {

@@ -3,9 +3,9 @@
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { ApiImported } from '../../znodes/api/tree-types.ts';
+import { me } from '../api/caller.ts';
 import { hasCode } from '../api/client.ts';
 import { type Query, useQuery } from '../api/use-query.ts';
-import { me } from '../api/visitor.ts';
 import { capitalized, formatNumber } from '../text/format.ts';
 import { Notice, Problem } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
@@ -66,7 +66,7 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
   );
   // After the change is sent, its own outcome counts: a later dry run can find it done.
   const [sentForm, setSentForm] = useState<object>();
-  // The dry run of `run`, for a visitor who had no login or did not wait for the plan.
+  // The dry run of `run`, for a caller who had no login or did not wait for the plan.
   const [late, setLate] = useState<{ readonly form: object; readonly plan: Reply }>();
   const shown = plan.data ?? (late?.form === form ? late.plan : undefined);
   const notices = (

@@ -9,11 +9,11 @@ import { CopyButton, download } from '../ui/command.tsx';
 import { Loading, PartialList } from '../ui/notices.tsx';
 import { marked, Size, TextBlock } from '../ui/text.tsx';
 import { Action } from './action.tsx';
+import { isNarrow } from './data-route.ts';
 import { hexDump } from './hex-dump.ts';
 import { formatJson, jsonSpans } from './json-format.ts';
 import { MAX_OPENED_BYTES, openGzip } from './open-gzip.ts';
 import { nameOf } from './paths.ts';
-import { isNarrow } from './place.ts';
 import { isGzip, looksBinary } from './value-codec.ts';
 
 /** Characters that are drawn at first. The layout of a whole megabyte takes seconds. */

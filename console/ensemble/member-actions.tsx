@@ -5,8 +5,8 @@ import type {
   DrainRequest,
   HandOverRequest,
 } from '../../server/http/api/ensemble-types.ts';
-import { me } from '../api/visitor.ts';
-import { act, canProve, NeedsProof } from '../clients/operator-action.tsx';
+import { me } from '../api/caller.ts';
+import { act, canBeAdmin, NeedsAdmin } from '../clients/operator-action.tsx';
 import { formatCount } from '../text/format.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { confirmChange } from '../ui/confirm.tsx';
@@ -70,8 +70,8 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
     title: marked(`Drain ${label}?`),
     action: isLast ? 'Drain anyway' : 'Drain',
     isDanger: isLast,
-    needsProof: true,
-    isDisabled: !canProve(),
+    needsAdmin: true,
+    isDisabled: !canBeAdmin(),
     command: commandOn('drain', member),
     body: (
       <>
@@ -91,7 +91,7 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
             its connection.
           </p>
         )}
-        <NeedsProof />
+        <NeedsAdmin />
       </>
     ),
     run: () => act('drain', request).then(onDone),
@@ -103,13 +103,13 @@ function confirmUndrain({ member, onDone }: MemberProps): void {
   confirmChange({
     title: marked(`Undrain ${label}?`),
     action: 'Undrain',
-    needsProof: true,
-    isDisabled: !canProve(),
+    needsAdmin: true,
+    isDisabled: !canBeAdmin(),
     command: commandOn('drain', member, '--undo'),
     body: (
       <>
         <p>{marked(label)} accepts clients again. Clients that have moved stay where they are.</p>
-        <NeedsProof />
+        <NeedsAdmin />
       </>
     ),
     run: () => act('undrain', { server: member.name } satisfies DrainRequest).then(onDone),
@@ -125,8 +125,8 @@ function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiM
   confirmChange({
     title: to === null ? 'Transfer leadership?' : `Make ${next} the leader?`,
     action: to === null ? 'Transfer leadership' : 'Make leader',
-    needsProof: true,
-    isDisabled: !canProve(),
+    needsAdmin: true,
+    isDisabled: !canBeAdmin(),
     command: commandOn('handover', leader, ...(to === null ? [] : ['--to', String(to)])),
     body: (
       <>
@@ -137,7 +137,7 @@ function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiM
               'clients reconnect.'
             : 'Clients stay connected, and their requests are briefly delayed.'}
         </p>
-        <NeedsProof />
+        <NeedsAdmin />
       </>
     ),
     run: () => act('handover', request).then(onDone),

@@ -1,11 +1,11 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { ApiVerdict } from '../../server/http/api/ensemble-types.ts';
+import { canLogIn, isLoginOpen, me, meFailure } from '../api/caller.ts';
 import { lostSinceMs } from '../api/client.ts';
 import { ensemble, isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { notLive } from '../api/events.ts';
 import { useQuery } from '../api/use-query.ts';
-import { canLogIn, isLoginOpen, me, meFailure } from '../api/visitor.ts';
 import { visible } from '../text/visible.ts';
 import { Confirmations } from '../ui/confirm.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
@@ -65,7 +65,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): V
         <Banner />
       </header>
       <main tabIndex={-1} class={lostSinceMs.value === undefined ? '' : 'lost'}>
-        {canShowScreen() ? children : <NoVisitor />}
+        {canShowScreen() ? children : <NoCaller />}
       </main>
       {isLoginOpen.value && <LoginDialog />}
       <Confirmations />
@@ -175,7 +175,7 @@ export function OtherConsoles(): VNode | null {
   return links.length === 0 ? null : <span> Try another member: {links.slice(1)}</span>;
 }
 
-function NoVisitor(): VNode {
+function NoCaller(): VNode {
   if (meFailure.value === undefined) return <Loading />;
   return (
     <div class="page narrow">

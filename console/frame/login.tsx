@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ApiMe } from '../../znodes/api/api-types.ts';
+import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/caller.ts';
 import { ticket } from '../api/client.ts';
-import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/visitor.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { LoginFields, logInWith } from '../ui/login-fields.tsx';
@@ -12,8 +12,8 @@ import { toast } from '../ui/toast.tsx';
 
 /** Says who is logged in, and opens the dialog. */
 export function LoginButton(): VNode {
-  const visitor = me.value;
-  const isIn = visitor?.isLoggedIn === true;
+  const caller = me.value;
+  const isIn = caller?.isLoggedIn === true;
   return (
     <button
       type="button"
@@ -24,22 +24,22 @@ export function LoginButton(): VNode {
       <Icon name="user" />
       <span class="truncate">
         {isIn && <span class="sr-only">Logged in as </span>}
-        {isIn ? <Who visitor={visitor} /> : 'Log in'}
+        {isIn ? <Who caller={caller} /> : 'Log in'}
       </span>
     </button>
   );
 }
 
-function Who({ visitor }: { readonly visitor: ApiMe }): VNode {
-  const user = visitor.users.find((it) => !it.startsWith('ip:'));
+function Who({ caller }: { readonly caller: ApiMe }): VNode {
+  const user = caller.users.find((it) => !it.startsWith('ip:'));
   if (user !== undefined) return <Name text={user.replace(/^digest:/, '')} />;
-  return <span>{visitor.console.servedBy === 'command' ? 'command line' : 'operator'}</span>;
+  return <span>{caller.console.servedBy === 'command' ? 'command line' : 'operator'}</span>;
 }
 
 /** Logs in and out, and says what a login has given. */
 export function LoginDialog(): VNode {
-  const visitor = me.value;
-  const isIn = visitor?.isLoggedIn === true;
+  const caller = me.value;
+  const isIn = caller?.isLoggedIn === true;
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
   const onClose = (): void => {
@@ -57,7 +57,7 @@ export function LoginDialog(): VNode {
       await logInWith(event.currentTarget as HTMLFormElement);
       toast(
         <>
-          Logged in as <Who visitor={me.value!} />. {describeRights(me.value!)}
+          Logged in as <Who caller={me.value!} />. {describeRights(me.value!)}
         </>,
       );
     });
@@ -66,7 +66,7 @@ export function LoginDialog(): VNode {
     <Dialog title={isIn ? 'Your login' : 'Log in'} onClose={onClose}>
       <form onSubmit={onSubmit}>
         <div class="dialog-body">
-          {isIn && <Rights visitor={visitor} />}
+          {isIn && <Rights caller={caller} />}
           {canLogIn() ? (
             <fieldset class={isIn ? 'inline-login' : 'plain'}>
               {isIn && <legend>Change or add to this login</legend>}
@@ -96,13 +96,13 @@ export function LoginDialog(): VNode {
   );
 }
 
-function Rights({ visitor }: { readonly visitor: ApiMe }): VNode {
+function Rights({ caller }: { readonly caller: ApiMe }): VNode {
   return (
     <dl class="facts">
-      {visitor.users.length > 0 && <dt>Identities</dt>}
-      {visitor.users.length > 0 && (
+      {caller.users.length > 0 && <dt>Identities</dt>}
+      {caller.users.length > 0 && (
         <dd>
-          {visitor.users.map((user) => (
+          {caller.users.map((user) => (
             <div key={user}>
               <Name text={user} />
             </div>
@@ -111,16 +111,16 @@ function Rights({ visitor }: { readonly visitor: ApiMe }): VNode {
       )}
       <dt>Address</dt>
       <dd>
-        <Name text={visitor.address} />
+        <Name text={caller.address} />
       </dd>
       <dt>Permissions</dt>
       <dd>
-        {visitor.hasProof ? (
-          <Status tone="ok">{describeRights(visitor)}</Status>
+        {caller.hasProof ? (
+          <Status tone="ok">{describeRights(caller)}</Status>
         ) : (
-          describeRights(visitor)
+          describeRights(caller)
         )}
-        {visitor.remedy !== null && <p class="muted small">For more access, {visitor.remedy}.</p>}
+        {caller.remedy !== null && <p class="muted small">For more access, {caller.remedy}.</p>}
       </dd>
     </dl>
   );

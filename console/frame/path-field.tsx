@@ -26,7 +26,7 @@ export function PathField(): VNode {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
   const [isOpen, setOpen] = useState(false);
-  /** The marked choice. Enter takes the first unless the visitor has moved the mark. */
+  /** The marked choice. Enter takes the first unless the caller has moved the mark. */
   const [index, setIndex] = useState(0);
   const at = route.value.screen === 'data' ? param('at') : undefined;
   const typed = text.startsWith('/') ? text : `/${text}`;

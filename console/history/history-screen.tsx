@@ -3,9 +3,9 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiReach } from '../../znodes/api/api-types.ts';
 import type { ApiRows, UndoTarget } from '../../znodes/api/undo-types.ts';
+import { me } from '../api/caller.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
-import { me } from '../api/visitor.ts';
 import { OtherConsoles } from '../frame/frame.tsx';
 import { param, setParams } from '../frame/router.ts';
 import { formatCount, formatDuration } from '../text/format.ts';
@@ -169,7 +169,7 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
   const { rows, next } = list;
   const { held } = state;
 
-  // New rows wait while they would move what the visitor points at or reads.
+  // New rows wait while they would move what the caller points at or reads.
   const showIfIdle = (): void => {
     const element = top.current!;
     const isUsed = element.matches(':hover, :has(:focus-visible)') || opened !== undefined;
@@ -178,7 +178,7 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
   };
   useEffect(showIfIdle, [held, opened]);
   useEffect(() => {
-    // After pages that a filter has emptied, or an error, the visitor decides whether to go on.
+    // After pages that a filter has emptied, or an error, the caller decides whether to go on.
     if (next === null || rows.length === 0 || state.error !== undefined) return;
     const observer = new IntersectionObserver(([it]) => it?.isIntersecting && feed.loadOlder());
     observer.observe(end.current!);
@@ -289,7 +289,7 @@ function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }
   );
 }
 
-/** A server cannot ask other members with the rights of its visitor. */
+/** A server cannot ask other members with the rights of its caller. */
 function OlderElsewhere({ reach }: { readonly reach: ApiReach }): VNode {
   const startMs = reach.changesFrom?.wallMs ?? null;
   return (

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { UndoTarget } from '../../znodes/api/undo-types.ts';
+import { me } from '../api/caller.ts';
 import { useQuery } from '../api/use-query.ts';
-import { me } from '../api/visitor.ts';
 import { OtherConsoles } from '../frame/frame.tsx';
 import { href } from '../frame/router.ts';
 import { capitalized } from '../text/format.ts';
@@ -24,7 +24,7 @@ export type LastChangesProps = {
 };
 
 const ROWS = 5;
-/** A visitor who moves through the tree must not start a search of the logs at each znode. */
+/** A caller who moves through the tree must not start a search of the logs at each znode. */
 const DWELL_MS = 400;
 /** The pause between two queries, unless the server asks for a longer one. */
 const PAUSE_MS = 1000;

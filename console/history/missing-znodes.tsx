@@ -18,7 +18,7 @@ type Props = { readonly plan: ApiUndoPlan; readonly onChoose: (target: UndoTarge
 
 const NAMED_SESSIONS = 10;
 
-/** The sessions whose deletes are reverted. The visitor can leave out each of them. */
+/** The sessions whose deletes are reverted. The caller can leave out each of them. */
 export function Deleters({ plan: { target, deleters, missing }, onChoose }: Props): VNode | null {
   if (!('missingSince' in target) || deleters === undefined) return null;
   const { except = [] } = target;

@@ -12,9 +12,9 @@ import type {
   ApiUndoPlan,
   UndoTarget,
 } from '../../znodes/api/undo-types.ts';
+import { me, openLogin } from '../api/caller.ts';
 import { hasCode, lines, post } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
-import { me, openLogin } from '../api/visitor.ts';
 import { navigate } from '../frame/router.ts';
 import { capitalized, formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';

@@ -4,7 +4,7 @@ import { actionDoubt } from '../../lib/text/action-doubt.ts';
 import { countOf } from '../../lib/text/repeats.ts';
 import type { ApiOp } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
-import { me, openLogin } from '../api/visitor.ts';
+import { me, openLogin } from '../api/caller.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Icon, type IconName } from '../ui/icon.tsx';

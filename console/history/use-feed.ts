@@ -184,7 +184,7 @@ export class Feed {
     this.#timer = setTimeout(onDue, Math.max(this.#pauseMs, POLL_MS));
   }
 
-  /** Without a first page, the visitor decides whether to try again. */
+  /** Without a first page, the caller decides whether to try again. */
   #canGrow(reach: ApiReach | undefined): boolean {
     const { since, until } = this.#filter;
     if (reach === undefined || until !== undefined) return false;

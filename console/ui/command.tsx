@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { me } from '../api/visitor.ts';
+import { me } from '../api/caller.ts';
 import { toCommand } from '../text/shell.ts';
 import { Icon, type IconName } from './icon.tsx';
 import { toast } from './toast.tsx';

@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { canLogIn, me } from '../api/caller.ts';
 import { isRefusal } from '../api/client.ts';
-import { canLogIn, me } from '../api/visitor.ts';
 import { Command, type CommandArgs } from './command.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 import { LoginFields, logInWith } from './login-fields.tsx';
@@ -14,7 +14,7 @@ export type ConfirmProps = DialogProps & {
   readonly isDanger?: boolean;
   readonly isDisabled?: boolean;
   /** Whether the change needs the operator's token or the super user. */
-  readonly needsProof?: boolean;
+  readonly needsAdmin?: boolean;
   /** Arguments of the `okapi` command that does the same. */
   readonly command?: CommandArgs | undefined;
   /** Makes the change. The dialog shows what it throws; otherwise it closes, unless told 'stay'. */
@@ -22,18 +22,18 @@ export type ConfirmProps = DialogProps & {
 };
 
 /**
- * The dialog before every change. It is a form, and its children may have fields. A visitor who
+ * The dialog before every change. It is a form, and its children may have fields. A caller who
  * has to log in does so in the same form, and loses no work.
  */
 export function Confirm(props: ConfirmProps): VNode {
-  const { action, isDanger, needsProof = false, command, run, onClose, children } = props;
+  const { action, isDanger, needsAdmin = false, command, run, onClose, children } = props;
   const isReadOnly = me.value?.console.mode === 'readOnly';
   const isDisabled = props.isDisabled || isReadOnly;
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const [wasRefused, setRefused] = useState(false);
-  const lacksLogin = !(needsProof ? me.value?.hasProof : me.value?.isLoggedIn);
-  const isFutile = isReadOnly || (needsProof && isDisabled);
+  const lacksLogin = !(needsAdmin ? me.value?.hasProof : me.value?.isLoggedIn);
+  const isFutile = isReadOnly || (needsAdmin && isDisabled);
   const hasLogin = canLogIn() && !isFutile && (lacksLogin || wasRefused);
   const onSubmit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -61,7 +61,7 @@ export function Confirm(props: ConfirmProps): VNode {
           {hasLogin && (
             <fieldset class="inline-login">
               <legend>{lacksLogin ? 'Log in to make this change' : 'Try another login'}</legend>
-              <LoginFields isRequired={!me.value?.isLoggedIn} prefersToken={needsProof} />
+              <LoginFields isRequired={!me.value?.isLoggedIn} prefersToken={needsAdmin} />
             </fieldset>
           )}
         </div>

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { logIn, me } from '../api/visitor.ts';
+import { logIn, me } from '../api/caller.ts';
 import { Notice } from './notices.tsx';
 
 type LoginFieldsProps = { readonly isRequired: boolean; readonly prefersToken?: boolean };

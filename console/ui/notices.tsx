@@ -1,8 +1,8 @@
 /** What a screen says about its content: that it is missing, partial, refused or of the past. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { ApiTimeChoices } from '../../znodes/api/api-types.ts';
+import { canLogIn, me, openLogin } from '../api/caller.ts';
 import { ApiFailure, hasCode, isRefusal } from '../api/client.ts';
-import { canLogIn, me, openLogin } from '../api/visitor.ts';
 import { capitalized } from '../text/format.ts';
 import { Command, type CommandArgs } from './command.tsx';
 import { Icon, type IconName } from './icon.tsx';
@@ -147,7 +147,7 @@ export function Loading(): VNode {
 }
 
 /** The striped band at the top of a screen that shows an earlier moment. It frames the page. */
-export function PastBand({ onLeave, children }: Children & { onLeave: () => void }): VNode {
+export function HistoryBand({ onLeave, children }: Children & { onLeave: () => void }): VNode {
   return (
     <section class="past-band" aria-label="Point in time">
       <div class="past-label">

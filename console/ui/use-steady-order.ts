@@ -6,7 +6,7 @@ export type SteadyRow<T> = { readonly key: string; readonly item: T; readonly is
 
 /**
  * Returns the rows of a live list. They keep their places while the pointer or the keyboard's focus
- * is in `area`, so that a click hits what the visitor has aimed at; new rows then go to the end.
+ * is in `area`, so that a click hits what the caller has aimed at; new rows then go to the end.
  *
  * @param view what was asked for; the rows of another view always replace the present ones
  */

@@ -1,6 +1,6 @@
 import { isIP, type LookupFunction } from 'node:net';
 import { lookUpHost } from '../../lib/io/dns/system-lookup.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import type { NameFailure, Trace } from '../ports.ts';
 
 /** IP address of a host. `family` is 4 or 6. */
@@ -20,7 +20,7 @@ export class PeerNames {
   readonly #resolve: Resolve;
   readonly #log: Trace | undefined;
   readonly #failures = new Map<string, NameFailure>();
-  readonly #repeats = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
+  readonly #repeats = new LogRateLimiter({ intervalMs: SAME_MESSAGE_MS });
 
   constructor(resolve: Resolve = lookUpHost, log?: Trace) {
     this.#resolve = resolve;

@@ -3,7 +3,7 @@ import { connect, createSecureContext, type SecureContext, TLSSocket } from 'nod
 import { SYSTEM_NAMES, whyAddressRejected } from '../../lib/io/certificate-hosts.ts';
 import { notTrusted, PeerVerifier } from '../../lib/io/peer-verifier.ts';
 import { type AcceptedTls, TlsAcceptor } from '../../lib/io/tls-acceptor.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { type NameRules, whyOtherServer } from '../../lib/tls/certificate-names.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
 import { tlsReason } from '../../lib/tls/tls-reason.ts';
@@ -30,7 +30,7 @@ const SAME_MESSAGE_MS = 60_000;
 export class TlsPeers {
   #options: PeerTlsOptions;
   readonly #log: Trace;
-  readonly #repeats: RepeatLimit = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
+  readonly #repeats: LogRateLimiter = new LogRateLimiter({ intervalMs: SAME_MESSAGE_MS });
   readonly #verifier: PeerVerifier;
   #names = SYSTEM_NAMES;
   #context: TlsContext;

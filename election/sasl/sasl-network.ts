@@ -1,4 +1,4 @@
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { formatEndpoint } from '../../protocol/election-handshake.ts';
 import type {
   Clock,
@@ -30,7 +30,7 @@ export class SaslNetwork implements Network {
   readonly #peers: SaslPeers;
   readonly #port: PeerPort;
   readonly #ports: SaslNetworkPorts;
-  readonly #repeats: RepeatLimit = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
+  readonly #repeats: LogRateLimiter = new LogRateLimiter({ intervalMs: SAME_MESSAGE_MS });
 
   constructor(peers: SaslPeers, port: PeerPort, ports: SaslNetworkPorts) {
     this.#peers = peers;

@@ -57,15 +57,15 @@ export class ConfigVersions {
   }
 
   /** Takes note of the configuration that a server has sent. */
-  note(from: ServerId, { config: text, origin }: Pick<Notification, 'config' | 'origin'>): void {
+  note(from: ServerId, { config: text, lineage }: Pick<Notification, 'config' | 'lineage'>): void {
     // Only Okapi's servers send an origin.
-    const key = `${origin === null} ${text}`;
+    const key = `${lineage === null} ${text}`;
     if (text === null || this.#keys.get(from) === key) return;
     this.#keys.set(from, key);
     this.#versions.delete(from);
     this.#unversioned.delete(from);
     const config = parseNotifiedConfig(text);
-    if (config !== null && origin === null && equalInt64(config.version, INT64_ZERO)) {
+    if (config !== null && lineage === null && equalInt64(config.version, INT64_ZERO)) {
       this.#unversioned.set(from, config);
     }
     if (config === null || !config.hasSameMembers(this.#latest)) return;

@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { Notification, OutgoingNotification, PeerState } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { HistoryOrigin, OriginConflict } from '../history-origin.ts';
+import type { Lineage, LineageConflict } from '../lineage.ts';
 import type { Oracle } from '../oracle.ts';
 import type { QuorumConfig } from '../quorum-config.ts';
 import type { ServerId } from '../server-id.ts';
@@ -28,7 +28,7 @@ export type ElectionOptions = {
    * Returns the origin of this server's history, which notifications carry. Null to send none, as
    * Apache's servers do.
    */
-  readonly origin: (() => HistoryOrigin) | null;
+  readonly lineage: (() => Lineage) | null;
   /**
    * Time to wait for a notification before sending again: initial and maximum value, in ms.
    * Apache's server uses 200 and 60,000.
@@ -50,20 +50,20 @@ export type ElectionOptions = {
 
 /**
  * This server needs a leader. `zxid` is that of its last logged transaction; -1 if its data may
- * have been lost. For a witness, it is the last one that it has acknowledged. If `stands` is false,
- * this server cannot lead now and votes for the best other candidate.
+ * have been lost. For a witness, it is the last one that it has acknowledged. If `isCandidate` is
+ * false, this server cannot lead now and votes for the best other candidate.
  */
 export type LookInput = {
   readonly kind: 'look';
   readonly zxid: Zxid;
   readonly currentEpoch: Int64;
   /** Defaults to true. */
-  readonly stands?: boolean;
+  readonly isCandidate?: boolean;
   /**
    * Whether this server stands even if only a pending change of the ensemble gives it a vote.
    * Servers that do not know the change do not support it. Defaults to false.
    */
-  readonly standsByChange?: boolean;
+  readonly isCandidateByChange?: boolean;
   /**
    * Whether this server joins a leader that lacks only one follower. If false, it joins only when
    * the election has stalled, because it may be unable to connect to that leader. Defaults to true.
@@ -78,7 +78,7 @@ export type LookInput = {
 /** A voter whose notifications keep this server from electing a leader with it. */
 export type Obstacle = {
   readonly server: ServerId;
-  readonly kind: OriginConflict | 'recovery' | 'server lines';
+  readonly kind: LineageConflict | 'recovery' | 'server lines';
 };
 
 export type ElectionInput =
@@ -147,7 +147,7 @@ export type ElectionOutput =
    * The history of a voter must not replace that of this server, so this server does not follow it.
    * Reported once per change.
    */
-  | { readonly kind: 'conflict'; readonly with: ServerId; readonly conflict: OriginConflict }
+  | { readonly kind: 'conflict'; readonly with: ServerId; readonly conflict: LineageConflict }
   /** The server lines of a voter differ from those of this server. Reported once per change. */
   | ({ readonly kind: 'otherList'; readonly from: ServerId } & ListDifference)
   /** This server has data and looks for a leader, but the leader of `epoch` has never had data. */

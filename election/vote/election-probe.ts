@@ -93,7 +93,7 @@ function question(): Buffer {
     electionEpoch: INT64_ZERO,
     peerEpoch: NO_PROPOSAL,
     config: '',
-    origin: null,
+    lineage: null,
   });
   const frame = Buffer.alloc(4 + SHORT_FORM_BYTES);
   frame.writeInt32BE(SHORT_FORM_BYTES);

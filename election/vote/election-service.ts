@@ -8,7 +8,7 @@ import {
   type PeerState,
 } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { HistoryOrigin, OriginConflict } from '../history-origin.ts';
+import type { Lineage, LineageConflict } from '../lineage.ts';
 import type {
   Clock,
   Link,
@@ -35,8 +35,8 @@ import type {
 } from './election-events.ts';
 import { FastLeaderElection } from './fast-leader-election.ts';
 import type { ListDifference } from './other-lists.ts';
-import type { Outcome } from './poll.ts';
 import type { Candidate, Vote } from './vote.ts';
+import type { Outcome } from './vote-tracker.ts';
 
 export type ElectionServiceOptions = ElectionOptions & {
   /** Line of this server, if neither `committed` nor `lastSeen` has it. */
@@ -87,7 +87,7 @@ export interface ElectionServiceEvents {
    */
   onVoteNeeded(): void;
   /** See `conflict` and `emptyLeader` in ElectionOutput. */
-  onConflict(voter: ServerId, conflict: OriginConflict): void;
+  onConflict(voter: ServerId, conflict: LineageConflict): void;
   onEmptyLeader(leader: ServerId, epoch: number): void;
   /** The server lines of a voter differ from those of this server. */
   onOtherList(voter: ServerId, difference: ListDifference): void;
@@ -212,8 +212,8 @@ export class ElectionService {
    * Returns the last known origin of a server's history; undefined if it has sent none, as Apache's
    * servers.
    */
-  originOf(id: ServerId): HistoryOrigin | undefined {
-    return this.#election.histories.originOf(id);
+  lineageOf(id: ServerId): Lineage | undefined {
+    return this.#election.histories.lineageOf(id);
   }
 
   /** Records the epoch that the elected leader has established. */
@@ -225,7 +225,7 @@ export class ElectionService {
   /** Sets what a server that connects again receives first. */
   #replaceLastVotes(): void {
     const { reply } = this.#election;
-    this.#repeatsNoData = reply !== null && this.#options.origin?.().hasZnodes === false;
+    this.#repeatsNoData = reply !== null && this.#options.lineage?.().hasZnodes === false;
     if (reply !== null) {
       this.#stepConnections({ kind: 'established', body: encodeNotification(reply) });
     }
@@ -275,7 +275,7 @@ export class ElectionService {
   #stepConnections(input: ConnectionInput): void {
     if (this.#isStopped) return;
     // A member without epoch ids would take the ensemble for an empty one, and claim an epoch.
-    if (this.#repeatsNoData && this.#options.origin?.().hasZnodes) this.#replaceLastVotes();
+    if (this.#repeatsNoData && this.#options.lineage?.().hasZnodes) this.#replaceLastVotes();
     this.#do(this.#connections.step(this.#ports.clock.monotonicMs(), input));
   }
 

@@ -14,7 +14,7 @@ import {
   type OutgoingNotification,
   type PeerState,
 } from '../../protocol/notification.ts';
-import { formatOrigin } from '../history-origin.ts';
+import { formatLineage } from '../lineage.ts';
 import type { Millis, Trace } from '../ports.ts';
 import type { QuorumConfig } from '../quorum-config.ts';
 import { QuorumView } from '../quorum-view.ts';
@@ -31,11 +31,11 @@ import type { ElectionState, Settled } from './election-state.ts';
 import { NewerConfigs } from './newer-configs.ts';
 import { OtherHistories } from './other-histories.ts';
 import { OtherLists } from './other-lists.ts';
-import { type Outcome, Poll } from './poll.ts';
 import { RecoveryFence } from './recovery-fence.ts';
 import { RunningElection } from './running-election.ts';
 import { type Candidate, type CastVote, compareHistories, type Vote } from './vote.ts';
 import { notificationFacts, voteFacts } from './vote-facts.ts';
+import { type Outcome, VoteTracker } from './vote-tracker.ts';
 
 /**
  * Interval at which a leader notifies all voters. Two leaders with different server lines, which
@@ -122,7 +122,7 @@ export class FastLeaderElection {
   }
 
   /** Histories of the other servers. */
-  get histories(): Pick<OtherHistories, 'offerOf' | 'originOf'> {
+  get histories(): Pick<OtherHistories, 'offerOf' | 'lineageOf'> {
     return this.#histories;
   }
 
@@ -140,7 +140,7 @@ export class FastLeaderElection {
 
   /** Logical clock, which continues from one election to the next. */
   get #round(): Int64 {
-    return this.#state.kind === 'looking' ? this.#state.poll.round : this.#lastRound;
+    return this.#state.kind === 'looking' ? this.#state.tracker.round : this.#lastRound;
   }
 
   step(now: Millis, input: ElectionInput): ElectionOutput[] {
@@ -205,12 +205,12 @@ export class FastLeaderElection {
   #becomeLooking(): void {
     assert(this.#look !== null, 'the history of this server must be known before an election');
     const { zxid, currentEpoch: peerEpoch, completesQuorum = true } = this.#look;
-    const { stands = true, standsByChange = false, votesFor = () => true } = this.#look;
+    const { isCandidate = true, isCandidateByChange = false, votesFor = () => true } = this.#look;
     const { myId, oracle = null, isWitness = false } = this.#options;
     const self: Candidate = { leader: myId, zxid, peerEpoch };
     const { committed, voters } = this.#view;
-    const isVoter = (standsByChange ? voters : committed.voters).has(myId);
-    const own = stands && isVoter && this.#lists.accepts(myId) ? self : null;
+    const isVoter = (isCandidateByChange ? voters : committed.voters).has(myId);
+    const own = isCandidate && isVoter && this.#lists.accepts(myId) ? self : null;
     // A server that cannot lead joins the round of the other voters. Round 0 makes them reply with
     // theirs. Its vote may be needed although it is no voter itself: other servers may know a
     // change of the ensemble that makes it one.
@@ -220,7 +220,7 @@ export class FastLeaderElection {
       votesFor(candidate) &&
       compareHistories(candidate, self) >= 0 &&
       !equalInt64(self.zxid, INT64_MINUS_ONE);
-    const poll = new Poll({
+    const tracker = new VoteTracker({
       myId,
       view: this.#view,
       lists: this.#lists,
@@ -232,9 +232,9 @@ export class FastLeaderElection {
     });
     const leadsAtOnce = (id: ServerId): boolean => id === myId || this.#isOkapi(id);
     const options = { ...this.#options, leadsAtOnce };
-    this.#state = new RunningElection(poll, options, this.#now);
+    this.#state = new RunningElection(tracker, options, this.#now);
     this.#trace.info(voteFacts(own, round), 'new election');
-    this.#broadcast(poll);
+    this.#broadcast(tracker);
   }
 
   // -- notifications ------------------------------------------------------------------------------
@@ -244,13 +244,13 @@ export class FastLeaderElection {
       this.#onProbe(from);
       return;
     }
-    if (this.#fence.blocks(from, body, [this.#own, this.vote], this.#options.origin?.())) return;
+    if (this.#fence.blocks(from, body, [this.#own, this.vote], this.#options.lineage?.())) return;
     if (this.#state.kind === 'idle') {
       this.#onMissed(from, body);
       return;
     }
     this.#trace.debug({ from, ...notificationFacts(body) }, 'notification');
-    this.#noteOrigin(from, body);
+    this.#noteLineage(from, body);
     this.#noteList(from, body);
     const state = this.#state;
     if (state.kind === 'looking') state.onReached(from);
@@ -298,7 +298,7 @@ export class FastLeaderElection {
 
   /** Handles a notification of a voter during the election. */
   #onElectionNotification(state: RunningElection, from: ServerId, body: Notification): void {
-    if (state.poll.proposal?.leader === from && hasNoCandidate(body)) {
+    if (state.tracker.proposal?.leader === from && hasNoCandidate(body)) {
       // It cannot lead any more, for example because it has learned that it has no vote. In this
       // round, only a better candidate could replace it.
       this.#settledVoters.delete(from);
@@ -314,7 +314,7 @@ export class FastLeaderElection {
       this.#onVote(state, from, vote);
     } else if (body.state === 'LOOKING' && this.#histories.conflictWith(from) === 'no data') {
       // Servers without data can elect this one only in their own round.
-      if (state.enterRound(body.electionEpoch)) this.#broadcast(state.poll);
+      if (state.enterRound(body.electionEpoch)) this.#broadcast(state.tracker);
     }
     if (body.state !== 'LOOKING') {
       this.#settledVoters.add(from);
@@ -328,20 +328,20 @@ export class FastLeaderElection {
    * Records the origin of a server's history. It keeps an election among servers that meet for the
    * first time from replacing the data of some with that of another.
    */
-  #noteOrigin(from: ServerId, body: Notification): void {
-    const own = this.#options.origin?.();
+  #noteLineage(from: ServerId, body: Notification): void {
+    const own = this.#options.lineage?.();
     if (own === undefined || from === this.#options.myId) return;
     const before = this.#histories.conflictWith(from);
-    const conflict = this.#histories.noteOrigin(from, body.origin, own);
+    const conflict = this.#histories.noteLineage(from, body.lineage, own);
     const isLooking = this.#state.kind === 'looking';
     if (conflict === 'no data' && isLooking && body.state === 'LEADING') {
       this.#out.push({ kind: 'emptyLeader', id: from, epoch: body.peerEpoch.lo });
     }
     if (conflict === null || conflict === before) return;
     this.#out.push({ kind: 'conflict', with: from, conflict });
-    const { poll } = this.#state.kind === 'looking' ? this.#state : { poll: null };
+    const { tracker } = this.#state.kind === 'looking' ? this.#state : { tracker: null };
     // Other servers proposed this candidate before it sent its origin.
-    if (poll?.proposal?.leader === from) this.#becomeLooking();
+    if (tracker?.proposal?.leader === from) this.#becomeLooking();
   }
 
   /** Records the server lines of a voter. */
@@ -352,7 +352,7 @@ export class FastLeaderElection {
     if (difference !== null) this.#out.push({ kind: 'otherList', from, ...difference });
     if (this.#state.kind !== 'looking') return;
     // The votes until now were cast by other rules.
-    const leader = this.#state.poll.proposal?.leader;
+    const leader = this.#state.tracker.proposal?.leader;
     const isRejected = leader !== undefined && !this.#lists.accepts(leader);
     if (isRejected || this.#lists.rivals.length !== rivalCount) this.#becomeLooking();
   }
@@ -419,12 +419,12 @@ export class FastLeaderElection {
   }
 
   #onVote(state: RunningElection, from: ServerId, vote: CastVote): void {
-    const { poll } = state;
+    const { tracker } = state;
     switch (vote.state) {
       case 'LOOKING':
         if (state.onLookingVote(from, vote)) {
-          this.#trace.info(voteFacts(poll.proposal, poll.round), 'new proposal');
-          this.#broadcast(poll);
+          this.#trace.info(voteFacts(tracker.proposal, tracker.round), 'new proposal');
+          this.#broadcast(tracker);
         }
         this.#settleWith(state, state.count(this.#now));
         break;
@@ -435,7 +435,7 @@ export class FastLeaderElection {
           break;
         }
         if (this.#look?.follows?.(vote) === false) break;
-        this.#settleWith(state, poll.onSettledVote(from, vote) ?? state.count(this.#now));
+        this.#settleWith(state, tracker.onSettledVote(from, vote) ?? state.count(this.#now));
         break;
       }
       case 'OBSERVING':
@@ -446,7 +446,7 @@ export class FastLeaderElection {
 
   /** Whether a server has sent the origin of its history, which Apache's servers do not. */
   #isOkapi(id: ServerId): boolean {
-    return this.#histories.originOf(id) !== undefined;
+    return this.#histories.lineageOf(id) !== undefined;
   }
 
   /** Reports once that a witness cannot follow a leader. */
@@ -462,7 +462,7 @@ export class FastLeaderElection {
   /** Ends an election if it has an outcome; null if it has none. */
   #settleWith(election: RunningElection, outcome: Outcome | null): void {
     if (outcome === null) return;
-    this.#lastRound = election.poll.round;
+    this.#lastRound = election.tracker.round;
     this.#settle(election, outcome);
   }
 
@@ -504,12 +504,12 @@ export class FastLeaderElection {
 
   /** Continues an election in its round, with the votes that were received. */
   #resume(election: RunningElection): void {
-    const { poll } = election;
+    const { tracker } = election;
     election.resume(this.#now);
     this.#state = election;
-    this.#trace.info(voteFacts(poll.proposal, poll.round), 'the election continues');
+    this.#trace.info(voteFacts(tracker.proposal, tracker.round), 'the election continues');
     this.#out.push({ kind: 'revoked' });
-    this.#broadcast(poll);
+    this.#broadcast(tracker);
   }
 
   // -- time ---------------------------------------------------------------------------------------
@@ -529,7 +529,7 @@ export class FastLeaderElection {
     // If a peer was sent the last message and no answer was received, the message may have been
     // lost with its connection, so it is sent again. If no peer was sent it, connections are
     // missing.
-    if (delivered) this.#broadcast(state.poll);
+    if (delivered) this.#broadcast(state.tracker);
     else this.#out.push({ kind: 'connectAll' });
     this.#trace.debug({ delivered, waitMs: state.waitMs }, 'notification timed out');
   }
@@ -558,14 +558,14 @@ export class FastLeaderElection {
 
   // -- sending ------------------------------------------------------------------------------------
 
-  #broadcast({ proposal, round }: Poll): void {
+  #broadcast({ proposal, round }: VoteTracker): void {
     for (const to of this.#view.voters) this.#send(to, proposal, round);
   }
 
   /** Sends the vote of this server to one server. */
   #answer(to: ServerId, round: Int64): void {
     const state = this.#state;
-    if (state.kind === 'looking') this.#send(to, state.poll.proposal, round);
+    if (state.kind === 'looking') this.#send(to, state.tracker.proposal, round);
     else if (state.kind === 'settled') this.#send(to, state.vote, round);
   }
 
@@ -581,7 +581,7 @@ export class FastLeaderElection {
       electionEpoch: round,
       peerEpoch: candidate === null ? NO_PROPOSAL : candidate.peerEpoch,
       config: this.#view.committed.text,
-      origin: this.#options.origin === null ? null : formatOrigin(this.#options.origin()),
+      lineage: this.#options.lineage === null ? null : formatLineage(this.#options.lineage()),
     };
   }
 

@@ -1,18 +1,13 @@
 import type { Notification } from '../../protocol/notification.ts';
-import {
-  type HistoryOrigin,
-  type OriginConflict,
-  originConflict,
-  parseOrigin,
-} from '../history-origin.ts';
+import { type Lineage, type LineageConflict, lineageConflict, parseLineage } from '../lineage.ts';
 import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
 import type { Candidate } from './vote.ts';
 
 /** The histories of other servers, as their notifications report them. */
 export class OtherHistories {
   readonly #offers = new Map<ServerId, Candidate>();
-  readonly #origins = new Map<ServerId, HistoryOrigin>();
-  readonly #conflicts = new Map<ServerId, OriginConflict>();
+  readonly #lineages = new Map<ServerId, Lineage>();
+  readonly #conflicts = new Map<ServerId, LineageConflict>();
 
   /** Returns the history that a voter last proposed as its own; undefined if there is none. */
   offerOf(id: ServerId): Candidate | undefined {
@@ -23,14 +18,14 @@ export class OtherHistories {
    * Returns the last known origin of a server's history; undefined if it has sent none, as Apache's
    * servers.
    */
-  originOf(id: ServerId): HistoryOrigin | undefined {
-    return this.#origins.get(id);
+  lineageOf(id: ServerId): Lineage | undefined {
+    return this.#lineages.get(id);
   }
 
   /**
    * Returns the conflict that keeps this server from following another one; null if there is none.
    */
-  conflictWith(id: ServerId): OriginConflict | null {
+  conflictWith(id: ServerId): LineageConflict | null {
     return this.#conflicts.get(id) ?? null;
   }
 
@@ -54,11 +49,11 @@ export class OtherHistories {
    * Records the origin of a server's history. Returns its conflict with the history of this server;
    * null if there is none.
    */
-  noteOrigin(from: ServerId, text: string | null, own: HistoryOrigin): OriginConflict | null {
-    const origin = text === null ? null : parseOrigin(text);
-    if (origin === null) this.#origins.delete(from);
-    else this.#origins.set(from, origin);
-    const conflict = origin === null ? null : originConflict(own, origin);
+  noteLineage(from: ServerId, text: string | null, own: Lineage): LineageConflict | null {
+    const lineage = text === null ? null : parseLineage(text);
+    if (lineage === null) this.#lineages.delete(from);
+    else this.#lineages.set(from, lineage);
+    const conflict = lineage === null ? null : lineageConflict(own, lineage);
     if (conflict === null) this.#conflicts.delete(from);
     else this.#conflicts.set(from, conflict);
     return conflict;

@@ -1,6 +1,6 @@
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../protocol/notification.ts';
-import { type HistoryOrigin, isAcrossRecovery, parseOrigin } from '../history-origin.ts';
+import { isAcrossRecovery, type Lineage, parseLineage } from '../lineage.ts';
 import type { Trace } from '../ports.ts';
 import type { ServerId } from '../server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
@@ -28,13 +28,13 @@ export class RecoveryFence {
    * Returns whether a recovery lies between the history of this server and that of a sender.
    *
    * @param own the histories that this server has or follows; null for those that it does not know
-   * @param origin that of this server
+   * @param lineage that of this server
    */
   blocks(
     from: ServerId,
     body: Notification,
     own: readonly (History | null)[],
-    origin?: HistoryOrigin,
+    lineage?: Lineage,
   ): boolean {
     if (from === this.successor) this.successor = null;
     const epochs = own.flatMap((history) => (history === null ? [] : (epochOf(history) ?? [])));
@@ -43,8 +43,8 @@ export class RecoveryFence {
     if (epochOfServer === null || !isAcrossRecovery(epoch, epochOfServer)) return false;
     // Members that were restarted on empty disks have held elections, but have nothing to lose.
     // Behind the fence, a majority of them would serve an empty tree.
-    const ofServer = parseOrigin(body.origin ?? '');
-    const [earlier, later] = epoch < epochOfServer ? [origin, ofServer] : [ofServer, origin];
+    const ofServer = parseLineage(body.lineage ?? '');
+    const [earlier, later] = epoch < epochOfServer ? [lineage, ofServer] : [ofServer, lineage];
     if (earlier?.hasZnodes === false && later?.hasZnodes) return false;
     if (epoch < epochOfServer) this.successor = from;
     if (!this.#reported.has(from) && this.#reported.size < MAX_REPORTED) {
@@ -68,9 +68,9 @@ function epochOf({ peerEpoch, zxid }: History): number | null {
 
 /** Returns an epoch of the ensemble that a sender belongs to; null if it has no history. */
 function epochOfSender(body: Notification): number | null {
-  const origin = parseOrigin(body.origin ?? '');
-  if (origin !== null && origin.epochIds.size > 0) return Math.max(...origin.epochIds.keys());
-  if (origin?.hasZnodes === false) return null;
+  const lineage = parseLineage(body.lineage ?? '');
+  if (lineage !== null && lineage.epochIds.size > 0) return Math.max(...lineage.epochIds.keys());
+  if (lineage?.hasZnodes === false) return null;
   if (!equalInt64(body.leader, NO_PROPOSAL)) return epochOf(body);
   // An observer of Apache's reports only the version of its members, not its history.
   const version = parseNotifiedConfig(body.config ?? '')?.version ?? INT64_ZERO;

@@ -2,8 +2,8 @@ import assert from 'node:assert';
 import type { Millis } from '../ports.ts';
 import type { ServerId } from '../server-id.ts';
 import type { ElectionOptions } from './election-events.ts';
-import type { Outcome, Poll } from './poll.ts';
 import type { CastVote } from './vote.ts';
+import type { Outcome, VoteTracker } from './vote-tracker.ts';
 
 export type RunningElectionOptions = Pick<
   ElectionOptions,
@@ -18,7 +18,7 @@ export type RunningElectionOptions = Pick<
  */
 export class RunningElection {
   readonly kind = 'looking';
-  readonly poll: Poll;
+  readonly tracker: VoteTracker;
   readonly startedAtMs: Millis;
   readonly #options: RunningElectionOptions;
   /** Time to wait for a notification, in ms. Doubles each time that none is received. */
@@ -34,8 +34,8 @@ export class RunningElection {
   /** Voters that could not be connected to and have sent nothing since. */
   readonly #absent = new Set<ServerId>();
 
-  constructor(poll: Poll, options: RunningElectionOptions, now: Millis) {
-    this.poll = poll;
+  constructor(tracker: VoteTracker, options: RunningElectionOptions, now: Millis) {
+    this.tracker = tracker;
     this.#options = options;
     this.startedAtMs = now;
     this.#waitMs = options.minNotificationIntervalMs;
@@ -80,14 +80,14 @@ export class RunningElection {
 
   /** Moves to a later round, which voids a pending decision. Returns whether it is later. */
   enterRound(round: CastVote['electionEpoch']): boolean {
-    const isLater = this.poll.enterRound(round);
+    const isLater = this.tracker.enterRound(round);
     if (isLater) this.#decideAtMs = undefined;
     return isLater;
   }
 
   /** As `Poll.onLookingVote`. */
   onLookingVote(from: ServerId, vote: CastVote): boolean {
-    const hasChanged = this.poll.onLookingVote(from, vote);
+    const hasChanged = this.tracker.onLookingVote(from, vote);
     if (hasChanged) this.#decideAtMs = undefined;
     return hasChanged;
   }
@@ -105,7 +105,7 @@ export class RunningElection {
 
   /** Counts the votes. Returns the outcome if they decide the election now; else null. */
   count(now: Millis): Outcome | null {
-    const count = this.poll.count(this.#absent);
+    const count = this.tracker.count(this.#absent);
     if (count === null) return null;
     if (count.support === 'none') {
       this.#decideAtMs = undefined;
@@ -129,7 +129,7 @@ export class RunningElection {
    */
   onTimeout(now: Millis): Outcome | 'silent' | null {
     if (this.#decideAtMs !== undefined && now >= this.#decideAtMs) {
-      const count = this.poll.count(this.#absent);
+      const count = this.tracker.count(this.#absent);
       if (count !== null && count.support !== 'none') return count;
       assert(
         this.#options.oracle,
@@ -143,7 +143,7 @@ export class RunningElection {
     if (outcome !== null) return outcome;
     // The other voters elect no other leader, so a leader that lacks only this server is the best
     // available.
-    this.poll.completeQuorums();
+    this.tracker.completeQuorums();
     this.#waitMs = Math.min(this.#waitMs * 2, this.#options.maxNotificationIntervalMs);
     this.#timeoutAtMs = now + this.#waitMs;
     return 'silent';

@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
-import type { LeaderAbilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { EpochIds } from '../history-origin.ts';
+import type { EpochIds } from '../lineage.ts';
 import type { QuorumVerifier } from '../quorum-verifier.ts';
 import type { ServerId } from '../server-id.ts';
 import type { Proposal } from './broadcast.ts';
@@ -151,8 +151,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
   established(zxid: Zxid): void;
   /**
    * Whether the next proposal, which a quorum has on disk, may be committed. If not, the driver
-   * calls `onReady` later: in the turn after a long multi, or when the addresses in a change of the
-   * ensemble are resolved.
+   * calls `onReady` later: in the turn after a large multi, or when the addresses in a change of
+   * the ensemble are resolved.
    */
   isReady(proposal: P): boolean;
   /**
@@ -184,7 +184,7 @@ export interface LeaderEffects<P extends LeaderProposal> {
   /** Handles the data of a learner's PROFILE packet. */
   onProfile(learner: LearnerHandler, data: Buffer | null): void;
   /** Returns what a learner that begins to serve clients may forward. */
-  abilities(): LeaderAbilities;
+  capabilities(): LeaderCapabilities;
   /** Reports that a learner has the history, and serves clients from now on. */
   onActive(learner: LearnerHandler, joined: 'at the start' | 'later'): void;
   /** Calls `run` when the requests whose preparation has begun are proposed. */

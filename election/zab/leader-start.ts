@@ -1,12 +1,12 @@
 import { compareInt64 } from '../../protocol/int64.ts';
-import { type EpochIds, isAcrossRecovery, withEpochId } from '../history-origin.ts';
+import { type EpochIds, isAcrossRecovery, withEpochId } from '../lineage.ts';
 import type { QuorumVerifier } from '../quorum-verifier.ts';
 import { type ServerId, toServerId } from '../server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import { Establishment, type LeaderPhase } from './establishment.ts';
 import type { HistorySync } from './history-sync.ts';
 import type { LeaderEffects, LeaderEnd, LeaderOptions, LeaderProposal } from './leader-effects.ts';
-import type { Greeting, LearnerHandler } from './learner-handler.ts';
+import type { LearnerHandler, LearnerInfo } from './learner-handler.ts';
 import type { WitnessCalls } from './witness-calls.ts';
 
 export type LeaderStartParts = {
@@ -96,7 +96,7 @@ export class LeaderStart {
   onAcceptedEpochWritten(): void {
     const isAccepted = this.#votes.acceptedEpochWritten();
     for (const learner of this.#parts.learners.all) {
-      if (learner.state === 'greeted') this.#inform(learner);
+      if (learner.state === 'identified') this.#inform(learner);
     }
     if (isAccepted) this.#beginSynchronization();
   }
@@ -129,23 +129,23 @@ export class LeaderStart {
     const isJoining = isObserver && sid !== null && options.joining?.has(sid) === true;
     if (!isJoining || this.phase === 'broadcast') return learners.voterOf(learner);
     // Whether it stores the history is known when it accepts the epoch.
-    return state === 'greeted' || storesHistory ? sid : null;
+    return state === 'identified' || storesHistory ? sid : null;
   }
 
-  onGreeting(learner: LearnerHandler, greeting: Greeting): void {
+  onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void {
     const { options, learners, effects } = this.#parts;
     const { sid, configVersion } = options;
-    if (options.admits?.(greeting.sid) === false) {
+    if (options.admits?.(learnerInfo.sid) === false) {
       learners.refuse(learner, 'it is neither a member nor declared');
       return;
     }
-    if (compareInt64(greeting.configVersion, configVersion) > 0) {
+    if (compareInt64(learnerInfo.configVersion, configVersion) > 0) {
       learners.refuse(learner, 'it has seen a later configuration of the ensemble');
       return;
     }
-    const epochs = [greeting.acceptedEpoch, options.currentEpoch] as const;
+    const epochs = [learnerInfo.acceptedEpoch, options.currentEpoch] as const;
     const hasNothingToLose =
-      epochs[0] < epochs[1] && greeting.sid !== null && effects.isEmpty(greeting.sid);
+      epochs[0] < epochs[1] && learnerInfo.sid !== null && effects.isEmpty(learnerInfo.sid);
     if (Math.min(...epochs) > 0 && isAcrossRecovery(...epochs) && !hasNothingToLose) {
       learners.refuse(
         learner,
@@ -153,19 +153,19 @@ export class LeaderStart {
       );
       return;
     }
-    if (greeting.sid === sid) {
+    if (learnerInfo.sid === sid) {
       learners.refuse(learner, `it has the sid of this server, ${sid}`);
       return;
     }
-    if (greeting.sid !== null) this.#replace(greeting.sid, learner);
-    learner.admit(greeting.sid ?? toServerId(this.#nextAnonymousSid--));
+    if (learnerInfo.sid !== null) this.#replace(learnerInfo.sid, learner);
+    learner.admit(learnerInfo.sid ?? toServerId(this.#nextAnonymousSid--));
     const voter = this.#voterOf(learner);
-    if (this.epoch > 0 && voter !== null && greeting.acceptedEpoch > this.epoch) {
+    if (this.epoch > 0 && voter !== null && learnerInfo.acceptedEpoch > this.epoch) {
       this.#onLaterEpoch(learner, voter);
       return;
     }
     const votes = this.#votes;
-    votes.accepted(greeting.acceptedEpoch);
+    votes.accepted(learnerInfo.acceptedEpoch);
     if (votes.connected(voter)) this.#writeAcceptedEpoch();
     const isKnown = votes.phase !== 'discovery' && votes.phase !== 'writing the accepted epoch';
     if (isKnown) this.#inform(learner);
@@ -195,7 +195,7 @@ export class LeaderStart {
       end('a voter has accepted a later epoch');
     } else {
       confirm(() => {
-        if (learner.state !== 'greeted') return;
+        if (learner.state !== 'identified') return;
         effects.rejected(learner, historyEpoch);
         // The learner finds that this epoch is lower than its accepted one, and logs the reason
         // itself.

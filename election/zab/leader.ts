@@ -32,7 +32,7 @@ import {
   type QuorumFailure,
 } from './leader-effects.ts';
 import { LeaderStart } from './leader-start.ts';
-import { type Greeting, LearnerHandler, type LearnerMaster } from './learner-handler.ts';
+import { LearnerHandler, type LearnerInfo, type LearnerMaster } from './learner-handler.ts';
 import { PendingSyncs } from './pending-syncs.ts';
 import { type EnsembleChange, QuorumInForce } from './quorum-in-force.ts';
 import { WitnessCalls } from './witness-calls.ts';
@@ -477,13 +477,13 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   // -- LearnerMaster ------------------------------------------------------------------------------
 
-  onGreeting(learner: LearnerHandler, greeting: Greeting): void {
-    this.#start.onGreeting(learner, greeting);
+  onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void {
+    this.#start.onLearnerInfo(learner, learnerInfo);
   }
 
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void {
     // What this learner lacks is withdrawn now, because its synchronization can take long.
-    if (this.isEstablished) this.#effects.abilities();
+    if (this.isEstablished) this.#effects.capabilities();
     this.#start.onEpochAck(learner, currentEpoch);
   }
 
@@ -506,7 +506,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #activate(learner: LearnerHandler): void {
     if (learner.state !== 'synchronized') return;
-    learner.activate(this.#effects.abilities());
+    learner.activate(this.#effects.capabilities());
     this.#witnesses.update();
     this.#effects.onActive(learner, 'later');
   }
@@ -546,9 +546,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     const data = asBuffer(packet.data);
     if (packet.type === PacketType.CLIENTS) this.#effects.onClientCount(learner, decodeInt(data));
     if (packet.type === PacketType.PROFILE) this.#effects.onProfile(learner, data);
-    if (packet.type === PacketType.ABILITIES) {
+    if (packet.type === PacketType.CAPABILITIES) {
       learner.relayed = decodeRelayedObservers(data);
-      this.#effects.abilities();
+      this.#effects.capabilities();
     }
     if (packet.type !== PacketType.STAYED) return;
     visitTouched(data, (id, timeoutMs) => this.#effects.onStayed(learner, id, timeoutMs));
@@ -573,7 +573,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#effects.established(zxid);
     for (const learner of this.#learners.all) {
       if (learner.state !== 'synchronized') continue;
-      learner.activate(this.#effects.abilities());
+      learner.activate(this.#effects.capabilities());
       this.#effects.onActive(learner, 'at the start');
     }
     this.#witnesses.onEstablished();

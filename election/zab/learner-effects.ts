@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
-import type { KeeperAbilities } from '../../protocol/keeper.ts';
+import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import type { TouchedSession } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { EpochIds, HistoryOrigin, OriginConflict } from '../history-origin.ts';
+import type { EpochIds, Lineage, LineageConflict } from '../lineage.ts';
 import type { ServerId } from '../server-id.ts';
 
 export type LearnerOptions = {
@@ -19,7 +19,7 @@ export type LearnerOptions = {
    */
   readonly lastZxid: Zxid;
   /** Origin of this server's history. */
-  readonly origin: HistoryOrigin;
+  readonly lineage: Lineage;
   /** Whether transactions are logged. Only an observer can run without a log (`syncEnabled`). */
   readonly isLogging: boolean;
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
@@ -27,7 +27,7 @@ export type LearnerOptions = {
   /** As in EpochAck. Absent if not. */
   readonly retainsClients?: boolean;
   /** As in EpochAck. Default `NO_KEEPER`. */
-  readonly keeper?: KeeperAbilities | undefined;
+  readonly keeper?: KeeperCapabilities | undefined;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;
   readonly tickTimeMs: number;
@@ -39,7 +39,7 @@ export type LearnerOptions = {
 
 /** Reason for which a learner does not replace its history with that of the leader. */
 export type Rejection = {
-  readonly conflict: OriginConflict | 'later epoch';
+  readonly conflict: LineageConflict | 'later epoch';
   readonly leaderEpoch: number;
   readonly historyEpoch: number;
 };
@@ -107,8 +107,8 @@ export interface LearnerEffects {
    * Handles a question for the number of this server's clients: null; or how many of them may stay.
    */
   onClientBalance(target: number | null): void;
-  /** Reports that `leaderAbilities` of the learner have changed. */
-  onAbilities(): void;
+  /** Reports that `leaderCapabilities` of the learner have changed. */
+  onCapabilities(): void;
   /** Handles the data of a PROFILE packet. */
   onProfile(data: Buffer | null): void;
   /** Reports that the client of a session has connected to another server. */

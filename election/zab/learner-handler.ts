@@ -3,19 +3,19 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
-import type { KeeperAbilities } from '../../protocol/keeper.ts';
+import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeEpochAck,
   decodeLearnerInfo,
   decodeRequest,
   decodeRevalidate,
-  encodeLeaderAbilities,
+  encodeLeaderCapabilities,
   encodeLeaderInfo,
   encodeLeaseAnswer,
   encodeLong,
   encodeRevalidated,
-  type LeaderAbilities,
+  type LeaderCapabilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
   type RelayedObserver,
@@ -28,7 +28,7 @@ import {
 } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { formatOrigin, type HistoryOrigin } from '../history-origin.ts';
+import { formatLineage, type Lineage } from '../lineage.ts';
 import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
 import { AwaitedAcks } from './awaited-acks.ts';
 import { invalidPacket } from './invalid-packet.ts';
@@ -36,7 +36,7 @@ import { type LearnerItem, LearnerQueue } from './learner-queue.ts';
 import { LearnerTraffic } from './learner-traffic.ts';
 
 /** Content of a learner's first packet. */
-export type Greeting = {
+export type LearnerInfo = {
   readonly kind: 'follower' | 'observer';
   /** Null if the learner has no sid. It then gets a negative one. */
   readonly sid: ServerId | null;
@@ -55,7 +55,7 @@ export type LearnerState =
   /** Connected; no packet was received. */
   | 'connected'
   /** FOLLOWERINFO or OBSERVERINFO was received. The epoch is not determined, or not on disk. */
-  | 'greeted'
+  | 'identified'
   /** LEADERINFO is sent. */
   | 'informed'
   /**
@@ -77,7 +77,7 @@ export type LearnerState =
  * the connection.
  */
 export interface LearnerMaster {
-  onGreeting(learner: LearnerHandler, greeting: Greeting): void;
+  onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void;
   /**
    * `currentEpoch` is −1 if the learner had accepted this epoch before. It is then no vote for this
    * leader.
@@ -115,7 +115,7 @@ export class LearnerHandler {
   isThrottled = false;
   readonly #master: LearnerMaster;
   #state: LearnerState = 'connected';
-  #greeting: Greeting | null = null;
+  #learnerInfo: LearnerInfo | null = null;
   #sid: ServerId | null = null;
   /** Zxid of the learner's last transaction, from ACKEPOCH. */
   #lastZxid: Zxid = INT64_MINUS_ONE;
@@ -127,7 +127,7 @@ export class LearnerHandler {
   #knowsProfiles = false;
   #knowsProgress = false;
   #retainsClients = false;
-  #keeper: KeeperAbilities | null = null;
+  #keeper: KeeperCapabilities | null = null;
   /** The observers that this follower serves, as it has last reported them. */
   relayed: readonly RelayedObserver[] = [];
   #reportedProgress: string | null = null;
@@ -162,7 +162,7 @@ export class LearnerHandler {
   }
 
   get isObserver(): boolean {
-    return this.#greeting?.kind === 'observer';
+    return this.#learnerInfo?.kind === 'observer';
   }
 
   /** Zxid of the learner's last transaction, from ACKEPOCH. */
@@ -221,7 +221,7 @@ export class LearnerHandler {
   }
 
   /** See `EpochAck`; null before that has arrived. */
-  get keeper(): KeeperAbilities | null {
+  get keeper(): KeeperCapabilities | null {
     return this.#keeper;
   }
 
@@ -285,7 +285,7 @@ export class LearnerHandler {
 
   /** Name of the learner in messages. */
   get name(): string {
-    return this.#sid === null ? 'a learner' : `${this.#greeting?.kind} ${this.#sid}`;
+    return this.#sid === null ? 'a learner' : `${this.#learnerInfo?.kind} ${this.#sid}`;
   }
 
   /** Handles a packet. An invalid one closes the connection. */
@@ -306,7 +306,7 @@ export class LearnerHandler {
   #onPacket(packet: QuorumPacket): void {
     switch (this.#state) {
       case 'connected':
-        this.#onGreeting(packet);
+        this.#onLearnerInfo(packet);
         break;
       case 'informed':
         this.#onEpochAck(packet);
@@ -319,7 +319,7 @@ export class LearnerHandler {
       case 'active':
         this.#onActive(packet);
         break;
-      case 'greeted':
+      case 'identified':
       case 'accepted':
         throw invalidPacket('it', packet, 'the packet is not expected yet');
       case 'closed':
@@ -352,14 +352,14 @@ export class LearnerHandler {
   /** Sets the sid of the learner: its own, or an assigned one. */
   admit(sid: ServerId): void {
     this.#sid = sid;
-    this.#state = 'greeted';
+    this.#state = 'identified';
   }
 
   /** Sends the epoch, which is on the leader's disk. */
-  inform(epoch: number, origin: HistoryOrigin): void {
+  inform(epoch: number, lineage: Lineage): void {
     this.#epoch = epoch;
     this.#state = 'informed';
-    const info = encodeLeaderInfo(formatOrigin(origin));
+    const info = encodeLeaderInfo(formatLineage(lineage));
     this.send(encodePacket(PacketType.LEADERINFO, firstZxidOf(epoch), info));
   }
 
@@ -380,16 +380,18 @@ export class LearnerHandler {
   }
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
-  activate(abilities: LeaderAbilities): void {
+  activate(capabilities: LeaderCapabilities): void {
     this.#state = 'active';
-    this.send(encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderAbilities(abilities)));
+    this.send(
+      encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderCapabilities(capabilities)),
+    );
   }
 
-  /** Tells a learner that serves clients of a change of the abilities, if it concerns it. */
-  updateAbilities(abilities: LeaderAbilities): void {
+  /** Tells a learner that serves clients of a change of the capabilities, if it concerns it. */
+  updateCapabilities(capabilities: LeaderCapabilities): void {
     if (this.#state !== 'active' || this.#keeper?.keeper === 'none') return;
-    const data = encodeLeaderAbilities(abilities);
-    this.send(encodePacket(PacketType.ABILITIES, INT64_MINUS_ONE, data));
+    const data = encodeLeaderCapabilities(capabilities);
+    this.send(encodePacket(PacketType.CAPABILITIES, INT64_MINUS_ONE, data));
   }
 
   /** Replies whether a session is alive. */
@@ -477,7 +479,7 @@ export class LearnerHandler {
 
   // -- by state -----------------------------------------------------------------------------------
 
-  #onGreeting(packet: QuorumPacket): void {
+  #onLearnerInfo(packet: QuorumPacket): void {
     const { type, zxid, data } = packet;
     if (type !== PacketType.FOLLOWERINFO && type !== PacketType.OBSERVERINFO) {
       throw invalidPacket('it', packet, 'expected FOLLOWERINFO or OBSERVERINFO');
@@ -491,13 +493,13 @@ export class LearnerHandler {
     }
     const sid = info === null ? null : serverIdFromInt64(info.serverid);
     if (sid === undefined) throw new QuorumPacketError('its sid is out of range');
-    this.#greeting = {
+    this.#learnerInfo = {
       kind: type === PacketType.FOLLOWERINFO ? 'follower' : 'observer',
       sid,
       acceptedEpoch: epochOf(zxid),
       configVersion: info?.configVersion ?? INT64_MINUS_ONE,
     };
-    this.#master.onGreeting(this, this.#greeting);
+    this.#master.onLearnerInfo(this, this.#learnerInfo);
   }
 
   #onEpochAck(packet: QuorumPacket): void {
@@ -514,7 +516,7 @@ export class LearnerHandler {
     this.#knowsProfiles = ack.knowsProfiles;
     this.#knowsProgress = ack.knowsProgress;
     this.#retainsClients = ack.retainsClients;
-    this.#keeper = { keeper: ack.keeper, longMultis: ack.longMultis };
+    this.#keeper = { keeper: ack.keeper, largeMultis: ack.largeMultis };
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);
   }

@@ -17,7 +17,7 @@ export interface ByteSource {
  * Source of history that is not in the queue. It may call `wake` at any time, except from within
  * `read`.
  */
-export interface HistorySource {
+export interface SyncSource {
   /** Opens the body of the snapshot that was started for the learner. */
   openSnapshot(wake: () => void): ByteSource;
   /** Opens a range of the log; see LoggedRange. */
@@ -33,12 +33,12 @@ export interface HistorySource {
 export class LearnerSender {
   readonly #queue: LearnerQueue;
   readonly #link: QuorumLink;
-  readonly #history: HistorySource;
+  readonly #history: SyncSource;
   #source: { readonly bytes: ByteSource; readonly isSnapshot: boolean } | null = null;
   #isClosed = false;
   #sentBytes = 0;
 
-  constructor(queue: LearnerQueue, link: QuorumLink, history: HistorySource) {
+  constructor(queue: LearnerQueue, link: QuorumLink, history: SyncSource) {
     this.#queue = queue;
     this.#link = link;
     this.#history = history;

@@ -30,7 +30,7 @@ export interface LearnerHost {
  * Length limit of packets from a learner that is not synchronized. A learner sends no longer ones
  * in that state, but clients of other protocols often do.
  */
-const MAX_GREETING_BYTES = 64 << 10;
+const MAX_LEARNER_INFO_BYTES = 64 << 10;
 
 /**
  * Splits the stream from a learner into packets, and passes them to the server that serves it.
@@ -62,7 +62,7 @@ export class LearnerStream {
       while (learner.state !== 'closed') {
         reader.maxDataBytes = learner.isSynchronized
           ? this.#maxDataBytes
-          : Math.min(MAX_GREETING_BYTES, this.#maxDataBytes);
+          : Math.min(MAX_LEARNER_INFO_BYTES, this.#maxDataBytes);
         if (!reader.next()) return;
         // An acknowledgement includes all earlier ones.
         if (reader.type === PacketType.ACK && learner.isSynchronized) {

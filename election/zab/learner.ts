@@ -8,8 +8,8 @@ import { NO_KEEPER } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeInt,
-  decodeLeaderAbilities,
-  decodeLeaderOrigin,
+  decodeLeaderCapabilities,
+  decodeLeaderLineage,
   decodeLeaseAge,
   decodeLong,
   decodeRevalidated,
@@ -20,17 +20,17 @@ import {
   encodeRevalidate,
   encodeTouched,
   LEASE_QUESTION,
-  type LeaderAbilities,
+  type LeaderCapabilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, encodePingReply, encodeQuorumPacket } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { parseOrigin } from '../history-origin.ts';
+import { parseLineage } from '../lineage.ts';
 import { serverIdToInt64 } from '../server-id.ts';
 import { invalidPacket } from './invalid-packet.ts';
-import { LeaderOrigin } from './leader-origin.ts';
+import { LeaderLineage } from './leader-lineage.ts';
 import type { LearnerEffects, LearnerOptions, Rejection } from './learner-effects.ts';
 import { ReceivedHistory } from './received-history.ts';
 import { LeaderSilence } from './silence.ts';
@@ -52,7 +52,7 @@ export type LearnerWants =
 /** States of a learner, with the processing of the stream that each needs. */
 const WANTS = {
   /** FOLLOWERINFO or OBSERVERINFO is sent; LEADERINFO is expected. */
-  greeting: 'packets',
+  identifying: 'packets',
   'writing the accepted epoch': 'nothing',
   /** ACKEPOCH is sent; DIFF, TRUNC or SNAP is expected. */
   accepted: 'packets',
@@ -101,12 +101,12 @@ export class Learner {
   readonly #options: LearnerOptions;
   readonly #effects: LearnerEffects;
   readonly #history: ReceivedHistory;
-  #state: State = 'greeting';
+  #state: State = 'identifying';
   /** As in WANTS. */
-  #wants: LearnerWants = WANTS.greeting;
+  #wants: LearnerWants = WANTS.identifying;
   #epoch = 0;
-  #leaderAbilities: LeaderAbilities = decodeLeaderAbilities(null);
-  readonly #origin: LeaderOrigin;
+  #leaderCapabilities: LeaderCapabilities = decodeLeaderCapabilities(null);
+  readonly #lineage: LeaderLineage;
   #deadlineMs: number;
   readonly #silence: LeaderSilence;
   #hasLeftSilentLeader = false;
@@ -121,7 +121,7 @@ export class Learner {
   constructor(options: LearnerOptions, effects: LearnerEffects, nowMs: number) {
     this.#options = options;
     this.#effects = effects;
-    this.#origin = new LeaderOrigin(options);
+    this.#lineage = new LeaderLineage(options);
     this.#history = new ReceivedHistory(options, effects);
     this.#silence = new LeaderSilence(options);
     this.#deadlineMs = nowMs + this.#silence.stepMs;
@@ -151,13 +151,13 @@ export class Learner {
   }
 
   /** None until UPTODATE was received. */
-  get leaderAbilities(): LeaderAbilities {
-    return this.#leaderAbilities;
+  get leaderCapabilities(): LeaderCapabilities {
+    return this.#leaderCapabilities;
   }
 
   /** Whether the leader has not sent its epoch yet. */
   get isDiscovering(): boolean {
-    return this.#state === 'greeting';
+    return this.#state === 'identifying';
   }
 
   /** Whether this server is receiving or storing the history of the leader. */
@@ -288,7 +288,7 @@ export class Learner {
 
   /** Sends a packet of Okapi's own, to a leader that knows it. */
   tell(
-    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'ABILITIES',
+    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'CAPABILITIES',
     data: Buffer,
   ): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
@@ -332,7 +332,7 @@ export class Learner {
 
   #onPacket(packet: QuorumPacket): void {
     switch (this.#state) {
-      case 'greeting':
+      case 'identifying':
         this.#onLeaderInfo(packet);
         break;
       case 'accepted':
@@ -367,11 +367,11 @@ export class Learner {
       return;
     }
     this.#epoch = epoch;
-    const origin = this.#origin;
-    origin.compare(parseOrigin(decodeLeaderOrigin(asBuffer(packet.data)) ?? ''));
-    if (epoch > acceptedEpoch || (origin.discardsHistory && !this.#mayBeRival)) {
+    const lineage = this.#lineage;
+    lineage.compare(parseLineage(decodeLeaderLineage(asBuffer(packet.data)) ?? ''));
+    if (epoch > acceptedEpoch || (lineage.discardsHistory && !this.#mayBeRival)) {
       this.#enter('writing the accepted epoch');
-      this.#effects.writeAcceptedEpoch(epoch, origin.acceptedIds);
+      this.#effects.writeAcceptedEpoch(epoch, lineage.acceptedIds);
     } else {
       this.#ackEpoch();
     }
@@ -383,7 +383,7 @@ export class Learner {
    * the former has a quorum and sends a history, so this server keeps its ids until then.
    */
   get #mayBeRival(): boolean {
-    return this.#origin.discardsHistory && this.#epoch === this.#options.currentEpoch;
+    return this.#lineage.discardsHistory && this.#epoch === this.#options.currentEpoch;
   }
 
   get #isWitness(): boolean {
@@ -392,7 +392,7 @@ export class Learner {
 
   /** Last zxid of this server's own history, as the leader receives it. */
   get #ownZxid(): Zxid {
-    if (!this.#origin.discardsHistory) return this.#options.lastZxid;
+    if (!this.#lineage.discardsHistory) return this.#options.lastZxid;
     // This server has no data to lose, but its zxids cannot be compared with those of the leader.
     return this.#isWitness ? INT64_ZERO : CANNOT_TRUNCATE;
   }
@@ -410,12 +410,12 @@ export class Learner {
 
   #ackEpoch(): void {
     const { acceptedEpoch, currentEpoch, abstains = false } = this.#options;
-    const historyEpoch = this.#origin.discardsHistory ? 0 : currentEpoch;
+    const historyEpoch = this.#lineage.discardsHistory ? 0 : currentEpoch;
     // If the epoch was accepted before, that may have been for another leader. The acknowledgement
     // is then no vote for this one, so that two leaders of an epoch cannot both get a quorum.
     const vote = this.#epoch > acceptedEpoch && !abstains ? historyEpoch : -1;
     this.#enter('accepted');
-    const abilities = {
+    const capabilities = {
       truncatesExactly: true,
       knowsSilenceLimit: this.#options.servesObservers !== true,
       knowsHandOver: true,
@@ -426,15 +426,15 @@ export class Learner {
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,
     };
-    const data = encodeEpochAck({ currentEpoch: vote, ...abilities });
+    const data = encodeEpochAck({ currentEpoch: vote, ...capabilities });
     this.#effects.send(encodePacket(PacketType.ACKEPOCH, this.#ownZxid, data));
   }
 
   #onSyncStart(packet: QuorumPacket): void {
     // The conflict is not reported earlier, because a leader with a shorter history must first
     // receive the ACKEPOCH and end.
-    this.#origin.compareSyncStart(packet, this.#epoch);
-    const { conflict } = this.#origin;
+    this.#lineage.compareSyncStart(packet, this.#epoch);
+    const { conflict } = this.#lineage;
     if (conflict !== null) {
       this.#reject(conflict, this.#epoch);
       this.end(
@@ -448,7 +448,7 @@ export class Learner {
       const { type, zxid, data } = packet;
       this.#syncStart = { type, zxid, data, authinfo: null };
       this.#enter('writing the epoch ids');
-      this.#effects.writeAcceptedEpoch(this.#epoch, this.#origin.acceptedIds);
+      this.#effects.writeAcceptedEpoch(this.#epoch, this.#lineage.acceptedIds);
       return;
     }
     if (this.#isWitness) {
@@ -517,11 +517,11 @@ export class Learner {
   #writeCurrentEpochIfDurable(): void {
     if (!this.#history.isDurable) return;
     this.#enter('writing the current epoch');
-    this.#effects.writeCurrentEpoch(this.#epoch, this.#origin.epochIds);
+    this.#effects.writeCurrentEpoch(this.#epoch, this.#lineage.epochIds);
   }
 
   #onUpToDate({ data }: QuorumPacket): void {
-    this.#leaderAbilities = decodeLeaderAbilities(asBuffer(data));
+    this.#leaderCapabilities = decodeLeaderCapabilities(asBuffer(data));
     this.#enter('serving');
     // Apache's learner sends this ACK twice, and its leader requires both.
     this.#ackNewLeader();
@@ -565,9 +565,9 @@ export class Learner {
           packet.data === null ? null : decodeInt(asBuffer(packet.data)),
         );
         break;
-      case PacketType.ABILITIES:
-        this.#leaderAbilities = decodeLeaderAbilities(asBuffer(packet.data));
-        this.#effects.onAbilities();
+      case PacketType.CAPABILITIES:
+        this.#leaderCapabilities = decodeLeaderCapabilities(asBuffer(packet.data));
+        this.#effects.onCapabilities();
         break;
       case PacketType.PROFILE:
         this.#effects.onProfile(asBuffer(packet.data));

@@ -5,19 +5,19 @@ import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.t
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   informOfChange,
-  type LeaderAbilities,
+  type LeaderCapabilities,
   type LearnerRequest,
   type RelayedObserver,
 } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
-import type { HistoryOrigin } from '../history-origin.ts';
+import type { Lineage } from '../lineage.ts';
 import { serverIdToInt64, toServerId } from '../server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';
-import { type Greeting, LearnerHandler, type LearnerMaster } from './learner-handler.ts';
+import { LearnerHandler, type LearnerInfo, type LearnerMaster } from './learner-handler.ts';
 
 export type ObserverMasterOptions = Pick<
   LeaderOptions,
@@ -34,8 +34,8 @@ export type ObserverMasterOptions = Pick<
 > & {
   /** Epoch of the leader that this server follows. */
   readonly epoch: number;
-  readonly leaderAbilities: LeaderAbilities;
-  readonly origin: () => HistoryOrigin;
+  readonly leaderCapabilities: LeaderCapabilities;
+  readonly lineage: () => Lineage;
   /**
    * Maximum size of an observer's queue, in bytes (`observerMaster.sizeLimit`). If it is exceeded,
    * the observer is disconnected, and can connect again.
@@ -203,9 +203,10 @@ export class ObserverMaster implements LearnerMaster {
     this.#forward(observer, SYNC);
   }
 
-  /** Passes on that `leaderAbilities` of the options have changed. */
-  onAbilities(): void {
-    for (const observer of this.#observers) observer.updateAbilities(this.#options.leaderAbilities);
+  /** Passes on that `leaderCapabilities` of the options have changed. */
+  onCapabilities(): void {
+    for (const observer of this.#observers)
+      observer.updateCapabilities(this.#options.leaderCapabilities);
   }
 
   /** Passes on that a session has left this server and its observers, or is about to end. */
@@ -234,24 +235,24 @@ export class ObserverMaster implements LearnerMaster {
 
   // -- LearnerMaster ------------------------------------------------------------------------------
 
-  onGreeting(observer: LearnerHandler, greeting: Greeting): void {
+  onLearnerInfo(observer: LearnerHandler, learnerInfo: LearnerInfo): void {
     const { sid, configVersion, epoch } = this.#options;
-    if (greeting.kind !== 'observer') {
+    if (learnerInfo.kind !== 'observer') {
       this.refuse(observer, 'only observers can connect to this port');
-    } else if (compareInt64(greeting.configVersion, configVersion) > 0) {
+    } else if (compareInt64(learnerInfo.configVersion, configVersion) > 0) {
       this.refuse(observer, 'it has seen a later configuration of the ensemble');
-    } else if (greeting.sid === sid) {
+    } else if (learnerInfo.sid === sid) {
       this.refuse(observer, `it has the sid of this server, ${sid}`);
-    } else if (greeting.acceptedEpoch > epoch) {
+    } else if (learnerInfo.acceptedEpoch > epoch) {
       this.refuse(observer, 'it has accepted a later epoch');
     } else {
       for (const other of this.#observers) {
-        if (greeting.sid !== null && other.sid === greeting.sid) {
+        if (learnerInfo.sid !== null && other.sid === learnerInfo.sid) {
           this.refuse(other, 'it has opened another connection');
         }
       }
-      observer.admit(greeting.sid ?? toServerId(this.#nextAnonymousSid--));
-      observer.inform(epoch, this.#options.origin());
+      observer.admit(learnerInfo.sid ?? toServerId(this.#nextAnonymousSid--));
+      observer.inform(epoch, this.#options.lineage());
     }
   }
 
@@ -263,7 +264,7 @@ export class ObserverMaster implements LearnerMaster {
 
   onNewLeaderAck(observer: LearnerHandler): void {
     this.#sync.onSynchronized(observer);
-    observer.activate(this.#options.leaderAbilities);
+    observer.activate(this.#options.leaderCapabilities);
   }
 
   onAck(): void {

@@ -52,5 +52,5 @@ function nameOf({ method, name, word }: Route): string {
 function cell(need: Need): string {
   if (need === 'absent') return '–';
   if (need === 'nothing') return 'everybody';
-  return need.replace('word', 'whitelisted command').replace('proof', 'admin credentials');
+  return need.replace('word', 'whitelisted command').replace('admin', 'admin credentials');
 }

@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { GivenSetting } from '../../config/given-settings.ts';
+import type { ListeningPort } from '../../health/member-report.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { ListeningPort } from '../../survey/member-report.ts';
 import type { ServerStatus } from './server-status.ts';
 
 /** The server, as commands use it. While it loads its data, there is another host. */

@@ -1,6 +1,6 @@
 import { shortened } from '../../lib/client-text.ts';
 import type { Log } from '../../lib/log.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import type { Clock } from '../ports.ts';
 
 const INTERVAL_MS = 1000;
@@ -16,7 +16,7 @@ const MAX_FIELD_LENGTH = 4096;
  * shortened.
  */
 export function limitedLog(log: Log, clock: Clock): Log {
-  const limit = new RepeatLimit({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
+  const limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
   const at =
     (level: keyof Log) =>
     (fields: object, message: string): void => {

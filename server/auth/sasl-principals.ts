@@ -3,7 +3,7 @@ import { formatPrincipal, type Principal, showPrincipal } from '../../lib/kerber
 import { NameRules } from '../../lib/kerberos/rules/name-rules.ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 
 /** A principal without a rule is logged once an hour. */
 const WARNING_INTERVAL_MS = 3_600_000;
@@ -14,7 +14,7 @@ export class SaslPrincipals {
   readonly #rules: NameRules;
   readonly #defaultRealm: string | null;
   readonly #log: Pick<Log, 'warn'>;
-  readonly #warnings = new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS });
+  readonly #warnings = new LogRateLimiter({ intervalMs: WARNING_INTERVAL_MS });
 
   /** @param names has valid rules */
   constructor(names: KerberosNames, defaultRealm: string | null, log: Pick<Log, 'warn'>) {

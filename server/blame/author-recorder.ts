@@ -2,8 +2,8 @@ import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
-import type { AuthorWriter } from '../../storage/timeline/author-writer.ts';
-import { clientLine, unknownLine } from '../../storage/timeline/authors.ts';
+import type { AuthorWriter } from '../../storage/history/author-writer.ts';
+import { clientLine, unknownLine } from '../../storage/history/authors.ts';
 import type { RequestOrigin } from '../request/request.ts';
 import type { KnownClient } from './known-clients.ts';
 

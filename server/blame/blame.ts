@@ -1,5 +1,15 @@
 import type { Int64 } from 'jute-ts';
 import type { EnforceAuthConfig } from '../../config/config-type.ts';
+import type {
+  BlameReport,
+  ClientReport,
+  CountersReport,
+  LastWriteReport,
+  SessionDetailReport,
+  SessionReport,
+  SessionsReport,
+  TopReport,
+} from '../../health/activity/blame-report.ts';
 import { visitInTurns } from '../../lib/turn-queue.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import type { AccessReport } from '../../protocol/access-report.ts';
@@ -10,20 +20,10 @@ import { int64FromHex, int64Key, int64ToHex, int64ToNumber } from '../../protoco
 import { OpCode, opCodeName } from '../../protocol/op-code.ts';
 import { encodePath } from '../../protocol/path-bytes.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import type { AuthorWriter } from '../../storage/timeline/author-writer.ts';
+import type { AuthorWriter } from '../../storage/history/author-writer.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
-import type {
-  BlameReport,
-  ClientReport,
-  CountersReport,
-  LastWriteReport,
-  SessionDetailReport,
-  SessionReport,
-  SessionsReport,
-  TopReport,
-} from '../../survey/activity/blame-report.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import { explainAccess, unauthenticatedReport } from '../auth/explain-access.ts';
 import { meetsRequirement } from '../connection/authenticator.ts';

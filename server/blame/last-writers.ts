@@ -62,7 +62,7 @@ export class LastWriters {
     const place = this.#placeFor(first, second);
     const fields = this.#fields;
     const at = place * FIELDS;
-    // The writes of a long multi are recorded later than those of the next transactions.
+    // The writes of a large multi are recorded later than those of the next transactions.
     if (fields[at] === first && fields[at + 1] === second && this.#isBefore(zxid, at)) return;
     fields[at] = first;
     fields[at + 1] = second;

@@ -1,5 +1,5 @@
+import type { TrafficSlice } from '../../health/activity/blame-report.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { TrafficSlice } from '../../survey/activity/blame-report.ts';
 import type { ReplySampler } from '../request/reply-sampler.ts';
 import type { Requester } from '../request/request.ts';
 import { KEEPER_OPERATIONS } from '../request/table.ts';

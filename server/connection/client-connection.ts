@@ -22,11 +22,11 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, Transport, TransportHandler } from '../ports.ts';
 import {
-  type LateReply,
   type RequestOrigin,
   RequestQueue,
   type Session,
   type SessionConnection,
+  type StreamedReply,
 } from '../request/request.ts';
 import { OPERATIONS } from '../request/table.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
@@ -180,14 +180,14 @@ export class ClientConnection
   readonly #input: RequestInput;
   readonly output: ConnectionOutput;
   readonly #frames: ReplyOutput;
-  /** Runs while a closed connection still sends its late replies. */
+  /** Runs while a closed connection still sends its streamed replies. */
   #lingering: Timer | null = null;
   #state: State = 'new';
   /** Whether the budget has destroyed the transport, and the connection is about to close. */
   #isDropped = false;
   /**
    * What the connection has or awaits a reservation for: a long request, the reply to the next
-   * request, or a request whose late reply is being written.
+   * request, or a request whose streamed reply is being written.
    */
   #reservedFor: 'nothing' | 'request' | 'reply' | 'late reply' = 'nothing';
   /** As in Holder. */
@@ -312,7 +312,7 @@ export class ClientConnection
 
   get #readsReplies(): boolean {
     if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
-    return !this.output.hasLateReply || !this.output.isSending;
+    return !this.output.hasStreamedReply || !this.output.isSending;
   }
 
   /** As in Holder. */
@@ -423,22 +423,22 @@ export class ClientConnection
   }
 
   /** As in Requester. */
-  replyLater(xid: number, zxid: Int64, reply: LateReply): void {
+  replyLater(xid: number, zxid: Int64, reply: StreamedReply): void {
     this.pauseFor(PauseReason.LATE_REPLY);
     this.output.addLate(xid, zxid, reply);
     this.#context.host.output.onReply(this);
   }
 
   /** As in OutputOwner, like the next two. */
-  onLateReply(frameBytes: number): void {
+  onStreamedReply(frameBytes: number): void {
     this.#written(frameBytes);
     if (this.#state === 'closed') {
       this.output.flush();
-      if (!this.output.hasLateReply) this.#endTransport();
+      if (!this.output.hasStreamedReply) this.#endTransport();
       return;
     }
     this.#context.host.output.onReply(this);
-    if (this.output.hasLateReply) return;
+    if (this.output.hasStreamedReply) return;
     if (this.#reservedFor === 'late reply') this.#release();
     this.resumeFor(PauseReason.LATE_REPLY);
   }
@@ -521,7 +521,7 @@ export class ClientConnection
     // Sending must not resume it.
     if (this.isPaused) this.stopReading();
     if (!discardsEvents) output.flush();
-    if (output.hasLateReply && !discardsEvents) {
+    if (output.hasStreamedReply && !discardsEvents) {
       this.#lingering = this.#context.clock.setTimer(LINGER_MS, () => {
         output.discard();
         this.transport.destroy();
@@ -675,7 +675,7 @@ export class ClientConnection
   #onReservedDone(frames: FrameReader): void {
     const isLong = frames.end - frames.start >= POOLED_FRAME_BYTES;
     frames.forgetFrame();
-    if (isLong && this.output.hasLateReply) this.#reservedFor = 'late reply';
+    if (isLong && this.output.hasStreamedReply) this.#reservedFor = 'late reply';
     else this.#release();
   }
 

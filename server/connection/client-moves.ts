@@ -157,7 +157,7 @@ export class ClientMoves implements BalancedClients {
    */
   onFlushed(connection: ClientConnection): void {
     if (!this.#moving.has(connection) && !this.#dismissed.has(connection)) return;
-    if (!connection.queue.isEmpty || connection.awaitsShare || connection.output.hasLateReply)
+    if (!connection.queue.isEmpty || connection.awaitsShare || connection.output.hasStreamedReply)
       return;
     connection.endReason = this.isStopping
       ? 'this server is stopping'

@@ -126,7 +126,7 @@ export class ClientPort {
 
   #open(transport: Transport): ClientConnection {
     const { sessionlessCnxnTimeoutMs, clientTls } = this.#config;
-    // The HTTP connection of a visitor was counted when it was accepted.
+    // The HTTP connection of a caller was counted when it was accepted.
     if (clientTls !== null && transport.tls === undefined && transport.ids === undefined) {
       this.#context.stats.addPlainTextConnection(transport.remoteAddress);
     }

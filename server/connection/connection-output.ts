@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { Fifo } from '../../lib/fifo.ts';
 import { writeInt32 } from '../../lib/int32.ts';
 import type { Transport } from '../ports.ts';
-import type { LateReply } from '../request/request.ts';
+import type { StreamedReply } from '../request/request.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 import { type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
 import { Block, type Chunk, type OutputPool } from './output-pool.ts';
@@ -19,8 +19,8 @@ export interface OutputOwner {
   readonly transport: Transport;
   /** Called when the transport has sent these bytes. */
   onSent(bytes: number): void;
-  /** Called when a late reply of this length is written. `flush` must follow. */
-  onLateReply(frameBytes: number): void;
+  /** Called when a streamed reply of this length is written. `flush` must follow. */
+  onStreamedReply(frameBytes: number): void;
   /** Called when the budget has discarded the output. The connection must be closed. */
   onDropped(unsentBytes: number): void;
 }
@@ -30,7 +30,7 @@ type Gap = {
   /** Number of bytes that `frames` has received before it. */
   readonly position: number;
   readonly header: Buffer;
-  readonly reply: LateReply;
+  readonly reply: StreamedReply;
   isStarted: boolean;
 };
 
@@ -50,7 +50,7 @@ export class ConnectionOutput implements Reader {
   readonly #budget: MemoryBudget;
   /** The writes that the transport has not finished. */
   readonly #passed: ChunkQueue;
-  /** Null until the first late reply. */
+  /** Null until the first streamed reply. */
   #late: Late | null = null;
   /** Number of bytes of `frames` that were taken, and that may be taken. */
   #takenBytes = 0;
@@ -86,13 +86,13 @@ export class ConnectionOutput implements Reader {
     return Math.max(0, this.unsentBytes - this.#longestBytes);
   }
 
-  /** Expected size of the late replies that are not written yet. */
+  /** Expected size of the streamed replies that are not written yet. */
   get expectedBytes(): number {
     return this.#late?.expectedBytes ?? 0;
   }
 
   /** Whether a reply takes further turns. All output after it waits. */
-  get hasLateReply(): boolean {
+  get hasStreamedReply(): boolean {
     return this.#late !== null && this.#late.gaps.count > 0;
   }
 
@@ -125,7 +125,7 @@ export class ConnectionOutput implements Reader {
   }
 
   /** Reserves the place of a reply. It is written when everything before it is sent. */
-  addLate(xid: number, zxid: Int64, reply: LateReply): void {
+  addLate(xid: number, zxid: Int64, reply: StreamedReply): void {
     if (this.#state !== 'open') {
       reply.cancel();
       return;
@@ -250,7 +250,9 @@ export class ConnectionOutput implements Reader {
     if (this.#state !== 'open') this.#budget.readers.delete(this);
   }
 
-  /** Lets the first late reply be written if its turn has come, so that one is held at a time. */
+  /**
+   * Lets the first streamed reply be written if its turn has come, so that one is held at a time.
+   */
   #startLate(): void {
     const late = this.#late;
     const gap = late?.gaps.first;
@@ -269,7 +271,7 @@ export class ConnectionOutput implements Reader {
       }
       late.gaps.shift();
       this.#expect(late, -reply.expectedBytes);
-      this.#owner.onLateReply(frameBytes);
+      this.#owner.onStreamedReply(frameBytes);
     });
   }
 

@@ -2,15 +2,15 @@ import { JuteReader } from 'jute-ts';
 import type { Config } from '../../config/config-type.ts';
 import { shortened } from '../../lib/client-text.ts';
 import type { Log } from '../../lib/log.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import {
   API_VERSION_PATH,
   FEATURE_FLAGS,
   FEATURE_FLAGS_PATH,
-  type KeeperAbilities,
+  type KeeperCapabilities,
   type KeeperSupport,
 } from '../../protocol/keeper.ts';
-import { MAX_MULTI_WEIGHT, measureMulti } from '../../protocol/long-multi.ts';
+import { MAX_MULTI_WEIGHT, measureMulti } from '../../protocol/large-multi.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { hasKeeperOp } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -25,7 +25,7 @@ import {
 } from '../request/keeper/read/keeper-tree.ts';
 import type { KeeperReads } from '../request/read/read-context.ts';
 import type { Session } from '../request/request.ts';
-import { LACKING_MEMBERS } from '../request/write/long-multis.ts';
+import { LACKING_MEMBERS } from '../request/write/large-multis.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { ClientMoves } from './client-moves.ts';
@@ -85,13 +85,13 @@ const MAX_LOGGED_PATH_LENGTH = 1024;
 export class KeeperClients implements KeeperReads {
   readonly #parts: KeeperClientsParts;
   readonly #beliefs = new WeakMap<Watcher, Belief>();
-  readonly #warnings = new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS });
+  readonly #warnings = new LogRateLimiter({ intervalMs: WARNING_INTERVAL_MS });
   readonly #reader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
   readonly #acls = new RecentAcl();
   #tree: DataTree | null = null;
   /** What the last leader has decided; null before the first. */
   #ofLeader: KeeperSupport | null = null;
-  #takeLongMultis = false;
+  #takeLargeMultis = false;
 
   constructor(parts: KeeperClientsParts) {
     this.#parts = parts;
@@ -105,16 +105,16 @@ export class KeeperClients implements KeeperReads {
   }
 
   /** What this server tells the next leader. */
-  get abilities(): KeeperAbilities {
+  get capabilities(): KeeperCapabilities {
     return {
       keeper: this.isAnnounced ? 'announced' : 'withheld',
-      longMultis: this.#takeLongMultis ? 'announced' : 'withheld',
+      largeMultis: this.#takeLargeMultis ? 'announced' : 'withheld',
     };
   }
 
-  /** Whether all members take long multis, as the last leader has decided. */
-  get takeLongMultis(): boolean {
-    return this.#takeLongMultis;
+  /** Whether all members take large multis, as the last leader has decided. */
+  get takeLargeMultis(): boolean {
+    return this.#takeLargeMultis;
   }
 
   /** As in PrepareContext. */
@@ -135,8 +135,8 @@ export class KeeperClients implements KeeperReads {
   }
 
   /** Called before this server serves under a leader, and when that leader decides anew. */
-  follow({ keeper: ofLeader, longMultis }: KeeperAbilities): void {
-    this.#takeLongMultis = longMultis === 'announced';
+  follow({ keeper: ofLeader, largeMultis }: KeeperCapabilities): void {
+    this.#takeLargeMultis = largeMultis === 'announced';
     if (ofLeader === this.#ofLeader) return;
     this.#ofLeader = ofLeader;
     const { log, clock } = this.#parts;
@@ -221,7 +221,7 @@ export class KeeperClients implements KeeperReads {
     // A closeSession cannot be rejected, and its body is ignored.
     if (type === OpCode.multiRead || type === OpCode.closeSession) return null;
     if (type !== OpCode.multi) return 'long operation';
-    if (!this.#takeLongMultis) return 'lacking members';
+    if (!this.#takeLargeMultis) return 'lacking members';
     const size = measureMulti(buffer, start + BODY_AT, end);
     // No znode may be longer than other clients, and readers of snapshots, can take.
     if (size === null || size.longestOpBytes > limitBytes) return 'long operation';

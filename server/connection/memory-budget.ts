@@ -81,7 +81,7 @@ export class MemoryBudget {
   /** Input that the waiting connections have read ahead. */
   #inputBytes = 0;
   #outputBytes = 0;
-  /** Expected size of the late replies that are not written yet. A guess disconnects nobody. */
+  /** Expected size of the streamed replies that are not written yet. A guess disconnects nobody. */
   #expectedBytes = 0;
   /** `#backlogBytes` after clients were last disconnected for `maxOutputBytes`. */
   #droppedToBytes = 0;
@@ -168,7 +168,7 @@ export class MemoryBudget {
     if (bytes < 0) this.onFreed();
   }
 
-  /** The same for a late reply that is not written yet. */
+  /** The same for a streamed reply that is not written yet. */
   expect(bytes: number): void {
     this.#expectedBytes += bytes;
     if (bytes < 0) this.onFreed();

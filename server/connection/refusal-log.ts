@@ -1,5 +1,5 @@
 import type { Log } from '../../lib/log.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestHead } from './request-head.ts';
 
@@ -70,7 +70,7 @@ export type WarnOfRefusal = (refusal: Refusal, address: string, facts: RefusalFa
  * number of those that were skipped.
  */
 export function refusalLog(log: Log, clock: Clock): WarnOfRefusal {
-  const limit = new RepeatLimit({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
+  const limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
   return (refusal, address, facts) => {
     const variant = `${address} ${facts.operation} ${facts.path}`;
     const skipped = limit.admit(refusal, clock.monotonicMs(), variant);

@@ -25,7 +25,7 @@ import type { SessionIds } from '../session/session-tracker.ts';
 import type { Sessions } from '../session/sessions.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
-import { Admission } from './admission.ts';
+import { AdmissionControl } from './admission-control.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { KeeperClients } from './keeper-clients.ts';
 
@@ -74,7 +74,7 @@ export class Service implements PipelineOwner {
   readonly watches: WatchManager;
   readonly sessions: Sessions;
   readonly pipeline: RequestPipeline;
-  readonly admission: Admission;
+  readonly admission: AdmissionControl;
   readonly canRaise: boolean;
   readonly observer: RequestObserver;
   readonly #containers: ContainerManager | null;
@@ -124,7 +124,7 @@ export class Service implements PipelineOwner {
       metrics,
     });
     const { pipeline } = this;
-    this.admission = new Admission({ config, pipeline, clock, metrics });
+    this.admission = new AdmissionControl({ config, pipeline, clock, metrics });
     // The server that leads deletes unused containers and TTL nodes.
     const isLeading = role.mode === 'leader' || role.mode === 'standalone';
     const { container, extendedTypesEnabled, emulate353TtlNodes } = config;

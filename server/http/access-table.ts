@@ -10,16 +10,18 @@ export type HttpListenerKind = 'client' | 'secureClient' | 'admin' | 'metrics';
 
 /**
  * What a request needs. The *word* is the four-letter word of the route, which
- * `4lw.commands.whitelist` must allow. A *proof* is a credential that the operator has configured:
- * the token of `http.tokenFile`, or the password or certificate of the super user.
+ * `4lw.commands.whitelist` must allow. *Admin* credentials are those that the operator has
+ * configured: the token of `http.tokenFile`, or the password or certificate of the super user.
  */
 export type Need =
   | 'nothing'
   | 'word'
-  | 'word or proof'
-  | 'word and proof'
-  | 'proof'
-  /** As in Apache ZooKeeper: an identity with all permissions on `/`. A proof passes, too. */
+  | 'word or admin'
+  | 'word and admin'
+  | 'admin'
+  /**
+   * As in Apache ZooKeeper: an identity with all permissions on `/`. Admin credentials pass, too.
+   */
   | 'root ACL'
   /** What a ZooKeeper client needs: required authentication, and the ACLs of the znodes. */
   | 'ACLs'
@@ -46,7 +48,7 @@ export type Route = {
 };
 
 /** What a route of the API is for. */
-export type ApiTopic = 'znodes' | 'past' | 'sessions' | 'status' | 'login';
+export type ApiTopic = 'znodes' | 'history' | 'sessions' | 'status' | 'login';
 
 /** A row of the JSON API. */
 export type ApiRoute = Route & {
@@ -62,20 +64,20 @@ export type ApiRoute = Route & {
 const PUBLIC = own('nothing', 'nothing', 'nothing');
 const INDEX = own('nothing', 'nothing', 'absent');
 const CLIENT_PORTS = own('nothing', 'absent', 'absent');
-const MONITORING = own('word or proof', 'nothing', 'nothing');
-const OPERATOR = own('proof', 'proof', 'proof');
-const MAINTENANCE = own('proof', 'proof', 'absent');
+const MONITORING = own('word or admin', 'nothing', 'nothing');
+const OPERATOR = own('admin', 'admin', 'admin');
+const MAINTENANCE = own('admin', 'admin', 'absent');
 /** The other ports can be open to more than the clients, and lack their TLS. */
 const AS_CLIENT = own('ACLs', 'absent', 'absent');
 const CONSOLE = own('nothing', 'absent', 'absent');
-const OF_MEMBERS = own('word or proof', 'absent', 'absent');
-const ADMINISTRATOR = own('proof', 'absent', 'absent');
+const OF_MEMBERS = own('word or admin', 'absent', 'absent');
+const ADMINISTRATOR = own('admin', 'absent', 'absent');
 const LIST = adminServer('nothing', 'nothing');
 const READING = adminServer('word', 'nothing');
 /** Resets, which a foreign page could send, and commands that show more than their word. */
-const BEYOND_WORD = adminServer('word and proof', 'nothing');
+const BEYOND_WORD = adminServer('word and admin', 'nothing');
 /** On a new server every client can set the ACL of `/`, so it proves nothing on a client port. */
-const ALL_DATA = adminServer('proof', 'root ACL');
+const ALL_DATA = adminServer('admin', 'root ACL');
 
 const WORDS_WITH_PATHS: readonly Route['word'][] = ['dump', 'wchc', 'wchp'];
 
@@ -97,13 +99,13 @@ export const PATH_ROUTES: readonly Route[] = [
 
 /** Who may call each path of the JSON API. */
 export const API_ROUTES: readonly ApiRoute[] = [
-  api('past', 'history', AS_CLIENT),
-  api('past', 'changes', AS_CLIENT),
+  api('history', 'history', AS_CLIENT),
+  api('history', 'changes', AS_CLIENT),
   api('znodes', 'node', AS_CLIENT),
   api('znodes', 'children', AS_CLIENT),
-  api('past', 'export', AS_CLIENT),
+  api('history', 'export', AS_CLIENT),
   api('login', 'me', AS_CLIENT),
-  api('past', 'authors', ADMINISTRATOR),
+  api('history', 'authors', ADMINISTRATOR),
   post('login', 'login', CONSOLE),
   post('login', 'logout', CONSOLE),
 
@@ -116,12 +118,12 @@ export const API_ROUTES: readonly ApiRoute[] = [
   change('znodes', 'import', AS_CLIENT),
   change('znodes', 'copy', AS_CLIENT),
 
-  ofConsole('past', 'rows', AS_CLIENT),
-  ofConsole('past', 'activity', AS_CLIENT),
-  post('past', 'undo/plan', AS_CLIENT),
-  change('past', 'undo', AS_CLIENT),
+  ofConsole('history', 'rows', AS_CLIENT),
+  ofConsole('history', 'activity', AS_CLIENT),
+  post('history', 'undo/plan', AS_CLIENT),
+  change('history', 'undo', AS_CLIENT),
 
-  // Beyond `memb`, each part of a reply needs its own word, or a proof.
+  // Beyond `memb`, each part of a reply needs its own word, or admin credentials.
   ofConsole('status', 'ensemble', OF_MEMBERS, 'memb'),
   ofConsole('status', 'series', OF_MEMBERS, 'memb'),
   ofConsole('status', 'advice', OF_MEMBERS, 'memb'),
@@ -184,8 +186,8 @@ export type AccessConfig = Pick<Config, 'http' | 'fourLetterWords' | 'enforceAut
 /** What a request needs on a server with a given configuration. */
 export type Requirement =
   | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'absent' }
-  /** `missingWord` would make the proof unnecessary, if it were in the whitelist. */
-  | { readonly kind: 'proof'; readonly missingWord: Route['word'] }
+  /** `missingWord` would make admin credentials unnecessary, if it were in the whitelist. */
+  | { readonly kind: 'admin'; readonly missingWord: Route['word'] }
   | { readonly kind: 'missing word'; readonly word: NonNullable<Route['word']> }
   /** `setting` is the line of the configuration that keeps the route from this port. */
   | { readonly kind: 'restricted'; readonly setting: string };
@@ -212,14 +214,14 @@ export function requirementOf(
     case 'ACLs':
     case 'absent':
       return { kind: need };
-    case 'proof':
-      return { kind: 'proof', missingWord: null };
-    case 'word or proof':
-      return missingWord === null ? { kind: 'nothing' } : { kind: 'proof', missingWord };
+    case 'admin':
+      return { kind: 'admin', missingWord: null };
+    case 'word or admin':
+      return missingWord === null ? { kind: 'nothing' } : { kind: 'admin', missingWord };
     case 'word':
-    case 'word and proof':
+    case 'word and admin':
       if (missingWord !== null) return { kind: 'missing word', word: missingWord };
-      return need === 'word' ? { kind: 'nothing' } : { kind: 'proof', missingWord: null };
+      return need === 'word' ? { kind: 'nothing' } : { kind: 'admin', missingWord: null };
   }
 }
 
@@ -230,7 +232,7 @@ export function isOffered(
 ): boolean {
   if ((isConsole && mode === 'off') || (isChange && mode !== 'on')) return false;
   // Without the console, the present is read from the logs, too.
-  return hasHistory || !(topic === 'past' || (topic === 'znodes' && mode === 'off'));
+  return hasHistory || !(topic === 'history' || (topic === 'znodes' && mode === 'off'));
 }
 
 function route(

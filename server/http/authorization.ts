@@ -16,7 +16,7 @@ import {
   requirementOf,
 } from './access-table.ts';
 import type { ApiBackend } from './api/api-backend.ts';
-import type { Visitor } from './api/api-handler.ts';
+import type { Caller } from './api/api-handler.ts';
 import { type Login, Logins } from './api/logins.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
@@ -71,7 +71,7 @@ export class Authorizer {
       case 'nothing':
         // On the port of the AdminServer, Apache's server answers a URL alone, too.
         if (listener === 'admin' || !route.hasZnodes || !mayBeUrlAlone(request)) return null;
-        if (this.#checkCredentials(request, 'proof') === null) return null;
+        if (this.#checkCredentials(request, 'admin') === null) return null;
         return { status: 401, reason: `${URL_ALONE.problem}; ${URL_ALONE.remedy}` };
       case 'ACLs':
         return assert.fail('the routes of the API are checked by `admit`');
@@ -83,7 +83,7 @@ export class Authorizer {
         return this.#missingWord(request, required.word);
       case 'root ACL':
         return this.#checkCredentials(request, required.kind);
-      case 'proof':
+      case 'admin':
         if (required.missingWord === null || request.headers['authorization'] !== undefined) {
           return this.#checkCredentials(request, required.kind);
         }
@@ -93,36 +93,36 @@ export class Authorizer {
 
   /**
    * Returns who has sent a request for one of `API_ROUTES` to a client port. The ACLs of znodes are
-   * checked later, with the visitor's identities.
+   * checked later, with the caller's identities.
    *
    * @throws ApiError if the credentials are invalid, or not those that the row requires
    */
-  admit(route: Route, request: HttpRequest, backend: ApiBackend): Visitor {
+  admit(route: Route, request: HttpRequest, backend: ApiBackend): Caller {
     const { path, headers } = request;
     const required = requirementOf(route, 'client', this.#config);
     // An ended ticket, or the header of a proxy, must not prevent the next login.
     const given = route.access.client === 'nothing' ? {} : headers;
-    const visitor = this.#visitor({ ...request, headers: given }, backend);
+    const caller = this.#caller({ ...request, headers: given }, backend);
     const { enforceAuth } = this.#config;
-    if (route.access.client === 'nothing') return visitor;
+    if (route.access.client === 'nothing') return caller;
     if (required.kind === 'missing word') {
       throw new ApiError('DISABLED', this.#missingWord(request, required.word).reason);
     }
-    if (required.kind === 'proof') {
-      if (visitor.isAdmin) return visitor;
+    if (required.kind === 'admin') {
+      if (caller.isAdmin) return caller;
       const problem = `${path} needs the token, or the super user`;
       throw new ApiError('NOT_ADMINISTRATOR', problem, this.adminRemedy());
     }
-    if (required.kind === 'ACLs' && !meetsRequirement(visitor.ids, enforceAuth)) {
+    if (required.kind === 'ACLs' && !meetsRequirement(caller.ids, enforceAuth)) {
       const problem = `the server requires authentication by ${enforceAuth.schemes.join(' or ')}`;
       const byAddress = enforceAuth.schemes.includes('ip') ? ', or set http.ipAcls=true' : '';
       const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}${byAddress}`;
       throw new ApiError('UNAUTHENTICATED', problem, remedy);
     }
-    if (route.hasZnodes && !visitor.isAdmin && mayBeUrlAlone(request)) {
+    if (route.hasZnodes && !caller.isAdmin && mayBeUrlAlone(request)) {
       throw new ApiError('UNAUTHENTICATED', URL_ALONE.problem, URL_ALONE.remedy);
     }
-    return visitor;
+    return caller;
   }
 
   /**
@@ -134,7 +134,7 @@ export class Authorizer {
     given: Login,
     request: HttpRequest,
     backend: ApiBackend,
-  ): { readonly ticket: string; readonly visitor: Visitor } {
+  ): { readonly ticket: string; readonly caller: Caller } {
     const { logins, log } = this.#ports;
     const earlierTicket = request.headers[TICKET_HEADER] ?? '';
     const earlier = logins.get(earlierTicket);
@@ -143,11 +143,11 @@ export class Authorizer {
       token: given.token ?? earlier?.token ?? null,
       isSecure: request.isSecure !== false || earlier?.isSecure === true,
     };
-    const visitor = this.#visitor({ ...request, headers: {} }, backend, login);
+    const caller = this.#caller({ ...request, headers: {} }, backend, login);
     logins.delete(earlierTicket);
-    const { address: client, users, isAdmin } = visitor;
+    const { address: client, users, isAdmin } = caller;
     log.info({ client, users, hasProof: isAdmin }, 'logged in to the console');
-    return { ticket: logins.add(login, client), visitor };
+    return { ticket: logins.add(login, client), caller };
   }
 
   /** Ends the login of the request's ticket, if there is one. */
@@ -167,11 +167,11 @@ export class Authorizer {
   namesFor(listener: HttpListenerKind, request: HttpRequest): ShownNames {
     const names = publicNames(listener, this.#config, this.#ports.users());
     if (names.znodes && names.clients) return names;
-    return this.#checkCredentials(request, 'proof') === null ? ALL_NAMES : names;
+    return this.#checkCredentials(request, 'admin') === null ? ALL_NAMES : names;
   }
 
   /** Joins the identities of certificate, ticket and `Authorization`, or of `given`. */
-  #visitor(request: HttpRequest, backend: ApiBackend, given: Login | null = null): Visitor {
+  #caller(request: HttpRequest, backend: ApiBackend, given: Login | null = null): Caller {
     const users = this.#ports.users();
     assert(users !== null, 'a server with an API has loaded its data');
     const { access } = users;
@@ -250,7 +250,7 @@ export class Authorizer {
     return { status: 403, reason: `${path} is not allowed on the client port; ${remedy}` };
   }
 
-  #checkCredentials(request: HttpRequest, need: 'proof' | 'root ACL'): Refusal | null {
+  #checkCredentials(request: HttpRequest, need: 'admin' | 'root ACL'): Refusal | null {
     const header = request.headers['authorization'];
     if (header === undefined) {
       return this.#withRemedy(
@@ -270,7 +270,7 @@ export class Authorizer {
   #verify(
     credentials: Credentials,
     request: HttpRequest,
-    need: 'proof' | 'root ACL',
+    need: 'admin' | 'root ACL',
   ): Refusal | null {
     if (credentials.kind === 'invalid')
       return { status: 401, reason: 'the credentials are invalid' };
@@ -337,13 +337,13 @@ export class Authorizer {
     return forwarded.slice(forwarded.lastIndexOf(',') + 1).trim();
   }
 
-  #withRemedy(refusal: Refusal, need: 'proof' | 'root ACL', code: RefusalCode): Refusal {
+  #withRemedy(refusal: Refusal, need: 'admin' | 'root ACL', code: RefusalCode): Refusal {
     const { http, superDigest, superCertificate } = this.#config;
     const ways = [
       ...(http?.tokenFile === null ? [] : ['the token of http.tokenFile (Bearer TOKEN)']),
       ...(superDigest === null ? [] : ['the password of the super user (digest USER:PASSWORD)']),
       ...(superCertificate === null ? [] : ['the certificate of the super user (x509)']),
-      ...(need === 'proof' ? [] : ['an identity that the ACL of / names (digest, x509 or ip)']),
+      ...(need === 'admin' ? [] : ['an identity that the ACL of / names (digest, x509 or ip)']),
     ];
     const remedy =
       ways.length === 0

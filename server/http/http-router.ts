@@ -14,7 +14,7 @@ import {
   PATH_ROUTES,
   type Route,
 } from './access-table.ts';
-import type { PastRunner } from './api/api-backend.ts';
+import type { HistoryRunner } from './api/api-backend.ts';
 import { problemReply } from './api/api-dispatch.ts';
 import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
@@ -46,7 +46,7 @@ export type HttpRouterOptions = {
   /** Returns the token of `http.tokenFile`; null if there is none. */
   readonly token: () => string | null;
   readonly backend: () => HttpBackend;
-  readonly past: PastRunner;
+  readonly history: HistoryRunner;
   readonly consoleRoutes: ApiRoutesParts['consoleRoutes'];
   readonly consoleFiles: StaticFiles;
   readonly clock: Pick<Clock, 'setTimer' | 'wallMs' | 'monotonicMs'>;
@@ -118,7 +118,7 @@ export class HttpRouter {
       config,
       authorizer: this.#authorizer,
       backend: () => backend().api,
-      runner: options.past,
+      runner: options.history,
       consoleRoutes: options.consoleRoutes,
       clock,
       log,

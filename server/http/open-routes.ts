@@ -13,7 +13,10 @@ import {
 } from './access-table.ts';
 import { CONSOLE_PATH } from './static.ts';
 
-/** The routes of one port that need no proof. Paths are without aliases, in the table's order. */
+/**
+ * The routes of one port that need no admin credentials. Paths are without aliases, in the table's
+ * order.
+ */
 export type OpenRoutes = {
   readonly listener: HttpListenerKind;
   readonly port: number;
@@ -64,11 +67,14 @@ export function openRoutes(config: Config): readonly OpenRoutes[] {
   });
 }
 
-/** Returns what a route of the API gives to a visitor without a proof, in a few words. */
-export function apiOfferOf({ topic, isChange }: ApiRoute, { pastHours }: HttpConfig): string {
+/** Returns what a route of the API gives to a caller without admin credentials, in a few words. */
+export function apiOfferOf(
+  { topic, isChange }: ApiRoute,
+  { openHistoryHours }: HttpConfig,
+): string {
   const offers: Readonly<Record<ApiTopic, string>> = {
     znodes: 'reading znodes',
-    past: `reading old and deleted values of the last ${pastHours} h`,
+    history: `reading old and deleted values of the last ${openHistoryHours} h`,
     sessions: 'the list of clients',
     status: 'the status of the members',
     login: 'logins',

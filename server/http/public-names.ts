@@ -10,8 +10,9 @@ export type NamesConfig = Pick<
 >;
 
 /**
- * Returns which names the metrics on a port contain for a reader without a proof: those that
- * Apache's server shows there with the same configuration, and those that any client can learn.
+ * Returns which names the metrics on a port contain for a reader without admin credentials: those
+ * that Apache's server shows there with the same configuration, and those that any client can
+ * learn.
  *
  * @param users null while the data is loaded
  */

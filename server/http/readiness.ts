@@ -13,7 +13,7 @@ export type ReadinessFacts = {
   readonly acceptsClients: boolean;
   /** What keeps this server from being a member with a leader; else null or absent. */
   readonly memberProblem?: string | null;
-  /** Why the disk, or the quorum, makes no progress; else null. See `ProgressWatch`. */
+  /** Why the disk, or the quorum, makes no progress; else null. See `ProgressWatchdog`. */
   readonly diskProblem: string | null;
   readonly commitProblem: string | null;
   /** What remains of {@link ReadyDelay}, in ms. */
@@ -39,9 +39,9 @@ export class ReadyDelay {
   }
 
   /** Ends the delay of a leader, and in a new ensemble, whose clients would all go to it. */
-  onMode(mode: ServerMode | null, history: { readonly hasZnodes: boolean }): void {
+  onMode(mode: ServerMode | null, replica: { readonly hasZnodes: boolean }): void {
     if (mode === null || mode === 'read-only') return;
-    if (mode === 'leader' || mode === 'standalone' || !history.hasZnodes) this.#endMs = 0;
+    if (mode === 'leader' || mode === 'standalone' || !replica.hasZnodes) this.#endMs = 0;
   }
 }
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { NO_DNS_ANSWER, type NoReply } from '../../survey/srvr-answer.ts';
+import { NO_DNS_ANSWER, type NoReply } from '../../health/srvr-answer.ts';
 
 export type WordOptions = {
   /** Resolves with a connection that ends when `signal` aborts; see {@link opened}. */

@@ -1,11 +1,11 @@
 import type { PeerKerberosConfig } from '../../config/config-type.ts';
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import {
-  type AdmissionRules,
   hostsOfMembers,
   type MemberHosts,
+  type PeerAuthorizationRules,
   refusalOf,
-} from '../../election/sasl/peer-admission.ts';
+} from '../../election/sasl/peer-authorization.ts';
 import type { PeerAcceptor, PeerKerberos } from '../../election/sasl/sasl-peers.ts';
 import { KerberosAcceptor } from '../../lib/kerberos/acceptor.ts';
 import { canonicalHost } from '../../lib/kerberos/io/canonical-host.ts';
@@ -20,9 +20,9 @@ import {
 } from '../../lib/kerberos/principal.ts';
 import type { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
-import { TicketKeeper, type TicketKeeperPorts } from '../../lib/kerberos/ticket-keeper.ts';
+import { TicketRenewer, type TicketRenewerPorts } from '../../lib/kerberos/ticket-renewer.ts';
 import type { Log } from '../../lib/log.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { gssapiLogin } from '../../lib/sasl/gssapi/gssapi-login.ts';
 import { GssapiServer } from '../../lib/sasl/gssapi/gssapi-server.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
@@ -56,7 +56,7 @@ export function openPeerKerberos(
   const onAttempt = ticketLog(log);
   const tickets =
     fetch &&
-    new TicketKeeper({ clock: TICKET_CLOCK, fetch, onAttempt, onRecovered: () => onRecovered() });
+    new TicketRenewer({ clock: TICKET_CLOCK, fetch, onAttempt, onRecovered: () => onRecovered() });
   const keytab = config.server && followKeytab(config.server, log);
   const acceptor =
     keytab &&
@@ -110,7 +110,7 @@ export async function tryPeerTickets(
 function peerTickets(
   { learner, conf, servicePrincipal, canonicalizesHosts }: PeerKerberosConfig,
   signal: AbortSignal,
-): TicketKeeperPorts['fetch'] | null {
+): TicketRenewerPorts['fetch'] | null {
   async function* namesOfHost(host: string): AsyncIterable<string> {
     yield (canonicalizesHosts ? await canonicalHost(host) : null) ?? host;
   }
@@ -120,9 +120,9 @@ function peerTickets(
 
 function peerAcceptor(
   acceptor: KerberosAcceptor,
-  rules: AdmissionRules,
+  rules: PeerAuthorizationRules,
   names: MemberNames,
-  tickets: TicketKeeper | null,
+  tickets: TicketRenewer | null,
 ): PeerAcceptor {
   return {
     newExchange: () => new GssapiServer({ ...SYSTEM_INITIATOR, acceptor, authorize: nameOfPeer }),
@@ -150,7 +150,7 @@ function nameOfPeer(principal: Principal): string {
 /** The hosts of the members, with their canonical names as far as DNS has told them. */
 class MemberNames {
   readonly #canonicalizes: boolean;
-  readonly #lookups = new RepeatLimit({ intervalMs: LOOKUP_INTERVAL_MS });
+  readonly #lookups = new LogRateLimiter({ intervalMs: LOOKUP_INTERVAL_MS });
   readonly #canonical = new Map<string, string>();
   #written: MemberHosts = new Map();
 
@@ -183,8 +183,8 @@ class MemberNames {
 }
 
 /** Logs the first ticket for a host, each failure once a minute, and the end of failures. */
-function ticketLog(log: Pick<Log, 'info' | 'warn'>): NonNullable<TicketKeeperPorts['onAttempt']> {
-  const repeats = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
+function ticketLog(log: Pick<Log, 'info' | 'warn'>): NonNullable<TicketRenewerPorts['onAttempt']> {
+  const repeats = new LogRateLimiter({ intervalMs: SAME_MESSAGE_MS });
   const working = new Set<string>();
   return (host, held, error) => {
     const endsInSeconds = held && Math.floor((held.endMs - Date.now()) / 1000);

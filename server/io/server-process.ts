@@ -6,21 +6,21 @@ import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
+import { type FirstRun, recordFirstRun } from '../../storage/history/first-run.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
 import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
-import { type FirstRun, recordFirstRun } from '../../storage/timeline/first-run.ts';
 import { limitedLog } from '../admin/limited-log.ts';
 import type { Environment } from '../admin/server-status.ts';
 import type { AuditEvent } from '../audit/audit-event.ts';
 import { createPeer } from '../create-peer.ts';
-import type { StopLimit } from '../history/stop-limit.ts';
 import { LoadingServer } from '../loading-server.ts';
 import type { ConsoleParts } from '../management/console-parts.ts';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
 import { TlsFamilies } from '../metrics/tls-families.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
+import type { ShutdownDeadline } from '../replica/shutdown-deadline.ts';
 import { Revocations } from '../role/revocations.ts';
 import type { StateListener } from '../server-state.ts';
 import { StartError } from '../start-error.ts';
@@ -90,7 +90,7 @@ export type RunningServer = {
   /** Resolves when the server may stop; see `QuorumPeer.leave`. */
   leave(): Promise<void>;
   /** Writes what was proposed, and closes the server. Sessions remain in the log. */
-  stop(limit: StopLimit): Promise<void>;
+  stop(limit: ShutdownDeadline): Promise<void>;
 };
 
 /**
@@ -129,7 +129,7 @@ export async function startServer(
   const startMs = Date.now();
   let recorded: Promise<FirstRun> | null = null;
   const firstRun = (): Promise<FirstRun> => {
-    const present = { zxid: peer.history.database.lastProcessedZxid, wallMs: startMs };
+    const present = { zxid: peer.replica.database.lastProcessedZxid, wallMs: startMs };
     recorded ??= recordFirstRun(dataDirectories(config).snapDir, present, { disk, log });
     return recorded;
   };
@@ -254,7 +254,7 @@ export async function startServer(
         );
       },
       onMode: (mode) => {
-        if (mode !== null && mode !== 'read-only' && peer.history.isLogging) void firstRun();
+        if (mode !== null && mode !== 'read-only' && peer.replica.isLogging) void firstRun();
         if (!isStopping) onState(mode === null ? { kind: 'looking' } : { kind: 'serving', mode });
       },
     },
@@ -281,7 +281,7 @@ export async function startServer(
   if (prepare !== null) void peer.reserveFor(() => prepare(accept, log));
   auditSelf('serverStart', 'success');
   if (peer.mode === null) onState({ kind: 'looking' });
-  const open = openAccessText({ ...config, clientPort: facts.port }, peer.history.database.tree);
+  const open = openAccessText({ ...config, clientPort: facts.port }, peer.replica.database.tree);
   log.info({ open }, 'open to everybody');
   for (const addition of beyondApache({ ...config, clientPort: facts.port })) {
     log.info(addition, 'more open than Apache ZooKeeper');

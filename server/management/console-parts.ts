@@ -2,10 +2,10 @@ import type { Config } from '../../config/config-type.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
 import type { HttpBackend } from '../http/http-backend.ts';
 import type { Transport, TransportHandler } from '../ports.ts';
-import type { ServerPastParts } from './server-past.ts';
+import type { ServerHistoryParts } from './server-history.ts';
 
 /** The parts of a running server on which the routes of the console work. */
-export type ConsoleParts = ServerPastParts & {
+export type ConsoleParts = ServerHistoryParts & {
   readonly config: Config;
   /** Null if the audit log is disabled. */
   readonly audit: AuditOutput | null;

@@ -1,5 +1,5 @@
 import { toServerId } from '../../election/server-id.ts';
-import type { ListeningPort, MemberReport } from '../../survey/member-report.ts';
+import type { ListeningPort, MemberReport } from '../../health/member-report.ts';
 import type { Maintenance } from '../admin/command-host.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Member } from '../role/member.ts';

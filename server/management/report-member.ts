@@ -1,11 +1,11 @@
 import type { Config } from '../../config/config-type.ts';
 import { expectedServers } from '../../config/expected-servers.ts';
 import { HIDDEN } from '../../config/given-settings.ts';
-import { formatEpochIds } from '../../election/history-origin.ts';
-import type { LearnerReport, MemberReport } from '../../survey/member-report.ts';
+import { formatEpochIds } from '../../election/lineage.ts';
+import type { LearnerReport, MemberReport } from '../../health/member-report.ts';
 import type { ClientService } from '../connection/client-service.ts';
-import type { Epochs } from '../history/epochs.ts';
-import type { ProgressWatch } from '../history/progress-watch.ts';
+import type { Epochs } from '../replica/epochs.ts';
+import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
 import { LeadingRole } from '../role/leader/leading-role.ts';
 import type { Member } from '../role/member.ts';
 import type { MemberDirectory } from '../role/member-directory.ts';
@@ -19,7 +19,7 @@ export type ReportedMember = {
   >;
   readonly directory: MemberDirectory;
   readonly epochs: Pick<Epochs, 'ids'>;
-  readonly progress: Pick<ProgressWatch, 'problem' | 'limitMs'>;
+  readonly progress: Pick<ProgressWatchdog, 'problem' | 'limitMs'>;
 };
 
 /** Returns what a member knows of itself and its ensemble. */

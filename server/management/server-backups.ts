@@ -9,8 +9,8 @@ import {
   type SurveyMessage,
 } from '../../backup/network/messages.ts';
 import type { Config } from '../../config/config-type.ts';
-import { formatEpochIds, NO_EPOCH_IDS } from '../../election/history-origin.ts';
-import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { formatEpochIds, NO_EPOCH_IDS } from '../../election/lineage.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import {
@@ -24,14 +24,14 @@ import type { Operator } from '../admin/command-host.ts';
 import type { AuditEvent, AuditOutput } from '../audit/audit-event.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
-import type { Epochs } from '../history/epochs.ts';
-import type { History } from '../history/history.ts';
 import type { BackupBackend } from '../http/backup-route.ts';
 import type { Clock } from '../ports.ts';
+import type { Epochs } from '../replica/epochs.ts';
+import type { ReplicaStore } from '../replica/replica-store.ts';
 
 export type ServerBackupsParts = {
   readonly config: Config;
-  readonly history: History;
+  readonly replica: ReplicaStore;
   readonly clients: ClientService;
   /** Null for a standalone server. */
   readonly epochs: Pick<Epochs, 'accepted' | 'current' | 'ids'> | null;
@@ -69,7 +69,7 @@ export class ServerBackups implements BackupBackend {
   readonly #directories: DataDirectories;
   /** Weak, because a service refers to a database whose memory its successor may need. */
   readonly #sources = new WeakMap<Service, Source>();
-  readonly #audited = new RepeatLimit({ intervalMs: AUDIT_INTERVAL_MS });
+  readonly #audited = new LogRateLimiter({ intervalMs: AUDIT_INTERVAL_MS });
   #recorded: Promise<unknown> = Promise.resolve();
 
   constructor(parts: ServerBackupsParts) {
@@ -134,30 +134,30 @@ export class ServerBackups implements BackupBackend {
   }
 
   #service(): Service {
-    const { clients, history } = this.#parts;
-    if (!history.isLogging) {
+    const { clients, replica } = this.#parts;
+    if (!replica.isLogging) {
       throw new Error(
         'it has no log: it is a witness, or an observer with syncEnabled=false; name another member',
       );
     }
     const service = clients.withQuorum;
-    if (service !== null && history.live.isCommitted) return service;
+    if (service !== null && replica.live.isCommitted) return service;
     throw new Error(`it has no quorum, or accepts no clients at present; ${ELSEWHERE}`);
   }
 
   async #survey(source: Source): Promise<BackupReply> {
-    const { history, epochs, clock, disk } = this.#parts;
+    const { replica, epochs, clock, disk } = this.#parts;
     const endMs = clock.monotonicMs() + SURVEY_MS;
     if (!(await settledInTime(this.#service().pipeline.sync(), SURVEY_MS, clock))) {
       throw new Error(`no quorum confirms that it is up to date; ${ELSEWHERE}`);
     }
-    const { lastTxnZxid, tree } = history.database;
+    const { lastTxnZxid, tree } = replica.database;
     // No file records the digest before the first transaction.
     const hasDigest = tree.digestEnabled && compareInt64(lastTxnZxid, INT64_ZERO) > 0;
     const digest = hasDigest ? int64ToHex(tree.digest) : null;
     // The other members can commit a transaction before this one has written it.
     const leftMs = Math.max(0, endMs - clock.monotonicMs());
-    if (!(await settledInTime(history.settled(), leftMs, clock))) {
+    if (!(await settledInTime(replica.settled(), leftMs, clock))) {
       throw new Error(`its log waits for the disk; ${ELSEWHERE}`);
     }
     const { logs, snapshots } = await findDataFiles(this.#directories, disk);
@@ -209,7 +209,7 @@ export class ServerBackups implements BackupBackend {
   }
 
   #beginSnapshot(): NonNullable<Source['snapshot']> {
-    const written: Promise<void> = this.#parts.history.takeSnapshot().then(
+    const written: Promise<void> = this.#parts.replica.takeSnapshot().then(
       ({ path }) => {
         snapshot.reply = replyOf(BackupStatus.OK, path.slice(path.lastIndexOf('/') + 1));
       },

@@ -1,11 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import type { Config } from '../../config/config-type.ts';
 import type { FourLetterWord } from '../../config/four-letter-words.ts';
+import type { MemberReport } from '../../health/member-report.ts';
 import type { Log } from '../../lib/log.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import { MEMBERS } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
-import type { MemberReport } from '../../survey/member-report.ts';
 import type {
   CommandHost,
   DatabaseTransfers,

@@ -5,7 +5,7 @@ import {
   writeNewEpochs,
 } from '../../backup/restore/new-history.ts';
 import type { Config } from '../../config/config-type.ts';
-import { newEpochId } from '../../election/history-origin.ts';
+import { newEpochId } from '../../election/lineage.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
@@ -19,10 +19,10 @@ import type {
   TransferRefusal,
 } from '../admin/command-host.ts';
 import type { ClientService } from '../connection/client-service.ts';
-import type { History } from '../history/history.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
+import type { ReplicaStore } from '../replica/replica-store.ts';
 import { RateLimiter } from './rate-limiter.ts';
 
 /** A standalone server, whose data can be replaced while it runs. */
@@ -38,8 +38,8 @@ export type RestorableServer = {
 
 export type ServerTransfersParts = {
   readonly config: Config;
-  readonly history: Pick<
-    History,
+  readonly replica: Pick<
+    ReplicaStore,
     'takeSnapshot' | 'emptyDatabase' | 'lastZxid' | 'replaceByOperator'
   >;
   /** Null for a member of an ensemble. */
@@ -78,7 +78,7 @@ export class ServerTransfers implements DatabaseTransfers {
   }
 
   async takeSnapshot(): Promise<SnapshotDownload | TransferRefusal> {
-    const { config, clock, metrics, history, disk } = this.#parts;
+    const { config, clock, metrics, replica, disk } = this.#parts;
     const refusal = this.#refusal('admin.snapshot.enabled', config.http?.snapshotEnabled);
     if (refusal !== null) return refusal;
     if (!this.#snapshots.allows(clock.monotonicMs())) {
@@ -86,7 +86,7 @@ export class ServerTransfers implements DatabaseTransfers {
       return TOO_OFTEN;
     }
     try {
-      const { zxid, bytes, path } = await history.takeSnapshot();
+      const { zxid, bytes, path } = await replica.takeSnapshot();
       return { zxid, bytes, read: () => fileBytes(path, disk) };
     } catch (error) {
       return { status: 500, reason: `cannot write a snapshot: ${(error as Error).message}` };
@@ -96,7 +96,7 @@ export class ServerTransfers implements DatabaseTransfers {
   async restore(
     file: AsyncIterable<Uint8Array>,
   ): Promise<{ readonly zxid: Zxid } | TransferRefusal> {
-    const { config, clock, metrics, history, gzip, log, standalone } = this.#parts;
+    const { config, clock, metrics, replica, gzip, log, standalone } = this.#parts;
     const refusal = this.#refusal('admin.restore.enabled', config.http?.restoreEnabled);
     if (refusal !== null) return refusal;
     if (standalone === null) return MEMBER;
@@ -105,7 +105,7 @@ export class ServerTransfers implements DatabaseTransfers {
       metrics.restoreRateLimitedCount.add(1);
       return TOO_OFTEN;
     }
-    const database = history.emptyDatabase();
+    const database = replica.emptyDatabase();
     let zxid: Zxid;
     try {
       zxid = await loadReceivedSnapshot(database, file, { gzip }, () => this.#checkMemory());
@@ -131,8 +131,8 @@ export class ServerTransfers implements DatabaseTransfers {
   async #install(database: Database, server: RestorableServer): Promise<string | null> {
     if (server.isStopped()) return 'the server is stopping';
     if (server.clients.mode === null) return 'another snapshot is being restored';
-    const { config, history, clock, disk, log, random } = this.#parts;
-    const highestEpoch = Math.max(history.lastZxid.hi, server.acceptedEpoch);
+    const { config, replica, clock, disk, log, random } = this.#parts;
+    const highestEpoch = Math.max(replica.lastZxid.hi, server.acceptedEpoch);
     let epoch: number;
     try {
       epoch = beginServedHistory(database, { highestEpoch, nowMs: clock.wallMs() });
@@ -144,7 +144,7 @@ export class ServerTransfers implements DatabaseTransfers {
     if (warning !== null) log.warn({ epoch }, warning);
     server.clients.disconnectClients();
     try {
-      await history.replaceByOperator(database);
+      await replica.replaceByOperator(database);
       const { snapDir } = dataDirectories(config);
       await writeNewEpochs(snapDir, { epoch, id: newEpochId(random()) }, disk);
     } catch (error) {

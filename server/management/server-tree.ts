@@ -6,7 +6,7 @@ import { readStat, type Stat } from '../../protocol/generated/data.ts';
 import { withoutHash } from '../../protocol/masked-acl.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { lifetimeOf } from '../../storage/timeline/replay.ts';
+import { lifetimeOf } from '../../storage/history/replay.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiNode } from '../../znodes/api/api-json.ts';
@@ -20,10 +20,10 @@ import { canForward } from '../connection/authenticator.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { Clock } from '../ports.ts';
+import { CallerSession, type CallerSessionParts } from './caller-session.ts';
 import { decodeNames, type EncodedNames } from './child-names.ts';
-import { VisitorSession, type VisitorSessionParts } from './visitor-session.ts';
 
-export type ServerTreeParts = Pick<VisitorSessionParts, 'accept'> & {
+export type ServerTreeParts = Pick<CallerSessionParts, 'accept'> & {
   readonly config: Pick<Config, 'juteMaxBufferBytes'>;
   readonly clients: ClientService;
   readonly access: AccessControl;
@@ -43,20 +43,20 @@ const STAT_BYTES = 68;
 const ELSEWHERE = 'ask another member';
 
 /**
- * The tree of this server for one visitor. Reads use its memory, with the checks of getData and
- * getACL. Writes use a {@link VisitorSession}.
+ * The tree of this server for one caller. Reads use its memory, with the checks of getData and
+ * getACL. Writes use a {@link CallerSession}.
  */
 export class ServerTree implements Port.TreePort {
   readonly #parts: ServerTreeParts;
-  readonly #visitor: VisitorSessionParts['visitor'];
+  readonly #caller: CallerSessionParts['caller'];
   readonly #statBytes = Buffer.allocUnsafe(STAT_BYTES);
   readonly #writer = new JuteWriter();
   readonly #reader = new JuteReader();
   readonly maxRequestBytes: number;
 
-  constructor(parts: ServerTreeParts, visitor: VisitorSessionParts['visitor']) {
+  constructor(parts: ServerTreeParts, caller: CallerSessionParts['caller']) {
     this.#parts = parts;
-    this.#visitor = visitor;
+    this.#caller = caller;
     this.maxRequestBytes = Math.min(parts.config.juteMaxBufferBytes, MAX_FRAME_BYTES);
   }
 
@@ -142,7 +142,7 @@ export class ServerTree implements Port.TreePort {
   }
 
   async user(): Promise<Port.TreeUser> {
-    return userOfIds(this.#visitor.ids);
+    return userOfIds(this.#caller.ids);
   }
 
   async permits(path: string, _acl: unknown, permission: number): Promise<boolean> {
@@ -152,12 +152,12 @@ export class ServerTree implements Port.TreePort {
 
   async write<T>(work: (session: Port.WriteSession) => Promise<T>): Promise<T> {
     const { maxRequestBytes } = this;
-    if (!canForward(this.#visitor.ids)) {
+    if (!canForward(this.#caller.ids)) {
       throw new ApiError('UNAUTHENTICATED', 'the visitor has too many identities', 'log in again');
     }
-    const session = await VisitorSession.open({
+    const session = await CallerSession.open({
       ...this.#parts,
-      visitor: this.#visitor,
+      caller: this.#caller,
       maxRequestBytes,
     });
     if (session === null) throw this.#refusal();
@@ -207,7 +207,7 @@ export class ServerTree implements Port.TreePort {
   }
 
   #permits(tree: DataTree, node: number, permission: number): boolean {
-    return this.#parts.access.permits(tree.acl(node), permission, this.#visitor.ids);
+    return this.#parts.access.permits(tree.acl(node), permission, this.#caller.ids);
   }
 
   #stat(tree: DataTree, node: number): Stat {

@@ -18,16 +18,16 @@ import type {
 import { ClientConnection } from '../connection/client-connection.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
-import type { History } from '../history/history.ts';
-import type { ProgressWatch } from '../history/progress-watch.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import { registerServerGauges, type ServerGaugeSource } from '../metrics/server-gauges.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
+import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
+import type { ReplicaStore } from '../replica/replica-store.ts';
 import type { Member } from '../role/member.ts';
 import type { ConnectionThrottle } from '../session/connection-throttle.ts';
-import type { SessionPlace } from '../session/session-tracker.ts';
+import type { SessionExpiry } from '../session/session-tracker.ts';
 import type { Watcher, WatchManager } from '../watch/watch-manager.ts';
 import type { WatchTable } from '../watch/watch-table.ts';
 import { DirectoryFacts, type DirectoryReader } from './directory-facts.ts';
@@ -51,8 +51,8 @@ export interface SystemFacts extends DirectoryReader {
 export type StatusReporterParts = {
   readonly config: Config;
   readonly version: string;
-  readonly history: History;
-  readonly progress: ProgressWatch;
+  readonly replica: ReplicaStore;
+  readonly progress: ProgressWatchdog;
   /** Null on a standalone server. */
   readonly member: Pick<Member, 'status' | 'quorumStatus' | 'membership' | 'position'> | null;
   readonly throttle: ConnectionThrottle;
@@ -164,7 +164,7 @@ export class StatusReporter {
     };
   }
 
-  #expiryOf(places: readonly SessionPlace[] | null): readonly ExpiryBucket<Int64>[] | null {
+  #expiryOf(places: readonly SessionExpiry[] | null): readonly ExpiryBucket<Int64>[] | null {
     if (places === null) return null;
     return places.map(([expiresAtMs, members]) => ({
       monotonicMs: expiresAtMs,
@@ -225,8 +225,8 @@ export class StatusReporter {
   }
 
   #gauges(): ServerGaugeSource {
-    const { clock, clients, history, progress, throttle, system } = this.#parts;
-    const diskSpace = history.diskSpace.monitor;
+    const { clock, clients, replica, progress, throttle, system } = this.#parts;
+    const diskSpace = replica.diskSpace.monitor;
     return {
       get uptimeMs() {
         // As in Apache's server, this is the uptime of the current role.
@@ -240,16 +240,16 @@ export class StatusReporter {
         return clients.answering?.pipeline.requestCount ?? 0;
       },
       get znodeCount() {
-        return history.database.tree.nodeCount;
+        return replica.database.tree.nodeCount;
       },
       get watchCount() {
         return clients.answering?.watches.watchCount ?? 0;
       },
       get ephemeralCount() {
-        return history.database.tree.ephemeralCount;
+        return replica.database.tree.ephemeralCount;
       },
       get approximateDataBytes() {
-        return history.database.tree.approximateDataSize;
+        return replica.database.tree.approximateDataSize;
       },
       get globalSessionCount() {
         return clients.answering?.sessions.globalCount ?? 0;
@@ -278,20 +278,20 @@ export class StatusReporter {
       get diskLowWaterBytes() {
         return diskSpace.tightest?.lowWaterBytes ?? -1;
       },
-      get longNodeCounts() {
-        return history.database.tree.longNodeCounts;
+      get largeNodeCounts() {
+        return replica.database.tree.largeNodeCounts;
       },
       get quotaCountLimits() {
-        return quotaUsageOf(history.database.tree).countLimits;
+        return quotaUsageOf(replica.database.tree).countLimits;
       },
       get quotaBytesLimits() {
-        return quotaUsageOf(history.database.tree).bytesLimits;
+        return quotaUsageOf(replica.database.tree).bytesLimits;
       },
       get quotaCountUsage() {
-        return quotaUsageOf(history.database.tree).countUsage;
+        return quotaUsageOf(replica.database.tree).countUsage;
       },
       get quotaBytesUsage() {
-        return quotaUsageOf(history.database.tree).bytesUsage;
+        return quotaUsageOf(replica.database.tree).bytesUsage;
       },
     };
   }

@@ -5,7 +5,7 @@ import { MAX_SLABS } from '../../storage/tree/memory/arena.ts';
 import { LARGEST_CLASS_UNITS, UNIT_BYTES } from '../../storage/tree/memory/size-class.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
-import type { MemoryNeed } from '../request/write/long-multis.ts';
+import type { MemoryNeed } from '../request/write/large-multis.ts';
 import type { GrowthLimit } from '../request/write/prepare-context.ts';
 import { bufferLimit } from './buffer-limit.ts';
 import type { MemoryLevel, MemorySource } from './memory-levels.ts';

@@ -73,7 +73,7 @@ export class OkapiFamilies {
       ...levelFamilies('disk', disk(), this.#disk, nowMs()),
       ...levelFamilies('memory', memory(), this.#memory, nowMs()),
       ...this.#checkpoint(),
-      ...this.#history(),
+      ...this.#replica(),
       ...this.#repairs(),
       singleValue(
         'okapi_zxid_remaining',
@@ -141,7 +141,7 @@ export class OkapiFamilies {
     return [singleValue('okapi_checkpoint_age_seconds', 'gauge', help, seconds)];
   }
 
-  #history(): readonly MetricFamily[] {
+  #replica(): readonly MetricFamily[] {
     const { metrics, wallMs } = this.#parts;
     if (metrics.historyFromMs === null) return [];
     const seconds = Math.max(0, wallMs() - metrics.historyFromMs) / 1000;

@@ -35,7 +35,7 @@ export interface ServerGaugeSource {
   readonly diskFreeBytes: number;
   readonly diskLowWaterBytes: number;
   /** Znodes that Java clients with this server's `jute.maxbuffer` cannot read. */
-  readonly longNodeCounts: { readonly data: number; readonly lists: number };
+  readonly largeNodeCounts: { readonly data: number; readonly lists: number };
   /** Quota limits and usage by namespace (first component of the path). */
   readonly quotaCountLimits: ReadonlyMap<string, number>;
   readonly quotaBytesLimits: ReadonlyMap<string, number>;
@@ -77,8 +77,8 @@ export function registerServerGauges(
   registry.gauge('txn_log_held_time_ms', 'integer', () => Math.floor(source.txnLogHeldMs));
   registry.gauge('disk_free_bytes', 'integer', () => source.diskFreeBytes);
   registry.gauge('disk_low_water_bytes', 'integer', () => source.diskLowWaterBytes);
-  registry.gauge('long_data_count', 'integer', () => source.longNodeCounts.data);
-  registry.gauge('long_child_list_count', 'integer', () => source.longNodeCounts.lists);
+  registry.gauge('long_data_count', 'integer', () => source.largeNodeCounts.data);
+  registry.gauge('long_child_list_count', 'integer', () => source.largeNodeCounts.lists);
   registry.gaugeSet('quota_count_limit_per_namespace', () => source.quotaCountLimits);
   registry.gaugeSet('quota_bytes_limit_per_namespace', () => source.quotaBytesLimits);
   registry.gaugeSet('quota_count_usage_per_namespace', () => source.quotaCountUsage);

@@ -53,7 +53,7 @@ export class Preparer {
   #wallMs = 0;
 
   /**
-   * @param maxRequestBytes longest body of a request, except that of a long multi
+   * @param maxRequestBytes longest body of a request, except that of a large multi
    */
   constructor(context: PrepareContext, lastZxid: Int64, maxRequestBytes: number) {
     this.#context = context;
@@ -97,9 +97,9 @@ export class Preparer {
     }
   }
 
-  /** See `LongMultis.awaitMemory`. */
+  /** See `LargeMultis.awaitMemory`. */
   awaitMemory(request: Request): Iterable<number> {
-    return this.#context.longMultis?.awaitMemory(request) ?? [];
+    return this.#context.largeMultis?.awaitMemory(request) ?? [];
   }
 
   #originOf(request: Request, wallMs: number): WriteOrigin {
@@ -136,11 +136,11 @@ export class Preparer {
 
   /** Begins the transaction of a request. Returns an error if the request is too long. */
   #open(request: Request, wallMs: number): ErrorCode | null {
-    const { txn, longMultis, onTooLong } = this.#context;
+    const { txn, largeMultis, onTooLong } = this.#context;
     const { buffer, start, end } = request;
     const bytes = end - start;
     this.#reader.reset(buffer, start, end);
-    const long = longMultis?.admit(request, wallMs) ?? null;
+    const long = largeMultis?.admit(request, wallMs) ?? null;
     if (long !== null && 'txnBytes' in long) {
       txn.begin(bytes, Math.max(long.txnBytes, txn.maxBytes));
       return null;

@@ -10,7 +10,7 @@ import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 
 /** A reply whose body takes several turns to write. */
-export interface LateReply {
+export interface StreamedReply {
   /** Expected size of the memory that writing it takes. */
   readonly expectedBytes: number;
   /** Writes the body, and passes it to `done` in a later turn. Called when its turn has come. */
@@ -60,7 +60,7 @@ export interface Requester extends Watcher {
   /** Ends a reply that has a body even if there is an error. */
   endReplyWithBody(err: number): void;
   /** Reserves the place of a reply. Later replies and events wait for it. */
-  replyLater(xid: number, zxid: Int64, reply: LateReply): void;
+  replyLater(xid: number, zxid: Int64, reply: StreamedReply): void;
   /** Called with the `buffer` of a write that is done. If that has no other, it is overwritten. */
   releaseRequest(buffer: Buffer): void;
   /** Reads further requests, unless the connection is also paused for another reason. */

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { HistoryOrigin } from '../../election/history-origin.ts';
+import type { Lineage } from '../../election/lineage.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import type { ServerLine } from '../../election/server-line.ts';
 import type { LookInput } from '../../election/vote/election-events.ts';
 import { type Candidate, compareHistories } from '../../election/vote/vote.ts';
 import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
-import type { Damage } from '../history/damage.ts';
+import type { Damage } from '../replica/damage.ts';
 import type { DeclaredMembers } from './declared/declared-members.ts';
 import type { Conflicts } from './joining/conflicts.ts';
 import {
   ABOUT_TO_BOOTSTRAP,
-  type Eligibility,
   eligibilityOf,
   ONE_WAY,
+  type VoteEligibility,
 } from './joining/eligibility.ts';
 import { formatReport, type PeerReport, type Position, votersOf } from './joining/peer-report.ts';
 import { askServers, type ProbeRound } from './joining/probe-round.ts';
@@ -32,7 +32,7 @@ export type JoiningMember = {
   /** Returns the leader whose history this server serves; null if there is none. */
   readonly leader: () => ServerId | null;
   /** Returns what another server has last sent in an election; undefined for Apache's. */
-  readonly originOf: (id: ServerId) => HistoryOrigin | undefined;
+  readonly lineageOf: (id: ServerId) => Lineage | undefined;
   /** Ends a running election, because `limits` is about to change. */
   readonly lookAgain: () => void;
   /** Ends the role of this server if it leads. */
@@ -48,7 +48,7 @@ export type JoiningParts = VoterDataParts &
   };
 
 /** Restrictions of a server in an election. */
-export type VoteLimits = Pick<LookInput, 'stands' | 'votesFor' | 'follows'>;
+export type VoteLimits = Pick<LookInput, 'isCandidate' | 'votesFor' | 'follows'>;
 
 /** Interval of rounds while nothing is to be done. Declared members read their size in each. */
 const IDLE_DELAY_MS = 5000;
@@ -81,7 +81,7 @@ export class Joining {
   /** See `ProbeRound.holders`. */
   readonly #holders = new Set<ServerId>();
   /** The decision in force; null before the first, and after this server has served. */
-  #decided: Eligibility | null = null;
+  #decided: VoteEligibility | null = null;
   #hasServed = false;
   #hasAsked = false;
   #leaderlessSinceMs: number;
@@ -140,17 +140,21 @@ export class Joining {
     // A vote for this server can be from before it lost its disk, and name a history that it lacks.
     const isOther = ({ leader }: Candidate): boolean => leader !== serverId;
     if (decided.kind === 'catch up') {
-      const { floor, leaders, stands } = decided;
+      const { floor, leaders, isCandidate } = decided;
       const votesFor = (it: Candidate): boolean =>
         isOther(it) && floor !== null && compareHistories(it, floor) >= 0;
-      return { stands, votesFor, follows: (it) => leaders.includes(it.leader) || votesFor(it) };
+      return {
+        isCandidate,
+        votesFor,
+        follows: (it) => leaders.includes(it.leader) || votesFor(it),
+      };
     }
     if (decided.kind !== 'vote') return null;
     const voterData = this.#voterData;
     if (voterData === null) return { votesFor: isOther };
     const accepts = (it: Candidate): boolean =>
-      dataElsewhere(voterData.bootstrap, it, member.originOf(it.leader) ?? null) === null;
-    return { stands: decided.stands, votesFor: accepts, follows: accepts };
+      dataElsewhere(voterData.bootstrap, it, member.lineageOf(it.leader) ?? null) === null;
+    return { isCandidate: decided.isCandidate, votesFor: accepts, follows: accepts };
   }
 
   start(): void {
@@ -211,7 +215,7 @@ export class Joining {
       isSettled: declared === null || (isStored && !declared.isChanging),
       earlierVoters,
       position: member.position(),
-      origin: conflicts.origin,
+      lineage: conflicts.lineage,
       leader: member.leader(),
       wanted: declared?.wanted(this.#others ?? []) ?? [],
       intent: declared?.intent ?? 'staying',
@@ -281,7 +285,7 @@ export class Joining {
   get #voterQuestions(): readonly ServerId[] {
     const { member } = this.#parts;
     if (this.#needsReplies) return [];
-    const hasJoined = (id: ServerId): boolean => member.originOf(id) !== undefined;
+    const hasJoined = (id: ServerId): boolean => member.lineageOf(id) !== undefined;
     return this.#voterData?.questions(hasJoined, member.elected() !== null) ?? [];
   }
 
@@ -289,14 +293,14 @@ export class Joining {
     const { member, serverId } = this.#parts;
     await this.#voterData!.ask(id);
     if (this.#rounds.isStopped) return;
-    const stood = this.#decided?.kind !== 'vote' || this.#decided.stands;
-    const { position, origin } = this.#own;
-    const stands = dataElsewhere(this.#voterData!.bootstrap, position, origin) === null;
+    const stood = this.#decided?.kind !== 'vote' || this.#decided.isCandidate;
+    const { position, lineage } = this.#own;
+    const isCandidate = dataElsewhere(this.#voterData!.bootstrap, position, lineage) === null;
     this.#decided = eligibilityOf(this.#facts);
-    if (!this.#voterData!.hasVoted || stands === stood) return;
+    if (!this.#voterData!.hasVoted || isCandidate === stood) return;
     // A follower may be receiving the data. If its leader has none, that one steps down.
     if (member.elected() === null) member.lookAgain();
-    else if (member.elected() === serverId && !stands) {
+    else if (member.elected() === serverId && !isCandidate) {
       member.stepDown('a voter has data, and this ensemble has none');
     }
   }
@@ -319,7 +323,7 @@ export class Joining {
     };
     if (!this.#needsReplies) {
       // The replies of Apache's servers explain nothing that their votes do not.
-      const known = (this.#others ?? []).filter(({ origin }) => origin === null);
+      const known = (this.#others ?? []).filter(({ lineage }) => lineage === null);
       for (const { id } of known) asked.add(id);
       return [...known, ...(await ask(votersOf(membership)))];
     }
@@ -333,8 +337,8 @@ export class Joining {
 
   #onReplies(replies: readonly PeerReport[]): void {
     const { member } = this.#parts;
-    for (const { id, members, origin } of replies) {
-      if (members !== null || origin?.hasZnodes) this.#holders.add(id);
+    for (const { id, members, lineage } of replies) {
+      if (members !== null || lineage?.hasZnodes) this.#holders.add(id);
       else this.#holders.delete(id);
     }
     // An ensemble that has superseded this server's does not end when it is out of reach.
@@ -355,7 +359,7 @@ export class Joining {
     }
   }
 
-  #apply(decided: Eligibility): void {
+  #apply(decided: VoteEligibility): void {
     const { member, membership, declared, log, clock } = this.#parts;
     const isUnopposed = decided.reason === ABOUT_TO_BOOTSTRAP || decided.reason === ONE_WAY;
     this.#unopposedSinceMs = isUnopposed ? (this.#unopposedSinceMs ?? clock.monotonicMs()) : null;
@@ -399,8 +403,8 @@ export class Joining {
 }
 
 /** Returns what the limits of a member that catches up depend on. */
-function termsOf(decided: Eligibility | null): unknown {
+function termsOf(decided: VoteEligibility | null): unknown {
   if (decided?.kind !== 'catch up') return null;
-  const { members, leaders, floor, stands } = decided;
-  return [members.committed.text, members.proposed.text, leaders, floor, stands];
+  const { members, leaders, floor, isCandidate } = decided;
+  return [members.committed.text, members.proposed.text, leaders, floor, isCandidate];
 }

@@ -10,11 +10,6 @@ import {
   sharedSettingsOf,
 } from '../../config/shared-settings.ts';
 import type { LearnerHandler } from '../../election/zab/learner-handler.ts';
-import { listOf, nullable, objectOf, parseShaped, recordOf, TEXT } from '../../lib/json-shape.ts';
-import type { Log } from '../../lib/log.ts';
-import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
-import { PacketType } from '../../protocol/packet-type.ts';
-import { encodePacket } from '../../protocol/quorum-packet.ts';
 import {
   type LearnerReport,
   LISTENING_PORT,
@@ -22,7 +17,12 @@ import {
   MEMBER_ADDRESS,
   type MemberAddress,
   SETTING_DIFFERENCE,
-} from '../../survey/member-report.ts';
+} from '../../health/member-report.ts';
+import { listOf, nullable, objectOf, parseShaped, recordOf, TEXT } from '../../lib/json-shape.ts';
+import type { Log } from '../../lib/log.ts';
+import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import { PacketType } from '../../protocol/packet-type.ts';
+import { encodePacket } from '../../protocol/quorum-packet.ts';
 
 export type MemberDirectoryParts = {
   readonly serverId: number;

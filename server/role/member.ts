@@ -2,10 +2,10 @@ import assert from 'node:assert';
 import type { ConfigFiles } from '../../config/config-files.ts';
 import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
-import { listeningPlacesOfLine } from '../../election/server-line.ts';
+import { listeningEndpointsOfLine } from '../../election/server-line.ts';
 import type { ConfigVersions } from '../../election/vote/config-versions.ts';
 import { ElectionService, type EnsembleFacts } from '../../election/vote/election-service.ts';
-import type { Outcome } from '../../election/vote/poll.ts';
+import type { Outcome } from '../../election/vote/vote-tracker.ts';
 import type { QuorumFailure } from '../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Timer } from '../../lib/clock.ts';
@@ -21,9 +21,9 @@ import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
 import { NOT_RETAINED } from '../connection/retained-clients.ts';
 import type { Service } from '../connection/service.ts';
-import type { Epochs } from '../history/epochs.ts';
-import type { Repair } from '../history/repair.ts';
 import { RoleGauges } from '../metrics/role-gauges.ts';
+import type { Epochs } from '../replica/epochs.ts';
+import type { Repair } from '../replica/repair.ts';
 import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
@@ -125,12 +125,12 @@ export class Member implements RoleHost {
     this.handOvers = new PlannedHandOver({
       clock: parts.clock,
       leading: () => (this.role instanceof LeadingRole ? this.role : null),
-      standAside: () => this.cannotLead(),
+      abstain: () => this.cannotLead(),
     });
     this.#conflicts = new Conflicts({
       ...parts,
       voters: () => this.membership.committed.voters,
-      originOf: (id) => this.#election.originOf(id),
+      lineageOf: (id) => this.#election.lineageOf(id),
       obstacle: () => this.#election.obstacle,
     });
     const { ensemble, serverId, electionNetwork, clock, log, config } = parts;
@@ -139,8 +139,8 @@ export class Member implements RoleHost {
       serverId,
       ensemble,
       isChangeable: config.reconfigEnabled || ensemble.declared !== null,
-      tree: parts.history.database.tree,
-      lastLogged: parts.history.isLogging ? parts.history.lastZxid : null,
+      tree: parts.replica.database.tree,
+      lastLogged: parts.replica.isLogging ? parts.replica.lastZxid : null,
       files: parts.configFiles,
       log,
       versions: () => this.configVersions,
@@ -158,7 +158,7 @@ export class Member implements RoleHost {
         allowsStaticMembers: ensemble.declared !== null,
         onProbe: () => this.joining.onProbe(),
         isWitness: parts.position !== null,
-        origin: () => this.#conflicts.origin,
+        lineage: () => this.#conflicts.lineage,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',
         minNotificationIntervalMs: ensemble.minNotificationIntervalMs,
         maxNotificationIntervalMs: ensemble.maxNotificationIntervalMs,
@@ -224,7 +224,7 @@ export class Member implements RoleHost {
         elected: () => (this.role === null ? null : this.leaderId),
         hasRole: () => this.role !== null || this.#designated !== null,
         leader: () => (this.state === 'established' ? this.leaderId : null),
-        originOf: (id) => this.#election.originOf(id),
+        lineageOf: (id) => this.#election.lineageOf(id),
         lookAgain: () => this.#lookAgain(),
         stepDown: (why) => {
           if (this.role instanceof LeadingRole) this.role.leader.end(why);
@@ -275,8 +275,8 @@ export class Member implements RoleHost {
 
   /** How far the history of this server reaches, or what it has acknowledged as a witness. */
   get position(): HistoryPosition {
-    const { history, epochs, position } = this.#parts;
-    return position?.current ?? { epoch: epochs.current, zxid: history.lastZxid };
+    const { replica, epochs, position } = this.#parts;
+    return position?.current ?? { epoch: epochs.current, zxid: replica.lastZxid };
   }
 
   /** Status of this server as a member that has a leader; null while there is none. */
@@ -397,7 +397,7 @@ export class Member implements RoleHost {
     if (offer !== undefined) return Math.max(offer.peerEpoch.lo, epochOf(offer.zxid));
     if (!this.#parts.ensemble.witnesses.has(voter)) return null;
     // A witness offers no history, but reports the epochs that it has acknowledged.
-    return Math.max(0, ...(this.#election.originOf(voter)?.epochIds.keys() ?? []));
+    return Math.max(0, ...(this.#election.lineageOf(voter)?.epochIds.keys() ?? []));
   }
 
   refusesHistoryOf(id: ServerId): boolean {
@@ -411,7 +411,7 @@ export class Member implements RoleHost {
   }
 
   isEmpty(id: ServerId): boolean {
-    return this.#election.originOf(id)?.hasZnodes === false;
+    return this.#election.lineageOf(id)?.hasZnodes === false;
   }
 
   admits(id: ServerId | null): boolean {
@@ -419,7 +419,7 @@ export class Member implements RoleHost {
   }
 
   isOkapi(id: ServerId): boolean {
-    return this.#election.originOf(id) !== undefined;
+    return this.#election.lineageOf(id) !== undefined;
   }
 
   rejected(why: Rejection): void {
@@ -430,9 +430,9 @@ export class Member implements RoleHost {
 
   get learnerType(): 'participant' | 'observer' {
     // As with Apache's server, a server that is not a member follows without a vote.
-    const { history, position } = this.#parts;
+    const { replica, position } = this.#parts;
     if (position !== null) return 'participant';
-    const byDefault = history.isLogging ? 'participant' : 'observer';
+    const byDefault = replica.isLogging ? 'participant' : 'observer';
     return this.membership.own?.role ?? byDefault;
   }
 
@@ -491,19 +491,19 @@ export class Member implements RoleHost {
 
   /** Ends the service of a role that has failed. As a rule, clients wait for the next leader. */
   #stopServing(role: MemberRole): void {
-    const { clients, history } = this.#parts;
+    const { clients, replica } = this.#parts;
     if (role instanceof WitnessRole || this.#masterPort !== null) {
       clients.disconnectClients(NOT_RETAINED.observerMaster);
       return;
     }
     const isLeader = role instanceof LeadingRole;
-    const keepsRequests = isLeader || role.learner.leaderAbilities.fencesSessions;
+    const keepsRequests = isLeader || role.learner.leaderCapabilities.fencesSessions;
     const limitMs = keepsRequests ? this.#patienceMs - role.silentMs : 0;
     const hasServed = this.#state.kind === 'established';
     if (hasServed) this.#silentMs = role.silentMs;
     if (hasServed && isLeader && limitMs <= 0) {
       clients.disconnectClients(NOT_RETAINED.late);
-    } else if (!isLeader && history.isLogBehind && role.silentMs >= SILENT_MS) {
+    } else if (!isLeader && replica.isLogBehind && role.silentMs >= SILENT_MS) {
       // It has not read from its leader, because its log made no progress.
       clients.disconnectClients(NOT_RETAINED.disk);
     } else {
@@ -534,17 +534,17 @@ export class Member implements RoleHost {
   get #ensembleFacts(): EnsembleFacts {
     const { committed, proposed: lastSeen, own } = this.membership;
     const { listensOnAllIps } = this.#parts.ensemble;
-    const listen = listeningPlacesOfLine(own, (it) => it.electionPort, listensOnAllIps);
+    const listen = listeningEndpointsOfLine(own, (it) => it.electionPort, listensOnAllIps);
     return { committed, lastSeen, learnerType: this.learnerType, listen };
   }
 
   #onMembersChanged(): void {
-    const { history, configFiles, position } = this.#parts;
+    const { replica, configFiles, position } = this.#parts;
     this.#parts.server.onMembersChanged();
     this.#election.reconfigure(this.#ensembleFacts);
     this.joining.wake();
     const { own } = this.membership;
-    if (own?.role === 'participant' && !history.isLogging && position === null) {
+    if (own?.role === 'participant' && !replica.isLogging && position === null) {
       const reason =
         'as an observer with syncEnabled=false it has written no log, and now it has a vote; restart it';
       const stored = configFiles?.settled() ?? Promise.resolve();
@@ -562,14 +562,14 @@ export class Member implements RoleHost {
    * must be on disk first.
    */
   #look(): void {
-    const { history, epochs, position, clock, metrics } = this.#parts;
+    const { replica, epochs, position, clock, metrics } = this.#parts;
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
     metrics.lookingCount.add(1);
     this.#leaveElectionIfWaiting();
     this.#releaseClientsIfStalled();
     this.#expectReadOnly();
-    void history
+    void replica
       .whenIdle()
       .then(() => epochs.settled())
       .then(() => position?.settled())
@@ -614,8 +614,8 @@ export class Member implements RoleHost {
   }
 
   #vote(limits: VoteLimits): void {
-    const { history, position } = this.#parts;
-    const { lastProcessedZxid } = history.database;
+    const { replica, position } = this.#parts;
+    const { lastProcessedZxid } = replica.database;
     // If data may have been lost, the server does not vote, whatever its log contains.
     const isUnknown = position === null && equalInt64(lastProcessedZxid, INT64_MINUS_ONE);
     const zxid = isUnknown ? INT64_MINUS_ONE : this.position.zxid;
@@ -632,9 +632,9 @@ export class Member implements RoleHost {
       ...limits,
       zxid,
       currentEpoch,
-      stands: this.mayStand && limits.stands !== false,
+      isCandidate: this.mayBeCandidate && limits.isCandidate !== false,
       // No other server may be able to lead, if this one has the longest history.
-      standsByChange: this.#retries.hasFailedRepeatedly,
+      isCandidateByChange: this.#retries.hasFailedRepeatedly,
       completesQuorum: !this.#retries.hasFailed,
     };
     this.#election.look(look, this.#silentLeader);
@@ -653,7 +653,7 @@ export class Member implements RoleHost {
   }
 
   /** Whether this server can be elected. */
-  get mayStand(): boolean {
+  get mayBeCandidate(): boolean {
     return this.#canLead && this.#parts.position === null;
   }
 
@@ -733,9 +733,9 @@ export class Member implements RoleHost {
 
   /** Runs a service. Clients read the configuration of this server, which is not replicated. */
   #serveClients(service: Service, whom: 'with clients' | 'without clients'): void {
-    const { history, clock, clients } = this.#parts;
+    const { replica, clock, clients } = this.#parts;
     const { text, version } = this.membership.current;
-    history.database.tree.setConfig(text, version, clock.wallMs());
+    replica.database.tree.setConfig(text, version, clock.wallMs());
     clients.serve(service, whom);
   }
 

@@ -4,8 +4,8 @@ import type { Log } from '../../lib/log.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import { NOT_RETAINED } from '../connection/retained-clients.ts';
 import type { Service, ServiceParts } from '../connection/service.ts';
-import type { History } from '../history/history.ts';
 import type { Clock } from '../ports.ts';
+import type { ReplicaStore } from '../replica/replica-store.ts';
 import { readOnlyService } from './read-only-service.ts';
 
 /** Minimum time for which a server looks for a leader before it serves read-only clients. */
@@ -14,7 +14,7 @@ const MIN_DELAY_MS = 2000;
 export type ReadOnlyModeParts = {
   readonly config: Pick<Config, 'tickTimeMs'>;
   readonly isEnabled: boolean;
-  readonly history: Pick<History, 'hasDatabase'>;
+  readonly replica: Pick<ReplicaStore, 'hasDatabase'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly clients: Pick<ClientService, 'readOnly' | 'state' | 'disconnectClients'>;
@@ -56,11 +56,11 @@ export class ReadOnlyMode {
   }
 
   #serve(): void {
-    const { history, clients, hasLeftEarly, log, serviceParts, serve } = this.#parts;
+    const { replica, clients, hasLeftEarly, log, serviceParts, serve } = this.#parts;
     this.#timer = null;
     const isRetaining = clients.state === 'retaining';
     // Without a database, clients would read an empty tree.
-    if (!history.hasDatabase || (isRetaining && hasLeftEarly())) {
+    if (!replica.hasDatabase || (isRetaining && hasLeftEarly())) {
       this.expect();
       return;
     }

@@ -23,7 +23,7 @@ import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
-import type { SessionPlace, SessionTracker } from './session-tracker.ts';
+import type { SessionExpiry, SessionTracker } from './session-tracker.ts';
 import { attach, type LeaseWait, openSession, refuseSession, type Sessions } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
@@ -90,11 +90,11 @@ export class LeaderSessions implements Sessions {
     return this.#parts.local?.count ?? 0;
   }
 
-  get globalPlaces(): readonly SessionPlace[] {
+  get globalPlaces(): readonly SessionExpiry[] {
     return this.#parts.tracker.expiryBuckets();
   }
 
-  get localPlaces(): readonly SessionPlace[] | null {
+  get localPlaces(): readonly SessionExpiry[] | null {
     return this.#parts.local?.places ?? null;
   }
 

@@ -14,7 +14,7 @@ import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
-import type { SessionIds, SessionPlace } from './session-tracker.ts';
+import type { SessionExpiry, SessionIds } from './session-tracker.ts';
 import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
 
 export type LearnerSessionsParts = HandshakeParts & {
@@ -27,7 +27,7 @@ export type LearnerSessionsParts = HandshakeParts & {
 
 /** Requests that a learner can send to its leader. */
 export interface LeaderLink {
-  /** As in LeaderAbilities. */
+  /** As in LeaderCapabilities. */
   readonly fencesSessions: boolean;
   /** Forwards a request. The result arrives as a transaction. */
   request(request: LearnerRequest, ids: readonly Id[]): void;
@@ -90,7 +90,7 @@ export class LearnerSessions implements Sessions {
     return null;
   }
 
-  get localPlaces(): readonly SessionPlace[] | null {
+  get localPlaces(): readonly SessionExpiry[] | null {
     return this.#parts.local?.places ?? null;
   }
 

@@ -8,7 +8,7 @@ import type { Session, SessionConnection } from '../request/request.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts';
 import type { PendingCreations } from './pending-creations.ts';
 import { sessionPassword } from './session-password.ts';
-import { type SessionIds, type SessionPlace, SessionTracker } from './session-tracker.ts';
+import { type SessionExpiry, type SessionIds, SessionTracker } from './session-tracker.ts';
 import { attach } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
@@ -45,7 +45,7 @@ export class LocalSessions {
     return this.#tracker.count;
   }
 
-  get places(): readonly SessionPlace[] {
+  get places(): readonly SessionExpiry[] {
     return this.#tracker.expiryBuckets();
   }
 

@@ -3,7 +3,7 @@ import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
 import { type HandshakeParts, shakeHands } from './handshake.ts';
 import type { LocalSessions } from './local-sessions.ts';
-import type { SessionPlace } from './session-tracker.ts';
+import type { SessionExpiry } from './session-tracker.ts';
 import type { Sessions } from './sessions.ts';
 
 export type ReadOnlySessionsParts = HandshakeParts & { readonly local: LocalSessions };
@@ -34,7 +34,7 @@ export class ReadOnlySessions implements Sessions {
     return null;
   }
 
-  get localPlaces(): readonly SessionPlace[] {
+  get localPlaces(): readonly SessionExpiry[] {
     return this.#parts.local.places;
   }
 

@@ -10,7 +10,7 @@ export type SessionTrackerOptions = {
 };
 
 /** Sessions that expire at the same time, in monotonic ms. */
-export type SessionPlace = readonly [expiresAtMs: number, sessions: ReadonlySet<Session>];
+export type SessionExpiry = readonly [expiresAtMs: number, sessions: ReadonlySet<Session>];
 
 /** All sessions that this server can expire, with their times of expiry. */
 export class SessionTracker {

@@ -5,7 +5,7 @@ import { int64ToHex } from '../../protocol/int64.ts';
 import type { RequestPipeline, SessionEvents } from '../request/pipeline.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
 import { sessionPassword } from './session-password.ts';
-import type { SessionPlace } from './session-tracker.ts';
+import type { SessionExpiry } from './session-tracker.ts';
 
 /**
  * What the end of a session waits for, if a learner has its client:
@@ -61,9 +61,9 @@ export interface Sessions extends SessionEvents {
   readonly globalCount: number;
   readonly localCount: number;
   /** Global sessions by the time at which they expire; null if another server expires them. */
-  readonly globalPlaces: readonly SessionPlace[] | null;
+  readonly globalPlaces: readonly SessionExpiry[] | null;
   /** Local sessions by the time at which they expire; null if there are never any. */
-  readonly localPlaces: readonly SessionPlace[] | null;
+  readonly localPlaces: readonly SessionExpiry[] | null;
 }
 
 export function attach(session: Session, connection: SessionConnection): void {

@@ -3,9 +3,9 @@ import { allowsWord, FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts
 import { LOADING, MEMBERS, POSITION } from '../../protocol/admin-words.ts';
 import { type ApiRoute, isOffered } from '../http/access-table.ts';
 import { apiOfferOf, type OpenRoutes, openRoutes } from '../http/open-routes.ts';
-import { listeningPlacesOf } from './listening-place.ts';
+import { listeningEndpointsOf } from './listening-endpoints.ts';
 
-/** Something that Okapi answers without a proof, and Apache's server does not. */
+/** Something that Okapi answers without admin credentials, and Apache's server does not. */
 export type Addition = {
   readonly what: string;
   readonly ports: readonly number[];
@@ -44,7 +44,7 @@ export function additionText({ what, ports, offBy }: Addition): string {
 /** To refuse these as 3.9.7 does would lock out the users and members of working installations. */
 function ofLogins(config: Config): Addition[] {
   const { sasl, ensemble, clientTls, secureClient, clientPort } = config;
-  const ofMembers = listeningPlacesOf(config).filter(({ role }) => role !== 'clients');
+  const ofMembers = listeningEndpointsOf(config).filter(({ role }) => role !== 'clients');
   const memberPorts = [...new Set(ofMembers.map(({ port }) => port))];
   const found: Addition[] = [];
   const add = (what: string, ports: readonly number[], offBy: string | null): void =>

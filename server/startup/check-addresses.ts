@@ -1,7 +1,7 @@
 import type { Config } from '../../config/config-type.ts';
 import { expectedServers } from '../../config/expected-servers.ts';
 import { type Finding, finding, prevents } from './finding.ts';
-import { ownLineOf } from './listening-place.ts';
+import { ownLineOf } from './listening-endpoints.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 import type { StartMachine } from './start-machine.ts';
 

@@ -1,7 +1,8 @@
 import type { Config, PeerTls } from '../../config/config-type.ts';
 import { expectedServers } from '../../config/expected-servers.ts';
-import { hostsOfMembers } from '../../election/sasl/peer-admission.ts';
+import { hostsOfMembers } from '../../election/sasl/peer-authorization.ts';
 import { toServerId } from '../../election/server-id.ts';
+import { isLoopback } from '../../health/same-ensemble.ts';
 import {
   hostNamesOf,
   isOfOwnIssuer,
@@ -11,13 +12,12 @@ import {
 } from '../../lib/tls/certificate-names.ts';
 import { outgoingKeyStore } from '../../lib/tls/tls-settings.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
-import { isLoopback } from '../../survey/same-ensemble.ts';
 import { type Finding, finding } from './finding.ts';
 import type { OwnCertificate, StartMachine } from './start-machine.ts';
 
 const TOPIC = 'TLS';
 
-type Place = {
+type NameSource = {
   readonly tls: PeerTls;
   /** Hosts in the server line of this member, and in those of the others. */
   readonly ownHosts: readonly string[];
@@ -44,7 +44,7 @@ export async function checkMemberNames(
 
 async function checkAsDialled(
   { certificate: { x509 } }: OwnCertificate,
-  { tls, ownHosts, machine }: Place,
+  { tls, ownHosts, machine }: NameSource,
 ): Promise<Finding | null> {
   for (const host of ownHosts) {
     if (isWildcard(host) || whyOtherHost(x509, [host], tls) === null) continue;
@@ -61,7 +61,7 @@ async function checkAsDialled(
 
 async function checkAsDialler(
   { certificate: { x509 } }: OwnCertificate,
-  place: Place,
+  place: NameSource,
 ): Promise<Finding | null> {
   const { tls, ownHosts, otherHosts, machine } = place;
   if (!tls.checksAddresses || tls.clientAuth === 'none') return null;
@@ -101,7 +101,7 @@ async function checkAsDialler(
 }
 
 /** Returns the addresses from which this machine connects to the other members. */
-async function sourcesOf({ otherHosts, machine }: Place): Promise<readonly string[]> {
+async function sourcesOf({ otherHosts, machine }: NameSource): Promise<readonly string[]> {
   const sources = otherHosts.map(async (host) => {
     const [address] = await machine.resolve(host);
     return address === undefined ? null : machine.sourceAddress(address);
@@ -116,7 +116,7 @@ async function sourcesOf({ otherHosts, machine }: Place): Promise<readonly strin
 async function isFoundElsewhere(
   hosts: readonly string[],
   source: string,
-  { tls, machine }: Place,
+  { tls, machine }: NameSource,
 ): Promise<boolean> {
   if (!tls.looksUpNames || isLoopback(source)) return false;
   if (hosts.some((host) => host.includes('*'))) return true;

@@ -1,5 +1,5 @@
 import { type Finding, finding, prevents } from './finding.ts';
-import { type ListeningPlace, listeningPlacesOf } from './listening-place.ts';
+import { type ListeningEndpoint, listeningEndpointsOf } from './listening-endpoints.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 import type { ListenProblem, StartMachine } from './start-machine.ts';
 
@@ -14,7 +14,7 @@ export async function checkPorts(
   { machine }: StartCheckPorts,
 ): Promise<readonly Finding[]> {
   if (config === null) return [];
-  const places = listeningPlacesOf(config);
+  const places = listeningEndpointsOf(config);
   const found = [...findSharedPort(places)];
   if (isRunning || found.length > 0) return found;
   for (const place of places) {
@@ -24,7 +24,7 @@ export async function checkPorts(
   return found;
 }
 
-function findSharedPort(places: readonly ListeningPlace[]): readonly Finding[] {
+function findSharedPort(places: readonly ListeningEndpoint[]): readonly Finding[] {
   for (const [index, one] of places.entries()) {
     const other = places.slice(index + 1).find(({ host, port }) => {
       const isSameHost = host === one.host || host === null || one.host === null;
@@ -42,7 +42,7 @@ function findSharedPort(places: readonly ListeningPlace[]): readonly Finding[] {
  * all of them.
  */
 async function problemOf(
-  { role, host, port }: ListeningPlace,
+  { role, host, port }: ListeningEndpoint,
   machine: StartMachine,
 ): Promise<ListenProblem | 'unknown name' | null> {
   const addresses = host === null ? [null] : await machine.resolve(host);
@@ -68,7 +68,7 @@ const PROBLEMS: Readonly<Record<ListenProblem | 'unknown name', string>> = {
   'unknown name': 'cannot be opened, because the name of the address cannot be resolved',
 };
 
-function toFinding(place: ListeningPlace, problem: ListenProblem | 'unknown name'): Finding {
+function toFinding(place: ListeningEndpoint, problem: ListenProblem | 'unknown name'): Finding {
   const { role, key, host, port } = place;
   const address = host === null ? '' : ` at ${host}`;
   const what = `port ${port}${address} for ${role} (${key}) ${PROBLEMS[problem]}`;
@@ -79,7 +79,10 @@ function toFinding(place: ListeningPlace, problem: ListenProblem | 'unknown name
   return prevents(TOPIC, what, remedy, { mayPass: problem === 'in use' && role !== 'clients' });
 }
 
-function remedyOf({ role, key }: ListeningPlace, problem: ListenProblem | 'unknown name'): string {
+function remedyOf(
+  { role, key }: ListeningEndpoint,
+  problem: ListenProblem | 'unknown name',
+): string {
   const another =
     role === 'clients' || role === 'observers'
       ? `set another ${key}`

@@ -1,6 +1,6 @@
 import type { Config } from '../../config/config-type.ts';
 import { CONSOLE_PATH } from '../http/static.ts';
-import { ownLineOf } from './listening-place.ts';
+import { ownLineOf } from './listening-endpoints.ts';
 
 /** The client ports on which a server listens; null for one that it lacks. */
 export type OpenPorts = { readonly port: number | null; readonly securePort: number | null };

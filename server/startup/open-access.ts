@@ -8,7 +8,7 @@ import { AccessControl } from '../auth/access-control.ts';
 import { IpProvider } from '../auth/ip-provider.ts';
 import type { HttpListenerKind } from '../http/access-table.ts';
 import { apiOfferOf, openRoutes } from '../http/open-routes.ts';
-import { listeningPlacesOf, ownLineOf } from './listening-place.ts';
+import { listeningEndpointsOf, ownLineOf } from './listening-endpoints.ts';
 
 /** The znodes of a server. */
 export type AclSource = Pick<DataTree, 'find' | 'acl'>;
@@ -145,7 +145,7 @@ function peerPorts(config: Config): OpenPort[] {
     followers: ['quorum port', 'all data and writes without authentication'],
     observers: ['observer port', 'all data and writes without authentication'],
   } as const;
-  return listeningPlacesOf(config).flatMap(({ role, host, port }) =>
+  return listeningEndpointsOf(config).flatMap(({ role, host, port }) =>
     role === 'clients'
       ? []
       : [{ name: `${kinds[role][0]} ${port}`, host, offers: [kinds[role][1]] }],

@@ -1,7 +1,7 @@
 import { checkAddresses } from './check-addresses.ts';
 import { checkAudit } from './check-audit.ts';
 import { checkConfigFile } from './check-config-file.ts';
-import { checkDataPlace } from './check-data-place.ts';
+import { checkDataLocation } from './check-data-location.ts';
 import { checkDirectories } from './check-directories.ts';
 import { checkOpenFiles } from './check-open-files.ts';
 import { checkPorts } from './check-ports.ts';
@@ -17,7 +17,7 @@ import type { StartCheck, StartCheckPorts, StartSubject } from './start-check.ts
  */
 const START_CHECKS: readonly StartCheck[] = [
   checkDirectories,
-  checkDataPlace,
+  checkDataLocation,
   checkAddresses,
   checkPorts,
   checkOpenFiles,

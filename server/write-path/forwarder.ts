@@ -3,7 +3,7 @@ import type { Id } from '../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { isKeeperWrite } from '../../protocol/keeper.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { LeaderAbilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { isRaising } from '../../protocol/raising.ts';
 import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
 import type { Request } from '../request/request.ts';
@@ -12,7 +12,7 @@ import type { LeaderLink } from '../session/learner-sessions.ts';
 import type { Sessions } from '../session/sessions.ts';
 
 export type ForwarderParts = {
-  readonly leader: Pick<LeaderLink, 'request'> & Omit<LeaderAbilities, 'fencesSessions'>;
+  readonly leader: Pick<LeaderLink, 'request'> & Omit<LeaderCapabilities, 'fencesSessions'>;
   readonly requestIds: RequestIds;
   readonly sessions: Pick<Sessions, 'connectionOf'>;
 };

@@ -115,7 +115,7 @@ export class WriteQueue implements WritePath {
   }
 
   #isLong({ type, start, end, origin }: Request): boolean {
-    if (type === OpCode.multi) return end - start >= TurnBudget.LONG_MULTI_BYTES;
+    if (type === OpCode.multi) return end - start >= TurnBudget.LARGE_MULTI_BYTES;
     // Its transaction can be many times as long as the request.
     if (type === OpCode.raisingMulti || type === OpCode.keeperMulti) return true;
     if (type === OpCode.removeRecursive) return true;

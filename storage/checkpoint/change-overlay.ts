@@ -3,9 +3,9 @@ import {
   BLOCK_KEYS,
   BLOCK_SHIFT,
   type BlockRecords,
-  deferredPlace,
+  deferredSpan,
   MAX_HELD_BYTES,
-  type Place,
+  type RecordSpan,
   readChanges,
 } from './checkpoint-block.ts';
 
@@ -150,8 +150,8 @@ function takeOver(
   const copy = Buffer.allocUnsafeSlow(heldBytes);
   const blockCount = blocks.size;
   let [at, recordCount] = [0, 0];
-  const placeOf = (start: number, end: number): Place => {
-    if (end - start > MAX_HELD_BYTES) return deferredPlace(read, start, end);
+  const placeOf = (start: number, end: number): RecordSpan => {
+    if (end - start > MAX_HELD_BYTES) return deferredSpan(read, start, end);
     const from = at;
     at += list.copy(copy, at, start, end);
     return { bytes: copy, start: from, end: at };

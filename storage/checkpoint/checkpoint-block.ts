@@ -2,10 +2,12 @@
  * Format in which the LMDB store packs records, big-endian:
  *
  *     list  = change*                              changes of a transaction, in order
- *     change = what:byte hi:int lo:int [length:int bytes]     what: the table; with bit 7 set, a removal, without bytes;
- *                                                             in lists that are read, with bit 6 set, a whole block
- *     block = entry*                               small records whose keys differ in the last four bits only
- *     entry = key:byte length:int bytes            key: those four bits; ascending
+ *     change = what:byte hi:int lo:int [length:int bytes]     what: the table; with bit 7 set, a
+ *     removal, without bytes;
+ *                                                             in lists that are read, with bit 6
+ *                                                             set, a whole block
+ *     block = entry*                               small records whose keys differ in the last four
+ *     bits only entry = key:byte length:int bytes            key: those four bits; ascending
  */
 import { copyToShared } from '../../lib/copy-bytes.ts';
 import type { CheckpointTable, VisitRecord } from '../ports.ts';
@@ -147,13 +149,13 @@ function scan(
 }
 
 /** Position of a record in a buffer. */
-export type Place = { readonly bytes: Buffer; readonly start: number; readonly end: number };
+export type RecordSpan = { readonly bytes: Buffer; readonly start: number; readonly end: number };
 
 /** Size above which a reader does not keep a record in memory, but reads it when it is needed. */
 export const MAX_HELD_BYTES: number = 128 << 10;
 
 /** Returns a place that calls `read` at each access to its bytes. */
-export function deferredPlace(read: () => Buffer, start: number, end: number): Place {
+export function deferredSpan(read: () => Buffer, start: number, end: number): RecordSpan {
   return {
     get bytes(): Buffer {
       return read();
@@ -164,7 +166,7 @@ export function deferredPlace(read: () => Buffer, start: number, end: number): P
 }
 
 /** Records of a block by the last four bits of their keys; null marks a record to remove. */
-export type BlockRecords = (Place | null | undefined)[];
+export type BlockRecords = (RecordSpan | null | undefined)[];
 
 /**
  * Adds the records of a packed block that `records` does not contain yet. @throws DamagedPackError
@@ -214,6 +216,6 @@ export function packBlock(records: BlockRecords, limitBytes: number): Buffer | n
   return block;
 }
 
-function isPacked(place: Place | null | undefined, limitBytes: number): place is Place {
+function isPacked(place: RecordSpan | null | undefined, limitBytes: number): place is RecordSpan {
   return place !== null && place !== undefined && place.end - place.start <= limitBytes;
 }

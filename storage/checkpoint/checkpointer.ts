@@ -4,7 +4,7 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import type { Database } from '../database.ts';
-import { drawLimit } from '../draw-limit.ts';
+import { withJitter } from '../jitter.ts';
 import type { CheckpointStore, LogClock } from '../ports.ts';
 import { expectedSnapshotBytes } from '../snapshot/snapshot-file.ts';
 import { PAUSE_MS, TimeSlices } from '../time-slices.ts';
@@ -289,9 +289,9 @@ export class Checkpointer {
   #drawLimits(): void {
     const { snapCount, snapSizeLimitBytes } = this.#options;
     const { random } = this.#ports;
-    this.#txnLimit = drawLimit(snapCount, random);
+    this.#txnLimit = withJitter(snapCount, random);
     this.#byteLimit =
-      snapSizeLimitBytes === null ? Infinity : drawLimit(snapSizeLimitBytes, random);
+      snapSizeLimitBytes === null ? Infinity : withJitter(snapSizeLimitBytes, random);
   }
 
   #wait(ms: number): void {

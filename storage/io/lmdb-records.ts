@@ -13,11 +13,11 @@ import {
 import {
   BLOCK_KEYS,
   type BlockRecords,
-  deferredPlace,
+  deferredSpan,
   MAX_HELD_BYTES,
-  type Place,
   packBlock,
   putBytes,
+  type RecordSpan,
   readBlock,
   writeBlock,
   writePut,
@@ -291,7 +291,7 @@ export class LmdbRecords {
       if (key.length === LARGE_KEY_BYTES) {
         stored.large[key[KEY_BYTES - 1]! & (BLOCK_KEYS - 1)] =
           value.length > MAX_HELD_BYTES
-            ? deferredPlace(this.#reader(key), 0, value.length)
+            ? deferredSpan(this.#reader(key), 0, value.length)
             : { bytes: value, start: 0, end: value.length };
         this.#onRead(value.length);
       } else {
@@ -505,7 +505,7 @@ class RecordList {
     return this.bytes === 0 || this.bytes + putBytes(bytes) <= LIST_BYTES;
   }
 
-  put(hi: number, lo: number, { bytes, start, end }: Place): void {
+  put(hi: number, lo: number, { bytes, start, end }: RecordSpan): void {
     this.#reserve(putBytes(end - start));
     this.bytes = writePut(this.#list, this.bytes, this.#table, hi, lo, bytes, start, end);
   }

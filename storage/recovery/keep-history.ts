@@ -7,7 +7,7 @@ import {
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { Disk } from '../ports.ts';
-import { surveyFiles } from '../retention/file-survey.ts';
+import { listFileSizes } from '../retention/file-listing.ts';
 
 /** The folder that keeps a history, and the reason. */
 export type KeptAs = { readonly folder: ReplacedFolder; readonly facts: ReplacedFacts };
@@ -32,7 +32,7 @@ export async function keepHistory(
   { directories, folder, facts, zxid }: KeepHistoryOptions,
   disk: Disk,
 ): Promise<void> {
-  const { logs, snapshots } = await surveyFiles(directories, disk);
+  const { logs, snapshots } = await listFileSizes(directories, disk);
   await makeReplacedFolder(folder, facts, disk);
   const base = snapshots.findLast((file) => file.isWhole && compareInt64(file.zxid, zxid) <= 0);
   for (const { name, path, zxid: ofFile } of snapshots) {

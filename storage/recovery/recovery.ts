@@ -138,8 +138,8 @@ export type Recovery = {
  *
  * Locks the directories against other servers. Another server would take the end of a log that is
  * being written for an interrupted write and truncate it, and its snapshots would mix with these.
- * The TxnLog unlocks the directory of the logs when it is closed, the StorageKeeper that of the
- * snapshots.
+ * The TxnLog unlocks the directory of the logs when it is closed, the StorageMaintenance that of
+ * the snapshots.
  *
  * @throws RecoveryError; the disk's errors
  */

@@ -5,7 +5,7 @@ import { retryWhileDiskFull } from '../disk/retry-while-disk-full.ts';
 import { findDataFiles } from '../files/data-directories.ts';
 import { restoreCommand } from '../files/replaced-folder.ts';
 import { type PreparedCut, prepareCut, TruncateError } from '../log/truncate-log.ts';
-import { despitePurge } from '../retention/despite-purge.ts';
+import { retryOnPurge } from '../retention/retry-on-purge.ts';
 import { type KeptAs, keepHistory } from './keep-history.ts';
 import {
   type LoadedDatabase,
@@ -110,7 +110,7 @@ function prepare(
     await keepHistory({ ...keep, directories, zxid }, disk);
     return cut;
   };
-  return retryWhileDiskFull(() => despitePurge(attempt), clock, onDiskFull);
+  return retryWhileDiskFull(() => retryOnPurge(attempt), clock, onDiskFull);
 }
 
 async function removeStatesAbove(

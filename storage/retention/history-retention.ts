@@ -5,7 +5,7 @@ import { defaultLowWaterBytes } from '../disk/disk-space.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import { ENTRY_PREFIX_BYTES, LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from '../log/txn-log-format.ts';
 import type { Disk, DiskSpace } from '../ports.ts';
-import { bytesOf, type FileSurvey, lookAt, type SizedFile } from './file-survey.ts';
+import { bytesOf, type FileListing, lookAt, type SizedFile } from './file-listing.ts';
 import {
   type HistoryRule,
   type RetentionNeeds,
@@ -43,7 +43,7 @@ export function firstTimeOf(log: SizedFile, disk: Disk): Promise<number | null> 
  * @throws the disk's errors
  */
 export async function historyStart(
-  { logs }: FileSurvey,
+  { logs }: FileListing,
   { history }: RetentionRule,
   nowMs: number,
   disk: Disk,
@@ -66,7 +66,7 @@ export async function historyStart(
  * @throws the disk's errors
  */
 export async function historyReachMs(
-  { logs, snapshots }: FileSurvey,
+  { logs, snapshots }: FileListing,
   disk: Disk,
 ): Promise<number | null> {
   const oldest = snapshots.find(({ isWhole }) => isWhole);
@@ -83,7 +83,7 @@ export function spacesOf({ logDir, snapDir }: DataDirectories, disk: Disk): Prom
 /** Whether a disk has so little free space that the history must shrink. */
 export function isShortOfSpace(
   spaces: readonly DiskSpace[],
-  { snapshots }: FileSurvey,
+  { snapshots }: FileListing,
   { lowWaterBytes }: HistoryRule,
 ): boolean {
   // The next snapshot is written before an old one is removed.
@@ -108,26 +108,26 @@ export function historyLimitBytes(spaces: readonly DiskSpace[], { maxBytes }: Hi
  * @param facts `start` is the result of {@link historyStart}
  */
 export function superfluousBeyondHistory(
-  survey: FileSurvey,
+  listing: FileListing,
   rule: RetentionRule,
   needs: RetentionNeeds,
   facts: { readonly start: Int64 | null; readonly spaces: readonly DiskSpace[] },
 ): readonly SizedFile[] {
   const { start } = facts;
-  const unneeded = superfluousFiles(survey, rule, needs);
+  const unneeded = superfluousFiles(listing, rule, needs);
   if (rule.history == null || start === null) return unneeded;
   const unneededBytes = bytesOf(unneeded);
-  const neededBytes = bytesOf(survey.logs) + bytesOf(survey.snapshots) - unneededBytes;
+  const neededBytes = bytesOf(listing.logs) + bytesOf(listing.snapshots) - unneededBytes;
   const limitBytes = Math.min(
     historyLimitBytes(facts.spaces, rule.history),
     (rule.retainBytes ?? Infinity) - neededBytes,
   );
-  const isShort = isShortOfSpace(facts.spaces, survey, rule.history);
-  const bases = survey.snapshots.filter((file) => file.isWhole);
+  const isShort = isShortOfSpace(facts.spaces, listing, rule.history);
+  const bases = listing.snapshots.filter((file) => file.isWhole);
   const first = bases.findLastIndex(({ zxid }) => compareInt64(zxid, start) < 0);
   for (const base of bases.slice(Math.max(first, 0))) {
     if (!unneeded.includes(base)) break;
-    const files = superfluousFiles(survey, rule, { ...needs, held: base.zxid });
+    const files = superfluousFiles(listing, rule, { ...needs, held: base.zxid });
     if (unneededBytes - bytesOf(files) > limitBytes) continue;
     if (files.length > 0 || !isShort) return files;
   }

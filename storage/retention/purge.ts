@@ -8,7 +8,7 @@ import {
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { Disk, LogClock } from '../ports.ts';
-import { type FileSurvey, type SizedFile, surveyFiles } from './file-survey.ts';
+import { type FileListing, listFileSizes, type SizedFile } from './file-listing.ts';
 import {
   historyStart,
   isShortOfSpace,
@@ -44,7 +44,7 @@ export class Purger {
   #isStopping = false;
   #isFirst: boolean;
   /** The files after the last purge, if only the history needs some of them; else null. */
-  #withHistory: FileSurvey | null = null;
+  #withHistory: FileListing | null = null;
 
   constructor(
     directories: DataDirectories,
@@ -76,10 +76,10 @@ export class Purger {
 
   /** Whether files of the history should be purged to free disk space. Never rejects. */
   async mustYield({ history }: RetentionRule): Promise<boolean> {
-    const survey = this.#withHistory;
-    if (survey === null || history == null) return false;
+    const listing = this.#withHistory;
+    if (listing === null || history == null) return false;
     const spaces = await spacesOf(this.#directories, this.#ports.disk).catch(() => []);
-    return isShortOfSpace(spaces, survey, history);
+    return isShortOfSpace(spaces, listing, history);
   }
 
   /** Stops removing files. Resolves after the current one is removed. */
@@ -97,15 +97,15 @@ export class Purger {
     let folder: ReplacedFolder | null = null;
     try {
       if (this.#isStopping) return purged;
-      let { logs, snapshots } = await surveyFiles(this.#directories, disk);
+      let { logs, snapshots } = await listFileSizes(this.#directories, disk);
       const start = await historyStart({ logs, snapshots }, rule, clock.wallMs(), disk);
       while (!this.#isStopping) {
         const spaces = start === null ? [] : await spacesOf(this.#directories, disk);
         const needs = { checkpoint, held: await this.#holds.lowest() };
-        const survey = { logs, snapshots };
-        const [file] = superfluousBeyondHistory(survey, rule, needs, { start, spaces });
-        if (file === undefined && superfluousFiles(survey, rule, needs).length > 0) {
-          this.#withHistory = survey;
+        const listing = { logs, snapshots };
+        const [file] = superfluousBeyondHistory(listing, rule, needs, { start, spaces });
+        if (file === undefined && superfluousFiles(listing, rule, needs).length > 0) {
+          this.#withHistory = listing;
         }
         if (file === undefined || this.#isStopping) break;
         if (isMoving) {

@@ -96,7 +96,7 @@ export class ReplacedFolders {
     return this.#after(async () => {
       const { retainMs } = this.#options;
       const { clock } = this.#ports;
-      const folders = await this.#survey();
+      const folders = await this.#listing();
       const freeBytes = await this.#freeBytes();
       const rule = { nowMs: clock.wallMs(), retainMs, freeBytes };
       for (const { folder, why } of superfluousFolders(folders, rule)) {
@@ -111,7 +111,7 @@ export class ReplacedFolders {
    */
   freeDiskSpace(): Promise<void> {
     return this.#after(async () => {
-      const folders = await this.#survey();
+      const folders = await this.#listing();
       const last = folders.findLast(({ kind }) => kind === 'replaced');
       const [largest] = folders
         .filter((folder) => folder !== last)
@@ -140,8 +140,8 @@ export class ReplacedFolders {
   }
 
   /** Returns all folders except the one that is being filled. */
-  async #survey(): Promise<readonly SizedFolder[]> {
-    const folders = await surveyReplacedFolders(this.#options.directories, this.#ports.disk);
+  async #listing(): Promise<readonly SizedFolder[]> {
+    const folders = await measureReplacedFolders(this.#options.directories, this.#ports.disk);
     return folders.filter(({ name }) => name !== this.#filling);
   }
 
@@ -217,7 +217,7 @@ function bytesOf(folders: readonly SizedFolder[]): number {
  *
  * @throws the disk's errors
  */
-export async function surveyReplacedFolders(
+export async function measureReplacedFolders(
   directories: DataDirectories,
   disk: Disk,
 ): Promise<readonly SizedFolder[]> {

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
-import { bytesOf, type FileSurvey, type SizedFile } from './file-survey.ts';
+import { bytesOf, type FileListing, type SizedFile } from './file-listing.ts';
 
 export type RetentionRule = {
   /**
@@ -50,15 +50,15 @@ export const MINIMUM_RULE: RetentionRule = { snapRetainCount: 1, retainBytes: nu
  * removed.
  */
 export function superfluousFiles(
-  survey: FileSurvey,
+  listing: FileListing,
   rule: RetentionRule,
   needs: RetentionNeeds,
 ): readonly SizedFile[] {
-  const whole = survey.snapshots.filter(({ isWhole }) => isWhole);
-  const totalBytes = bytesOf(survey.logs) + bytesOf(survey.snapshots);
+  const whole = listing.snapshots.filter(({ isWhole }) => isWhole);
+  const totalBytes = bytesOf(listing.logs) + bytesOf(listing.snapshots);
   const limitBytes = rule.retainBytes ?? Infinity;
   for (let count = Math.min(rule.snapRetainCount, whole.length); count > 0; count--) {
-    const superfluous = unneededFrom(whole.at(-count)!.zxid, survey, needs);
+    const superfluous = unneededFrom(whole.at(-count)!.zxid, listing, needs);
     if (count === 1 || totalBytes - bytesOf(superfluous) <= limitBytes) return superfluous;
   }
   return [];
@@ -67,7 +67,7 @@ export function superfluousFiles(
 /** Returns the files that are not needed if `oldest` is the oldest snapshot to keep. */
 function unneededFrom(
   oldest: Int64,
-  { logs, snapshots }: FileSurvey,
+  { logs, snapshots }: FileListing,
   { checkpoint, held }: RetentionNeeds,
 ): readonly SizedFile[] {
   let first = oldest;

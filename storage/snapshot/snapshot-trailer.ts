@@ -15,7 +15,7 @@ export const MAX_TRAILER_BYTES = 256;
 const LAST_ZXID_BYTES: number = 8 + SEAL_BYTES;
 
 /** Position of the trailer in the snapshot. */
-export type TrailerPlace = {
+export type TrailerPosition = {
   readonly file: string;
   /** Offset of the trailer's first byte in the snapshot. */
   readonly offset: number;
@@ -30,7 +30,7 @@ export type TrailerPlace = {
  *
  * @throws SnapshotError
  */
-export function readTrailer(bytes: Buffer, place: TrailerPlace): SnapshotTrailer {
+export function readTrailer(bytes: Buffer, place: TrailerPosition): SnapshotTrailer {
   const reader = new TrailerReader(bytes, place);
   reader.seal();
   const isDigestNext = reader.remaining > 0 && reader.remaining !== LAST_ZXID_BYTES;
@@ -42,12 +42,12 @@ export function readTrailer(bytes: Buffer, place: TrailerPlace): SnapshotTrailer
 
 class TrailerReader {
   readonly #reader: JuteReader;
-  readonly #place: TrailerPlace;
+  readonly #place: TrailerPosition;
   /** Checksum of all bytes before `#summed`. */
   #checksum: number;
   #summed = 0;
 
-  constructor(bytes: Buffer, place: TrailerPlace) {
+  constructor(bytes: Buffer, place: TrailerPosition) {
     this.#reader = new JuteReader().reset(bytes);
     this.#place = place;
     this.#checksum = place.checksum;

@@ -7,7 +7,7 @@ import type { PathBytes } from '../../protocol/path-bytes.ts';
 import { EncodedOp, type EncodedTxn } from '../txn/encoded-txn.ts';
 import type { EphemeralRules } from '../txn/ephemeral-type.ts';
 import { AclCache } from './acl.ts';
-import { childrenReplyBytes, dataReplyBytes } from './long-nodes.ts';
+import { childrenReplyBytes, dataReplyBytes } from './large-nodes.ts';
 import type { CompactionScope } from './memory/compaction.ts';
 import { StatOffset } from './memory/stat-layout.ts';
 import { ROOT_SLOT, type ZnodeMemory, ZnodeStore } from './memory/znode-store.ts';
@@ -15,11 +15,11 @@ import { ZnodeField } from './memory/znode-table.ts';
 import { statPersisted } from './node-image.ts';
 import { NodeOwners } from './node-owners.ts';
 import { QuotaUpkeep } from './quota.ts';
+import { ReadView } from './read-view.ts';
 import { SubtreeSizes } from './subtree-sizes.ts';
 import { type CutKind, type CutSink, TreeChanges, type TreeCut } from './tree-cut.ts';
 import { TreeDigest } from './tree-digest.ts';
 import { TreeLoader } from './tree-loader.ts';
-import { TreeMoment } from './tree-moment.ts';
 import type { TreeObserver } from './tree-observer.ts';
 import { TreeSharing, type TreeSharingOptions } from './tree-sharing.ts';
 import { type TreeParts, TreeWriter } from './tree-writer.ts';
@@ -34,7 +34,7 @@ export type DataTreeOptions = EphemeralRules & {
    * collisions. Default 0.
    */
   readonly hashSeed?: number;
-  /** Maximum size of a reply that clients accept, in bytes; see `longNodes`. Default 1048575. */
+  /** Maximum size of a reply that clients accept, in bytes; see `largeNodes`. Default 1048575. */
   readonly maxReplyBytes?: number;
 };
 
@@ -42,7 +42,7 @@ export type DataTreeOptions = EphemeralRules & {
  * A node whose data or list of children is too long for clients with the configured
  * `jute.maxbuffer`.
  */
-export type LongNode = {
+export type LargeNode = {
   readonly path: string;
   readonly kind: 'data' | 'children';
   readonly childCount: number;
@@ -379,8 +379,8 @@ export class DataTree {
    * Returns the nodes that clients cannot read with the tree's `maxReplyBytes`. `apply` must not be
    * called while iterating.
    */
-  *longNodes(): Generator<LongNode> {
-    const { data, lists } = this.#store.longNodes;
+  *largeNodes(): Generator<LargeNode> {
+    const { data, lists } = this.#store.largeNodes;
     for (const node of data) {
       const replyBytes = dataReplyBytes(this.dataLength(node));
       yield { path: this.path(node), kind: 'data', childCount: this.childCount(node), replyBytes };
@@ -394,12 +394,12 @@ export class DataTree {
 
   /** Returns the length of the longest reply with a list of children that has changed lately. */
   longestListBytes(nowMs: number): number {
-    return childrenReplyBytes(this.#store.longNodes.longestList.read(nowMs));
+    return childrenReplyBytes(this.#store.largeNodes.longestList.read(nowMs));
   }
 
-  /** Number of nodes with long data, and with long lists of children; see `longNodes`. */
-  get longNodeCounts(): { readonly data: number; readonly lists: number } {
-    const { data, lists } = this.#store.longNodes;
+  /** Number of nodes with long data, and with long lists of children; see `largeNodes`. */
+  get largeNodeCounts(): { readonly data: number; readonly lists: number } {
+    const { data, lists } = this.#store.largeNodes;
     return { data: data.size, lists: lists.size };
   }
 
@@ -462,8 +462,8 @@ export class DataTree {
   }
 
   /** Returns a view that can be kept while the tree changes. */
-  moment(): TreeMoment {
-    return new TreeMoment(this.#store, this.#acls, this.#changes.earlier);
+  readView(): ReadView {
+    return new ReadView(this.#store, this.#acls, this.#changes.earlier);
   }
 
   /** Approximate number of nodes that have changed since the last 'changed' cut that was kept. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import type { AclCache } from './acl.ts';
-import { EarlierNodes } from './earlier-nodes.ts';
 import { SlotBits, SlotSet } from './memory/slot-set.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
 import { NodeImage } from './node-image.ts';
+import { VersionStore } from './version-store.ts';
 
 /**
  * 'all': every node, parents before children. 'changed': nodes that were created, changed or
@@ -63,7 +63,7 @@ const STEP_BYTES = 128 * 1024;
  * node was added.
  */
 export class TreeChanges {
-  readonly earlier: EarlierNodes;
+  readonly earlier: VersionStore;
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   /** Running cuts of all nodes; each advances separately. */
@@ -84,7 +84,7 @@ export class TreeChanges {
   constructor(store: ZnodeStore, acls: AclCache) {
     this.#store = store;
     this.#acls = acls;
-    this.earlier = new EarlierNodes(store, acls);
+    this.earlier = new VersionStore(store, acls);
   }
 
   /** Approximate number of nodes that a 'changed' cut would emit now. */

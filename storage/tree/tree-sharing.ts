@@ -1,11 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import type { MemoryPart } from './memory/tree-memory.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
-import { TreeState } from './tree-state.ts';
+import { Seqlock } from './seqlock.ts';
 
 /** What another thread needs for a TreeView. */
 export type SharedTree = {
-  /** Memory of a TreeState. */
+  /** Memory of a Seqlock. */
   readonly state: SharedArrayBuffer;
   readonly hashSeed: number;
   readonly parts: readonly MemoryPart[];
@@ -23,9 +23,9 @@ export type TreeSharingOptions = {
  * transaction ends it.
  */
 export class TreeSharing {
-  readonly #stateMemory: SharedArrayBuffer = TreeState.allocate();
+  readonly #stateMemory: SharedArrayBuffer = Seqlock.allocate();
   readonly #store: ZnodeStore;
-  readonly #state: TreeState;
+  readonly #state: Seqlock;
   readonly #onChange: () => void;
   #isOpen = false;
   #isOver = false;
@@ -33,7 +33,7 @@ export class TreeSharing {
   constructor(store: ZnodeStore, { onMemory, onChange }: TreeSharingOptions) {
     store.sharedMemory.watch(onMemory);
     this.#store = store;
-    this.#state = new TreeState(this.#stateMemory);
+    this.#state = new Seqlock(this.#stateMemory);
     this.#onChange = onChange;
   }
 

@@ -1,8 +1,8 @@
 import type { JuteWriter } from 'jute-ts';
 import type { MemoryPart } from './memory/tree-memory.ts';
 import { ZnodeStore } from './memory/znode-store.ts';
+import { Seqlock } from './seqlock.ts';
 import type { SharedTree } from './tree-sharing.ts';
-import { TreeState } from './tree-state.ts';
 
 /** Longest chain of the index that a view follows. A chain has one node on average. */
 export const MAX_CHAIN_STEPS = 64;
@@ -18,12 +18,12 @@ export const MAX_CHILD_STEPS = 2048;
  */
 export class TreeView {
   readonly nodes: ZnodeStore;
-  readonly #state: TreeState;
+  readonly #state: Seqlock;
   #memoryVersion = 0;
   #sequence = 0;
 
   constructor({ state, hashSeed, parts }: SharedTree) {
-    this.#state = new TreeState(state);
+    this.#state = new Seqlock(state);
     this.nodes = new ZnodeStore(hashSeed);
     for (const part of parts) this.show(part);
   }

@@ -49,7 +49,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
   });
   after(() => servers.stop());
 
-  test('shows the ensemble while the server does not say who the visitor is', async (t) => {
+  test('shows the ensemble while the server does not say who the caller is', async (t) => {
     const page = await open(t, servers.url());
     const json = { code: 'UNAVAILABLE', message: 'the server is loading its data', remedy: null };
     await page.route('**/api/v1/me*', (route) => route.fulfill({ status: 503, json }));

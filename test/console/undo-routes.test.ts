@@ -220,15 +220,15 @@ test('bad input gets 400', async () => {
   assert.equal((await call('undo/plan', { body: { path: '/never', row: '0x0' } })).status, 404);
 });
 
-test('an undo in steps is completed after its visitor has gone', async () => {
+test('an undo in steps is completed after its caller has gone', async () => {
   // With long names, the Stats of a step are read in slices.
   const paths = Array.from({ length: 400 }, (_, i) => `/left/${String(i).padStart(4000, '0')}`);
   await ann.create('/left', '');
   await Promise.all(paths.map((path) => ann.create(path, 'old')));
   const to = (await rows('path=/left')).reach.to.zxid;
   await Promise.all(paths.map((path) => ann.setData(path, 'new')));
-  const visitor = { as: ANN, body: { path: '/left', to } };
-  const { target, fingerprint, steps } = (await call<ApiUndoPlan>('undo/plan', visitor)).first;
+  const caller = { as: ANN, body: { path: '/left', to } };
+  const { target, fingerprint, steps } = (await call<ApiUndoPlan>('undo/plan', caller)).first;
   assert.ok(steps > 2);
   // The head of the reply comes with the first step.
   const reply = await fetch(new URL('../api/v1/undo', servers.url('')), {

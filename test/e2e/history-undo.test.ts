@@ -15,7 +15,7 @@ import {
   createApp,
   session,
   treeOf,
-} from '../unit/cli/data/timeline/history-fixtures.ts';
+} from '../unit/cli/data/history/history-fixtures.ts';
 
 test('after a restart of three members, history names the author, and undo restores', async (t) => {
   const temp = await makeTempDir('history');

@@ -9,7 +9,7 @@ import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
-import { sendLongMulti } from '../support/long-multi.ts';
+import { sendLargeMulti } from '../support/large-multi.ts';
 import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
@@ -183,7 +183,7 @@ test('the doctor says what the way back needs, also after the key was removed', 
   const keyed = await startOkapi({ dataDir, config: KEY });
   t.after(() => keyed.stop());
   assert.deepEqual([await examine(''), await examine('clickhouse.enabled=true')], ['', 'note']);
-  assert.equal(await sendLongMulti(keyed.port, '/long'), 0);
+  assert.equal(await sendLargeMulti(keyed.port, '/long'), 0);
   assert.deepEqual(
     [await examine(''), await examine('jute.maxbuffer=101000000')],
     ['warning', 'warning'],

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { GuardedProgram } from '../../cli/data/lock/io/guarded-program.ts';
-import { ProcessFamily } from '../../cli/data/lock/io/process-family.ts';
+import { ProcessTree } from '../../cli/data/lock/io/process-tree.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { Lock, ReadWriteLock } from '../../client/recipes/index.ts';
 import { failReads } from '../support/fail-reads.ts';
@@ -166,7 +166,7 @@ describe('okapi lock', { skip: SKIP_LOCK, timeout: 120_000, concurrency: 3 }, ()
     await client.delete(node!);
     run.child.stdin.end();
     // The guard, which is the last child, is ended just before the release.
-    const family = new ProcessFamily({ pid: run.child.pid!, variable: 'NO_MARK', socket: '' });
+    const family = new ProcessTree({ pid: run.child.pid!, variable: 'NO_MARK', socket: '' });
     family.follow();
     await until(() => family.running().length <= 1);
     proxy.resume();
@@ -313,7 +313,7 @@ test('a child without any mark stays in the family when its parent has ended', a
   const parent = start(t, 'sh', ['-c', 'sleep 60 >/dev/null 2>&1 & echo $!.; read x']);
   const pid = Number((await parent.printed(/(\d+)\./))[1]);
   t.after(() => process.kill(pid));
-  const family = new ProcessFamily({ pid: parent.child.pid!, variable: 'NO_MARK', socket: '' });
+  const family = new ProcessTree({ pid: parent.child.pid!, variable: 'NO_MARK', socket: '' });
   family.follow();
   parent.child.stdin.end();
   await parent.ended;
@@ -326,7 +326,7 @@ for (const code of ['EMFILE', 'ENOENT', 'EPERM']) {
   }, async (t) => {
     const { child, ended } = start(t, 'sleep', ['60']);
     failReads(t, new RegExp(`^/proc/${child.pid}/`), code);
-    const family = new ProcessFamily({ pid: child.pid!, variable: 'NO_MARK', socket: '' });
+    const family = new ProcessTree({ pid: child.pid!, variable: 'NO_MARK', socket: '' });
     family.follow();
     assert.deepEqual(family.running(), [child.pid]);
     await family.kill();
@@ -374,7 +374,7 @@ async function runGuarded(t: TestContext) {
     onLost: () => {},
   });
   // Not `process.kill`: the guard has the same deadline, and can end the command first.
-  const signal = t.mock.method(ProcessFamily.prototype, 'signal');
+  const signal = t.mock.method(ProcessTree.prototype, 'signal');
   return { lease, end, firstSignal: () => signal.mock.calls[0]?.arguments[0] };
 }
 

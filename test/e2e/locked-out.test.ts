@@ -11,7 +11,7 @@ import { runInProcess, withServer } from '../support/in-process-cli.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { inRepository } from '../support/repository.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { assertRun, session } from '../unit/cli/data/timeline/history-fixtures.ts';
+import { assertRun, session } from '../unit/cli/data/history/history-fixtures.ts';
 
 const ACCIDENTS = {
   '/read-only': { perms: 1, id: { scheme: 'world', id: 'anyone' } },

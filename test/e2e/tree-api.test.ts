@@ -10,7 +10,7 @@ import { toApiAcl, toHex } from '../../znodes/api/api-json.ts';
 import type { ApiAuthors, ApiLastLine } from '../../znodes/api/api-types.ts';
 import type * as Api from '../../znodes/api/tree-types.ts';
 import { UNKNOWN_TOKENS } from '../../znodes/transfer/falling-tokens.ts';
-import { ApiVisitor, RefusedError, refusalOf } from '../support/api-visitor.ts';
+import { ApiCaller, RefusedError, refusalOf } from '../support/api-caller.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -53,8 +53,8 @@ async function codeOf(reply: Promise<unknown>): Promise<string> {
 
 describe('a standalone server', () => {
   let server: TestServer;
-  let visitor: ApiVisitor;
-  const node = async (path: string) => (await visitor.get<Api.ApiTreeNode>('node', { path })).node;
+  let caller: ApiCaller;
+  const node = async (path: string) => (await caller.get<Api.ApiTreeNode>('node', { path })).node;
   before(async () => {
     const limits = {
       'jute.maxbuffer': '100000',
@@ -70,11 +70,11 @@ describe('a standalone server', () => {
       'audit.enable': 'true',
     };
     server = await startOkapi({ config: { ...config, 'http.ipAcls': 'true' } });
-    visitor = new ApiVisitor(server.port, ANN);
+    caller = new ApiCaller(server.port, ANN);
   });
   after(() => server.stop());
 
-  test('a visitor has the outcomes and the audit lines of a client with the same login', async (t) => {
+  test('a caller has the outcomes and the audit lines of a client with the same login', async (t) => {
     const admin = await clientOf(t, server.port, SUPER);
     const acls = [
       [world(ALL)],
@@ -86,7 +86,7 @@ describe('a standalone server', () => {
     const text = { text: 'new' };
     type Pair = [
       (c: OkapiClient, p: string) => Promise<unknown>,
-      (v: ApiVisitor, p: string) => Promise<unknown>,
+      (v: ApiCaller, p: string) => Promise<unknown>,
     ];
     const operations: readonly Pair[] = [
       [
@@ -149,7 +149,7 @@ describe('a standalone server', () => {
     for (const login of [ANN, BOB, SUPER]) {
       const [client, other] = [
         await clientOf(t, server.port, login),
-        new ApiVisitor(server.port, login),
+        new ApiCaller(server.port, login),
       ];
       const tops = acls.map((_, index) => `-${login.split(':')[0]}${index}`);
       for (const [index, top] of tops.entries()) {
@@ -171,10 +171,10 @@ describe('a standalone server', () => {
       }
       const from = await auditLength(admin, `/from${tops[0]}`);
       for (const top of tops) {
-        for (const [index, [asClient, asVisitor]] of operations.entries()) {
+        for (const [index, [asClient, asCaller]] of operations.entries()) {
           const expected = await asClient(client, `/zk${top}`).catch(errorOf);
           assert.deepEqual(
-            await asVisitor(other, `/web${top}`).catch(errorOf),
+            await asCaller(other, `/web${top}`).catch(errorOf),
             expected,
             `${top}, operation ${index}`,
           );
@@ -215,12 +215,12 @@ describe('a standalone server', () => {
     const values = [null, { text: '' }, { text: '\ufeff<b>\r\n\0\u202e🦓' }, { base64: '/wDA' }];
     for (const [index, data] of values.entries()) {
       const path = `/bytes/a b+&%é/${index}`;
-      const { results } = await visitor.change({ op: 'create', path, data, parents: true });
+      const { results } = await caller.change({ op: 'create', path, data, parents: true });
       assert.equal(results[0]!.count, index === 0 ? 3 : 1);
       assert.deepEqual((await node(path)).data, data);
     }
     assert.deepEqual([...(await client.getData('/bytes/a b+&%é/3')).data!], [0xff, 0, 0xc0]);
-    const { results, transactions } = await visitor.change(
+    const { results, transactions } = await caller.change(
       { op: 'create', path: '/modes/deep/', sequential: true, parents: true },
       { op: 'create', path: '/modes/box', mode: 'container', parents: true },
       { op: 'create', path: '/modes/ttl', mode: 'ttl', ttlMs: 900_000 },
@@ -236,7 +236,7 @@ describe('a standalone server', () => {
     await client.create(path, 'first');
     const { czxid } = (await node(path)).stat;
     const save = () =>
-      visitor.change(
+      caller.change(
         { op: 'create', path: '/with-it' },
         { op: 'set', path, version: 0, czxid, data: null },
       );
@@ -252,14 +252,14 @@ describe('a standalone server', () => {
     assert.deepEqual((await refusalOf(save())).details?.present?.data, { text: 'second' });
     assert.equal(await client.exists('/with-it'), null);
     await client.setACL(path, [world(WRITE)]);
-    const hidden = await refusalOf(visitor.change({ op: 'set', path, version: 5, data: null }));
+    const hidden = await refusalOf(caller.change({ op: 'set', path, version: 5, data: null }));
     assert.deepEqual([hidden.status, hidden.details?.present], [409, null]);
   });
 
   test('the longest value of a client fits, and one more byte is refused', async () => {
-    await visitor.change({ op: 'create', path: '/long' });
+    await caller.change({ op: 'create', path: '/long' });
     const set = (length: number) =>
-      visitor.change({ op: 'set', path: '/long', version: -1, data: { text: 'x'.repeat(length) } });
+      caller.change({ op: 'set', path: '/long', version: -1, data: { text: 'x'.repeat(length) } });
     // xid, type, version, two lengths, and the path.
     await set(100_000 - 25);
     assert.equal(await codeOf(set(100_000 - 24)), '413 TOO_LARGE');
@@ -269,7 +269,7 @@ describe('a standalone server', () => {
       sequential: true,
       data: { text: 'x'.repeat(60_000) },
     } as const;
-    assert.equal(await codeOf(visitor.change(half, half)), '413 TOO_LARGE');
+    assert.equal(await codeOf(caller.change(half, half)), '413 TOO_LARGE');
     assert.equal((await node('/long')).stat.numChildren, 0);
   });
 
@@ -278,17 +278,17 @@ describe('a standalone server', () => {
     await createAll(client, ['/small', '/small/a', '/small/a/b', '/small/c']);
     await client.setACL('/small/a', [ip('192.0.2.1')]);
     const small = { op: 'delete', path: '/small', version: 0, recursive: true } as const;
-    assert.equal(await codeOf(visitor.change(small)), '403 NO_AUTH');
+    assert.equal(await codeOf(caller.change(small)), '403 NO_AUTH');
     await (await clientOf(t, server.port, SUPER)).setACL('/small/a', OPEN_ACL_UNSAFE);
-    assert.equal(await codeOf(visitor.change({ ...small, recursive: false })), '409 NOT_EMPTY');
-    assert.equal(await codeOf(visitor.change({ ...small, count: 3 })), '409 CONFLICT');
-    const done = await visitor.change({ ...small, count: 4 });
+    assert.equal(await codeOf(caller.change({ ...small, recursive: false })), '409 NOT_EMPTY');
+    assert.equal(await codeOf(caller.change({ ...small, count: 3 })), '409 CONFLICT');
+    const done = await caller.change({ ...small, count: 4 });
     assert.deepEqual([done.results[0]!.count, done.transactions], [4, 1]);
 
     await createAll(client, ['/large', ...Array.from({ length: 4000 }, (_, i) => `/large/${i}`)]);
     const large = { ...small, path: '/large' };
-    assert.equal(await codeOf(visitor.change({ ...large, version: 1 })), '409 CONFLICT');
-    const { results, transactions } = await visitor.change(large);
+    assert.equal(await codeOf(caller.change({ ...large, version: 1 })), '409 CONFLICT');
+    const { results, transactions } = await caller.change(large);
     assert.deepEqual(
       [results[0]!.count, transactions, await client.exists('/large')],
       [4001, 3, null],
@@ -299,7 +299,7 @@ describe('a standalone server', () => {
     const client = await clientOf(t, server.port);
     let names = Array.from({ length: 3000 }, (_, i) => `Näme-${(i * 7919) % 3001}`);
     await createAll(client, ['/wide', ...names.map((name) => `/wide/${name}`)]);
-    const page = (query: object, who = visitor) =>
+    const page = (query: object, who = caller) =>
       who.get<Api.ApiTreeChildren>('children', { path: '/wide', limit: 50, ...query });
     for (let round = 0; round < 3; round++) {
       const sorted = names.toSorted();
@@ -335,7 +335,7 @@ describe('a standalone server', () => {
     }
     await client.setACL('/wide', [ann(ALL)]);
     await page({});
-    assert.equal(await codeOf(page({}, new ApiVisitor(server.port))), '403 NO_AUTH');
+    assert.equal(await codeOf(page({}, new ApiCaller(server.port))), '403 NO_AUTH');
     assert.equal(await codeOf(page({ offset: 1, after: 'a' })), '400 BAD_REQUEST');
   });
 
@@ -345,7 +345,7 @@ describe('a standalone server', () => {
     await client.create('/find/10.0.0.5', '10a0b0c5');
     await client.create('/find/secret', '10.0.0.5', { acl: [ann(ALL)] });
     await client.create('/find/secret/10.0.0.5', 'x'.repeat(100));
-    const stranger = new ApiVisitor(server.port);
+    const stranger = new ApiCaller(server.port);
     const find = async (query: object, who = stranger) => {
       const lines = await who.allLines<Api.ApiSearchLine | ApiLastLine>('search', {
         path: '/find',
@@ -356,13 +356,13 @@ describe('a standalone server', () => {
       );
     };
     assert.deepEqual(await find({ any: '10.0.0.5' }), ['/find', '/find/10.0.0.5', 'end 1']);
-    assert.deepEqual(await find({ text: '10.0.0.5' }, visitor), ['/find', '/find/secret', 'end 0']);
+    assert.deepEqual(await find({ text: '10.0.0.5' }, caller), ['/find', '/find/secret', 'end 0']);
     assert.deepEqual(await find({ name: 'SECRET' }), ['/find/secret', 'end 1']);
-    assert.deepEqual(await find({ name: 'secret/1', text: 'X' }, visitor), [
+    assert.deepEqual(await find({ name: 'secret/1', text: 'X' }, caller), [
       '/find/secret/10.0.0.5',
       'end 0',
     ]);
-    assert.deepEqual(await find({ any: '10.0', limit: 1 }, visitor), ['/find', 'limit 0']);
+    assert.deepEqual(await find({ any: '10.0', limit: 1 }, caller), ['/find', 'limit 0']);
     assert.equal(await codeOf(find({ path: '/find/secret', any: 'x' })), '403 NO_AUTH');
     assert.equal(await codeOf(find({ name: '' })), '400 BAD_REQUEST');
     const [match] = await stranger.allLines<Api.ApiMatch>('search', {
@@ -371,9 +371,9 @@ describe('a standalone server', () => {
     });
     assert.deepEqual(match!.excerpt, { line: 2, before: 'host=', match: '10.0', after: '.0.5;' });
 
-    const sizes = async (who: ApiVisitor) =>
+    const sizes = async (who: ApiCaller) =>
       (await who.allLines<Api.ApiSizes>('sizes', { path: '/find', limit: 1 })).at(-2)!;
-    const { total, byBytes, largest, widest } = await sizes(visitor);
+    const { total, byBytes, largest, widest } = await sizes(caller);
     assert.deepEqual(
       [total, byBytes, largest, widest],
       [
@@ -393,14 +393,14 @@ describe('a standalone server', () => {
     await client.create('/out/é/leaf', '');
     await client.setACL('/out/é', [ann(READ | ADMIN), world(READ)]);
     await client.create('/out/ülock', null, { mode: CreateMode.EPHEMERAL });
-    const download = async (query: Record<string, string>, who = visitor) =>
+    const download = async (query: Record<string, string>, who = caller) =>
       (await who.open('download', query)).text();
-    const { headers } = await visitor.open('download', { path: '/out/é/leaf' });
+    const { headers } = await caller.open('download', { path: '/out/é/leaf' });
     assert.equal(headers.get('content-disposition'), 'attachment; filename="out-leaf.jsonl"');
     const text = await download({ path: '/out' });
     assert.equal(await download({ path: '/out', at: toHex(client.lastZxidSeen) }), text);
     const send = (body: Partial<Api.ImportBody>) =>
-      visitor.post<Api.ApiImported>('import', { file: { text }, path: '/in/copy', ...body });
+      caller.post<Api.ApiImported>('import', { file: { text }, path: '/in/copy', ...body });
     const counts = {
       source: '/out',
       raised: 0,
@@ -414,7 +414,7 @@ describe('a standalone server', () => {
     const warned = { ...counts, warnings: [UNKNOWN_TOKENS] };
     assert.deepEqual(await send({ dryRun: true }), warned);
     assert.equal(await codeOf(send({ file: { text: text.slice(0, -40) } })), '400 BAD_REQUEST');
-    const masked = { text: await download({ path: '/out' }, new ApiVisitor(server.port)) };
+    const masked = { text: await download({ path: '/out' }, new ApiCaller(server.port)) };
     assert.match((await refusalOf(send({ file: masked }))).message, /masked hash/);
     assert.equal(await client.exists('/in'), null);
     assert.deepEqual(
@@ -442,11 +442,7 @@ describe('a standalone server', () => {
       ['path', '/live'],
       ['path', '/zookeeper'],
     ];
-    const events = new ApiVisitor(server.port).lines<Api.ApiTreeEvent>(
-      'events',
-      query,
-      stop.signal,
-    );
+    const events = new ApiCaller(server.port).lines<Api.ApiTreeEvent>('events', query, stop.signal);
     const next = async (): Promise<unknown> => {
       const event = (await events.next()).value as Api.ApiTreeEvent;
       assert.ok(event.kind === 'tree');
@@ -466,23 +462,23 @@ describe('a standalone server', () => {
     assert.deepEqual(await next(), ['denied']);
   });
 
-  test('visitors that go away leave no session, connection or slot', async () => {
+  test('callers that go away leave no session, connection or slot', async () => {
     for (let round = 0; round < 30; round++) {
       const signal = AbortSignal.timeout(round % 6);
       const changes = [{ op: 'create', path: '/gone-', sequential: true }];
       await Promise.allSettled([
-        visitor.post('changes', { changes }, signal),
-        visitor.open('download', { path: '/' }, signal),
-        visitor.open('search', { path: '/', any: 'x' }, signal),
+        caller.post('changes', { changes }, signal),
+        caller.open('download', { path: '/' }, signal),
+        caller.open('search', { path: '/', any: 'x' }, signal),
       ]);
     }
-    await visitor.change({ op: 'create', path: '/stayed' });
-    await visitor.allLines('search', { path: '/stayed', any: 'x' });
+    await caller.change({ op: 'create', path: '/stayed' });
+    await caller.allLines('search', { path: '/stayed', any: 'x' });
     let state = '';
     const isEmpty = async (): Promise<boolean> => {
       state =
         (await fourLetterWord(server.port, 'mntr')) + (await fourLetterWord(server.port, 'cons'));
-      // The connection of a visitor has the port 0.
+      // The connection of a caller has the port 0.
       return /^zk_global_sessions\t0$/m.test(state) && !state.includes('/127.0.0.1:0[');
     };
     await until(isEmpty, () => state);
@@ -490,19 +486,19 @@ describe('a standalone server', () => {
   });
 });
 
-test('required authentication and the limit of connections apply to visitors', async (t) => {
+test('required authentication and the limit of connections apply to callers', async (t) => {
   const required = { 'enforce.auth.enabled': 'true', 'enforce.auth.schemes': 'digest' };
   const server = await serverOf(t, { ...required, maxClientCnxns: '1', 'http.history': 'false' });
-  const visitor = new ApiVisitor(server.port, ANN);
+  const caller = new ApiCaller(server.port, ANN);
   assert.equal(
-    await codeOf(new ApiVisitor(server.port).get('node', { path: '/' })),
+    await codeOf(new ApiCaller(server.port).get('node', { path: '/' })),
     '401 UNAUTHENTICATED',
   );
-  await visitor.change({ op: 'create', path: '/one' });
+  await caller.change({ op: 'create', path: '/one' });
   await clientOf(t, server.port, ANN);
-  const { status, message } = await refusalOf(visitor.change({ op: 'create', path: '/two' }));
+  const { status, message } = await refusalOf(caller.change({ op: 'create', path: '/two' }));
   assert.deepEqual([status, /nothing was changed.*maxClientCnxns/.test(message)], [503, true]);
-  assert.equal((await visitor.get<Api.ApiTreeChildren>('children', { path: '/' })).total, 2);
+  assert.equal((await caller.get<Api.ApiTreeChildren>('children', { path: '/' })).total, 2);
 });
 
 test('a follower forwards changes with their author, and says when it cannot', async (t) => {
@@ -515,18 +511,18 @@ test('a follower forwards changes with their author, and says when it cannot', a
   const leader = await ensemble.leader();
   const follower = ensemble.member(3 - leader.sid);
   const port = follower.ports.client;
-  const [visitor, admin] = [new ApiVisitor(port, ANN), new ApiVisitor(port, SUPER)];
+  const [caller, admin] = [new ApiCaller(port, ANN), new ApiCaller(port, SUPER)];
   const acl = [{ scheme: 'auth', id: '', perms: ALL }];
-  const { session, lastZxid, results } = await visitor.change({ op: 'create', path: '/own', acl });
+  const { session, lastZxid, results } = await caller.change({ op: 'create', path: '/own', acl });
   assert.equal(results[0]!.stat!.czxid, lastZxid);
   const { authors } = await admin.get<ApiAuthors>('authors', { of: `${session}@${lastZxid}` });
   assert.deepEqual(authors, [
     { address: '127.0.0.1', port: null, users: [{ scheme: 'digest', name: 'ann', isClaim: true }] },
   ]);
   const set = { op: 'set', path: '/own', version: -1, data: null } as const;
-  assert.equal(await codeOf(new ApiVisitor(port, BOB).change(set)), '403 NO_AUTH');
+  assert.equal(await codeOf(new ApiCaller(port, BOB).change(set)), '403 NO_AUTH');
   assert.equal(
-    await codeOf(new ApiVisitor(witness.ports.client, ANN).change(set)),
+    await codeOf(new ApiCaller(witness.ports.client, ANN).change(set)),
     '503 UNAVAILABLE',
   );
 
@@ -535,16 +531,16 @@ test('a follower forwards changes with their author, and says when it cannot', a
     assert.equal((await fetch(`http://127.0.0.1:${port}/commands/${name}`, init)).status, 200);
   };
   await command('drain');
-  assert.match((await refusalOf(visitor.change(set))).message, /nothing was changed.*drained/);
-  await visitor.get('node', { path: '/own' });
+  assert.match((await refusalOf(caller.change(set))).message, /nothing was changed.*drained/);
+  await caller.get('node', { path: '/own' });
   await command('undrain');
-  await visitor.change(set);
+  await caller.change(set);
 
-  const events = visitor.lines<Api.ApiTreeEvent>('events', { path: '/own' });
+  const events = caller.lines<Api.ApiTreeEvent>('events', { path: '/own' });
   assert.equal((await events.next()).value.kind, 'tree');
   await Promise.all([leader.end('SIGKILL'), witness.end('SIGKILL')]);
   while ((await events.next()).value.kind !== 'unavailable');
-  assert.equal(await codeOf(visitor.change(set)), '503 UNAVAILABLE');
+  assert.equal(await codeOf(caller.change(set)), '503 UNAVAILABLE');
   await ensemble.start(leader.sid);
   let event: Api.ApiTreeEvent = (await events.next()).value;
   while (event.kind !== 'tree') event = (await events.next()).value;

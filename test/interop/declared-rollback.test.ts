@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';
-import { parseMemberReport } from '../../survey/member-report.ts';
+import { parseMemberReport } from '../../health/member-report.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { removeFiles } from '../support/damage.ts';
 import { buildRelease } from '../support/earlier-release.ts';

@@ -131,7 +131,7 @@ export class OkapiVoter {
         committed: facts.config,
         lastSeen: null,
         reconfigEnabled: false,
-        origin: null,
+        lineage: null,
         minNotificationIntervalMs: 200,
         maxNotificationIntervalMs: 60_000,
         finalizeWaitMs: 200,

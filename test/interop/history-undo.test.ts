@@ -17,7 +17,7 @@ import {
   deleteTree,
   session,
   treeOf,
-} from '../unit/cli/data/timeline/history-fixtures.ts';
+} from '../unit/cli/data/history/history-fixtures.ts';
 
 test('with --from, they work on a running Apache ZooKeeper', {
   skip: skipWithoutApache(),

@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { loadConfig } from '../../failover/config/load-config.ts';
-import type { Remark } from '../../failover/config/remark.ts';
-import { SYSTEM_CONFIG_FILES } from '../../failover/io/system-config-files.ts';
+import type { Diagnostic } from '../../vip/config/diagnostic.ts';
+import { loadConfig } from '../../vip/config/load-config.ts';
+import { SYSTEM_CONFIG_FILES } from '../../vip/io/system-config-files.ts';
 import { runProgram, skipUnless } from '../support/program.ts';
 
 const VECTORS = path.resolve(import.meta.dirname, '../../../test/vectors/keepalived');
@@ -34,7 +34,7 @@ async function complaintsOf(file: string): Promise<ReadonlyMap<number, string>> 
 }
 
 /** Whether keepalived loses its way in the lines after a remark. */
-function isMisunderstoodBlock({ instead }: Remark): boolean {
+function isMisunderstoodBlock({ instead }: Diagnostic): boolean {
   return instead === 'the block is skipped' || instead === 'the block begins in the next line';
 }
 
@@ -42,16 +42,18 @@ test('okapi vip lint has a remark for each line that keepalived reports', { skip
   let count = 0;
   for (const name of readdirSync(VECTORS).filter((it) => it.endsWith('.conf'))) {
     const file = path.join(VECTORS, name);
-    const { remarks } = await loadConfig(file, {
+    const { diagnostics } = await loadConfig(file, {
       hostName: 'ka1',
       files: SYSTEM_CONFIG_FILES,
       environmentVariable: () => undefined,
     });
     for (const [line, text] of await complaintsOf(file)) {
-      const isNamed = remarks.some(
-        (remark) =>
-          remark.place?.line === line ||
-          (isMisunderstoodBlock(remark) && remark.place!.line < line && CONSEQUENCE.test(text)),
+      const isNamed = diagnostics.some(
+        (diagnostic) =>
+          diagnostic.place?.line === line ||
+          (isMisunderstoodBlock(diagnostic) &&
+            diagnostic.place!.line < line &&
+            CONSEQUENCE.test(text)),
       );
       assert.ok(isNamed, `${name}:${line}: ${text}`);
       count++;

@@ -1,10 +1,10 @@
-/** What the doctor says about going back after a long multi of ClickHouse is true. */
+/** What the doctor says about going back after a large multi of ClickHouse is true. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/index.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
-import { LONG_MULTI_CHILDREN, sendLongMulti } from '../support/long-multi.ts';
+import { LARGE_MULTI_CHILDREN, sendLargeMulti } from '../support/large-multi.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
 
 const OKAPI = { kind: 'okapi' } as const;
@@ -18,9 +18,9 @@ test("Apache's server needs the doctor's flag, and then reads and receives it", 
   t.after(() => ensemble.remove());
   await ensemble.startAll([1, 2]);
   const member = await ensemble.start(3);
-  assert.equal(await sendLongMulti(member.ports.client, '/logged'), 0);
+  assert.equal(await sendLargeMulti(member.ports.client, '/logged'), 0);
   await member.end('SIGTERM');
-  assert.equal(await sendLongMulti(ensemble.member(1).ports.client, '/missed'), 0);
+  assert.equal(await sendLargeMulti(ensemble.member(1).ports.client, '/missed'), 0);
 
   const { dataDir } = member;
   await assert.rejects(
@@ -33,7 +33,7 @@ test("Apache's server needs the doctor's flag, and then reads and receives it", 
   const client = await connect(member.address);
   try {
     for (const path of ['/logged', '/missed'])
-      assert.equal((await client.exists(path))?.numChildren, LONG_MULTI_CHILDREN);
+      assert.equal((await client.exists(path))?.numChildren, LARGE_MULTI_CHILDREN);
   } finally {
     await client.close();
   }

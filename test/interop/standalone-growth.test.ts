@@ -59,7 +59,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     for (const it of [...added, old]) assert.deepEqual(await namesOn(it), ['old', 'zookeeper']);
   });
 
-  test(`its data survives an ensemble that was founded without it (${kind})`, {
+  test(`its data survives an ensemble that was bootstrapped without it (${kind})`, {
     skip,
   }, async (t) => {
     const { old, added, join } = await standalone(t, kind);

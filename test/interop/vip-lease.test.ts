@@ -10,12 +10,12 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import { AgentAccess } from '../../cli/vip/io/agent-access.ts';
 import { nodePorts } from '../../client/io/node-ports.ts';
 import type { Sockets } from '../../client/io/sockets.ts';
-import type { EnsembleSessions } from '../../failover/lease/ensemble-sessions.ts';
-import { openEnsemble } from '../../failover/lease/io/open-ensemble.ts';
-import { LeaseDriver } from '../../failover/lease/lease-driver.ts';
-import type { LeaseProblem, LeaseState } from '../../failover/lease/lease-events.ts';
-import { leasePath, requestPath } from '../../failover/lease/lease-paths.ts';
-import type { Fence, WriteResult } from '../../failover/lease/ports.ts';
+import type { EnsembleSessions } from '../../vip/lease/ensemble-sessions.ts';
+import { openEnsemble } from '../../vip/lease/io/open-ensemble.ts';
+import { LeaseDriver } from '../../vip/lease/lease-driver.ts';
+import type { LeaseProblem, LeaseState } from '../../vip/lease/lease-events.ts';
+import { leasePath, requestPath } from '../../vip/lease/lease-paths.ts';
+import type { Fence, WriteResult } from '../../vip/lease/ports.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { ChildHandle } from '../support/child-handle.ts';
@@ -171,7 +171,7 @@ for (const [kind, skip] of KINDS) {
 
     after(() => ensemble?.remove());
 
-    test('a late reply counts, and its connection stays open', async (t) => {
+    test('a streamed reply counts, and its connection stays open', async (t) => {
       const port = Number(/:(\d+)/.exec(servers)?.[1]);
       const proxy = await TcpProxy.start({ port });
       const sessions = openEnsemble({ servers: proxy.address, password: null, leaseMs: 30_000 });

@@ -232,7 +232,7 @@ export class InProcessServer {
    * callbacks for the end of the turn. Returns false if there was nothing to do.
    */
   turn(): boolean {
-    this.#compaction?.afterEvent(this.peer.history.database.tree);
+    this.#compaction?.afterEvent(this.peer.replica.database.tree);
     const fired = this.clock.fireTimers();
     const moved = this.network.step();
     let wrote = false;

@@ -16,7 +16,7 @@ const RUNS = [
   ['overload', ['--filter', 'overload'], 1],
   ['declared membership', ['--filter', 'declared'], 2],
   ['repairs', ['--filter', 'repair'], 2],
-  ['leases', ['--filter', 'failover'], 5],
+  ['leases', ['--filter', 'vip'], 5],
   ['recipes', ['--filter', 'recipes'], 5],
   ['socket threads', ['--filter', 'threads'], 10],
 ] as const;

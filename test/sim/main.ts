@@ -21,7 +21,6 @@ import { FAULTS as ELECTION_FAULTS } from './election/election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
 import { EnsembleRun, EnsembleRunFailure } from './ensemble/ensemble-run.ts';
 import { KEEPER, ZAB } from './ensemble/profile.ts';
-import { FailoverRun, FailoverRunFailure } from './failover/failover-run.ts';
 import { overloadRun } from './overload/overload-run.ts';
 import { recipesRun } from './recipes/recipes-run.ts';
 import { RepairRun } from './repair/repair-run.ts';
@@ -31,6 +30,7 @@ import { FAULTS, type Faults } from './storage/profile.ts';
 import { report } from './storage/report.ts';
 import { StorageRun, StorageRunFailure } from './storage/storage-run.ts';
 import { ThreadsRunFailure, ThreadsSimulation } from './threads/threads-simulation.ts';
+import { VipRun, VipRunFailure } from './vip/vip-run.ts';
 
 const OPTIONS = {
   seed: { type: 'string', default: '1' },
@@ -58,8 +58,8 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['declared', async (seed) => Object.entries(await new DeclaredRun({ seed }).run())],
   ['repair', async (seed) => Object.entries(await new RepairRun({ seed }).run())],
-  ['failover', (seed) => new FailoverRun({ seed }).run()],
-  ['named-lease', (seed) => new FailoverRun({ seed, isNamed: true }).run()],
+  ['vip', (seed) => new VipRun({ seed }).run()],
+  ['named-lease', (seed) => new VipRun({ seed, isNamed: true }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],
   ...ELECTION_FAULTS.map(
     (faults) =>
@@ -73,7 +73,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
 const FAILURES = [
   EnsembleRunFailure,
   ElectionRunFailure,
-  FailoverRunFailure,
+  VipRunFailure,
   ThreadsRunFailure,
 ] as const;
 

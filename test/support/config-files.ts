@@ -1,6 +1,6 @@
 import path from 'node:path';
-import type { ConfigFiles } from '../../failover/config/config-files.ts';
-import { type LoadedConfig, loadConfig } from '../../failover/config/load-config.ts';
+import type { ConfigFiles } from '../../vip/config/config-files.ts';
+import { type LoadedConfig, loadConfig } from '../../vip/config/load-config.ts';
 
 /** Returns files by path, for tests. */
 export function memoryFiles(texts: Readonly<Record<string, string>>): ConfigFiles {

@@ -24,7 +24,7 @@ export const SERVER_ORDER: readonly string[] = [
   'blame/',
   'audit/',
   'connection/',
-  'history/',
+  'replica/',
   'memory/',
   'write-path/',
   'session/',
@@ -40,7 +40,7 @@ export const SERVER_ORDER: readonly string[] = [
 ];
 
 /** The folders of `znodes/`, by the same rule. */
-const ZNODES_ORDER = ['undo/', 'transfer/', 'past/', 'write/', 'browse/', 'tree/', 'api/'];
+const ZNODES_ORDER = ['undo/', 'transfer/', 'history/', 'write/', 'browse/', 'tree/', 'api/'];
 
 /** The folders and files of `cli/`, by the same rule. */
 export const CLI_ORDER: readonly string[] = [

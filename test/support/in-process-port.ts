@@ -10,15 +10,15 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseConfig } from '../../config/config.ts';
 import { AccessControl } from '../../server/auth/access-control.ts';
 import { aclProviders, schemesOf } from '../../server/auth/providers.ts';
-import type { PastJob } from '../../server/http/api/api-backend.ts';
+import type { HistoryJob } from '../../server/http/api/api-backend.ts';
 import { speaksHttp } from '../../server/http/first-bytes.ts';
 import { HttpRouter } from '../../server/http/http-router.ts';
 import { HttpPort } from '../../server/io/http/http-port.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
-import { AuthorReader } from '../../storage/timeline/authors.ts';
-import { openTimeline, TimelineCache } from '../../storage/timeline/timeline.ts';
-import { PastReader } from '../../znodes/past/past-reader.ts';
-import { VisitorRights } from '../../znodes/past/past-rights.ts';
+import { AuthorReader } from '../../storage/history/authors.ts';
+import { HistoryCache, openFileHistory } from '../../storage/history/file-history.ts';
+import { HistoryReader } from '../../znodes/history/history-reader.ts';
+import { CallerRights } from '../../znodes/history/history-rights.ts';
 import { SimClock } from '../sim/clock.ts';
 import { InProcessServer } from '../sim/in-process-server.ts';
 import type { SimConnection } from '../sim/network.ts';
@@ -120,13 +120,13 @@ function httpPortOf(server: InProcessServer): HttpPort {
   const { config, log, peer, clock } = server;
   const tokenFile = config.http?.tokenFile ?? null;
   const backend = peer.http;
-  const cache = new TimelineCache();
+  const cache = new HistoryCache();
   const router = new HttpRouter({
     config,
     hostNames: { own: [], allowed: [] },
     token: () => (tokenFile === null ? null : readFileSync(tokenFile, 'utf8').trim()),
     backend: () => backend,
-    past: { run: (job) => readPast(server, job, cache) },
+    history: { run: (job) => readHistory(server, job, cache) },
     ...consolePorts({}, clock),
     log,
     logLevel: { level: 'info', setLevel: () => {} },
@@ -135,22 +135,22 @@ function httpPortOf(server: InProcessServer): HttpPort {
   return new HttpPort({ answer, idleTimeoutMs: 60_000, onInsecureAdmin: () => {}, log });
 }
 
-/** Does the work of `past-worker.ts` on the simulated disk. It has no `history.retainHours`. */
-async function* readPast(
+/** Does the work of `history-worker.ts` on the simulated disk. It has no `history.retainHours`. */
+async function* readHistory(
   { config, disk, clock }: InProcessServer,
-  { call, ids, upTo, presentRights }: PastJob,
-  cache: TimelineCache,
+  { call, ids, upTo, presentRights }: HistoryJob,
+  cache: HistoryCache,
 ): AsyncGenerator<Uint8Array> {
   const directories = dataDirectories(config);
   const access = new AccessControl(config, aclProviders(schemesOf(config)));
-  const reader = new PastReader({
-    openTimeline: () =>
-      openTimeline(
+  const reader = new HistoryReader({
+    openFileHistory: () =>
+      openFileHistory(
         { directories, committedZxid: upTo, nowMs: clock.wallMs(), cache },
         { disk, gzip: SIM_GZIP, openScratch: new SimScratch().open },
       ),
     authors: new AuthorReader(directories.snapDir, disk),
-    rights: new VisitorRights({
+    rights: new CallerRights({
       permits: (acl, permission) => access.permits(acl, permission, ids),
       presentRights: async (paths, since) => presentRights(paths, since),
       idlePartsOf: () => new WeakMap(),

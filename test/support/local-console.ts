@@ -1,4 +1,4 @@
-/** A run of `okapi console`, and a visitor of it. */
+/** A run of `okapi console`, and a caller of it. */
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-import type { ProgramEnd, ProgramOptions, Programs } from '../../failover/programs.ts';
+import type { ProgramEnd, ProgramOptions, Programs } from '../../vip/programs.ts';
 
 /** A program that a test has to end. */
 export type StartedProgram = ProgramOptions & {

@@ -15,7 +15,7 @@ const SOURCES = [
   'znodes',
   'backup',
   'config',
-  'survey',
+  'health',
   'server',
   'cli',
 ]

@@ -124,7 +124,7 @@ async function readCode() {
 }
 
 const SOURCE_FOLDERS =
-  'backup cli client config console deploy election examples failover lib protocol scripts server storage survey test znodes'.split(
+  'backup cli client config console deploy election examples health lib protocol scripts server storage test vip znodes'.split(
     ' ',
   );
 

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { leasePath } from '../../failover/lease/lease-paths.ts';
+import { leasePath } from '../../vip/lease/lease-paths.ts';
 
 export const LEASE_PATH: string = leasePath('site', '10.0.0.5');
 export const LEASE_PASSWORD = 'secret';
@@ -19,11 +19,11 @@ export async function holdLease(
   const load = (file: string) => import(pathToFileURL(path.join(dist, file)).href);
   const { nodePorts }: typeof import('../../client/io/node-ports.ts') =
     await load('client/io/node-ports.js');
-  const { openEnsemble }: typeof import('../../failover/lease/io/open-ensemble.ts') = await load(
-    'failover/lease/io/open-ensemble.js',
+  const { openEnsemble }: typeof import('../../vip/lease/io/open-ensemble.ts') = await load(
+    'vip/lease/io/open-ensemble.js',
   );
-  const { LeaseDriver }: typeof import('../../failover/lease/lease-driver.ts') = await load(
-    'failover/lease/lease-driver.js',
+  const { LeaseDriver }: typeof import('../../vip/lease/lease-driver.ts') = await load(
+    'vip/lease/lease-driver.js',
   );
   const ensemble = openEnsemble({ servers, password: LEASE_PASSWORD });
   const succeed = (onDone: (isDone: boolean) => void): void => void setImmediate(onDone, true);

@@ -127,7 +127,7 @@ class Recorder {
       electionEpoch: int64FromNumber(1),
       peerEpoch: INT64_ZERO,
       config: '',
-      origin: null,
+      lineage: null,
     });
     const length = Buffer.alloc(4);
     length.writeInt32BE(body.length);

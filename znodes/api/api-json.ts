@@ -1,4 +1,4 @@
-/** Converts between the values of the timeline and the JSON of the API. */
+/** Converts between the values of the history and the JSON of the API. */
 import { isUtf8 } from 'node:buffer';
 import type { Int64 } from 'jute-ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
@@ -6,11 +6,11 @@ import { int64FromHex, int64FromNumber, int64ToHex, int64ToNumber } from '../../
 import { withoutHash } from '../../protocol/masked-acl.ts';
 import type {
   Gap,
+  HistoricalNode,
   Lifetime,
-  PastNode,
   Point,
   Reach,
-} from '../../storage/timeline/timeline-types.ts';
+} from '../../storage/history/history-types.ts';
 import { ApiError } from './api-error.ts';
 import type {
   ApiAclEntry,
@@ -24,7 +24,7 @@ import type {
   Hex,
 } from './api-types.ts';
 
-/** How much of an ACL a visitor sees. */
+/** How much of an ACL a caller sees. */
 export type AclView = 'whole' | 'masked';
 
 export function toHex(value: Int64): Hex {
@@ -103,7 +103,10 @@ export function fromApiLifetime(lifetime: ApiLifetime): Lifetime {
   return { kind: 'ephemeral', session: fromHex(lifetime.session) };
 }
 
-export function toApiNode({ path, data, acl, stat, lifetime }: PastNode, view: AclView): ApiNode {
+export function toApiNode(
+  { path, data, acl, stat, lifetime }: HistoricalNode,
+  view: AclView,
+): ApiNode {
   return {
     kind: 'node',
     path,
@@ -114,7 +117,7 @@ export function toApiNode({ path, data, acl, stat, lifetime }: PastNode, view: A
   };
 }
 
-export function fromApiNode({ path, data, acl, stat, lifetime }: ApiNode): PastNode {
+export function fromApiNode({ path, data, acl, stat, lifetime }: ApiNode): HistoricalNode {
   return {
     path,
     data: fromApiData(data),

@@ -1,9 +1,9 @@
-/** Parses the query of a request for the past, and writes it. */
+/** Parses the query of a request for the history, and writes it. */
 
 import { readMoment } from '../../lib/text/moment.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { validatePath } from '../../protocol/path.ts';
-import type { Moment, RowCursor } from '../../storage/timeline/timeline-types.ts';
+import type { Moment, RowCursor } from '../../storage/history/history-types.ts';
 import { ApiError } from './api-error.ts';
 import { fromHex, toHex } from './api-json.ts';
 import type {
@@ -18,8 +18,8 @@ import type {
   NodeQuery,
 } from './api-types.ts';
 
-/** A call of one method of `PastApi`. */
-export type PastCall =
+/** A call of one method of `HistoryApi`. */
+export type HistoryCall =
   | { readonly route: 'history'; readonly query: HistoryQuery }
   | { readonly route: 'activity'; readonly query: ActivityQuery }
   | { readonly route: 'changes'; readonly query: ChangesQuery }
@@ -43,7 +43,7 @@ const MAX_SEARCH_LENGTH = 256;
 export const MAX_AUTHORS = 200;
 
 /** A misspelt parameter is an error: without `at`, the reply would be the present. */
-const PARAMETERS: Readonly<Record<PastCall['route'], readonly string[]>> = {
+const PARAMETERS: Readonly<Record<HistoryCall['route'], readonly string[]>> = {
   history: [
     'path',
     'recursive',
@@ -66,7 +66,7 @@ const PARAMETERS: Readonly<Record<PastCall['route'], readonly string[]>> = {
 };
 
 /** Returns path and query of the request for a call. */
-export function targetOf({ route, query }: PastCall): string {
+export function targetOf({ route, query }: HistoryCall): string {
   const fields =
     route === 'authors' ? { of: query.map(({ session, zxid }) => `${session}@${zxid}`) } : query;
   const given = Object.entries(fields).filter(([, value]) => value !== undefined);
@@ -77,13 +77,13 @@ export function targetOf({ route, query }: PastCall): string {
 }
 
 /** Returns the call that a request asks for. @throws ApiError BAD_REQUEST */
-export function parseCall(route: PastCall['route'], parameters: URLSearchParams): PastCall {
+export function parseCall(route: HistoryCall['route'], parameters: URLSearchParams): HistoryCall {
   const maxLimit = route === 'history' ? MAX_ROWS : MAX_CHILDREN;
   const query = parseQuery(route, PARAMETERS[route], parameters, maxLimit);
   if (['after', 'offset', 'from'].filter((name) => name in query).length > 1) {
     throw new ApiError('BAD_REQUEST', 'after, offset and from exclude each other', 'give one');
   }
-  return { route, query: route === 'authors' ? query['of'] : query } as PastCall;
+  return { route, query: route === 'authors' ? query['of'] : query } as HistoryCall;
 }
 
 /**

@@ -10,10 +10,10 @@ export type Hex = string;
 export type ApiMoment = string;
 
 /**
- * The routes that read the past. `PastReader` answers them from files, in a server or in a command;
- * the client of the command line asks a server. Methods reject with ApiError.
+ * The routes that read the history. `HistoryReader` answers them from files, in a server or in a
+ * command; the client of the command line asks a server. Methods reject with ApiError.
  */
-export interface PastApi {
+export interface HistoryApi {
   history(query: HistoryQuery): Promise<ApiHistory>;
   activity(query: ActivityQuery): Promise<ApiActivity>;
   /** Yields all changes in a range, newest first, with gaps in their places. */
@@ -130,7 +130,7 @@ export type ApiNode = {
   readonly lifetime: ApiLifetime;
 };
 
-/** A znode that the visitor may not read. Its subtree is left out. */
+/** A znode that the caller may not read. Its subtree is left out. */
 export type ApiDenied = { readonly kind: 'denied'; readonly path: string };
 
 // -- moments --------------------------------------------------------------------------------------
@@ -171,7 +171,7 @@ export type ApiReach = {
    */
   readonly limitedBy?: 'retention' | 'firstRun';
   /**
-   * With rows: whether ACLs can hide changes from this visitor. It does not tell whether they do.
+   * With rows: whether ACLs can hide changes from this caller. It does not tell whether they do.
    * False for the super user, and for files.
    */
   readonly aclsApply?: boolean;
@@ -204,7 +204,7 @@ export type ApiChange = {
   readonly op: ApiOp;
   readonly cause: ApiCause;
   readonly path: string;
-  /** Null for a create. 'denied' if the visitor may not read the value. */
+  /** Null for a create. 'denied' if the caller may not read the value. */
   readonly before: ApiValue | 'denied' | null;
   /** Null for a delete. */
   readonly after: ApiValue | 'denied' | null;
@@ -286,7 +286,7 @@ export type ApiHistory = ApiPage & {
   readonly reach: ApiReach;
 };
 
-/** The changes that a visitor may see, counted by time. */
+/** The changes that a caller may see, counted by time. */
 export type ApiActivity = {
   /** Oldest first; only intervals with changes. `deletes` is a part of `changes`. */
   readonly intervals: readonly {
@@ -308,7 +308,7 @@ export type ApiChildren = ApiPage & {
   /** Pass its zxid as `at` for further pages. */
   readonly at: ApiPoint;
   readonly reach: ApiReach;
-  /** Sorted. `stat` is null if the visitor may not read the child. */
+  /** Sorted. `stat` is null if the caller may not read the child. */
   readonly children: readonly { readonly name: string; readonly stat: ApiStat | null }[];
   /** Position of the first of `children` among the names that match the filter. */
   readonly offset: number;
@@ -348,22 +348,22 @@ export type ApiMe = {
   readonly address: string;
   /** As in `digest:bob`, without hashes. */
   readonly users: readonly string[];
-  /** Whether ACL entries of the scheme `ip` give the visitor nothing. */
+  /** Whether ACL entries of the scheme `ip` give the caller nothing. */
   readonly ignoresAddress?: boolean;
-  /** Whether the visitor may ask for authors, and for all the past that the files have. */
+  /** Whether the caller may ask for authors, and for all the past that the files have. */
   readonly isAdministrator: boolean;
   /** How to become an administrator, in one line; null for an administrator. */
   readonly remedy: string | null;
   /** Whether the request had credentials in a header, which changes need. */
   readonly isLoggedIn: boolean;
-  /** Whether the visitor has shown the token, or is the super user. */
+  /** Whether the caller has shown the token, or is the super user. */
   readonly hasProof: boolean;
   readonly console: ApiConsole;
 };
 
 export type ApiConsoleMode = 'on' | 'readOnly' | 'off';
 
-/** What this console offers to any visitor. */
+/** What this console offers to any caller. */
 export type ApiConsole = {
   /** 'command': `okapi console`. */
   readonly servedBy: 'server' | 'command';

@@ -157,7 +157,7 @@ export type ApiTreeEvent =
 
 // -- changing -------------------------------------------------------------------------------------
 
-/** The state that the visitor has seen. `czxid` tells a znode from a later one of the same path. */
+/** The state that the caller has seen. `czxid` tells a znode from a later one of the same path. */
 export type ApiSeen = { readonly path: string; readonly version: number; readonly czxid?: Hex };
 
 export type ApiEdit =
@@ -166,7 +166,7 @@ export type ApiEdit =
       readonly path: string;
       /** Default: empty. */
       readonly data?: ApiData;
-      /** Default: open to all. `auth` stands for the visitor's users. */
+      /** Default: open to all. `auth` stands for the caller's users. */
       readonly acl?: readonly ApiAclEntry[];
       /** Default: persistent. An ephemeral znode would end with the request. */
       readonly mode?: 'persistent' | 'container' | 'ttl';
@@ -179,7 +179,7 @@ export type ApiEdit =
   | (ApiSeen & {
       readonly op: 'delete';
       readonly recursive?: boolean;
-      /** Number of znodes with the top that the visitor has agreed to; more are a conflict. */
+      /** Number of znodes with the top that the caller has agreed to; more are a conflict. */
       readonly count?: number;
     })
   /** Must be alone, since a multi cannot have it. `version` is the `aversion`. */

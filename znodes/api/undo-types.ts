@@ -23,7 +23,7 @@ export type ApiScope = { readonly path: string; readonly recursive: boolean };
 /** A row as `okapi history` shows it: with the whole action around the changes of the query. */
 export type ApiAuthoredRow = ApiRow & {
   readonly scope: ApiScope;
-  /** Null if no member knows the client, or if the visitor may not see authors. */
+  /** Null if no member knows the client, or if the caller may not see authors. */
   readonly author: ApiAuthor | null;
 };
 
@@ -34,7 +34,7 @@ export type ApiRows = {
   readonly reach: ApiReach;
   /** Number of rows that `ephemerals=false` has left out of this page. */
   readonly folded: number;
-  /** How the visitor can get the right to see authors, in one line; null if it has the right. */
+  /** How the caller can get the right to see authors, in one line; null if it has the right. */
   readonly authorsRemedy: string | null;
   /** Members that may know a missing author, and did not answer. */
   readonly unasked: readonly string[];
@@ -108,7 +108,7 @@ export type ApiUndoFinding = {
 export type ApiSessionShare = {
   /** `0x0` for the server; null if the deletes are later than the files of `--from`. */
   readonly session: Hex | null;
-  /** Null if the client is unknown, or if the visitor may not see authors. */
+  /** Null if the client is unknown, or if the caller may not see authors. */
   readonly author: ApiAuthor | null;
   readonly count: number;
   /** The deepest path that is, or is above, each of them; and one of them. */

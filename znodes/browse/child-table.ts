@@ -2,7 +2,7 @@
 import { isGzip, openGzipHead } from '../../lib/gzip-value.ts';
 import { readableName } from '../../lib/text/readable-name.ts';
 import { toApiStat } from '../api/api-json.ts';
-import type { ApiData, ApiStat, PastApi } from '../api/api-types.ts';
+import type { ApiData, ApiStat, HistoryApi } from '../api/api-types.ts';
 import type { ApiTable, ApiTableRow, TableQuery } from '../api/tree-types.ts';
 import { Pace } from '../tree/pace.ts';
 import { foldCase, nameContains } from '../tree/sort-names.ts';
@@ -74,9 +74,9 @@ export async function presentTable(
   };
 }
 
-export async function pastTable(
+export async function historicalTable(
   { clock, signal }: Pick<TreeRequest, 'clock' | 'signal'>,
-  past: Pick<PastApi, 'export'>,
+  history: Pick<HistoryApi, 'export'>,
   query: TableQuery & { readonly at: string },
 ): Promise<ApiTable> {
   const { path, at } = query;
@@ -84,7 +84,7 @@ export async function pastTable(
   const pace = new Pace(clock, signal);
   const first = new FirstRows(query);
   let endMs: number | undefined;
-  for await (const line of past.export({ path, at, depth: 1 })) {
+  for await (const line of history.export({ path, at, depth: 1 })) {
     // The time in which the logs are replayed does not count.
     endMs ??= clock.monotonicMs() + TABLE_LIMIT_MS;
     if (clock.monotonicMs() > endMs)

@@ -27,7 +27,7 @@ type Entry = {
   filtered: { readonly text: string; readonly names: readonly string[] } | null;
 };
 
-/** The sorted names of wide parents, which all visitors of a process share. */
+/** The sorted names of wide parents, which all callers of a process share. */
 export class SortedChildren {
   readonly #clock: TurnClock;
   /** By path; the least recently used first. */
@@ -44,7 +44,7 @@ export class SortedChildren {
    * Returns the names that contain `filter`, as they were at this call or later, and the number of
    * all children.
    *
-   * @param stat of the parent, which the visitor has just been permitted to read
+   * @param stat of the parent, which the caller has just been permitted to read
    */
   async of(
     tree: TreePort,
@@ -126,8 +126,8 @@ export class SortedChildren {
 }
 
 /**
- * Whether a list is that of `stat`, or was made after listing number `serial`. Another visitor may
- * have made it, so it must be of the znode and the ACL that have permitted this visitor to read.
+ * Whether a list is that of `stat`, or was made after listing number `serial`. Another caller may
+ * have made it, so it must be of the znode and the ACL that have permitted this caller to read.
  */
 function isUsable(
   { list: { stat: listed }, serial: own }: Entry,

@@ -130,7 +130,7 @@ async function execute(
     if (mayExist || isLeftOut || outcome === 'created') return;
     throw await refusalError(tree, { kind: 'create', path }, ErrorCode.NODEEXISTS);
   };
-  // What has begun to write is completed, even if the visitor goes away.
+  // What has begun to write is completed, even if the caller goes away.
   const copy = new TreeCopy(withoutAbort(request), job, { originals });
   let hasChanges = false;
   const planned = await copy.check((step) => {

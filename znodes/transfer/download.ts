@@ -32,7 +32,7 @@ export async function* downloadPresent(
 }
 
 /** Yields the file of `okapi export` for the lines of the route `export`. */
-export async function* downloadPast(
+export async function* downloadHistory(
   lines: AsyncIterable<ApiStart | ApiNode | ApiDenied>,
   top: string,
 ): AsyncGenerator<Uint8Array> {

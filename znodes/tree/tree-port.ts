@@ -10,7 +10,7 @@ import type { ApiNode } from '../api/api-types.ts';
 export type Unread = 'missing' | 'denied';
 
 /**
- * The present tree as one visitor may read and change it. Paths are valid. Methods reject with
+ * The present tree as one caller may read and change it. Paths are valid. Methods reject with
  * ApiError, such as UNAVAILABLE; in a command, also with the errors of its session.
  */
 export interface TreePort {
@@ -37,12 +37,12 @@ export interface TreePort {
   canRaise(): Promise<boolean>;
   user(): Promise<TreeUser>;
   /**
-   * Returns whether an existing znode gives one permission other than READ to the visitor.
+   * Returns whether an existing znode gives one permission other than READ to the caller.
    *
    * @param acl as it was read; null if it may not be read
    */
   permits(path: string, acl: readonly ACL[] | null, permission: number): Promise<boolean>;
-  /** Runs `work` with a session of the visitor, which is valid until `work` settles. */
+  /** Runs `work` with a session of the caller, which is valid until `work` settles. */
   write<T>(work: (session: WriteSession) => Promise<T>): Promise<T>;
 }
 

@@ -19,7 +19,7 @@ import type {
 export type TreeRequest<Tree extends TreeReader = TreePort> = {
   readonly tree: Tree;
   readonly clock: SliceClock;
-  /** Aborted when the visitor has gone. */
+  /** Aborted when the caller has gone. */
   readonly signal: AbortSignal;
 };
 
@@ -200,7 +200,7 @@ class Walk {
   }
 }
 
-/** Returns a request for work that is completed even if the visitor goes away. */
+/** Returns a request for work that is completed even if the caller goes away. */
 export function withoutAbort(request: TreeRequest): TreeRequest {
   return { ...request, signal: new AbortController().signal };
 }

@@ -2,12 +2,18 @@
 
 import { highestOf } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { commonAncestor } from '../../storage/timeline/rows.ts';
+import { commonAncestor } from '../../storage/history/rows.ts';
 import type { ApiPoint, ApiReach, Hex } from '../api/api-types.ts';
-import type { PastSource } from '../past/past.ts';
-import { addToHex, askAnyMember, compareHex, isApiError, unlessRefused } from '../past/past.ts';
-import { pointText } from '../past/reach-text.ts';
-import type { FoundRow } from '../past/whole-rows.ts';
+import type { HistorySource } from '../history/history.ts';
+import {
+  addToHex,
+  askAnyMember,
+  compareHex,
+  isApiError,
+  unlessRefused,
+} from '../history/history.ts';
+import { pointText } from '../history/reach-text.ts';
+import type { FoundRow } from '../history/whole-rows.ts';
 import { isPresent } from '../tree/present-nodes.ts';
 import { Deletions } from './deletions.ts';
 import type { Subtree } from './read-deletions.ts';
@@ -83,10 +89,10 @@ async function deletedNear(row: FoundRow): Promise<string[]> {
 }
 
 async function readFromAnyMember(path: string, planned: Planned, ports: UndoPorts): Promise<Read> {
-  const from = (source: PastSource): Promise<Read> => read({ source, path }, planned, ports);
-  const first = await askAnyMember(ports.past, from);
+  const from = (source: HistorySource): Promise<Read> => read({ source, path }, planned, ports);
+  const first = await askAnyMember(ports.history, from);
   if (!first.lacksLogs) return first;
-  for (const source of (await ports.past.others()).sources) {
+  for (const source of (await ports.history.others()).sources) {
     const other = await unlessRefused(from(source));
     await (other?.lacksLogs === false ? first : other)?.deletions.close();
     if (other?.lacksLogs === false) return other;
@@ -107,7 +113,7 @@ async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promi
     const after = { ...subtree, after: start.zxid };
     const later = await readLater(deletions, after, ports, isOfMissing ? shrinkage : undefined);
     const unchecked: string[] = [];
-    if (ports.past.isFiles) {
+    if (ports.history.isFiles) {
       const end = reach.to.zxid;
       const vanished = await readVanished(deletions, { ...subtree, end }, ports);
       if (vanished > 0 || compareHex(end, ports.presentZxid ?? end) < 0)

@@ -3,7 +3,7 @@
 import { ApiError } from '../api/api-error.ts';
 import type { ApiWhole, Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiMissing, ApiMissingSince, ApiUnchecked } from '../api/undo-types.ts';
-import { addToHex, compareHex } from '../past/past.ts';
+import { addToHex, compareHex } from '../history/history.ts';
 import { withoutAbort } from '../tree/tree-walk.ts';
 import type { WriterOptions } from '../write/node-writer.ts';
 import { type Baseline, findBaseline } from './baseline.ts';
@@ -41,7 +41,7 @@ export type CheckedUndo = {
 /** A comparison that fails does not prevent the undo. @throws as {@link planRow} */
 export async function planChecked(target: Target, ports: UndoPorts): Promise<CheckedUndo> {
   const planned = await planTarget(target, ports);
-  const clients = new SessionClients(ports.past);
+  const clients = new SessionClients(ports.history);
   let baseline: Baseline | null = null;
   const close = async (): Promise<void> => {
     await Promise.all([planned.undo.goals.close(), baseline?.deletions.close()]);

@@ -5,10 +5,10 @@
 
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { parentPath } from '../../protocol/path.ts';
-import { comparePaths } from '../../storage/timeline/path-filter.ts';
+import { comparePaths } from '../../storage/history/path-filter.ts';
 import type { Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiMissing, ApiMissingSince } from '../api/undo-types.ts';
-import { compareHex } from '../past/past.ts';
+import { compareHex } from '../history/history.ts';
 import { Pace } from '../tree/pace.ts';
 import type { TreeEntry, Unread } from '../tree/tree-port.ts';
 import type { Baseline } from './baseline.ts';
@@ -95,7 +95,7 @@ export class Comparison {
     const { deletions, source, path, end, isGone } = this.#baseline;
     if (isGone) return;
     const [ports, { plan, reach }] = [this.#ports, this.#planned];
-    if (!ports.past.isFiles)
+    if (!ports.history.isFiles)
       await readLater(deletions, { source, path, after: end, without: writer }, ports);
     // Files cannot tell the undo's own deletes from others.
     else if (plan.actions.of('delete').count === 0)

@@ -3,7 +3,7 @@
 import { Spool } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { QUOTA_PATH } from '../../protocol/path.ts';
-import { pathHash } from '../../storage/timeline/step-log.ts';
+import { pathHash } from '../../storage/history/step-log.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
 import { countersOf } from '../tree/counters.ts';
 import type { GoalPorts } from './goals.ts';

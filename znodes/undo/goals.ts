@@ -5,7 +5,7 @@ import { Spool } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import type { NodeValue } from '../../storage/timeline/timeline-types.ts';
+import type { NodeValue } from '../../storage/history/history-types.ts';
 import { fromApiAcl, fromApiData, fromApiLifetime } from '../api/api-json.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiOp, ApiValue } from '../api/api-types.ts';
 import type { Counters } from '../tree/counters.ts';
@@ -72,7 +72,7 @@ const PATH_CHARACTERS = 100;
 
 export type GoalPorts = Pick<SpoolOptions<Fact>, 'openFile'> & {
   /** Is told the size of each znode that is held, and throws to end the plan. */
-  readonly weigh?: (bytes: number, of: 'past' | 'present' | 'deleted' | 'compared') => void;
+  readonly weigh?: (bytes: number, of: 'history' | 'present' | 'deleted' | 'compared') => void;
 };
 
 export class Goals {
@@ -112,7 +112,7 @@ export class Goals {
     this.hasDeletes ||= op === 'delete';
     const fact = [path, op, before && toStored(before), after && toStored(after)] as const;
     if (before !== null) this.#want(path);
-    this.#weigh?.(JSON.stringify(fact).length, 'past');
+    this.#weigh?.(JSON.stringify(fact).length, 'history');
     return this.#facts.add(fact);
   }
 
@@ -120,7 +120,7 @@ export class Goals {
   addThen(line: ApiNode | ApiDenied): Promise<void> {
     const value = line.kind === 'denied' ? UNKNOWN : toStored(line, countersOf(line.stat));
     this.#want(line.path);
-    this.#weigh?.(line.path.length + JSON.stringify(value).length, 'past');
+    this.#weigh?.(line.path.length + JSON.stringify(value).length, 'history');
     return this.#facts.add([line.path, 'then', value]);
   }
 

@@ -47,7 +47,7 @@ function actionJson(
   dataOf: (data: Uint8Array | null | 'unknown') => ApiUndoData['to'],
 ): ApiUndoAction {
   const { kind, path } = action;
-  // The ACLs have been masked for the visitor already.
+  // The ACLs have been masked for the caller already.
   const aclOf = (acl: readonly ACL[]): ReturnType<typeof toApiAcl> => toApiAcl(acl, 'whole');
   if (kind === 'delete') return { kind, path };
   if (kind === 'create') {

@@ -1,7 +1,7 @@
 /** What a plan of an undo says in words, on a terminal and in the console. */
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import { toPlural } from '../../lib/text/quantities.ts';
-import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
+import { MAX_PAUSE_MS } from '../../storage/history/rows.ts';
 import type { Finding } from '../tree/findings.ts';
 import type { BehindReason } from '../write/raising.ts';
 import { BEHIND_REASONS } from '../write/raising.ts';

@@ -2,7 +2,7 @@
 
 import { toHex } from '../api/api-json.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
-import { addToHex, compareHex, type PastSource } from '../past/past.ts';
+import { addToHex, compareHex, type HistorySource } from '../history/history.ts';
 import { PresentNodes } from '../tree/present-nodes.ts';
 import { type Deletions, textOf } from './deletions.ts';
 import type { Shrinkage } from './shrinkage.ts';
@@ -17,7 +17,7 @@ const OLD_CHANGES = 1000;
 const SEARCHED = { writes: 50_000, characters: 64 << 20 } as const;
 const READ_NODES = 256;
 
-export type Subtree = { readonly source: PastSource; readonly path: string };
+export type Subtree = { readonly source: HistorySource; readonly path: string };
 
 /**
  * Adds the deletes after a transaction. Resolves with the last transaction that was read, and with

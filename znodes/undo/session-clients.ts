@@ -1,20 +1,20 @@
 import type { ApiAuthor, Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiMissing, ApiSessionShare } from '../api/undo-types.ts';
-import { AuthorFinder } from '../past/author-finder.ts';
-import { type Past, unlessRefused } from '../past/past.ts';
+import { AuthorFinder } from '../history/author-finder.ts';
+import { type History, unlessRefused } from '../history/history.ts';
 
 /** Owners of ephemeral znodes whose clients are looked up, with one query each. */
 const NAMED_OWNERS = 20;
 
 /** Adds the client of each session to the report of an undo, if the user may see authors. */
 export class SessionClients {
-  readonly #past: Past;
+  readonly #history: History;
   readonly #finder: AuthorFinder;
   readonly #known = new Map<Hex | null, ApiAuthor>();
 
-  constructor(past: Past) {
-    this.#past = past;
-    this.#finder = new AuthorFinder(past);
+  constructor(history: History) {
+    this.#history = history;
+    this.#finder = new AuthorFinder(history);
   }
 
   get note(): string | null {
@@ -45,7 +45,7 @@ export class SessionClients {
 
   /** Authors are recorded by transaction, and an owner may not have written for a long time. */
   async #learnOwner({ session, example: path }: ApiSessionShare): Promise<void> {
-    for await (const it of this.#past.api.changes({ path, session: session! })) {
+    for await (const it of this.#history.api.changes({ path, session: session! })) {
       if (it.kind === 'change') return this.#learn([{ session, lastZxid: it.zxid }]);
     }
   }

@@ -1,4 +1,4 @@
-import { commonAncestor } from '../../storage/timeline/rows.ts';
+import { commonAncestor } from '../../storage/history/rows.ts';
 import type { Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiSessionShare } from '../api/undo-types.ts';
 import type { Incarnation } from './deletions.ts';

@@ -1,5 +1,5 @@
 import type { ApiChange, ApiPoint, Hex } from '../api/api-types.ts';
-import { addToHex } from '../past/past.ts';
+import { addToHex } from '../history/history.ts';
 import { ownerOf } from './deletions.ts';
 import { excepts } from './selection.ts';
 

@@ -1,7 +1,7 @@
 /** Reads from the past what an undo is to take back, and plans it. */
 
 import { isSystemPath, parentPath } from '../../protocol/path.ts';
-import { commonAncestor } from '../../storage/timeline/rows.ts';
+import { commonAncestor } from '../../storage/history/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromHex } from '../api/api-json.ts';
 import type {
@@ -18,14 +18,20 @@ import type {
   Hex,
 } from '../api/api-types.ts';
 import type { ApiMissingSince, ApiScope } from '../api/undo-types.ts';
-import { rowChanges } from '../past/find-row.ts';
-import type { Past, PastSource } from '../past/past.ts';
-import { addToHex, askAnyMember, compareHex, isApiError, unlessRefused } from '../past/past.ts';
-import type { PastClock } from '../past/reach-text.ts';
-import { gapText, pointText } from '../past/reach-text.ts';
-import { resolveMoment } from '../past/resolve-moment.ts';
-import type { FoundRow } from '../past/whole-rows.ts';
-import { unlessDenied } from '../past/whole-rows.ts';
+import { rowChanges } from '../history/find-row.ts';
+import type { History, HistorySource } from '../history/history.ts';
+import {
+  addToHex,
+  askAnyMember,
+  compareHex,
+  isApiError,
+  unlessRefused,
+} from '../history/history.ts';
+import type { HistoryClock } from '../history/reach-text.ts';
+import { gapText, pointText } from '../history/reach-text.ts';
+import { resolveMoment } from '../history/resolve-moment.ts';
+import type { FoundRow } from '../history/whole-rows.ts';
+import { unlessDenied } from '../history/whole-rows.ts';
 import { countersOf, NO_COUNTERS } from '../tree/counters.ts';
 import { walkIfPresent } from '../tree/tree-walk.ts';
 import type { GoalPorts, SeenWhen } from './goals.ts';
@@ -37,13 +43,13 @@ import type { UndoRules } from './verdict.ts';
 
 export type UndoPorts = GoalPorts &
   Pick<Undo, 'tree' | 'maxBytes'> & {
-    readonly past: Past;
+    readonly history: History;
     /** With a past of files, opens that of the servers, which goes on; null if they have none. */
-    readonly openServers?: () => Promise<Past | null>;
-    readonly time: PastClock;
+    readonly openServers?: () => Promise<History | null>;
+    readonly time: HistoryClock;
     /** Writes a path for a message. */
     readonly pathText: (path: string) => string;
-    /** The present time, if `past` is files. */
+    /** The present time, if `history` is files. */
     readonly nowMs?: number;
     /** The last transaction of the servers before the files were opened. */
     readonly presentZxid?: Hex;
@@ -92,7 +98,7 @@ type OfMissing = {
 
 /** Where the past of an undo is read, and the last transaction before what it takes back. */
 export type Start = {
-  readonly source: PastSource;
+  readonly source: HistorySource;
   readonly zxid: Hex;
   readonly reach: ApiReach;
   /** The last transaction of a move. */
@@ -215,7 +221,7 @@ export function wholeTarget(
   return { path, to: subject.at.zxid, ...only };
 }
 
-export function gapError(gap: ApiGap, time: PastClock): ApiError {
+export function gapError(gap: ApiGap, time: HistoryClock): ApiError {
   return new ApiError(
     'IN_GAP',
     `cannot undo across a gap: ${gapText(gap, time)}`,
@@ -227,9 +233,9 @@ export function gapError(gap: ApiGap, time: PastClock): ApiError {
 export function findMoment(
   path: string,
   at: ApiMoment,
-  { past, time }: UndoPorts,
+  { history, time }: UndoPorts,
 ): Promise<Start & { readonly at: ApiPoint }> {
-  return askAnyMember(past, async (source) => {
+  return askAnyMember(history, async (source) => {
     const start = await resolveMoment(source, { path, at }, time);
     const gap = start.reach.gaps.find(({ before }) => compareHex(before.zxid, start.at.zxid) > 0);
     if (gap !== undefined) throw gapError(gap, time);
@@ -247,7 +253,7 @@ export async function planGoals(
   const { zxid, reach } = start;
   const goals = new Goals(ports);
   // Files can be old, and the time of their end says nothing about what clients write now.
-  const nowMs = (ports.past.isFiles ? ports.nowMs : reach.to.wallMs) ?? Infinity;
+  const nowMs = (ports.history.isFiles ? ports.nowMs : reach.to.wallMs) ?? Infinity;
   const rules: UndoRules = {
     sinceZxid: fromHex(zxid),
     overwrites,
@@ -255,7 +261,7 @@ export async function planGoals(
     onlyCreates: start.onlyCreates,
     move: start.moved ? 'free' : undefined,
   };
-  let undo: Undo = { tree, goals, maxBytes, rules, isFromFiles: ports.past.isFiles };
+  let undo: Undo = { tree, goals, maxBytes, rules, isFromFiles: ports.history.isFiles };
   try {
     await fill(goals);
     let plan = await planUndo(undo, earlier);
@@ -364,7 +370,7 @@ async function addLaterCounters(
   start: Start,
   ports: UndoPorts,
 ): Promise<void> {
-  await askAnyMember({ ...ports.past, ...start.source }, (source) =>
+  await askAnyMember({ ...ports.history, ...start.source }, (source) =>
     addDeletedCounters(goals, scope, { source, zxid: start.zxid }, ports),
   );
   await addCountersAfterFiles(goals, scope, start, ports);
@@ -391,8 +397,8 @@ export async function addCountersAfterFiles(
   { source, reach }: Start,
   ports: UndoPorts,
 ): Promise<void> {
-  const { past, openServers } = ports;
-  if (!past.isFiles) return;
+  const { history, openServers } = ports;
+  if (!history.isFiles) return;
   const end = { path: scope.path, at: reach.to.zxid, ...(!scope.recursive && { depth: 0 }) };
   await unlessRefused(addCountersAt(goals, nodesAt(source, end), 'once'));
   const servers = (await openServers?.()) ?? null;
@@ -415,7 +421,7 @@ async function addCountersAt(
 }
 
 async function* deletesIn(
-  { api }: PastSource,
+  { api }: HistorySource,
   query: ChangesQuery,
 ): AsyncGenerator<ApiChange | ApiGap> {
   for await (const it of api.changes(query)) if (it.kind === 'gap' || it.op === 'delete') yield it;
@@ -423,7 +429,7 @@ async function* deletesIn(
 
 /** Yields a past subtree without the server's znodes; nothing if it did not exist. */
 export async function* nodesAt(
-  { api }: PastSource,
+  { api }: HistorySource,
   query: ExportQuery,
 ): AsyncGenerator<ApiNode | ApiDenied> {
   try {

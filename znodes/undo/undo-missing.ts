@@ -4,7 +4,7 @@ import { isBelow } from '../../lib/text/znode-path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { toHex } from '../api/api-json.ts';
 import type { ApiMissingSince } from '../api/undo-types.ts';
-import { compareHex } from '../past/past.ts';
+import { compareHex } from '../history/history.ts';
 import { isPresent } from '../tree/present-nodes.ts';
 import { type DeletedPath, Deletions, type Incarnation } from './deletions.ts';
 import type { Goals } from './goals.ts';
@@ -34,10 +34,10 @@ export async function planMissing(asked: ApiMissingSince, ports: UndoPorts): Pro
   const deletions = new Deletions({ keepsValues: true }, ports);
   const fill = async (goals: Goals): Promise<void> => {
     await readLater(deletions, { source, path, after: at.zxid }, ports);
-    if (ports.past.isFiles)
+    if (ports.history.isFiles)
       await readVanished(deletions, { source, path, end: reach.to.zxid }, ports);
     // The user has not agreed to restore what was deleted after the plan.
-    const agreed = ports.past.isFiles ? undefined : ports.earlier && toHex(ports.earlier.zxid);
+    const agreed = ports.history.isFiles ? undefined : ports.earlier && toHex(ports.earlier.zxid);
     const unused = new Set(except);
     let hasDeletes = false;
     for await (const batch of deletions.batches()) {

@@ -4,18 +4,18 @@ import { isBelow } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { isCounterChild } from '../../protocol/raising.ts';
-import { isFolded } from '../../storage/timeline/rows.ts';
+import { isFolded } from '../../storage/history/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromApiAcl } from '../api/api-json.ts';
 import type { ApiChange, ApiGap, ApiReach, Hex } from '../api/api-types.ts';
-import { findRow } from '../past/find-row.ts';
-import type { RowsQuery } from '../past/history-rows.ts';
-import { openHistory } from '../past/history-rows.ts';
-import { notFoundText, omissionsOf } from '../past/omissions.ts';
-import type { Past } from '../past/past.ts';
-import { unlessRefused } from '../past/past.ts';
-import { reachText } from '../past/reach-text.ts';
-import type { FoundRow } from '../past/whole-rows.ts';
+import { findRow } from '../history/find-row.ts';
+import type { History } from '../history/history.ts';
+import { unlessRefused } from '../history/history.ts';
+import type { RowsQuery } from '../history/history-rows.ts';
+import { openHistoryRows } from '../history/history-rows.ts';
+import { notFoundText, omissionsOf } from '../history/omissions.ts';
+import { reachText } from '../history/reach-text.ts';
+import type { FoundRow } from '../history/whole-rows.ts';
 import { sequenceByName } from '../tree/counters.ts';
 import { isMarkedInterim } from '../write/interim-acl.ts';
 import type { OfRow, Planned, UndoPorts } from './undo-goals.ts';
@@ -52,8 +52,8 @@ export async function planRow(
 ): Promise<Planned<OfRow>> {
   const find = async (recursive: boolean) => {
     const { row, reach } = await (zxid === null
-      ? lastRow(ports.past, { path, recursive })
-      : findRow(ports.past, { path, recursive, zxid }));
+      ? lastRow(ports.history, { path, recursive })
+      : findRow(ports.history, { path, recursive, zxid }));
     if (row?.kind === 'gap') throw gapError(row, ports.time);
     return { row, reach };
   };
@@ -102,24 +102,28 @@ export async function countOthers({ row }: OfRow): Promise<number> {
 
 /** Returns the first row that `okapi history` prints. */
 async function lastRow(
-  past: Past,
+  history: History,
   query: RowsQuery,
 ): Promise<{ readonly row: FoundRow | ApiGap | null; readonly reach: ApiReach }> {
-  const history = await openHistory(past, query);
-  for await (const page of history.pages) {
+  const feed = await openHistoryRows(history, query);
+  for await (const page of feed.pages) {
     const row = page.find((it) => it.kind === 'gap' || !isFolded(it, query.path));
-    if (row !== undefined) return { row, reach: history.reach };
+    if (row !== undefined) return { row, reach: feed.reach };
   }
-  return { row: null, reach: history.reach };
+  return { row: null, reach: feed.reach };
 }
 
 /** Yields the rows before `last` in which clients have deleted lasting znodes, up to a gap. */
 async function* deletesBefore(
   last: FoundRow,
   query: RowsQuery,
-  past: Past,
+  history: History,
 ): AsyncGenerator<FoundRow, undefined> {
-  const { pages } = await openHistory(past, { ...query, kinds: ['delete'], before: last.lastZxid });
+  const { pages } = await openHistoryRows(history, {
+    ...query,
+    kinds: ['delete'],
+    before: last.lastZxid,
+  });
   let count = 0;
   for await (const page of pages) {
     for (const row of page) {
@@ -146,7 +150,7 @@ async function planUnfinished(
   };
   if (!own.every(canRestore)) return null;
   const path = own[0]?.path ?? parentPath(last.changes[0]!.path);
-  const { value: row } = await deletesBefore(last, { path }, ports.past).next();
+  const { value: row } = await deletesBefore(last, { path }, ports.history).next();
   if (row === undefined) return null;
   const planned = await planChanges(row, reach, ports);
   const { plan, undo } = planned;
@@ -175,7 +179,7 @@ async function recentDeletes(
   const deletes = last.counts.create > 0;
   const rows = new Map<Hex, FoundRow>();
   for (const it of new Set(isBelow(last.path, path) ? [path, last.path] : [path])) {
-    const { value: row } = await deletesBefore(last, { path: it, since }, ports.past).next();
+    const { value: row } = await deletesBefore(last, { path: it, since }, ports.history).next();
     if (row === undefined || rows.has(row.lastZxid)) continue;
     rows.set(row.lastZxid, row);
     if (deletes && (await isUnrestored(row, reach, ports)))
@@ -186,7 +190,7 @@ async function recentDeletes(
   for await (const row of deletesBefore(
     last,
     { path, since, recursive: true, ephemerals: false },
-    ports.past,
+    ports.history,
   )) {
     // Taking the items of a queue is the work of an application.
     if (!row.action && row.changes.every((it) => sequenceByName(it.path) > 0)) continue;

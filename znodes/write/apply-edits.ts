@@ -109,7 +109,7 @@ class EditRun {
   }
 
   async send(session: WriteSession, planned: Step[][]): Promise<ApiChanged> {
-    // A delete in several parts is completed, even if the visitor goes away.
+    // A delete in several parts is completed, even if the caller goes away.
     this.#request = withoutAbort(this.#request);
     try {
       for (let [count, multis] = [1, planned]; ; count++) {

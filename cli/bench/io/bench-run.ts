@@ -1,7 +1,7 @@
 import { access, constants, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
 import path from 'node:path';
-import type { MemberAnswer } from '../../../survey/member-answer.ts';
+import type { MemberAnswer } from '../../../health/member-answer.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { systemEnsemblePorts } from '../../connect/members/io/system-ensemble-ports.ts';
 import { firstServer } from '../../connect/one-server.ts';

@@ -9,10 +9,10 @@ import { type ConfigPorts, loadConfig } from '../../../config/load-config.ts';
 import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { listenHost } from '../../../election/server-line.ts';
+import type { Address } from '../../../health/address.ts';
+import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
+import type { ListeningPort } from '../../../health/member-report.ts';
 import type { DecodedText } from '../../../lib/decode-text.ts';
-import type { Address } from '../../../survey/address.ts';
-import type { EnsembleHints } from '../../../survey/learned-ensemble.ts';
-import type { ListeningPort } from '../../../survey/member-report.ts';
 import { CommandError } from '../../command/exit.ts';
 
 const LOCAL_HOST = 'localhost';

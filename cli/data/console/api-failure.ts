@@ -8,7 +8,8 @@ import type { ApiErrorCode } from '../../../znodes/api/api-types.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { explainSystemError } from '../../command/system-error.ts';
 
-export const GIVE_PROOF: string = 'start okapi console with --token-file, or --auth digest:super';
+export const GIVE_CREDENTIALS: string =
+  'start okapi console with --token-file, or --auth digest:super';
 const GIVE_LOGIN = 'start okapi console with --auth, --keytab or --client-configuration';
 const GIVE_PERMISSION = `${GIVE_LOGIN}; ${LOCKED_OUT}`;
 
@@ -25,7 +26,7 @@ const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
 export function commandRemedy(remedy: string): string {
   if (!/^log in\b/i.test(remedy)) return remedy;
   if (remedy.includes(LOCKED_OUT)) return GIVE_PERMISSION;
-  return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
+  return /token|super/.test(remedy) ? GIVE_CREDENTIALS : GIVE_LOGIN;
 }
 
 /** Settles as `work` does, but rejects with ApiError unless the error is a bug. */

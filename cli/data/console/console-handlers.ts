@@ -15,19 +15,19 @@ import type {
   ApiHidden,
   ApiSeries,
 } from '../../../server/http/api/ensemble-types.ts';
-import { pastRoutes } from '../../../server/http/api/past/past-routes.ts';
+import { historyRoutes } from '../../../server/http/api/history/history-routes.ts';
 import { treeRoutes } from '../../../server/http/api/tree/tree-routes.ts';
 import { undoRoutes } from '../../../server/http/api/undo/undo-routes.ts';
-import { type PastCall, parseCall, parseQuery } from '../../../znodes/api/api-query.ts';
-import type { NodeQuery, PastApi } from '../../../znodes/api/api-types.ts';
-import type { Past } from '../../../znodes/past/past.ts';
+import { type HistoryCall, parseCall, parseQuery } from '../../../znodes/api/api-query.ts';
+import type { HistoryApi, NodeQuery } from '../../../znodes/api/api-types.ts';
+import type { History } from '../../../znodes/history/history.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
 import { commandRemedy } from './api-failure.ts';
 import type { ServerConsole } from './server-console.ts';
 
 export type ConsoleHandlerPorts = {
   readonly treeOf: () => TreePort;
-  readonly pastOf: () => Promise<Past>;
+  readonly historyOf: () => Promise<History>;
   /** The routes about members and clients, as the command answers them by asking each member. */
   readonly ensemble: ApiHandlers;
   /** Answers those routes instead, if it can. */
@@ -41,37 +41,37 @@ export type ConsoleHandlerPorts = {
 const FIRST_POINT_MS = 5000;
 
 export function consoleHandlers(ports: ConsoleHandlerPorts): ApiHandlers {
-  const { treeOf, pastOf, clock } = ports;
+  const { treeOf, historyOf, clock } = ports;
   const ensemble: ApiHandlers = Object.fromEntries(
     Object.entries(ports.ensemble).map(([key, own]) => [key, forwarding(key, own, ports)]),
   );
   const pointsOf = (request: ApiRequest) => points(ensemble, request);
-  const tree = treeRoutes({ treeOf, pastOf, pointsOf, clock });
-  const past =
-    (route: PastCall['route']): ApiHandler =>
+  const tree = treeRoutes({ treeOf, historyOf, pointsOf, clock });
+  const history =
+    (route: HistoryCall['route']): ApiHandler =>
     async ({ query }) => {
       const call = parseCall(route, query);
-      return answerOf(call, (await pastOf()).api);
+      return answerOf(call, (await historyOf()).api);
     };
   const atAnyMoment =
     (route: 'node' | 'children' | 'export'): ApiHandler =>
     (request) =>
-      ((request.query.has('at') ? undefined : tree[`GET ${route}`]) ?? past(route))(request);
+      ((request.query.has('at') ? undefined : tree[`GET ${route}`]) ?? history(route))(request);
   return {
     ...tree,
     'GET node': atAnyMoment('node'),
     'GET children': atAnyMoment('children'),
     'GET export': atAnyMoment('export'),
-    'GET history': past('history'),
-    'GET changes': past('changes'),
-    'GET authors': past('authors'),
-    ...pastRoutes(pastOf, clock),
-    ...undoRoutes({ pastOf, treeOf, clock }),
+    'GET history': history('history'),
+    'GET changes': history('changes'),
+    'GET authors': history('authors'),
+    ...historyRoutes(historyOf, clock),
+    ...undoRoutes({ historyOf, treeOf, clock }),
     ...ensemble,
   };
 }
 
-async function answerOf({ route, query }: PastCall, api: PastApi): Promise<ApiAnswer> {
+async function answerOf({ route, query }: HistoryCall, api: HistoryApi): Promise<ApiAnswer> {
   switch (route) {
     case 'history':
       return { kind: 'json', value: await api.history(query) };

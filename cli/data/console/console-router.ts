@@ -1,7 +1,7 @@
 import type { Log } from '../../../lib/log.ts';
 import { API_ROUTES } from '../../../server/http/access-table.ts';
 import { ApiDispatch, problemReply } from '../../../server/http/api/api-dispatch.ts';
-import type { ApiHandler, ApiHandlers, Visitor } from '../../../server/http/api/api-handler.ts';
+import type { ApiHandler, ApiHandlers, Caller } from '../../../server/http/api/api-handler.ts';
 import { whyForeignToApi, whyForeignToPage } from '../../../server/http/foreign-request.ts';
 import { type HttpReply, type HttpRequest, textReply } from '../../../server/http/http-message.ts';
 import {
@@ -15,12 +15,12 @@ import { ApiError } from '../../../znodes/api/api-error.ts';
 import { API_PREFIX, TICKET_HEADER } from '../../../znodes/api/api-query.ts';
 import type { ApiLogin, ApiMe } from '../../../znodes/api/api-types.ts';
 import { MAX_REQUEST_BYTES } from '../../connect/client-tree.ts';
-import type { Admission } from './admission.ts';
 import { explained } from './api-failure.ts';
+import type { ConsoleAccess } from './console-access.ts';
 
 export type ConsoleRouterParts = {
   readonly isReadOnly: boolean;
-  readonly admission: Admission;
+  readonly access: ConsoleAccess;
   readonly me: () => Promise<ApiMe>;
   readonly handlers: ApiHandlers;
   readonly files: StaticFiles;
@@ -34,7 +34,7 @@ const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/i;
 const TICKET_MS = 2 ** 31 - 1;
 
 /** The servers decide what the command's credentials permit, so no handler needs its identities. */
-const VISITOR: Visitor = {
+const VISITOR: Caller = {
   address: '127.0.0.1',
   certificate: null,
   ids: [],
@@ -50,7 +50,7 @@ export class ConsoleRouter {
   readonly #dispatch: ApiDispatch;
 
   constructor(parts: ConsoleRouterParts) {
-    const { isReadOnly, admission, clock, log } = parts;
+    const { isReadOnly, access, clock, log } = parts;
     this.#parts = parts;
     this.#dispatch = new ApiDispatch(
       {
@@ -60,7 +60,7 @@ export class ConsoleRouter {
       },
       {
         admit: ({ name }, { headers }) => {
-          if (name !== `${API_PREFIX}login`) admission.check(headers[TICKET_HEADER]);
+          if (name !== `${API_PREFIX}login`) access.check(headers[TICKET_HEADER]);
           return VISITOR;
         },
         handlerOf: async (key, request) => this.#handlerOf(key, request),
@@ -92,7 +92,7 @@ export class ConsoleRouter {
   }
 
   #handlerOf(key: keyof ApiHandlers, { headers }: HttpRequest): ApiHandler | undefined {
-    const { admission, me, handlers } = this.#parts;
+    const { access, me, handlers } = this.#parts;
     switch (key) {
       case 'GET me':
         return async () => ({ kind: 'json', value: await me() });
@@ -100,7 +100,7 @@ export class ConsoleRouter {
         return async ({ body }) => ({ kind: 'json', value: await this.#logIn(body) });
       case 'POST logout':
         return () => {
-          admission.revoke(headers[TICKET_HEADER] ?? '');
+          access.revoke(headers[TICKET_HEADER] ?? '');
           return { kind: 'json', value: {} };
         };
       default: {
@@ -116,7 +116,7 @@ export class ConsoleRouter {
       const problem = 'cannot log in: okapi console uses the credentials from its command line';
       throw new ApiError('BAD_REQUEST', problem, 'open the link that it prints');
     }
-    const ticket = this.#parts.admission.redeem(code);
+    const ticket = this.#parts.access.redeem(code);
     return { ticket, expiresInMs: TICKET_MS, me: await this.#parts.me() };
   }
 }

@@ -3,10 +3,10 @@ import type { MonotonicClock } from '../../../lib/clock.ts';
 import type { ClientInfo } from '../../../protocol/generated/data.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { ApiMe } from '../../../znodes/api/api-types.ts';
-import type { Past } from '../../../znodes/past/past.ts';
+import type { History } from '../../../znodes/history/history.ts';
 import { MAX_REQUEST_BYTES } from '../../connect/client-tree.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
-import { GIVE_PROOF } from './api-failure.ts';
+import { GIVE_CREDENTIALS } from './api-failure.ts';
 
 export type ConsoleUserParts = {
   /** The servers, as the command line names them. */
@@ -17,7 +17,7 @@ export type ConsoleUserParts = {
   readonly hasFiles: boolean;
   /** Returns the session if it is connected. */
   readonly current: () => OkapiClient | null;
-  readonly pastOf: () => Promise<Past>;
+  readonly historyOf: () => Promise<History>;
   /** Resolves with the reply of a server to `me`; null if it has no such route. */
   readonly serverMe: () => Promise<ApiMe | null>;
   readonly pause: (ms: number) => Promise<void>;
@@ -43,13 +43,13 @@ export class ConsoleUser {
       address: '',
       users: [],
       isAdministrator: hasProof || hasFiles,
-      remedy: hasProof || hasFiles ? null : GIVE_PROOF,
+      remedy: hasProof || hasFiles ? null : GIVE_CREDENTIALS,
       isLoggedIn: true,
       hasProof,
       console: {
         servedBy: 'command',
         mode: isReadOnly ? 'readOnly' : 'on',
-        // Until a server says otherwise, the routes of the past explain what is missing.
+        // Until a server says otherwise, the routes of the history explain what is missing.
         hasHistory: true,
         logins: [],
         hasSuperUser: false,
@@ -80,7 +80,10 @@ export class ConsoleUser {
     // An old server closes the connection of a client that asks.
     this.#identities.set(client, this.#identities.get(client) ?? identitiesOf(client));
     const identities = await this.#identities.get(client)!;
-    const [ofServer, hasPast] = await Promise.all([serverMe(), hasFiles || this.#hasPast()]);
+    const [ofServer, servesHistory] = await Promise.all([
+      serverMe(),
+      hasFiles || this.#servesHistory(),
+    ]);
     const isAdministrator = hasFiles || (ofServer ?? this.#me).isAdministrator;
     this.#me = {
       ...this.#me,
@@ -89,18 +92,18 @@ export class ConsoleUser {
         .filter(({ authScheme, user }) => authScheme !== 'ip' && Boolean(user))
         .map(({ authScheme, user }) => `${authScheme}:${user}`),
       isAdministrator,
-      remedy: isAdministrator ? null : GIVE_PROOF,
+      remedy: isAdministrator ? null : GIVE_CREDENTIALS,
       hasProof: ofServer?.hasProof ?? this.#me.hasProof,
       console: {
         ...this.#me.console,
-        hasHistory: hasFiles || (hasPast && ofServer?.console?.hasHistory !== false),
+        hasHistory: hasFiles || (servesHistory && ofServer?.console?.hasHistory !== false),
       },
     };
   }
 
-  async #hasPast(): Promise<boolean> {
+  async #servesHistory(): Promise<boolean> {
     try {
-      await this.#parts.pastOf();
+      await this.#parts.historyOf();
       return true;
     } catch (error) {
       if (error instanceof ApiError && error.problem.code === 'NOT_SUPPORTED') return false;

@@ -1,10 +1,10 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { type Address, addressText } from '../../../health/address.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import { probeServer } from '../../../health/probe-result.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
 import type { ApiRequest } from '../../../server/http/api/api-handler.ts';
-import { type Address, addressText } from '../../../survey/address.ts';
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import { sightServer } from '../../../survey/probe-result.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../../znodes/api/api-query.ts';
 import type { ApiErrorCode, ApiProblem } from '../../../znodes/api/api-types.ts';
@@ -105,7 +105,7 @@ export class ServerConsole {
     const { servers, clock } = this.#ports;
     const known = this.#known.get(addressText(address));
     if (known !== undefined && clock.monotonicMs() < known.endMs) return known.has;
-    const has = sightServer(address, servers).then(({ answer, report }) => {
+    const has = probeServer(address, servers).then(({ answer, report }) => {
       const isOkapi = report !== null || (answer.kind === 'serves' ? answer.facts.isOkapi : null);
       entry.endMs = clock.monotonicMs() + (isOkapi === null ? SILENT_MS : KNOWN_MS);
       return isOkapi === true;

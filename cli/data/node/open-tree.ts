@@ -5,7 +5,7 @@ import type { Context, TargetOptions } from '../../command/context.ts';
 import { MOMENT_FORM } from '../../command/moment.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
-import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.ts';
+import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../history-source/history-options.ts';
 
 /** Options of every command that calls {@link openTree}. */
 export const TREE_OPTIONS: readonly CommandOption[] = [
@@ -25,10 +25,10 @@ export async function openTree(
   if (moment === null && args.text('from') === null) {
     return ClientTree.of(await (await context.openTarget(args, options)).connect());
   }
-  const { openPast } = await import('../past/open-past.ts');
-  const { PastTree } = await import('../past/past-tree.ts');
-  const past = await openPast(args, context, options);
+  const { openHistory } = await import('../history-source/open-history.ts');
+  const { HistoricalTree } = await import('../history-source/historical-tree.ts');
+  const history = await openHistory(args, context, options);
   // The present of a server needs no clock. Files can end before it.
-  const isNewest = args.text('at') === 'now' && !past.isFiles;
-  return new PastTree(past, isNewest ? null : moment, context);
+  const isNewest = args.text('at') === 'now' && !history.isFiles;
+  return new HistoricalTree(history, isNewest ? null : moment, context);
 }

@@ -1,14 +1,14 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
-import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
-import { toPlural } from '../../../lib/text/quantities.ts';
 import {
   askBlameFacts,
   type Blamed,
   type Client,
   joinBlame,
-} from '../../../survey/activity/blame-facts.ts';
-import { absentLine, shortNameOf } from '../../../survey/activity/member-survey.ts';
-import { type Owner, readOwners } from '../../../survey/activity/read-owners.ts';
+} from '../../../health/activity/blame-facts.ts';
+import { absentLine, shortNameOf } from '../../../health/activity/member-sampler.ts';
+import { type Owner, readOwners } from '../../../health/activity/read-owners.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../command/context.ts';
@@ -19,7 +19,7 @@ import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
-import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
+import { NEEDS_ADMIN, TargetSampler } from './target-sampler.ts';
 import { usersText } from './users-text.ts';
 
 export const blame: Command = {
@@ -30,7 +30,7 @@ export const blame: Command = {
       'for it, in order; who watches the znode; and who wrote it last. A znode counts as a lock ' +
       'if its children follow the naming of a known recipe, such as the Curator and kazoo locks ' +
       'and elections. Other ephemeral znodes are listed with their owners.\n\n' +
-      `${NEEDS_PROOF}`,
+      `${NEEDS_ADMIN}`,
     operands: [PATH_OPERAND],
     options: SERVER_OPTIONS,
     examples: [
@@ -52,10 +52,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   await client.sync(path);
   const read = await readOwners(ClientTree.of(client), path);
   const held = read?.owners[0]?.path ?? path;
-  const survey = new TargetSurvey(ports);
+  const sampler = new TargetSampler(ports);
   const facts = await askBlameFacts(
-    survey,
-    await survey.findMembers(),
+    sampler,
+    await sampler.findMembers(),
     rooted(path),
     held === path ? null : rooted(held),
   );
@@ -76,7 +76,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     read?.skippedCount &&
       `${toPlural(read.skippedCount, 'further child', 'further children')} not examined`,
     ...facts.absent.map(absentLine),
-    survey.missingLine(facts.missing),
+    sampler.missingLine(facts.missing),
   ];
   for (const note of notes) if (note) out.error(note);
   return Exit.FINE;

@@ -1,12 +1,12 @@
-import { toPlural } from '../../../lib/text/quantities.ts';
+import { absentLine, type Member, shortNameOf } from '../../../health/activity/member-sampler.ts';
 import {
   type MemberSession,
   plainAddress,
   requestRates,
   sessionsOf,
   withCounts,
-} from '../../../survey/activity/member-sessions.ts';
-import { absentLine, type Member, shortNameOf } from '../../../survey/activity/member-survey.ts';
+} from '../../../health/activity/member-sessions.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
@@ -14,7 +14,7 @@ import { Exit } from '../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
-import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
+import { NEEDS_ADMIN, TargetSampler } from './target-sampler.ts';
 import { countText } from './top-text.ts';
 import { usersText } from './users-text.ts';
 
@@ -27,7 +27,7 @@ export const clients: Command = {
       'Lists the sessions connected to all ensemble members, busiest first: address, users, ' +
       'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
       'Members that do not respond are reported on standard error.\n\n' +
-      `${NEEDS_PROOF}`,
+      `${NEEDS_ADMIN}`,
     operands: [],
     options: SERVER_OPTIONS,
     examples: [
@@ -42,9 +42,9 @@ type Row = MemberSession & { readonly rate: number | null };
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const { out } = context;
-  const survey = new TargetSurvey(await openTargetPorts(args, context));
-  const { serving, absent } = await survey.findServing();
-  const lists = await Promise.all(serving.map((member) => measure(survey, member, context)));
+  const sampler = new TargetSampler(await openTargetPorts(args, context));
+  const { serving, absent } = await sampler.findServing();
+  const lists = await Promise.all(serving.map((member) => measure(sampler, member, context)));
   const rows = lists
     .flatMap((list) => list ?? [])
     .sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0) || b.requestCount - a.requestCount);
@@ -54,12 +54,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const unlisted = serving.filter((_, at) => lists[at] === null);
   for (const member of unlisted) {
     const { name, id } = member;
-    const answer = await survey.examine(member);
+    const answer = await sampler.examine(member);
     if (answer.kind !== 'serves') notes.push(absentLine({ name, id, problem: answer.why }));
     else if (args.flag('json')) notes.push(countLine(name, answer.facts.clientCount));
     else out.line(countLine(name, answer.facts.clientCount));
   }
-  const missing = survey.missingLine([
+  const missing = sampler.missingLine([
     ...(unlisted.length === 0 ? [] : ['the sessions behind these numbers']),
     ...(rows.some((it) => it.users === null) ? ['users'] : []),
     ...(rows.some((it) => it.ephemeralCount === null) ? ['ephemerals'] : []),
@@ -71,16 +71,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
 
 /** Resolves with the sessions of a member and their rates; null if it does not list them. */
 async function measure(
-  survey: TargetSurvey,
+  sampler: TargetSampler,
   member: Member,
   { time, pause }: Context,
 ): Promise<readonly Row[] | null> {
-  const before = await sessionsOf(survey, member);
+  const before = await sessionsOf(sampler, member);
   const startMs = time.nowMs();
   if (before !== null) await pause(MEASURED_MS);
-  const after = before && (await sessionsOf(survey, member));
+  const after = before && (await sessionsOf(sampler, member));
   const rates = requestRates(before ?? [], after ?? [], (time.nowMs() - startMs) / 1000);
-  const sessions = await withCounts(survey, member, after);
+  const sessions = await withCounts(sampler, member, after);
   return sessions?.map((it) => ({ ...it, rate: rates.get(it.session) ?? null })) ?? null;
 }
 

@@ -1,21 +1,21 @@
-import type { AbsentMember, Member, Members } from '../../../survey/activity/member-survey.ts';
-import { COUNTERS } from '../../../survey/activity/report-shapes.ts';
+import type { AbsentMember, Member, Members } from '../../../health/activity/member-sampler.ts';
+import { COUNTERS } from '../../../health/activity/report-shapes.ts';
 import {
   type Reading,
   type Sample,
   type TopView,
   topView,
-} from '../../../survey/activity/top-report.ts';
-import { parseCons } from '../../../survey/activity/word-replies.ts';
+} from '../../../health/activity/top-report.ts';
+import { parseCons } from '../../../health/activity/word-replies.ts';
 import type { WallClock } from '../../output/output.ts';
-import type { TargetSurvey } from './target-survey.ts';
+import type { TargetSampler } from './target-sampler.ts';
 
 /** While all members answer, added ones are found after this time. */
 const FIND_AGAIN_MS = 10_000;
 
 /** Reads the counters of all members again and again, and has the rates between the last two. */
 export class TopSampler {
-  readonly #survey: TargetSurvey;
+  readonly #sampler: TargetSampler;
   readonly #time: WallClock;
   #members: Members;
   #foundAtMs: number;
@@ -24,18 +24,18 @@ export class TopSampler {
   /** Wall-clock time of the last sample in ms. */
   atMs = 0;
 
-  private constructor(survey: TargetSurvey, time: WallClock, members: Members) {
-    this.#survey = survey;
+  private constructor(sampler: TargetSampler, time: WallClock, members: Members) {
+    this.#sampler = sampler;
     this.#time = time;
     this.#members = members;
     this.#foundAtMs = time.nowMs();
   }
 
   /** Finds the members, and takes a first sample. @throws CommandError if no member serves */
-  static async start(survey: TargetSurvey, time: WallClock): Promise<TopSampler> {
-    const sampler = new TopSampler(survey, time, await survey.findServing());
-    await sampler.sample();
-    return sampler;
+  static async start(sampler: TargetSampler, time: WallClock): Promise<TopSampler> {
+    const topSampler = new TopSampler(sampler, time, await sampler.findServing());
+    await topSampler.sample();
+    return topSampler;
   }
 
   get view(): TopView {
@@ -49,7 +49,7 @@ export class TopSampler {
     const clients = partial.some(({ connections }) => connections === null) ? 'clients' : 'users';
     const isAll = partial.length === this.#last.readings.length;
     const whose = isAll ? '' : ` of ${partial.map(({ member }) => member.name).join(', ')}`;
-    return this.#survey.missingLine([`paths and ${clients}${whose}`]);
+    return this.#sampler.missingLine([`paths and ${clients}${whose}`]);
   }
 
   async sample(): Promise<void> {
@@ -57,7 +57,7 @@ export class TopSampler {
     // A single report is complete after two samples, and does not wait again for a silent member.
     if (this.#before.readings.length + this.#before.absent.length > 0) {
       if (isDue || this.#last.absent.length > 0) {
-        this.#members = await this.#survey.findMembers();
+        this.#members = await this.#sampler.findMembers();
         this.#foundAtMs = this.#time.nowMs();
       }
     }
@@ -71,12 +71,12 @@ export class TopSampler {
   }
 
   async #read(member: Member): Promise<Reading | AbsentMember> {
-    const survey = this.#survey;
-    const answer = await survey.examine(member);
+    const sampler = this.#sampler;
+    const answer = await sampler.examine(member);
     if (answer.kind !== 'serves') return { name: member.name, id: member.id, problem: answer.why };
-    const examined = { atMs: this.#time.nowMs(), wordCount: survey.wordCountOf(member) };
-    const counters = await survey.askReport(member, '/top?view=counters', COUNTERS);
-    const cons = counters === null ? await survey.askWord(member, 'cons') : null;
+    const examined = { atMs: this.#time.nowMs(), wordCount: sampler.wordCountOf(member) };
+    const counters = await sampler.askReport(member, '/top?view=counters', COUNTERS);
+    const cons = counters === null ? await sampler.askWord(member, 'cons') : null;
     const connections = cons === null ? null : parseCons(cons);
     return { member, ...examined, facts: answer.facts, counters, connections };
   }

@@ -1,6 +1,6 @@
+import { absentLine, shortNameOf } from '../../../health/activity/member-sampler.ts';
+import { type Rates, sumOf, type TopView } from '../../../health/activity/top-report.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import { absentLine, shortNameOf } from '../../../survey/activity/member-survey.ts';
-import { type Rates, sumOf, type TopView } from '../../../survey/activity/top-report.ts';
 import { fittedTable, shortened, type TableLayout } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';

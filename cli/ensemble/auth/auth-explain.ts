@@ -2,6 +2,8 @@ import { Chroot } from '../../../client/chroot.ts';
 import { parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { type Address, addressText } from '../../../health/address.ts';
+import { namedServers } from '../../../health/named-servers.ts';
 import { escapeUnprintable } from '../../../lib/client-text.ts';
 import type { AccessReport } from '../../../protocol/access-report.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
@@ -9,8 +11,6 @@ import { int64ToHex } from '../../../protocol/int64.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { unauthenticatedReport } from '../../../server/auth/explain-access.ts';
 import { NOT_CONNECTED_STATUS } from '../../../server/http/explain-route.ts';
-import { type Address, addressText } from '../../../survey/address.ts';
-import { namedServers } from '../../../survey/named-servers.ts';
 import { type Arguments, parseId } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import {

@@ -1,9 +1,9 @@
+import { type Address, addressText } from '../../../health/address.ts';
+import { learnEnsemble } from '../../../health/learn-ensemble.ts';
+import { examineMember } from '../../../health/member-answer.ts';
+import { isLastForClients } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import type { MemberFacts } from '../../../protocol/word-replies.ts';
-import { type Address, addressText } from '../../../survey/address.ts';
-import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
-import { examineMember } from '../../../survey/member-answer.ts';
-import { isLastForClients } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts, type TargetPorts } from '../../command/context.ts';

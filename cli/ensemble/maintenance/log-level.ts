@@ -1,4 +1,4 @@
-import { addressText } from '../../../survey/address.ts';
+import { addressText } from '../../../health/address.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';

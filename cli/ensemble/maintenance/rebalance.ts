@@ -23,7 +23,7 @@ export const rebalance: Command = {
   run,
 };
 
-type Place = { readonly id: number; readonly clients: number };
+type ServerLoad = { readonly id: number; readonly clients: number };
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
@@ -32,7 +32,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     ports.out.json({ servers, target, moving });
     return Exit.FINE;
   }
-  const rows = (servers as readonly Place[]).map(({ id, clients }) => [
+  const rows = (servers as readonly ServerLoad[]).map(({ id, clients }) => [
     `${id}`,
     toCountText(clients),
   ]);

@@ -1,19 +1,19 @@
 import type { ServerId } from '../../../election/server-id.ts';
-import { shellWord } from '../../../lib/text/shell-word.ts';
-import { parseSrvr } from '../../../protocol/word-replies.ts';
-import { type Address, addressText } from '../../../survey/address.ts';
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import { keepsQuorumWithout } from '../../../survey/fault-tolerance.ts';
-import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+import { type Address, addressText } from '../../../health/address.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import { keepsQuorumWithout } from '../../../health/fault-tolerance.ts';
+import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import {
   type EnsembleHints,
   type KnownServer,
   type LearnedEnsemble,
   nameOf,
   serverOf,
-} from '../../../survey/learned-ensemble.ts';
-import type { ProbeResult } from '../../../survey/probe-result.ts';
-import { factsOf } from '../../../survey/status-rows.ts';
+} from '../../../health/learned-ensemble.ts';
+import type { ProbeResult } from '../../../health/probe-result.ts';
+import { factsOf } from '../../../health/status-rows.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
+import { parseSrvr } from '../../../protocol/word-replies.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { oneServer } from '../../connect/one-server.ts';
 import type { Output } from '../../output/output.ts';

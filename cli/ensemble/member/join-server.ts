@@ -3,17 +3,17 @@ import { isCriticalSetting } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { listenHost, type ServerLine } from '../../../election/server-line.ts';
-import { toPlural } from '../../../lib/text/quantities.ts';
-import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { differenceText } from '../../../survey/difference-text.ts';
+import { differenceText } from '../../../health/difference-text.ts';
 import {
   type KnownServer,
   type LearnedEnsemble,
   nameOf,
   serverOf,
-} from '../../../survey/learned-ensemble.ts';
-import { roleOf } from '../../../survey/probe-result.ts';
-import { factsOf, lagOf } from '../../../survey/status-rows.ts';
+} from '../../../health/learned-ensemble.ts';
+import { roleOf } from '../../../health/probe-result.ts';
+import { factsOf, lagOf } from '../../../health/status-rows.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
 import type { TargetPorts } from '../../command/context.ts';

@@ -1,8 +1,8 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
+import { toleratedFailureCount } from '../../../health/fault-tolerance.ts';
+import { type LearnedEnsemble, servingIdsOf } from '../../../health/learned-ensemble.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
-import { toleratedFailureCount } from '../../../survey/fault-tolerance.ts';
-import { type LearnedEnsemble, servingIdsOf } from '../../../survey/learned-ensemble.ts';
 
 /** What a change of the voters means for an ensemble. */
 export type Judgement = {

@@ -1,9 +1,9 @@
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { addressText } from '../../../health/address.ts';
+import { judgeEnsemble } from '../../../health/ensemble-verdict.ts';
+import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensemble.ts';
+import { rowOfServer } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
-import { addressText } from '../../../survey/address.ts';
-import { judgeEnsemble } from '../../../survey/ensemble-verdict.ts';
-import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
-import { rowOfServer } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';

@@ -1,9 +1,9 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
+import { addressText } from '../../../health/address.ts';
+import { serverOf } from '../../../health/learned-ensemble.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { addressText } from '../../../survey/address.ts';
-import { serverOf } from '../../../survey/learned-ensemble.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';

@@ -4,7 +4,7 @@ import {
   parseServerLine,
   type ServerLine,
 } from '../../../election/server-line.ts';
-import { isSameHost } from '../../../survey/same-ensemble.ts';
+import { isSameHost } from '../../../health/same-ensemble.ts';
 import { InvocationError } from '../../command/exit.ts';
 
 const DEFAULT_PORTS = { port: 2888, electionPort: 3888, clientPort: 2181 } as const;

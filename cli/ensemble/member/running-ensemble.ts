@@ -5,13 +5,13 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { type Address, addressText } from '../../../health/address.ts';
+import { declaredSizeOf } from '../../../health/declared-state.ts';
+import { learnEnsemble } from '../../../health/learn-ensemble.ts';
+import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensemble.ts';
+import { roleOf } from '../../../health/probe-result.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
-import { type Address, addressText } from '../../../survey/address.ts';
-import { declaredSizeOf } from '../../../survey/declared-state.ts';
-import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
-import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
-import { roleOf } from '../../../survey/probe-result.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Int64 } from 'jute-ts';
 import type { EnsembleConfig } from '../../../config/config-type.ts';
-import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
+import { type Lineage, parseLineage } from '../../../election/lineage.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, serverIdFromInt64, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
@@ -10,13 +10,13 @@ import {
   probeElectionPort,
 } from '../../../election/vote/election-probe.ts';
 import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
+import { runsWithoutServing } from '../../../health/srvr-answer.ts';
 import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { parsePosition } from '../../../protocol/word-replies.ts';
 import { type PeerReport, parseReport } from '../../../server/role/joining/peer-report.ts';
-import { runsWithoutServing } from '../../../survey/srvr-answer.ts';
-import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
+import type { ClientEndpoint, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 
 /** The end of a history. */
@@ -35,7 +35,7 @@ export type Answer = {
   readonly isExact: boolean;
   /** History of the candidate that it votes for; null if there is none. */
   readonly vote: Position | null;
-  readonly origin: HistoryOrigin | null;
+  readonly lineage: Lineage | null;
   /** Its committed members; null if it does not tell. */
   readonly members: QuorumConfig | null;
   /** Whether it has `declaredSize` and no members, so that it may lack what it has acknowledged. */
@@ -55,7 +55,13 @@ export type Question = {
   readonly lost: ReadonlySet<ServerId>;
 };
 
-const UNTOLD = { position: null, isExact: false, vote: null, origin: null, members: null } as const;
+const UNTOLD = {
+  position: null,
+  isExact: false,
+  vote: null,
+  lineage: null,
+  members: null,
+} as const;
 const NEEDS_NO_RECOVERY =
   'the ensemble has a quorum, and needs no recovery; start the other servers, or use okapi member replace';
 
@@ -151,11 +157,11 @@ async function probeLine(
 /** @throws CommandError if the server has a leader */
 function answerIn(body: Notification, id: ServerId, place: string): Answer {
   const candidate = serverIdFromInt64(body.leader);
-  const origin = parseOrigin(body.origin ?? '');
+  const lineage = parseLineage(body.lineage ?? '');
   if (body.state !== 'LOOKING') {
     const role = body.state === 'LEADING' ? 'leads' : `follows server ${candidate}`;
     const ifEmpty =
-      origin?.hasZnodes === false
+      lineage?.hasZnodes === false
         ? '; it has no znodes: if its servers have lost their data, stop them and run the command again'
         : '';
     throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
@@ -166,15 +172,15 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
     const reached = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
     const position = damage?.needsQuorum ? null : reached;
     const members = report.members?.committed ?? null;
-    const told = { position, isExact: true, vote: null, origin, members };
+    const told = { position, isExact: true, vote: null, lineage, members };
     return { id, place, absence: null, ...told, mayHaveLost: members === null, damage };
   }
   const vote = candidate === undefined ? null : { epoch: body.peerEpoch.lo, zxid: body.zxid };
   const position = candidate === id ? vote : null;
   // Apache's server replies with the result of its last election, if it has had one.
-  const isExact = position !== null && origin !== null;
+  const isExact = position !== null && lineage !== null;
   const members = parseNotifiedConfig(body.config ?? '');
-  return { id, place, absence: null, position, isExact, vote, origin, members };
+  return { id, place, absence: null, position, isExact, vote, lineage, members };
 }
 
 /**
@@ -183,7 +189,7 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
  * @throws CommandError if it serves, because there is a quorum then, or loads its data
  */
 export async function askClientPort(
-  address: ClientPlace & { readonly host: string },
+  address: ClientEndpoint & { readonly host: string },
   { machine }: DiskPorts,
 ): Promise<Answer> {
   const place = formatEndpoint(address);

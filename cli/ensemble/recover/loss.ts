@@ -4,7 +4,7 @@ import type { ServerId } from '../../../election/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { namesOf } from '../../../server/role/joining/reason.ts';
 import { CommandError } from '../../command/exit.ts';
-import { comparePositions, type Survey } from './survivors.ts';
+import { comparePositions, type SurvivorProbe } from './survivors.ts';
 
 /** What the ensemble may have acknowledged and no survivor has. */
 export type Loss = {
@@ -26,7 +26,7 @@ export type Loss = {
  * @param hasOracle whether one of two voters can have been a quorum
  * @throws CommandError if the survivors are a quorum, or if there is none
  */
-export function lossOf(found: Survey, { hasOracle }: { readonly hasOracle: boolean }): Loss {
+export function lossOf(found: SurvivorProbe, { hasOracle }: { readonly hasOracle: boolean }): Loss {
   const { survivors, committed, proposed } = found;
   const [newest] = survivors;
   if (newest === undefined) {

@@ -12,7 +12,7 @@ import {
   formatStoredMembers,
   membersFileOf,
 } from '../../../config/stored-members.ts';
-import { newEpochId } from '../../../election/history-origin.ts';
+import { newEpochId } from '../../../election/lineage.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';

@@ -9,17 +9,17 @@ import {
   listenHost,
   type ServerLine,
 } from '../../../election/server-line.ts';
+import { lagOf } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import { namesOf } from '../../../server/role/joining/reason.ts';
-import { lagOf } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
-import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
 import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
@@ -34,7 +34,7 @@ import {
   prepareRecovery,
   type Recovery,
 } from './new-ensemble.ts';
-import { MISSING_REASONS, type Survey, type Survivor, survey } from './survivors.ts';
+import { MISSING_REASONS, probeSurvivors, type Survivor, type SurvivorProbe } from './survivors.ts';
 
 export const recover: Command = {
   text: {
@@ -121,7 +121,7 @@ async function prepare(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<Recovery | null> {
-  const found = await survey(first, args.operands.slice(1), ports);
+  const found = await probeSurvivors(first, args.operands.slice(1), ports);
   const loss = lossOf(found, { hasOracle: first.ensemble.oraclePath !== null });
   if (args.flag('json')) ports.out.json(jsonOf(found, loss, ports));
   else for (const line of textOf(found, loss, ports)) ports.out.line(line);
@@ -207,7 +207,7 @@ function lostOf(args: Arguments): ReadonlySet<ServerId> {
 }
 
 function textOf(
-  { survivors, missing }: Survey,
+  { survivors, missing }: SurvivorProbe,
   { lost, isPossible, hasLaterHistory }: Loss,
   { time }: DiskPorts,
 ): readonly string[] {
@@ -252,7 +252,7 @@ function behindText(survivor: Survivor, newest: Survivor): string {
 }
 
 function jsonOf(
-  { survivors, missing }: Survey,
+  { survivors, missing }: SurvivorProbe,
   { lost, isPossible }: Loss,
   { time }: DiskPorts,
 ): object {
@@ -274,7 +274,7 @@ function jsonOf(
 async function checkIsStopped({ source, own }: FirstMember, ports: DiskPorts): Promise<void> {
   const { logDir } = dataDirectoriesOf(source);
   const user = (await ports.directoryUser(logDir)) ?? (await ports.javaWriter(logDir));
-  const place = source.config === null ? null : clientPlaceOf(source.config);
+  const place = source.config === null ? null : clientEndpointOf(source.config);
   // Apache's server does not lock its directory.
   const isFree = place === null || (await ports.machine.askServer(place)).kind === 'refused';
   if (user === null && isFree) return;
@@ -289,7 +289,7 @@ function nextSteps(
   const others = [...QuorumConfig.parse(previous).servers.values()].filter(
     ({ id }) => id !== own.id,
   );
-  const client = source.config && clientPlaceOf(source.config);
+  const client = source.config && clientEndpointOf(source.config);
   const host = client?.host ?? own.addresses[0]!.host;
   const server = client === null ? 'HOST:PORT' : formatEndpoint({ host, port: client.port });
   const files = [...(kept.configFile === null ? [] : [kept.configFile]), ...kept.directories];
@@ -330,7 +330,7 @@ function nextSteps(
 function clientPartOf(
   other: ServerLine,
   own: ServerLine,
-  client: ReturnType<typeof clientPlaceOf>,
+  client: ReturnType<typeof clientEndpointOf>,
 ): string {
   if (other.client !== null || other.secureClient || client?.tls !== null) return '';
   const [host, ownHost] = [other.addresses[0]!.host, own.addresses[0]!.host];

@@ -2,19 +2,19 @@ import { readEpochIds } from '../../../backup/restore/new-history.ts';
 import {
   conflictingEpoch,
   epochIdsUpTo,
-  type HistoryOrigin,
   isAcrossRecovery,
-} from '../../../election/history-origin.ts';
+  type Lineage,
+} from '../../../election/lineage.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { lossOf, salvaged } from '../../../server/history/damage.ts';
+import { lossOf, salvaged } from '../../../server/replica/damage.ts';
 import { configIn } from '../../../server/role/membership.ts';
 import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
 import { loggedFacts } from '../../files/backup/restore-point.ts';
 import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf, loadData } from '../../files/load-data.ts';
@@ -40,7 +40,7 @@ export type Survivor = Position & {
   readonly isComplete: boolean;
   /** Whether it knows of a loss, and so has no vote. */
   readonly isDamaged?: boolean;
-  readonly origin: HistoryOrigin | null;
+  readonly lineage: Lineage | null;
 };
 
 /** Reasons for which a member contributes no data, with their texts. */
@@ -60,7 +60,7 @@ export type Missing = Pick<Survivor, 'id' | 'place'> & {
   readonly why: keyof typeof MISSING_REASONS;
 };
 
-export type Survey = {
+export type SurvivorProbe = {
   /** The newest first, in the order in which an election prefers them. */
   readonly survivors: readonly Survivor[];
   readonly missing: readonly Missing[];
@@ -92,11 +92,11 @@ type Local = Survivor & {
  * @param others further data directories, or client addresses of running servers
  * @throws CommandError if there may be a leader; RecoveryError, ConfigError, the disk's errors
  */
-export async function survey(
+export async function probeSurvivors(
   first: Omit<Question, 'configs'> & { readonly place: string; readonly source: DataSource },
   others: readonly string[],
   ports: DiskPorts,
-): Promise<Survey> {
+): Promise<SurvivorProbe> {
   const { ensemble } = first;
   const withChanges =
     first.source.config?.reconfigEnabled === true || ensemble.declared?.knowsMembers === true;
@@ -116,7 +116,7 @@ export async function survey(
   }
   const configs = locals.flatMap(({ committed, proposed }) => [...committed, ...proposed]);
   const answers = [...(await askMembers({ ...first, configs }, ports))];
-  const tls = (first.source.config && clientPlaceOf(first.source.config))?.tls ?? null;
+  const tls = (first.source.config && clientEndpointOf(first.source.config))?.tls ?? null;
   for (const place of addresses) {
     if (answers.some((it) => it.place === place && it.position !== null)) continue;
     answers.push(await askClientPort({ ...addressOf(place), tls }, ports));
@@ -129,10 +129,10 @@ function sorted(
   locals: readonly Local[],
   answers: readonly Answer[],
   witnessIds: ReadonlySet<ServerId>,
-): Survey {
+): SurvivorProbe {
   const isWitness = (id: ServerId | null): id is ServerId => id !== null && witnessIds.has(id);
   const told = answers.flatMap(
-    ({ id, place, position, isExact, origin, mayHaveLost, damage }): Survivor[] =>
+    ({ id, place, position, isExact, lineage, mayHaveLost, damage }): Survivor[] =>
       position === null
         ? []
         : [
@@ -144,13 +144,13 @@ function sorted(
               source: null,
               isComplete: isExact && !mayHaveLost && !damage,
               isDamaged: Boolean(damage),
-              origin,
+              lineage,
             },
           ],
   );
   const all = [...locals, ...told];
   const withData = all.filter((it) => !isWitness(it.id) && compareInt64(it.zxid, INT64_ZERO) > 0);
-  const reference = withData.find(({ origin }) => origin?.hasZnodes !== false) ?? withData[0];
+  const reference = withData.find(({ lineage }) => lineage?.hasZnodes !== false) ?? withData[0];
   const foreign = all.filter((it) => reference !== undefined && isForeign(it, reference));
   const isOfEnsemble = ({ place }: { readonly place: string }): boolean =>
     !foreign.some((it) => it.place === place);
@@ -162,11 +162,11 @@ function sorted(
   const unknown = answers.filter(
     ({ id, position }) => position === null && (id === null || !all.some((it) => it.id === id)),
   );
-  const whyUnknown = ({ id, absence, origin, damage }: Answer): Missing['why'] => {
+  const whyUnknown = ({ id, absence, lineage, damage }: Answer): Missing['why'] => {
     if (isWitness(id)) return 'WITNESS';
     if (absence !== null) return absence;
     if (damage) return 'UNREADABLE';
-    return isEmpty(origin) ? 'EMPTY' : 'UNTOLD';
+    return isEmpty(lineage) ? 'EMPTY' : 'UNTOLD';
   };
   const missing = [
     ...all.filter((it) => !survivors.includes(it)).map((it) => ({ ...it, why: whyUseless(it) })),
@@ -183,7 +183,7 @@ function sorted(
     survivors,
     missing,
     witnesses: told
-      .filter((it) => it.isComplete && it.origin?.hasZnodes === true && isOfEnsemble(it))
+      .filter((it) => it.isComplete && it.lineage?.hasZnodes === true && isOfEnsemble(it))
       .flatMap(({ id, epoch, zxid }) => (isWitness(id) ? [{ id, epoch, zxid }] : [])),
     untold: missing.flatMap(({ id, why }) => (id !== null && why === 'UNTOLD' ? [id] : [])),
     committed,
@@ -197,15 +197,15 @@ function sorted(
   };
 }
 
-function isEmpty(origin: HistoryOrigin | null): boolean {
-  return origin !== null && !origin.hasZnodes;
+function isEmpty(lineage: Lineage | null): boolean {
+  return lineage !== null && !lineage.hasZnodes;
 }
 
 function isForeign(server: Survivor, reference: Survivor): boolean {
   const epoch = lastEpochOf(server);
   if (epoch > 0 && isAcrossRecovery(epoch, lastEpochOf(reference))) return true;
-  if (server.origin === null || reference.origin === null) return false;
-  return conflictingEpoch(server.origin, reference.origin) !== null;
+  if (server.lineage === null || reference.lineage === null) return false;
+  return conflictingEpoch(server.lineage, reference.lineage) !== null;
 }
 
 function lastEpochOf({ epoch, zxid }: Position): number {
@@ -247,7 +247,7 @@ async function localIn(
       files.logs.length > 0 &&
       source.config?.forceSync !== false &&
       ensemble?.declared?.knowsMembers !== false,
-    origin: { hasZnodes, epochIds: epochIdsUpTo(ids, current) },
+    lineage: { hasZnodes, epochIds: epochIdsUpTo(ids, current) },
     committed: ensemble === null ? [] : [ensemble.quorum],
     proposed: [ensemble?.proposed, logged].flatMap((it) => (it && it.version.hi > 0 ? [it] : [])),
   };

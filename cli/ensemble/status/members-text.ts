@@ -1,8 +1,8 @@
+import type { StatusRow } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { isoUtcTime } from '../../../lib/utc-time.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../protocol/word-replies.ts';
-import type { StatusRow } from '../../../survey/status-rows.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { visibleLine } from '../../output/visible-text.ts';

@@ -1,7 +1,7 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
 import type { SystemProperties } from '../../../config/config.ts';
+import type { Address } from '../../../health/address.ts';
 import { withSlashes } from '../../../lib/file-path.ts';
-import type { Address } from '../../../survey/address.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { InvocationError } from '../../command/exit.ts';
 

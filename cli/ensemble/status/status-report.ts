@@ -1,30 +1,30 @@
-import { isoUtcTime } from '../../../lib/utc-time.ts';
-import { addressText } from '../../../survey/address.ts';
-import { conclude } from '../../../survey/conclude.ts';
-import { differenceText, WITHHELD_FLAGS } from '../../../survey/difference-text.ts';
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import { addressText } from '../../../health/address.ts';
+import { assessHealth } from '../../../health/assess-health.ts';
+import { differenceText, WITHHELD_FLAGS } from '../../../health/difference-text.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import {
   judgeEnsemble,
   type Verdict,
   withNonMember,
   withSuccessor,
-} from '../../../survey/ensemble-verdict.ts';
-import { Evidence } from '../../../survey/evidence.ts';
-import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+} from '../../../health/ensemble-verdict.ts';
+import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import {
   type EnsembleHints,
   type KnownServer,
   type LearnedEnsemble,
   serverOf,
   withholdsKeeperFlags,
-} from '../../../survey/learned-ensemble.ts';
-import { askReport, examineMember, obstacleIn } from '../../../survey/member-answer.ts';
-import type { MemberReport } from '../../../survey/member-report.ts';
-import { namedServers } from '../../../survey/named-servers.ts';
-import { anonymousProbeResult, roleOf } from '../../../survey/probe-result.ts';
-import { areDifferentLines } from '../../../survey/same-ensemble.ts';
-import { type Ask, NOT_RUNNING } from '../../../survey/srvr-answer.ts';
-import { rowsOf, type StatusRow, toldIn } from '../../../survey/status-rows.ts';
+} from '../../../health/learned-ensemble.ts';
+import { askReport, examineMember, obstacleIn } from '../../../health/member-answer.ts';
+import type { MemberReport } from '../../../health/member-report.ts';
+import { namedServers } from '../../../health/named-servers.ts';
+import { anonymousProbeResult, roleOf } from '../../../health/probe-result.ts';
+import { ProbeSet } from '../../../health/probe-set.ts';
+import { areDifferentLines } from '../../../health/same-ensemble.ts';
+import { type Ask, NOT_RUNNING } from '../../../health/srvr-answer.ts';
+import { rowsOf, type StatusRow, toldIn } from '../../../health/status-rows.ts';
+import { isoUtcTime } from '../../../lib/utc-time.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { visibleLine } from '../../output/visible-text.ts';
 import { membersTable, rowJson } from './members-text.ts';
@@ -64,7 +64,7 @@ export async function askStatus(
     if (mayReport) single = await askReport(ask);
     const why = answer.kind === 'unavailable' ? obstacleIn(single) : null;
     if (why !== null) answer = { kind: 'unavailable', why };
-    ensemble = conclude(new Evidence(hints, [anonymousProbeResult(address, answer)], ports));
+    ensemble = assessHealth(new ProbeSet(hints, [anonymousProbeResult(address, answer)], ports));
   }
   const isDeclared = hints.possible !== undefined;
   const hasMembers = isDeclared ? ensemble.config !== null : hints.config !== undefined;

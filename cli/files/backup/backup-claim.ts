@@ -1,7 +1,7 @@
 import type { Claim } from '../../../backup/copy/ownership.ts';
 import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
+import { isLoopback } from '../../../health/same-ensemble.ts';
 import { isWildcard } from '../../../protocol/election-handshake.ts';
-import { isLoopback } from '../../../survey/same-ensemble.ts';
 import { type Arguments, parseId } from '../../command/arguments.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';

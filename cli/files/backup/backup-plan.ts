@@ -7,7 +7,7 @@ import { InvocationError } from '../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { type DataSource, findDataSource } from '../data-source.ts';
 import { claimFrom } from './backup-claim.ts';
-import { isUrl, openStore } from './backup-place.ts';
+import { isUrl, openStore } from './backup-location.ts';
 import { localServer } from './local-server.ts';
 import { networkServers } from './network-servers.ts';
 

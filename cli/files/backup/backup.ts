@@ -22,8 +22,8 @@ import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-option
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
 import { OWNER_VARIABLE } from './backup-claim.ts';
+import { openStore } from './backup-location.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
-import { openStore } from './backup-place.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
 import { findDoubt } from './local-server.ts';
 import { loadPlace } from './restore-source.ts';

@@ -11,7 +11,7 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
-import { isUrl } from './backup-place.ts';
+import { isUrl } from './backup-location.ts';
 import type { RestoreTarget } from './restore-point.ts';
 
 /** The backup to restore, and how far all those in the same folder go. */

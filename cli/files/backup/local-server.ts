@@ -1,8 +1,8 @@
 import type { SourceServer } from '../../../backup/ports.ts';
 import { directoryServer } from '../../../backup/source/directory-server.ts';
+import { examineMember } from '../../../health/member-answer.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { checkpointDirectory, findDataFiles } from '../../../storage/files/data-directories.ts';
-import { examineMember } from '../../../survey/member-answer.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientAddressOf } from '../client-address.ts';
 import { type DataSource, namesIn } from '../data-source.ts';

@@ -2,7 +2,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { findDataSource, namesIn } from '../data-source.ts';
-import { isBackup } from './backup-place.ts';
+import { isBackup } from './backup-location.ts';
 
 /** Where a restore writes. `dataLogDir` is null if it is not separate. */
 export type RestoreDirectories = { readonly directory: string; readonly dataLogDir: string | null };

@@ -6,12 +6,12 @@ import {
   pieceOf,
   piecesText,
 } from '../../../backup/store/manifest.ts';
-import { isAcrossRecovery } from '../../../election/history-origin.ts';
+import { isAcrossRecovery } from '../../../election/lineage.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
-import { ambiguousTime } from '../../../storage/timeline/ambiguous-time.ts';
-import type { LoggedPoint } from '../../../storage/timeline/time-search.ts';
-import type { FileTimeline } from '../../../storage/timeline/timeline.ts';
+import { ambiguousTime } from '../../../storage/history/ambiguous-time.ts';
+import type { FileHistory } from '../../../storage/history/file-history.ts';
+import type { LoggedPoint } from '../../../storage/history/time-search.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
@@ -54,7 +54,7 @@ export type PointContext = {
   /** Path or URL of the data. */
   readonly name: string;
   /** Opens the txns around a time. */
-  readonly openTimeline: (ms: number) => Promise<FileTimeline>;
+  readonly openFileHistory: (ms: number) => Promise<FileHistory>;
   /** Manifest of a backup; null for a data directory. */
   readonly manifest: BackupManifest | null;
   readonly ports: DiskPorts;
@@ -87,8 +87,8 @@ export async function findPoint(
 /** Finds the last txn that is not later than a time. */
 async function pointAtTime(ms: number, context: PointContext): Promise<RestorePoint> {
   const { manifest, ports, name } = context;
-  const timeline = await context.openTimeline(ms);
-  const places = await timeline.searchTime(ms);
+  const storedHistory = await context.openFileHistory(ms);
+  const places = await storedHistory.searchTime(ms);
   if (places.length > 1) throw new CommandError(ambiguousTime(ms, places).message);
   const { before, later, gap } = places[0]!;
   const asked = ports.time.format(ms);

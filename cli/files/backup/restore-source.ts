@@ -1,5 +1,5 @@
+import { openHistoryAround } from '../../../backup/read/backup-history.ts';
 import { type BackupReader, readBackup } from '../../../backup/read/backup-reader.ts';
-import { openTimelineAround } from '../../../backup/read/backup-timeline.ts';
 import { loadState } from '../../../backup/read/load-state.ts';
 import {
   type BackupManifest,
@@ -12,10 +12,10 @@ import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
+import { openFileHistory } from '../../../storage/history/file-history.ts';
 import type { Epochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
-import { openTimeline } from '../../../storage/timeline/timeline.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
@@ -25,7 +25,7 @@ import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
 import { readReplacedFacts } from '../replaced-facts.ts';
-import { findPastPlace } from './backup-place.ts';
+import { findHistoryLocation } from './backup-location.ts';
 import { findDatedSource } from './dated-source.ts';
 import {
   findPoint,
@@ -76,7 +76,7 @@ export async function loadPlace(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
-  const place = await findPastPlace(name, args, ports);
+  const place = await findHistoryLocation(name, args, ports);
   if (place.kind === 'data') return fromDirectory(place.source, target, ports);
   return readBackup(place.store, (reader) =>
     fromBackup(reader, { target, allowsDropped: args.flag('exact') }, ports),
@@ -93,7 +93,7 @@ export async function fromBackup(
     name: store.name,
     manifest,
     ports,
-    openTimeline: (ms) => openTimelineAround(reader, ms, ports),
+    openFileHistory: (ms) => openHistoryAround(reader, ms, ports),
   });
   const zxid = point.zxid!;
   const tree = treeOptionsOf({ config: null }, ports);
@@ -138,7 +138,7 @@ async function fromDirectory(
     name: source.dataDir,
     manifest: null,
     ports,
-    openTimeline: () => openTimeline({ directories, nowMs: ports.time.nowMs() }, ports),
+    openFileHistory: () => openFileHistory({ directories, nowMs: ports.time.nowMs() }, ports),
   });
   const loaded = await load(source, point, ports);
   const { database } = loaded;

@@ -2,8 +2,8 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts
 import { LogReplay } from '../../../storage/log/log-replay.ts';
 import { loadDatabase } from '../../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
-import { despitePurge } from '../../../storage/retention/despite-purge.ts';
-import { surveyFiles } from '../../../storage/retention/file-survey.ts';
+import { listFileSizes } from '../../../storage/retention/file-listing.ts';
+import { retryOnPurge } from '../../../storage/retention/retry-on-purge.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, treeOptionsOf } from '../load-data.ts';
@@ -19,7 +19,7 @@ export async function examineCompleteness(
   if (loaded.start.kind !== 'checkpoint') return;
   let reason = '';
   try {
-    if (await despitePurge(() => isComplete(loaded, source, ports))) return;
+    if (await retryOnPurge(() => isComplete(loaded, source, ports))) return;
   } catch (error) {
     if ((error as { code?: unknown }).code === undefined) throw error;
     reason = ` (${error instanceof RecoveryError ? `${error.file}: ${error.problem}` : error})`;
@@ -38,7 +38,7 @@ async function isComplete(
   ports: DiskPorts,
 ): Promise<boolean> {
   const directories = dataDirectoriesOf(source);
-  const { logs, snapshots } = await surveyFiles(directories, ports.disk);
+  const { logs, snapshots } = await listFileSizes(directories, ports.disk);
   const afterZxid = snapshots.findLast(({ isWhole }) => isWhole)?.zxid ?? INT64_ZERO;
   if (compareInt64(afterZxid, start.zxid) >= 0) return true;
   let seamCount = 0;

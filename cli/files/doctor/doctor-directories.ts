@@ -1,9 +1,9 @@
+import type { SrvrAnswer } from '../../../health/srvr-answer.ts';
 import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
-import type { SrvrAnswer } from '../../../survey/srvr-answer.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientAddressOf } from '../client-address.ts';
 import { type DataSource, namesIn } from '../data-source.ts';

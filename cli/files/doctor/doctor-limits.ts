@@ -6,7 +6,7 @@ import {
   childrenReplyBytes,
   DEFAULT_MAX_REPLY_BYTES,
   dataReplyBytes,
-} from '../../../storage/tree/long-nodes.ts';
+} from '../../../storage/tree/large-nodes.ts';
 import { pathText } from '../../output/value-text.ts';
 import { treePathOf } from '../node-view.ts';
 import { TopList } from '../snapshot/top-list.ts';

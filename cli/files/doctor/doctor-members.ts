@@ -1,20 +1,20 @@
 import type { Config } from '../../../config/config.ts';
 import { compareSettings, sharedSettingsOf } from '../../../config/shared-settings.ts';
 import { toServerId } from '../../../election/server-id.ts';
-import { referenceOf } from '../../../survey/conclude.ts';
-import { waitsOf } from '../../../survey/declared-state.ts';
+import { referenceOf } from '../../../health/assess-health.ts';
+import { waitsOf } from '../../../health/declared-state.ts';
 import {
   differenceText,
   SAME_VALUE_REMEDY,
   valueText,
   WITHHELD_FLAGS,
-} from '../../../survey/difference-text.ts';
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
-import { withholdsKeeperFlags } from '../../../survey/learned-ensemble.ts';
+} from '../../../health/difference-text.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import { learnEnsemble } from '../../../health/learn-ensemble.ts';
+import { withholdsKeeperFlags } from '../../../health/learned-ensemble.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import { hintsOfConfig } from '../../connect/members/read-hints.ts';
-import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
 /** Reports settings that differ from those of the members that run, and what these wait for. */
@@ -23,7 +23,7 @@ export async function examineMembers(
   machine: Pick<ToolMachine, 'askWord'>,
   diagnosis: Diagnosis,
 ): Promise<void> {
-  const place = config === null ? null : clientPlaceOf(config);
+  const place = config === null ? null : clientEndpointOf(config);
   if (config === null || config.ensemble === null || place === null) return;
   const { tls } = place;
   const ports: EnsemblePorts = {

@@ -1,7 +1,11 @@
 import type { Config } from '../../../config/config-type.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
-import { retentionOf } from '../../../server/history/keep-storage.ts';
-import { bytesOf, type FileSurvey, surveyFiles } from '../../../storage/retention/file-survey.ts';
+import { retentionOf } from '../../../server/replica/maintain-storage.ts';
+import {
+  bytesOf,
+  type FileListing,
+  listFileSizes,
+} from '../../../storage/retention/file-listing.ts';
 import {
   historyLimitBytes,
   historyReachMs,
@@ -29,7 +33,7 @@ const DEFAULT_RULE: RetentionRule = {
 export async function historyText(source: DataSource, ports: DiskPorts): Promise<string | null> {
   const { config } = source;
   const directories = dataDirectoriesOf(source);
-  const survey = await surveyFiles(directories, ports.disk);
+  const survey = await listFileSizes(directories, ports.disk);
   const reachMs = await historyReachMs(survey, ports.disk);
   if (reachMs === null) return null;
   const reach = `back to ${ports.time.format(reachMs)}`;
@@ -37,14 +41,14 @@ export async function historyText(source: DataSource, ports: DiskPorts): Promise
   const kept = await keptText(config, survey, () => spacesOf(directories, ports.disk));
   const shown =
     config.http?.hasHistory === true
-      ? `clients see at most the last ${toPlural(config.http.pastHours, 'hour')}, administrators all`
+      ? `clients see at most the last ${toPlural(config.http.openHistoryHours, 'hour')}, administrators all`
       : 'clients see none of it';
   return `${reach}; ${kept}; ${shown}`;
 }
 
 async function keptText(
   config: Config,
-  survey: FileSurvey,
+  survey: FileListing,
   readSpaces: () => ReturnType<typeof spacesOf>,
 ): Promise<string> {
   if (config.purgeIntervalHours === null) return 'nothing is purged';
@@ -73,7 +77,7 @@ export async function examinePurge(
   const rule = config === null ? DEFAULT_RULE : retentionOf(config);
   const { snapRetainCount } = rule;
   const directories = dataDirectoriesOf(source);
-  const survey = await surveyFiles(directories, ports.disk);
+  const survey = await listFileSizes(directories, ports.disk);
   const first = await historyStart(survey, rule, ports.time.nowMs(), ports.disk);
   const spaces = first === null ? [] : await spacesOf(directories, ports.disk);
   const needs = { checkpoint: null, held: null };

@@ -1,4 +1,4 @@
-import { Repair } from '../../../server/history/repair.ts';
+import { Repair } from '../../../server/replica/repair.ts';
 import { readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
 import type { FoundData } from '../../../storage/recovery/recovery.ts';

@@ -1,6 +1,6 @@
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { restoreCommand } from '../../../storage/files/replaced-folder.ts';
-import { surveyReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
+import { measureReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
@@ -16,7 +16,7 @@ export async function examineReplaced(
   ports: DiskPorts,
   diagnosis: Diagnosis,
 ): Promise<void> {
-  const folders = await surveyReplacedFolders(dataDirectoriesOf(source), ports.disk);
+  const folders = await measureReplacedFolders(dataDirectoriesOf(source), ports.disk);
   for (const folder of folders) {
     const facts = await readReplacedFacts(folder.path, ports);
     const age = ageText(ports.time.nowMs() - folder.madeMs);

@@ -12,8 +12,8 @@ import { NO_LOGS_TEXT, orphansText } from '../origin-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { examineCompleteness } from './doctor-completeness.ts';
 import { examineStoredKeeper } from './doctor-keeper.ts';
+import { examineLargeTxns } from './doctor-large-txns.ts';
 import { examineLimits } from './doctor-limits.ts';
-import { examineLongTxns } from './doctor-long-txns.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
 import { examinePurge, historyText } from './doctor-purge.ts';
 import { examineRepair } from './doctor-repair.ts';
@@ -63,7 +63,7 @@ export async function examineState(
   await examinePurge(loaded, source, ports, diagnosis);
   const memoryBytes = examineMemory(loaded, source, ports, diagnosis);
   await examineCompleteness(loaded, source, quiet, diagnosis);
-  await examineLongTxns(source, ports, diagnosis);
+  await examineLargeTxns(source, ports, diagnosis);
   const disk = await examineDisk(loaded, source, ports, diagnosis);
   const history = await historyText(source, ports);
   return { loaded, loadMs, memoryBytes, ...disk, epochs, history };

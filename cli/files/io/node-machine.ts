@@ -8,6 +8,7 @@ import { expectedServers } from '../../../config/expected-servers.ts';
 import { TcpNetwork } from '../../../election/io/tcp-network.ts';
 import { SaslNetwork } from '../../../election/sasl/sasl-network.ts';
 import { saslPeersOf } from '../../../election/sasl/sasl-peers.ts';
+import type { SrvrAnswer } from '../../../health/srvr-answer.ts';
 import type { LoginError } from '../../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../../lib/log.ts';
@@ -17,10 +18,9 @@ import { SystemMachine } from '../../../server/io/system-machine.ts';
 import { CheckpointsUnavailableError } from '../../../storage/checkpoints-unavailable-error.ts';
 import { isLocalFileSystem } from '../../../storage/io/block-size.ts';
 import { probePlace } from '../../../storage/io/lmdb-probe.ts';
-import type { SrvrAnswer } from '../../../survey/srvr-answer.ts';
-import type { ClientPlace, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
+import type { ClientEndpoint, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { askServerAt, askWordAt } from '../../connect/words/io/ask-place.ts';
+import { askServerAt, askWordAt } from '../../connect/words/io/ask-endpoint.ts';
 
 /** A running server replies at once. */
 const ANSWER_TIMEOUT_MS = 2000;
@@ -35,7 +35,7 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
     return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
   }
 
-  askServer(place: ClientPlace): Promise<SrvrAnswer> {
+  askServer(place: ClientEndpoint): Promise<SrvrAnswer> {
     return askServerAt(place, ANSWER_TIMEOUT_MS);
   }
 
@@ -70,7 +70,7 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
     return path.resolve(name);
   }
 
-  askWord(place: ClientPlace, word: string): Promise<string | null> {
+  askWord(place: ClientEndpoint, word: string): Promise<string | null> {
     return askWordAt(place, word, ANSWER_TIMEOUT_MS);
   }
 

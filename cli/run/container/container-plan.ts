@@ -7,7 +7,7 @@ import {
   checkLayout,
   chooseLayout,
   type DataLayout,
-  surveyedDirectories,
+  inspectedDirectories,
   type Volumes,
 } from './data-layout.ts';
 import { imageConfig } from './image-config.ts';
@@ -117,7 +117,7 @@ export async function planContainer(
   warnings.push(...directoryWarnings(variables, layout, configFile));
 
   // A mounted zoo.cfg may name other directories than those of the images; they are left alone.
-  const known = surveyedDirectories(variables, volumes.root).map((it) => it.replace(/\/+$/, ''));
+  const known = inspectedDirectories(variables, volumes.root).map((it) => it.replace(/\/+$/, ''));
   const isKnown = (path: string): boolean => config !== null || known.includes(path);
   const { dataDir, dataLogDir } = isKnown(layout.dataDir) ? layout : usual;
   const isPrepared = !isNamed || isKnown(layout.dataDir);

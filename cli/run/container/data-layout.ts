@@ -18,7 +18,7 @@ export type DirectoryFacts = {
 export type Volumes = {
   /** Directory that stands for `/`; empty for `/` itself. */
   readonly root: string;
-  /** Those of `surveyedDirectories` and of zoo.cfg that exist, by path. */
+  /** Those of `inspectedDirectories` and of zoo.cfg that exist, by path. */
   readonly directories: ReadonlyMap<string, DirectoryFacts>;
 };
 
@@ -38,7 +38,7 @@ function layoutOf(image: ImageKind, root: string): DataLayout {
 }
 
 /** Returns the directories in which an image or a misplaced volume can have data. */
-export function surveyedDirectories(variables: Variables, root: string): readonly string[] {
+export function inspectedDirectories(variables: Variables, root: string): readonly string[] {
   const others = ['/logs', BITNAMI, `${BITNAMI}/zookeeper`, CONFLUENT, LOGS_IN_CONFLUENT_DATA];
   return [
     ...IMAGES.flatMap((image) => Object.values(layoutOf(image, root))),

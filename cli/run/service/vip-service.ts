@@ -1,4 +1,4 @@
-import type { StartReport } from '../../../failover/start-report.ts';
+import type { StartReport } from '../../../vip/start-report.ts';
 import { CommandError } from '../../command/exit.ts';
 import { checkedPath, run, type ServiceMachine } from './install-service.ts';
 import { keepalivedDropIn } from './vip-unit.ts';

@@ -1,8 +1,8 @@
-import { type Remark, remarkText } from '../../../failover/config/remark.ts';
+import { type Diagnostic, diagnosticText } from '../../../vip/config/diagnostic.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { InvocationError } from '../../command/exit.ts';
 import type { Output } from '../../output/output.ts';
-import { remarkLines } from '../lint-text.ts';
+import { diagnosticLines } from '../lint-text.ts';
 import { facilityOf, Syslog } from './syslog.ts';
 
 /** The log of `okapi vip`: standard output, syslog, or both. */
@@ -30,9 +30,9 @@ export class AgentLog {
   }
 
   /** Explains a mistake in the configuration. */
-  remark(remark: Remark): void {
-    this.#syslog?.write(remarkText(remark));
-    if (this.#usesOutput) this.#print(remarkLines([remark]).join('\n'));
+  diagnostic(diagnostic: Diagnostic): void {
+    this.#syslog?.write(diagnosticText(diagnostic));
+    if (this.#usesOutput) this.#print(diagnosticLines([diagnostic]).join('\n'));
   }
 
   /** Says why the program ends. */

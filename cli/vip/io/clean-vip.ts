@@ -1,21 +1,21 @@
 import { hostname } from 'node:os';
-import { systemTool } from '../../../failover/balancer/io/system-tool.ts';
-import { ipvsRules, parseIpvsRules } from '../../../failover/balancer/ipvs/ipvs-rules.ts';
-import { removeLeftServers } from '../../../failover/balancer/nft/left-servers.ts';
-import { SERVERS_TABLE } from '../../../failover/balancer/nft/nft-table.ts';
-import { loadConfig } from '../../../failover/config/load-config.ts';
-import type { VipConfig } from '../../../failover/config/model.ts';
-import { InstanceLocks } from '../../../failover/io/instance-locks.ts';
-import { SYSTEM_CONFIG_FILES } from '../../../failover/io/system-config-files.ts';
-import { refusalIn } from '../../../failover/kernel/fence-refusal.ts';
-import { CommandChild, IP, NFT_PATIENT } from '../../../failover/kernel/io/command-child.ts';
+import { systemTool } from '../../../vip/balancer/io/system-tool.ts';
+import { ipvsRules, parseIpvsRules } from '../../../vip/balancer/ipvs/ipvs-rules.ts';
+import { removeLeftServers } from '../../../vip/balancer/nft/left-servers.ts';
+import { SERVERS_TABLE } from '../../../vip/balancer/nft/nft-table.ts';
+import { loadConfig } from '../../../vip/config/load-config.ts';
+import type { VipConfig } from '../../../vip/config/model.ts';
+import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
+import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
+import { refusalIn } from '../../../vip/kernel/fence-refusal.ts';
+import { CommandChild, IP, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
 import {
   fencedAddresses,
   findFences,
   removeFence,
   removeLeasedAddress,
-} from '../../../failover/kernel/left-fences.ts';
-import { openRouting } from '../../../failover/routing/io/open-routing.ts';
+} from '../../../vip/kernel/left-fences.ts';
+import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';

@@ -1,7 +1,7 @@
 import type { ClientOptions } from '../../../client/index.ts';
-import { refusalText } from '../../../failover/kernel/fence-refusal.ts';
-import { tryFence } from '../../../failover/kernel/io/try-fence.ts';
-import { probeEnsemble } from '../../../failover/lease/io/probe-ensemble.ts';
+import { refusalText } from '../../../vip/kernel/fence-refusal.ts';
+import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
+import { probeEnsemble } from '../../../vip/lease/io/probe-ensemble.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { AgentLog } from './agent-log.ts';
 import { loadForAgent } from './load-for-agent.ts';

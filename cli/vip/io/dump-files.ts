@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { VipConfig } from '../../../failover/config/model.ts';
-import type { VipFacts } from '../../../failover/vip-facts.ts';
+import type { VipConfig } from '../../../vip/config/model.ts';
+import type { VipFacts } from '../../../vip/vip-facts.ts';
 import { dataText, statsText } from '../dump-text.ts';
 import { stateLines, statisticsLines } from '../fact-lines.ts';
 

@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
-import { loadConfig } from '../../../failover/config/load-config.ts';
-import type { VipConfig } from '../../../failover/config/model.ts';
-import { remarkText } from '../../../failover/config/remark.ts';
-import { SYSTEM_CONFIG_FILES } from '../../../failover/io/system-config-files.ts';
-import { SYSTEM_MACHINE_FACTS } from '../../../failover/io/system-machine-facts.ts';
-import { checkMachine, needsProcessName } from '../../../failover/machine/check-machine.ts';
-import { usableConfig } from '../../../failover/machine/usable-config.ts';
+import { diagnosticText } from '../../../vip/config/diagnostic.ts';
+import { loadConfig } from '../../../vip/config/load-config.ts';
+import type { VipConfig } from '../../../vip/config/model.ts';
+import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
+import { SYSTEM_MACHINE_FACTS } from '../../../vip/io/system-machine-facts.ts';
+import { checkMachine, needsProcessName } from '../../../vip/machine/check-machine.ts';
+import { usableConfig } from '../../../vip/machine/usable-config.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { ensembleOption } from '../ensemble-option.ts';
 import { DEFAULT_FILE } from '../site.ts';
@@ -14,7 +14,7 @@ import type { AgentLog } from './agent-log.ts';
 export type AgentConfig = {
   readonly config: VipConfig;
   /** Its mistakes, for status and mails. */
-  readonly remarks: readonly string[];
+  readonly diagnostics: readonly string[];
   /** Whether a script looks for a process with the name keepalived. */
   readonly needsName: boolean;
 };
@@ -31,8 +31,8 @@ export async function loadForAgent(args: Arguments, log: AgentLog): Promise<Agen
     facts: SYSTEM_MACHINE_FACTS,
     searchPath: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin',
   };
-  const remarks = [...loaded.remarks, ...(await checkMachine(loaded.config, machine))];
-  for (const remark of remarks) log.remark(remark);
+  const diagnostics = [...loaded.diagnostics, ...(await checkMachine(loaded.config, machine))];
+  for (const diagnostic of diagnostics) log.diagnostic(diagnostic);
   if (!loaded.canStart) return null;
   const usable = await usableConfig(loaded.config, machine);
   const config: VipConfig = {
@@ -44,10 +44,10 @@ export async function loadForAgent(args: Arguments, log: AgentLog): Promise<Agen
   const ensemble = ensembleOption(args) ?? config.okapi.ensemble;
   // Virtual servers alone have nothing to agree about.
   if (ensemble !== null || config.instances.length === 0) {
-    const mistakes = remarks.filter(({ severity }) => severity === 'warning');
+    const mistakes = diagnostics.filter(({ severity }) => severity === 'warning');
     return {
       config: { ...config, okapi: { ...config.okapi, ensemble } },
-      remarks: mistakes.map(remarkText),
+      diagnostics: mistakes.map(diagnosticText),
       needsName: await needsProcessName(config, machine),
     };
   }

@@ -1,19 +1,19 @@
 import { hostname } from 'node:os';
 import type { ClientOptions } from '../../../client/index.ts';
-import { removeLeftServers } from '../../../failover/balancer/nft/left-servers.ts';
-import type { VipConfig } from '../../../failover/config/model.ts';
-import { EnsembleWatch } from '../../../failover/ensemble-watch.ts';
-import { InstanceLocks } from '../../../failover/io/instance-locks.ts';
-import { refusalText } from '../../../failover/kernel/fence-refusal.ts';
-import { CommandChild, NFT_PATIENT } from '../../../failover/kernel/io/command-child.ts';
-import { tryFence } from '../../../failover/kernel/io/try-fence.ts';
-import { removeLeftFences } from '../../../failover/kernel/left-fences.ts';
-import { leaseUnitsOf } from '../../../failover/lease-unit.ts';
-import { readSite } from '../../../failover/report/io/read-site.ts';
-import { missingAddresses } from '../../../failover/report/missing-addresses.ts';
-import { openRouting } from '../../../failover/routing/io/open-routing.ts';
-import { removeLeftRouting } from '../../../failover/routing/left-routing.ts';
-import { VipAgent } from '../../../failover/vip-agent.ts';
+import { removeLeftServers } from '../../../vip/balancer/nft/left-servers.ts';
+import type { VipConfig } from '../../../vip/config/model.ts';
+import { EnsembleWatch } from '../../../vip/ensemble-watch.ts';
+import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
+import { refusalText } from '../../../vip/kernel/fence-refusal.ts';
+import { CommandChild, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
+import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
+import { removeLeftFences } from '../../../vip/kernel/left-fences.ts';
+import { leaseUnitsOf } from '../../../vip/lease-unit.ts';
+import { readSite } from '../../../vip/report/io/read-site.ts';
+import { missingAddresses } from '../../../vip/report/missing-addresses.ts';
+import { openRouting } from '../../../vip/routing/io/open-routing.ts';
+import { removeLeftRouting } from '../../../vip/routing/left-routing.ts';
+import { VipAgent } from '../../../vip/vip-agent.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -109,9 +109,9 @@ async function runAgent(
     if (problem !== null) log.line(problem);
   };
   let present = first.config;
-  const apply = ({ config, remarks }: AgentConfig): void => {
+  const apply = ({ config, diagnostics }: AgentConfig): void => {
     present = config;
-    agent.apply(config, remarks);
+    agent.apply(config, diagnostics);
     if (config.instances.length > 0) ensemble.apply(config);
     else ensemble.stop();
     metrics.apply(config.okapi.metrics);

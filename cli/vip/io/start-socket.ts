@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import type { VipStatus } from '../../../failover/report/vip-status.ts';
-import { reportStart, type StartReport, type UnitStart } from '../../../failover/start-report.ts';
+import type { VipStatus } from '../../../vip/report/vip-status.ts';
+import { reportStart, type StartReport, type UnitStart } from '../../../vip/start-report.ts';
 import { START_SOCKET_VARIABLE } from '../../run/service/vip-unit.ts';
 
 /** What a running agent knows about its start. */

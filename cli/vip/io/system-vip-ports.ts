@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
 import path from 'node:path';
 import { nodePorts } from '../../../client/io/node-ports.ts';
-import { SYSTEM_CONFIG_FILES } from '../../../failover/io/system-config-files.ts';
-import { SYSTEM_MACHINE_FACTS } from '../../../failover/io/system-machine-facts.ts';
-import { tryFence } from '../../../failover/kernel/io/try-fence.ts';
-import { DIGEST_USER } from '../../../failover/lease/node-owner.ts';
+import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
+import { SYSTEM_MACHINE_FACTS } from '../../../vip/io/system-machine-facts.ts';
+import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
+import { DIGEST_USER } from '../../../vip/lease/node-owner.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
 import type { VipPorts } from '../../command/vip-ports.ts';

@@ -10,7 +10,7 @@ export type Entry = {
 };
 
 /** The place of a znode in a CachedTree, whether the znode is cached or not. */
-export type Place = {
+export type CacheEntry = {
   readonly parent: Entry;
   readonly name: string;
   readonly path: string;
@@ -21,7 +21,7 @@ export type Place = {
 /** The content of a cache, without I/O. A node is in it only while its parent is. */
 export class CachedTree {
   /** The root is the only child of an entry that stands for no znode. */
-  readonly root: Place;
+  readonly root: CacheEntry;
   /** Receives each change: parents are created before and deleted after their children. */
   changes: TreeChange[] | null = null;
   readonly #packer = new NodePacker();
@@ -38,7 +38,7 @@ export class CachedTree {
   }
 
   /** Returns the place of `path`, or of its first ancestor that is not cached; null if outside. */
-  locate(path: string): Place | null {
+  locate(path: string): CacheEntry | null {
     if (path === this.root.path) return this.root;
     if (!path.startsWith(this.#prefix)) return null;
     let place = this.root;
@@ -68,7 +68,7 @@ export class CachedTree {
   }
 
   /** Stores what was read at a place, and returns whether the node is new. */
-  put(place: Place, read: NodeData): boolean {
+  put(place: CacheEntry, read: NodeData): boolean {
     const { parent, name, path } = place;
     const packed = this.#packer.pack(read);
     const entry = entryAt(place);
@@ -97,7 +97,7 @@ export class CachedTree {
   }
 
   /** Removes the node at a place, if there is one, with its descendants. */
-  remove(top: Place): void {
+  remove(top: CacheEntry): void {
     for (const place of subtree(top).reverse()) {
       const { parent, name, path } = place;
       this.changes?.push({ type: 'deleted', path, node: null, previous: this.#nodeAt(place) });
@@ -110,12 +110,12 @@ export class CachedTree {
   }
 
   /** Removes all children of a node but those with these names. */
-  retainChildren(place: Place, names: readonly string[]): void {
+  retainChildren(place: CacheEntry, names: readonly string[]): void {
     const entry = entryAt(place);
     if (entry === undefined || entry.children === null) return;
     const retained = new Set(names);
     for (const name of entry.children.keys()) {
-      if (!retained.has(name)) this.remove(childPlace(place, entry, name));
+      if (!retained.has(name)) this.remove(childEntry(place, entry, name));
     }
   }
 
@@ -124,29 +124,29 @@ export class CachedTree {
     return place?.path === path ? entryAt(place) : undefined;
   }
 
-  #nodeAt(place: Place): CachedNode {
+  #nodeAt(place: CacheEntry): CachedNode {
     return this.#packer.unpack(place.path, entryAt(place)?.packed ?? '');
   }
 }
 
 /** Returns the entry at a place; undefined if the znode is not cached. */
-export function entryAt(place: Place): Entry | undefined {
+export function entryAt(place: CacheEntry): Entry | undefined {
   return place.parent.children?.get(place.name);
 }
 
 /** Returns the place of a child of `entry`, which is at `place`. */
-export function childPlace(place: Place, entry: Entry, name: string): Place {
+export function childEntry(place: CacheEntry, entry: Entry, name: string): CacheEntry {
   const path = place.path === '/' ? `/${name}` : `${place.path}/${name}`;
   return { parent: entry, name, path, depth: place.depth + 1 };
 }
 
 /** Returns the places of a cached node and its descendants, by level. */
-function subtree(top: Place): Place[] {
+function subtree(top: CacheEntry): CacheEntry[] {
   const places = entryAt(top) === undefined ? [] : [top];
   for (const place of places) {
     const entry = entryAt(place);
     if (entry === undefined || entry.children === null) continue;
-    for (const name of entry.children.keys()) places.push(childPlace(place, entry, name));
+    for (const name of entry.children.keys()) places.push(childEntry(place, entry, name));
   }
   return places;
 }

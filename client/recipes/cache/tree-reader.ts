@@ -1,5 +1,11 @@
 import { ErrorCode, isZkError, type MultiReadResult, type OkapiClient } from '../../index.ts';
-import { type CachedTree, childPlace, type Entry, entryAt, type Place } from './cached-tree.ts';
+import {
+  type CachedTree,
+  type CacheEntry,
+  childEntry,
+  type Entry,
+  entryAt,
+} from './cached-tree.ts';
 
 /** Enough to keep a server busy, and few enough not to delay other requests of the client. */
 const MAX_REQUESTS_IN_FLIGHT = 4;
@@ -22,7 +28,7 @@ export type TreeReaderOptions = {
 type Read = {
   readonly kind: 'getData' | 'getChildren';
   readonly path: string;
-  readonly place: Place;
+  readonly place: CacheEntry;
   readonly childCount: number;
   /** Whether it is sent without multiRead, because it exceeds `multiRead.maxResponseBytes`. */
   readonly isPlain?: boolean;
@@ -66,7 +72,7 @@ export class TreeReader {
    * and after a failure only `readAll` completes the tree.
    */
   async readChanged(paths: Iterable<string>, signal: AbortSignal): Promise<void> {
-    const places = new Map<string, Place>();
+    const places = new Map<string, CacheEntry>();
     for (const path of paths) {
       const place = this.#tree.locate(path);
       if (place !== null) places.set(place.path, place);
@@ -77,7 +83,7 @@ export class TreeReader {
 
   /** @param how.scope the nodes whose children are read, too */
   async #read(
-    places: readonly Place[],
+    places: readonly CacheEntry[],
     how: { readonly scope: 'all' | 'new'; readonly signal: AbortSignal },
   ): Promise<void> {
     const { scope, signal } = how;
@@ -208,19 +214,19 @@ export class TreeReader {
     if (nextReads.length > 0) backlog.push(nextReads.values());
   }
 
-  *#childReads(place: Place, entry: Entry, names: readonly string[]): Iterator<Read, void> {
+  *#childReads(place: CacheEntry, entry: Entry, names: readonly string[]): Iterator<Read, void> {
     for (const name of names) {
-      const child = childPlace(place, entry, name);
+      const child = childEntry(place, entry, name);
       if (this.#selects(child)) yield dataRead(child);
     }
   }
 
-  #selects({ depth, path }: Place): boolean {
+  #selects({ depth, path }: CacheEntry): boolean {
     const { maxDepth, filter } = this.#options;
     return depth === 0 || (depth <= maxDepth && (filter === null || filter(path)));
   }
 }
 
-function dataRead(place: Place): Read {
+function dataRead(place: CacheEntry): Read {
   return { kind: 'getData', path: place.path, place, childCount: 0 };
 }

@@ -1,5 +1,5 @@
 import type { ACL, CreateMode, OkapiClient } from '../../index.ts';
-import { NodeKeeper } from '../node-keeper.ts';
+import { PersistentNode } from '../persistent-node.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import { abortable, awaitCleanup, type WaitOptions } from '../waiting.ts';
 import { INSTANCE_CHANGES, type InstanceChanges, withChanges } from './instance-options.ts';
@@ -12,7 +12,7 @@ import { encodeRecord, type ServiceInstance } from './service-record.ts';
 export class ServiceRegistration<Payload = unknown> {
   readonly path: string;
   readonly #client: OkapiClient;
-  readonly #keeper: NodeKeeper<ServiceInstance<Payload>>;
+  readonly #persistentNode: PersistentNode<ServiceInstance<Payload>>;
 
   /** Only for ServiceRegistry. */
   constructor(
@@ -27,7 +27,7 @@ export class ServiceRegistration<Payload = unknown> {
     this.path = options.path;
     this.#client = client;
     const { path, acl, parentMode, instance: value } = options;
-    this.#keeper = new NodeKeeper(client, {
+    this.#persistentNode = new PersistentNode(client, {
       path,
       acl,
       parentMode,
@@ -43,17 +43,17 @@ export class ServiceRegistration<Payload = unknown> {
 
   /** The instance as it was last written. */
   get instance(): ServiceInstance<Payload> {
-    return this.#keeper.written ?? this.#keeper.wanted;
+    return this.#persistentNode.written ?? this.#persistentNode.wanted;
   }
 
   /** Aborts when the registration has ended: after `unregister`, or with its client. */
   get signal(): AbortSignal {
-    return this.#keeper.signal;
+    return this.#persistentNode.signal;
   }
 
   /** Why the last attempt to restore the record has failed, such as NOAUTH; otherwise null. */
   get error(): unknown {
-    return this.#keeper.error;
+    return this.#persistentNode.error;
   }
 
   /**
@@ -65,18 +65,21 @@ export class ServiceRegistration<Payload = unknown> {
     WAIT_OPTIONS(options, 'ServiceRegistration.update: options');
     for (const key of ['name', 'id'] as const) {
       const given = (changes as Partial<ServiceInstance>)[key];
-      if (given === undefined || given === this.#keeper.wanted[key]) continue;
+      if (given === undefined || given === this.#persistentNode.wanted[key]) continue;
       throw new TypeError(
         `ServiceRegistration.update: ${key} cannot change; register another instance`,
       );
     }
-    await this.#keeper.write(withChanges(this.#keeper.wanted, changes), options.signal);
+    await this.#persistentNode.write(
+      withChanges(this.#persistentNode.wanted, changes),
+      options.signal,
+    );
   }
 
   /** Resolves when the record exists in the client's present session. */
   async whenRegistered(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'ServiceRegistration.whenRegistered: options');
-    await this.#keeper.write(this.#keeper.wanted, options.signal);
+    await this.#persistentNode.write(this.#persistentNode.wanted, options.signal);
   }
 
   /**
@@ -86,7 +89,7 @@ export class ServiceRegistration<Payload = unknown> {
   async unregister(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'ServiceRegistration.unregister: options');
     const reason = new Error(`${this.path}: the instance is unregistered; register it again`);
-    await abortable(this.#keeper.stop(reason), options.signal);
+    await abortable(this.#persistentNode.stop(reason), options.signal);
   }
 
   /** Unregisters, but does not wait for a connection. */

@@ -7,9 +7,9 @@ import { WatchSet } from '../watching.ts';
 import { LATCH_MARKER } from './candidacy.ts';
 import type { Held } from './held.ts';
 import { type Contender, readContenders, toListing } from './line.ts';
-import { type ContenderOptions, LockLine } from './lock-line.ts';
 import type { LockedWork } from './run.ts';
 import { leadTerms } from './terms.ts';
+import { type ContenderOptions, WaitQueue } from './wait-queue.ts';
 
 export type ElectionOptions = ContenderOptions & {
   /**
@@ -36,11 +36,11 @@ const MARKERS = { LeaderLatch: LATCH_MARKER, LeaderSelector: '-lock-', kazoo: '_
 export class Election {
   readonly path: string;
   readonly #client: OkapiClient;
-  readonly #line: LockLine;
+  readonly #line: WaitQueue;
 
   /** @param path parent of the candidates' znodes; it is created if necessary */
   constructor(client: OkapiClient, path: string, options: ElectionOptions = {}) {
-    this.#line = new LockLine(client, path, options, { name: 'Election', markers: MARKERS });
+    this.#line = new WaitQueue(client, path, options, { name: 'Election', markers: MARKERS });
     this.#client = client;
     this.path = path;
   }

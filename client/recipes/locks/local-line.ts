@@ -1,7 +1,7 @@
 import type { CreatedNode, OkapiClient } from '../../index.ts';
 import { SharedPerPath, type Use } from '../per-path.ts';
 import { sleep } from '../waiting.ts';
-import { Admission } from './admission.ts';
+import { FifoGate } from './fifo-gate.ts';
 import { type Listing, listChildren, sequenceOf, tokenOf, toListing } from './line.ts';
 
 /** So many callers wait with a znode: enough to hand the lock over without a request. */
@@ -15,7 +15,7 @@ const LINES = new SharedPerPath<LocalLine>();
 
 /** Calls of `tryAcquire`, numbered by their arrival. */
 class Tries {
-  readonly admission = new Admission();
+  readonly gate = new FifoGate();
   count = 0;
   /** The lock was found taken after the calls up to this one had begun. */
   lastRefused = 0;
@@ -27,11 +27,11 @@ class Tries {
  */
 export class LocalLine {
   /** For the terms of `Election.lead`, which follow each other. */
-  readonly terms: Admission = new Admission();
+  readonly terms: FifoGate = new FifoGate();
   readonly #client: OkapiClient;
   readonly #path: string;
-  readonly #waiters = new Admission();
-  readonly #creations = new Admission();
+  readonly #waiters = new FifoGate();
+  readonly #creations = new FifoGate();
   readonly #tries: { exclusive?: Tries; shared?: Tries } = {};
   /** Callers that wait, with or without a znode. */
   readonly #waiting = { exclusive: 0, shared: 0 };
@@ -97,7 +97,7 @@ export class LocalLine {
     this.#tries[kind] ??= new Tries();
     const tries = this.#tries[kind];
     const arrival = ++tries.count;
-    const leave = await tries.admission.enter(limit, signal);
+    const leave = await tries.gate.enter(limit, signal);
     try {
       if (arrival <= tries.lastRefused) return null;
       const begunCount = tries.count;

@@ -3,9 +3,9 @@ import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import type { WaitOptions } from '../waiting.ts';
 import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
-import { type ContenderOptions, LockLine } from './lock-line.ts';
 import { LOCKABLES } from './lockable.ts';
 import { type LockedWork, runLocked } from './run.ts';
+import { type ContenderOptions, WaitQueue } from './wait-queue.ts';
 
 export type LockOptions = ContenderOptions & {
   /**
@@ -24,11 +24,11 @@ const MARKERS = { curator: '-lock-', kazoo: '__lock__' };
 export class Lock {
   readonly path: string;
   readonly #client: OkapiClient;
-  readonly #line: LockLine;
+  readonly #line: WaitQueue;
 
   /** @param path parent of the contenders' znodes; it is created if necessary */
   constructor(client: OkapiClient, path: string, options: LockOptions = {}) {
-    this.#line = new LockLine(client, path, options, { name: 'Lock', markers: MARKERS });
+    this.#line = new WaitQueue(client, path, options, { name: 'Lock', markers: MARKERS });
     this.#client = client;
     this.path = path;
     LOCKABLES.set(this, this.#line);

@@ -4,9 +4,9 @@ import type { WaitOptions } from '../waiting.ts';
 import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import type { Lock, LockOptions } from './lock.ts';
-import { LockLine, type Markers } from './lock-line.ts';
 import { LOCKABLES } from './lockable.ts';
 import { runLocked } from './run.ts';
+import { type Markers, WaitQueue } from './wait-queue.ts';
 
 /** The readers' or the writers' side of a {@link ReadWriteLock}. */
 export type LockSide = Pick<Lock, 'acquire' | 'tryAcquire'>;
@@ -27,7 +27,7 @@ export class ReadWriteLock {
   /** @param path parent of the contenders' znodes; it is created if necessary */
   constructor(client: OkapiClient, path: string, options: LockOptions = {}) {
     const side = (markers: Markers): RunnableLockSide => {
-      const line = new LockLine(client, path, options, { name: 'ReadWriteLock', markers });
+      const line = new WaitQueue(client, path, options, { name: 'ReadWriteLock', markers });
       const methods: RunnableLockSide = {
         run: (work, wait = {}) => runLocked(line, work, wait),
         acquire: (wait: WaitOptions = {}): Promise<Held> => line.acquire(wait),

@@ -8,10 +8,10 @@ import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
 import type { Grant, Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
-import { type ContenderOptions, LockLine } from './lock-line.ts';
 import { LockPath } from './lock-path.ts';
 import { LOCKABLES } from './lockable.ts';
 import { type LockedWork, runLocked } from './run.ts';
+import { type ContenderOptions, WaitQueue } from './wait-queue.ts';
 
 export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl' | 'container'>;
 
@@ -37,7 +37,7 @@ export class Semaphore {
   readonly #client: OkapiClient;
   readonly #options: SemaphoreOptions;
   readonly #lockPath: LockPath;
-  readonly #gate: LockLine;
+  readonly #gate: WaitQueue;
 
   /** @param permits number of holders; all users of `path` must give the same */
   constructor(client: OkapiClient, path: string, permits: number, options: SemaphoreOptions = {}) {
@@ -50,7 +50,7 @@ export class Semaphore {
     this.#client = client;
     this.#options = { data: options.data, acl: options.acl };
     this.#lockPath = new LockPath(client, path, options);
-    this.#gate = new LockLine(client, childPath(path, 'locks'), this.#options, {
+    this.#gate = new WaitQueue(client, childPath(path, 'locks'), this.#options, {
       name: 'Semaphore',
       markers: { curator: '-lock-' },
       gateOf: this.#lockPath,

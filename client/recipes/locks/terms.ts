@@ -3,15 +3,15 @@ import { ErrorCode, type OkapiClient, ZkError } from '../../index.ts';
 import { isClosed } from '../requests.ts';
 import { awaitCleanup, onAbort, Wakeup } from '../waiting.ts';
 import { LocalLine } from './local-line.ts';
-import type { LockLine } from './lock-line.ts';
 import { type LockedWork, signalOfWork, toHolding } from './run.ts';
+import type { WaitQueue } from './wait-queue.ts';
 
 /** Least time from the start of a term to the next campaign, for functions that return at once. */
 const TERM_INTERVAL_MS = 1000;
 
 /** Campaigns again and again, and calls `work` for each term. */
 export async function leadTerms(
-  line: LockLine,
+  line: WaitQueue,
   work: LockedWork<unknown>,
   signal: AbortSignal | undefined,
 ): Promise<void> {
@@ -36,7 +36,7 @@ export async function leadTerms(
 
 /** Resolves with the time at which the term began; with null if the client has ended before. */
 async function serveTerm(
-  line: LockLine,
+  line: WaitQueue,
   work: LockedWork<unknown>,
   callerSignal: AbortSignal | undefined,
 ): Promise<number | null> {

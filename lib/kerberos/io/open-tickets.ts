@@ -5,7 +5,7 @@ import type { Krb5Conf } from '../krb5-conf.ts';
 import type { LoginOptions } from '../login-options.ts';
 import type { Principal } from '../principal.ts';
 import { HOST_PATTERN, serviceNamesOf } from '../service-names.ts';
-import type { TicketKeeperPorts } from '../ticket-keeper.ts';
+import type { TicketRenewerPorts } from '../ticket-renewer.ts';
 import { TicketSource } from '../ticket-source.ts';
 import { credentialFiles } from './credential-files.ts';
 import { KdcNetwork } from './kdc-network.ts';
@@ -25,7 +25,7 @@ export type OpenTicketsOptions = {
 export const SYSTEM_INITIATOR: InitiatorPorts = { wallMs: () => Date.now(), random: randomBytes };
 
 /** Timers that do not keep the process alive. */
-export const TICKET_CLOCK: TicketKeeperPorts['clock'] = {
+export const TICKET_CLOCK: TicketRenewerPorts['clock'] = {
   wallMs: () => Date.now(),
   setTimer: (delayMs, fire) => {
     const timer = setTimeout(fire, Math.ceil(delayMs)).unref();
@@ -34,7 +34,7 @@ export const TICKET_CLOCK: TicketKeeperPorts['clock'] = {
 };
 
 /** Returns a function that gets tickets with the files and the network of this machine. */
-export function openTickets(options: OpenTicketsOptions): TicketKeeperPorts['fetch'] {
+export function openTickets(options: OpenTicketsOptions): TicketRenewerPorts['fetch'] {
   const { login, conf, service, namesOfHost, signal } = options;
   const network = new KdcNetwork({ conf, signal });
   const ask = (realm: string, request: Buffer): Promise<Buffer> => network.ask(realm, request);

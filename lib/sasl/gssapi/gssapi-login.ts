@@ -1,11 +1,11 @@
 import type { Credential, InitiatorPorts } from '../../kerberos/credential.ts';
 import { formatPrincipal } from '../../kerberos/principal.ts';
-import type { TicketKeeper } from '../../kerberos/ticket-keeper.ts';
+import type { TicketRenewer } from '../../kerberos/ticket-renewer.ts';
 import type { SaslAttempt, SaslLogin } from '../mechanism.ts';
 import { GssapiClient } from './gssapi-client.ts';
 
 /** Returns a login that presents the tickets of a keeper, and tells it which are refused. */
-export function gssapiLogin(tickets: TicketKeeper, ports: InitiatorPorts): SaslLogin {
+export function gssapiLogin(tickets: TicketRenewer, ports: InitiatorPorts): SaslLogin {
   const attempt = (host: string, ticket: Credential): SaslAttempt => ({
     client: new GssapiClient(ticket, ports),
     ticket,

@@ -1,6 +1,6 @@
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import type { PastCall } from '../../../znodes/api/api-query.ts';
+import type { HistoryCall } from '../../../znodes/api/api-query.ts';
 
 /** What the API needs from a server whose data is loaded. Methods fail with ApiError. */
 export interface ApiBackend {
@@ -17,12 +17,12 @@ export interface ApiBackend {
   presentRights(ids: readonly Id[], paths: readonly string[], since: Zxid): Uint8Array;
 }
 
-export type PastJob = {
-  readonly call: PastCall;
-  /** Identities of the visitor. */
+export type HistoryJob = {
+  readonly call: HistoryCall;
+  /** Identities of the caller. */
   readonly ids: readonly Id[];
   readonly address: string;
-  /** Whether the visitor is an administrator, who sees as far back as the files reach. */
+  /** Whether the caller is an administrator, who sees as far back as the files reach. */
   readonly isAdmin: boolean;
   /** Later transactions are ignored. */
   readonly upTo: Zxid;
@@ -32,10 +32,10 @@ export type PastJob = {
 };
 
 /** Reads the past outside of the main thread. */
-export interface PastRunner {
+export interface HistoryRunner {
   /**
    * Yields the body of the reply in chunks of whole lines, and fails with ApiError. A chunk is
    * produced when the previous one was taken.
    */
-  run(job: PastJob): AsyncGenerator<Uint8Array>;
+  run(job: HistoryJob): AsyncGenerator<Uint8Array>;
 }

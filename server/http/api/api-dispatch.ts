@@ -5,7 +5,7 @@ import type { ApiConsoleMode, ApiLastLine } from '../../../znodes/api/api-types.
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
-import type { ApiAnswer, ApiHandler, Visitor } from './api-handler.ts';
+import type { ApiAnswer, ApiHandler, Caller } from './api-handler.ts';
 import { JsonBodies } from './json-body.ts';
 
 /** The parameters that name a moment. */
@@ -20,8 +20,8 @@ export type ApiDispatchOptions = {
 };
 
 export type ApiDispatchPorts = {
-  /** Returns who has sent a request. Throws ApiError unless the visitor has what the row needs. */
-  readonly admit: (route: ApiRoute, request: HttpRequest) => Visitor;
+  /** Returns who has sent a request. Throws ApiError unless the caller has what the row needs. */
+  readonly admit: (route: ApiRoute, request: HttpRequest) => Caller;
   /** Resolves with the handler for a key such as `GET node`; undefined if there is none. */
   readonly handlerOf: (
     key: `${ApiRoute['method']} ${string}`,
@@ -66,8 +66,8 @@ export class ApiDispatch {
   readonly #options: ApiDispatchOptions;
   readonly #ports: ApiDispatchPorts;
   readonly #bodies: JsonBodies;
-  /** Visitors of the open streams of events. */
-  readonly #listeners = new Set<Pick<Visitor, 'address'>>();
+  /** Callers of the open streams of events. */
+  readonly #listeners = new Set<Pick<Caller, 'address'>>();
 
   constructor(options: ApiDispatchOptions, ports: ApiDispatchPorts) {
     this.#options = options;
@@ -110,8 +110,8 @@ export class ApiDispatch {
       query.append(name, moments.includes(name) && !isNewest ? fixed(text) : text);
     }
     const route = this.#routeOf(request, rows);
-    let visitor = admit(route, request);
-    if (route.isChange && !visitor.isLoggedIn) {
+    let caller = admit(route, request);
+    if (route.isChange && !caller.isLoggedIn) {
       const remedy = 'log in, or send an Authorization header';
       throw new ApiError('LOGIN_REQUIRED', 'a change needs a login', remedy);
     }
@@ -124,15 +124,15 @@ export class ApiDispatch {
       if (path.startsWith(`${API_PREFIX}undo`) && typeof to === 'string')
         body = { ...body!, to: fixed(to) };
       // The login can have ended while the body arrived.
-      visitor = admit(route, request);
+      caller = admit(route, request);
     }
     const stop = new AbortController();
     if (request.signal.aborted) stop.abort(request.signal.reason);
     request.signal.addEventListener('abort', () => stop.abort(request.signal.reason));
-    const answer = await handler({ visitor, query, body, signal: stop.signal });
+    const answer = await handler({ caller, query, body, signal: stop.signal });
     if (answer.kind === 'json') return jsonReply(200, answer.value);
     const check = answer.kind === 'events' ? () => void admit(route, request) : () => {};
-    if (answer.kind === 'events') this.#addListener(visitor, stop.signal);
+    if (answer.kind === 'events') this.#addListener(caller, stop.signal);
     return this.#streamReply(answer, { path, check, stop });
   }
 
@@ -158,7 +158,7 @@ export class ApiDispatch {
     return route;
   }
 
-  #addListener({ address }: Visitor, signal: AbortSignal): void {
+  #addListener({ address }: Caller, signal: AbortSignal): void {
     signal.throwIfAborted();
     const own = [...this.#listeners].filter((other) => other.address === address);
     if (own.length >= EVENT_STREAMS.perAddress || this.#listeners.size >= EVENT_STREAMS.total) {

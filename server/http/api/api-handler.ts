@@ -2,7 +2,7 @@
 import type { Id } from '../../../protocol/generated/data.ts';
 
 /** Who has sent a request to the API. */
-export type Visitor = {
+export type Caller = {
   readonly address: string;
   /** Certificate of the connection in DER, which TLS has verified; null if there is none. */
   readonly certificate: Uint8Array | null;
@@ -13,10 +13,10 @@ export type Visitor = {
   readonly users: readonly string[];
   /** Whether the request has credentials in a header. */
   readonly isLoggedIn: boolean;
-  /** Whether the visitor is an administrator: has shown the token, or is the super user. */
+  /** Whether the caller is an administrator: has shown the token, or is the super user. */
   readonly isAdmin: boolean;
   /**
-   * The visitor's own token or password as an `Authorization` header, for asking another member in
+   * The caller's own token or password as an `Authorization` header, for asking another member in
    * its name; null if there is none. A secret: it must reach no log and no reply.
    */
   readonly authorization: string | null;
@@ -24,7 +24,7 @@ export type Visitor = {
 
 /** A request that has passed its row of `access-table.ts`. */
 export type ApiRequest = {
-  readonly visitor: Visitor;
+  readonly caller: Caller;
   readonly query: URLSearchParams;
   /** The parsed JSON of a POST request, not validated further; undefined for GET. */
   readonly body: unknown;
@@ -43,7 +43,7 @@ export type ApiAnswer =
   /** An attachment with nothing added; an error cuts the connection. `name` needs no quoting. */
   | { readonly kind: 'file'; readonly name: string; readonly lines: AsyncIterable<Uint8Array> }
   /**
-   * Lines without an end of their own, limited in number. The visitor is admitted again before each
+   * Lines without an end of their own, limited in number. The caller is admitted again before each
    * element. The iterator must finish when `signal` is aborted.
    */
   | { readonly kind: 'events'; readonly lines: AsyncIterable<object> };

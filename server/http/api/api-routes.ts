@@ -2,18 +2,18 @@ import type { Config } from '../../../config/config-type.ts';
 import { allowsWord } from '../../../config/four-letter-words.ts';
 import type { Log } from '../../../lib/log.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
-import { type PastCall, parseCall } from '../../../znodes/api/api-query.ts';
+import { type HistoryCall, parseCall } from '../../../znodes/api/api-query.ts';
 import type { ApiConsoleMode, ApiLogin, ApiMe } from '../../../znodes/api/api-types.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import { type Authorizer, LOADING_DATA } from '../authorization.ts';
 import { mayBeUrlAlone } from '../foreign-request.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
-import type { ApiBackend, PastRunner } from './api-backend.ts';
+import type { ApiBackend, HistoryRunner } from './api-backend.ts';
 import { ApiDispatch } from './api-dispatch.ts';
-import type { ApiAnswer, ApiHandler, ApiHandlers, ApiRequest, Visitor } from './api-handler.ts';
+import type { ApiAnswer, ApiHandler, ApiHandlers, ApiRequest, Caller } from './api-handler.ts';
+import { checkHasHistory, runHistoryQuery } from './history/run-history-query.ts';
 import { LOGIN_MS, parseLogin } from './logins.ts';
-import { checkHasHistory, runPast } from './past/run-past.ts';
 
 export type ApiRoutesParts = {
   readonly config: Pick<
@@ -30,7 +30,7 @@ export type ApiRoutesParts = {
   readonly authorizer: Authorizer;
   /** Returns null while the data is loaded. */
   readonly backend: () => ApiBackend | null;
-  readonly runner: PastRunner;
+  readonly runner: HistoryRunner;
   /** Loads the code of the console's routes at the first call. */
   readonly consoleRoutes: () => Promise<ApiHandlers>;
   readonly clock: Pick<Clock, 'setTimer' | 'wallMs'>;
@@ -68,9 +68,9 @@ export class ApiRoutes {
   }
 
   /** While the data is loaded, nobody has an identity, and only what is open to everybody works. */
-  #admit(route: ApiRoute, request: HttpRequest): Visitor {
+  #admit(route: ApiRoute, request: HttpRequest): Caller {
     const { authorizer, backend, config } = this.#parts;
-    if (route.topic === 'past') checkHasHistory(config);
+    if (route.topic === 'history') checkHasHistory(config);
     const isOpen = route.word === 'memb' && allowsWord(route.word, config);
     if (backend() !== null || !isOpen || (route.hasZnodes && mayBeUrlAlone(request))) {
       return authorizer.admit(route, request, this.#backend());
@@ -88,11 +88,11 @@ export class ApiRoutes {
 
   async #handlerOf(key: keyof ApiHandlers, http: HttpRequest): Promise<ApiHandler | undefined> {
     const { authorizer, consoleRoutes } = this.#parts;
-    const past: ApiHandler = (request) =>
-      this.#past(key.slice('GET '.length) as PastCall['route'], request);
+    const history: ApiHandler = (request) =>
+      this.#history(key.slice('GET '.length) as HistoryCall['route'], request);
     switch (key) {
       case 'GET me':
-        return ({ visitor }) => ({ kind: 'json', value: this.#me(visitor) });
+        return ({ caller }) => ({ kind: 'json', value: this.#me(caller) });
       case 'POST login':
         return ({ body }) => ({ kind: 'json', value: this.#logIn(body, http) });
       case 'POST logout':
@@ -103,22 +103,22 @@ export class ApiRoutes {
       case 'GET history':
       case 'GET changes':
       case 'GET authors':
-        return past;
+        return history;
       case 'GET node':
       case 'GET children':
       case 'GET export':
-        if (http.query.has('at') || this.#mode === 'off') return past;
-        return (await consoleRoutes())[key] ?? past;
+        if (http.query.has('at') || this.#mode === 'off') return history;
+        return (await consoleRoutes())[key] ?? history;
       default:
         return (await consoleRoutes())[key];
     }
   }
 
-  async #past(name: PastCall['route'], request: ApiRequest): Promise<ApiAnswer> {
+  async #history(name: HistoryCall['route'], request: ApiRequest): Promise<ApiAnswer> {
     const { config, runner } = this.#parts;
     checkHasHistory(config);
     const backend = this.#backend();
-    const chunks = runPast(parseCall(name, request.query), request, { backend, runner });
+    const chunks = runHistoryQuery(parseCall(name, request.query), request, { backend, runner });
     if (name === 'export' || name === 'changes') return { kind: 'lines', lines: chunks };
     const { value = new Uint8Array() } = await chunks.next();
     await chunks.return(undefined);
@@ -127,11 +127,11 @@ export class ApiRoutes {
 
   #logIn(body: unknown, request: HttpRequest): ApiLogin {
     const { authorizer } = this.#parts;
-    const { ticket, visitor } = authorizer.logIn(parseLogin(body), request, this.#backend());
-    return { ticket, expiresInMs: LOGIN_MS, me: this.#me(visitor) };
+    const { ticket, caller } = authorizer.logIn(parseLogin(body), request, this.#backend());
+    return { ticket, expiresInMs: LOGIN_MS, me: this.#me(caller) };
   }
 
-  #me({ address, users, ids, isLoggedIn, isAdmin }: Visitor): ApiMe {
+  #me({ address, users, ids, isLoggedIn, isAdmin }: Caller): ApiMe {
     const { config, authorizer } = this.#parts;
     return {
       serverId: config.ensemble === null ? null : config.serverId,

@@ -1,6 +1,6 @@
 /**
  * The JSON of the routes about members and clients. This file has types only. A field is null if it
- * is unknown, or if the visitor may not see it. Later releases can add fields.
+ * is unknown, or if the caller may not see it. Later releases can add fields.
  */
 import type { Hex } from '../../../znodes/api/api-types.ts';
 
@@ -30,7 +30,9 @@ export type ApiEnsemble = {
   readonly leaderId: number | null;
   /** By ascending id. */
   readonly members: readonly ApiMember[];
-  /** Whether the visitor has the proof that drain, hand-over and ending a session need. */
+  /**
+   * Whether the caller has the admin credentials that drain, hand-over and ending a session need.
+   */
   readonly hasProof: boolean;
   readonly hidden: ApiHidden | null;
   /** When the members were asked. */
@@ -52,7 +54,7 @@ export type ApiMember = {
   readonly name: string;
   /** Null for a standalone server, and if a server does not tell. */
   readonly id: number | null;
-  /** Whether this is the server that answers the visitor. */
+  /** Whether this is the server that answers the caller. */
   readonly isSelf: boolean;
   /** Where an Okapi server answers HTTP, as in `https://zk2:2281`. Earlier releases omit it. */
   readonly origins?: readonly string[];
@@ -184,7 +186,7 @@ export type ApiSessions = ApiPartial & {
   readonly next: string | null;
   /** Number of sessions that match. */
   readonly matchCount: number;
-  /** Number of clients of each serving member, which needs no proof. */
+  /** Number of clients of each serving member, which needs no admin credentials. */
   readonly members: readonly {
     readonly name: string;
     readonly id: number | null;
@@ -249,7 +251,10 @@ export type ApiOwner = {
   readonly path: string;
   /** Creation of the znode; null if it may not be read. */
   readonly sinceMs: number | null;
-  /** Null if the znode is persistent, or may not be read. Without a proof, only the session. */
+  /**
+   * Null if the znode is persistent, or may not be read. Without admin credentials, only the
+   * session.
+   */
   readonly client: (ApiClient & { readonly isConnected: boolean | null }) | null;
 };
 

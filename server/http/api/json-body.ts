@@ -9,7 +9,7 @@ import type { HttpRequest } from '../http-message.ts';
 const SMALL_BODY_BYTES = 16 * 1024;
 /** A value in base64, or as text with many escapes, is larger than in a ZooKeeper request. */
 const BYTES_PER_REQUEST_BYTE = 4;
-/** Number of largest bodies that the requests of all visitors can have in memory together. */
+/** Number of largest bodies that the requests of all callers can have in memory together. */
 const BODIES_IN_MEMORY = 8;
 /** Time in which a body must arrive. */
 const BODY_TIMEOUT_MS = 60_000;

@@ -4,7 +4,7 @@ import { Permission } from '../../../protocol/permission.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../../../storage/tree/memory/znode-store.ts';
-import { PresentRight } from '../../../znodes/past/past-rights.ts';
+import { PresentRight } from '../../../znodes/history/history-rights.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 
 /** Returns the bits of {@link PresentRight} for a valid path. */

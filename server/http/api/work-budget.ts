@@ -12,7 +12,7 @@ export type WorkLimits = {
 const OVERHEAD_MS = 0.5;
 
 /**
- * A token bucket for work that open pages repeat, shared by all visitors. It delays nothing itself:
+ * A token bucket for work that open pages repeat, shared by all callers. It delays nothing itself:
  * a route that repeats work asks for the pause. It counts elapsed time, which includes the turns of
  * clients, so pauses grow with the load of the server.
  */

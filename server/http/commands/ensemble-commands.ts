@@ -1,6 +1,6 @@
 import type { ServerLine } from '../../../election/server-line.ts';
+import { addressText } from '../../../health/address.ts';
 import { epochOf, zxidToString } from '../../../protocol/zxid.ts';
-import { addressText } from '../../../survey/address.ts';
 import type { ConfStatus, QuorumStatus, ServingStatus } from '../../admin/server-status.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';

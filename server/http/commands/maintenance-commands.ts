@@ -1,4 +1,4 @@
-import { addressText } from '../../../survey/address.ts';
+import { addressText } from '../../../health/address.ts';
 import type { CommandHost, Maintenance } from '../../admin/command-host.ts';
 import type { ServerStatus } from '../../admin/server-status.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';

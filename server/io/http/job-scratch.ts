@@ -7,7 +7,7 @@ import type { Disk } from '../../../storage/ports.ts';
 const LOOK_BYTES = 1 << 20;
 
 /**
- * The temporary files of one query about the past. They lie beside the snapshots, because a
+ * The temporary files of one query about the history. They lie beside the snapshots, because a
  * container may have no other place. They leave twice the low-water mark free, and as much as they
  * take themselves, which a snapshot of the same znodes would need.
  */

@@ -1,15 +1,15 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import { type Address, addressText, type MemberPorts } from '../../../health/address.ts';
+import type { NoReply } from '../../../health/srvr-answer.ts';
 import { loadTls } from '../../../lib/io/load-tls.ts';
 import { PeerVerifier } from '../../../lib/io/peer-verifier.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
 import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
-import { type Address, addressText, type MemberPorts } from '../../../survey/address.ts';
-import type { NoReply } from '../../../survey/srvr-answer.ts';
 import type { MemberReply } from '../../http/api/ensemble/ensemble-port.ts';
-import { SharedAnswers } from '../../http/api/ensemble/shared-answers.ts';
+import { SingleFlight } from '../../http/api/ensemble/single-flight.ts';
 import { askWord, opened } from '../ask-word.ts';
 
 export type MemberRequest = {
@@ -39,7 +39,7 @@ const TLS_AGAIN_MS = 60_000;
  */
 export class MemberLink {
   readonly #settings: TlsSettings | null;
-  readonly #trust = new SharedAnswers<Trust>(Date.now, () => TLS_AGAIN_MS);
+  readonly #trust = new SingleFlight<Trust>(Date.now, () => TLS_AGAIN_MS);
   /** When TLS has failed, by the address of the port. */
   readonly #failedMs = new Map<string, number>();
 

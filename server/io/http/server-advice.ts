@@ -1,7 +1,7 @@
 import type { Config } from '../../../config/config-type.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import { SharedAnswers } from '../../http/api/ensemble/shared-answers.ts';
+import { SingleFlight } from '../../http/api/ensemble/single-flight.ts';
 import type { ApiAdvice, ApiFinding } from '../../http/api/ensemble-types.ts';
 import type { Finding } from '../../startup/finding.ts';
 import { openAccessText } from '../../startup/open-access.ts';
@@ -24,7 +24,7 @@ const MAX_NAMED_ZNODES = 5;
 export class ServerAdvice {
   readonly #config: Config;
   readonly #warnings: readonly string[];
-  readonly #checks = new SharedAnswers<readonly Finding[]>(Date.now, () => CHECK_AGAIN_MS);
+  readonly #checks = new SingleFlight<readonly Finding[]>(Date.now, () => CHECK_AGAIN_MS);
 
   /** @param warnings about the configuration, as they were logged at the start */
   constructor(config: Config, warnings: readonly string[]) {
@@ -33,14 +33,14 @@ export class ServerAdvice {
   }
 
   /**
-   * Returns the findings that a visitor may see, and names the number of the others.
+   * Returns the findings that a caller may see, and names the number of the others.
    *
    * @param tree null while the data is loaded
    */
   async of(
     server: string,
     tree: DataTree | null,
-    { isAdmin, proofRemedy }: { readonly isAdmin: boolean; readonly proofRemedy: string },
+    { isAdmin, adminRemedy }: { readonly isAdmin: boolean; readonly adminRemedy: string },
   ): Promise<ApiAdvice> {
     const config = this.#config;
     const { dataDir, dataLogDir } = config;
@@ -68,21 +68,21 @@ export class ServerAdvice {
       ({ topic }) => isAdmin || (showsConf && TOPICS_OF_CONF.includes(topic)),
     );
     const count = all.length - findings.length;
-    if (tree !== null) findings.push(...longNodeFindings(tree, isAdmin));
+    if (tree !== null) findings.push(...largeNodeFindings(tree, isAdmin));
     if (isAdmin) {
       const what = `open to everybody: ${openAccessText(config, tree)}`;
       const remedy = 'docs/security.md says how to restrict each of them';
       findings.push({ severity: 'note', topic: 'access', server, what, remedy });
     }
     const what = count === 1 ? '1 further finding' : `${count} further findings`;
-    return { findings, hidden: count === 0 ? null : { what, remedy: proofRemedy } };
+    return { findings, hidden: count === 0 ? null : { what, remedy: adminRemedy } };
   }
 }
 
-/** Paths are named regardless of their ACLs, so they need a proof. */
-function longNodeFindings(tree: DataTree, showsPaths: boolean): ApiFinding[] {
+/** Paths are named regardless of their ACLs, so they need admin credentials. */
+function largeNodeFindings(tree: DataTree, showsPaths: boolean): ApiFinding[] {
   const paths: string[] = [];
-  for (const { path } of tree.longNodes()) if (paths.push(path) === MAX_NAMED_ZNODES) break;
+  for (const { path } of tree.largeNodes()) if (paths.push(path) === MAX_NAMED_ZNODES) break;
   if (paths.length === 0) return [];
   const named = showsPaths ? `: ${paths.join(', ')}` : '';
   return [

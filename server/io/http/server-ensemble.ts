@@ -6,23 +6,23 @@ import { possibleClientTls } from '../../../config/secure-port.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { toServerId } from '../../../election/server-id.ts';
 import { listenHost } from '../../../election/server-line.ts';
-import { parseShaped } from '../../../lib/json-shape.ts';
-import { MEMBERS } from '../../../protocol/admin-words.ts';
-import { int64FromHex } from '../../../protocol/int64.ts';
-import { type Address, addressText, type MemberPorts } from '../../../survey/address.ts';
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import type { EnsembleHints } from '../../../survey/learned-ensemble.ts';
+import { type Address, addressText, type MemberPorts } from '../../../health/address.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
 import {
   type ListeningPort,
   type MemberAddress,
   parseMemberReport,
-} from '../../../survey/member-report.ts';
+} from '../../../health/member-report.ts';
+import { parseShaped } from '../../../lib/json-shape.ts';
+import { MEMBERS } from '../../../protocol/admin-words.ts';
+import { int64FromHex } from '../../../protocol/int64.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { AuditEvent, AuditOperation } from '../../audit/audit-event.ts';
-import type { Visitor } from '../../http/api/api-handler.ts';
+import type { Caller } from '../../http/api/api-handler.ts';
 import type {
+  EnsembleCaller,
   EnsembleSource,
-  EnsembleVisitor,
   MemberReply,
 } from '../../http/api/ensemble/ensemble-port.ts';
 import { OUTCOME } from '../../http/api/ensemble/member-actions.ts';
@@ -93,7 +93,7 @@ export class ServerEnsemble implements EnsembleSource {
       askHttp: async (address, path) => {
         if (this.#isOwn(address)) {
           const seconds = Number(new URL(path, 'http://localhost').searchParams.get('seconds'));
-          // The routes of the console apply the whitelist for each visitor.
+          // The routes of the console apply the whitelist for each caller.
           return {
             status: 200,
             text: JSON.stringify(readVitals(backend().vitals, seconds, () => true)),
@@ -130,41 +130,43 @@ export class ServerEnsemble implements EnsembleSource {
     return delay(ms, undefined, { ref: false });
   }
 
-  /** Returns what a visitor may do with the members. */
-  visitor(visitor: Visitor): EnsembleVisitor {
+  /** Returns what a caller may do with the members. */
+  caller(caller: Caller): EnsembleCaller {
     const { config, loaded } = this.#parts;
-    const { isAdmin, authorization, isSecure } = visitor;
-    const proofRemedy = proofRemedyOf(config);
+    const { isAdmin, authorization, isSecure } = caller;
+    const adminRemedy = adminRemedyOf(config);
     const key = (): string =>
       createHash('sha256')
         .update(JSON.stringify([authorization, isSecure]))
         .digest('base64');
     return {
-      proof: isAdmin
+      admin: isAdmin
         ? {
             key: key(),
-            send: (method, path, address) => this.#send(visitor, { method, path }, address),
+            send: (method, path, address) => this.#send(caller, { method, path }, address),
           }
         : null,
-      proofRemedy,
+      adminRemedy,
       allowsWord: (word) => allowsWord(word, config),
       openTree: () => {
         const parts = loaded();
-        if (parts !== null) return new ServerTree(parts, visitor);
+        if (parts !== null) return new ServerTree(parts, caller);
         throw new ApiError('UNAVAILABLE', 'the server is loading its data', 'try again later');
       },
       chroot: '',
       findings: () => {
         const name = addressText(this.#known().hints.own.address);
-        const tree = loaded()?.history.database.tree ?? null;
-        return this.#advice.of(name, tree, { isAdmin, proofRemedy });
+        const tree = loaded()?.replica.database.tree ?? null;
+        return this.#advice.of(name, tree, { isAdmin, adminRemedy });
       },
     };
   }
 
-  /** Sends a request of a visitor who has a proof. This server's own token is never used. */
+  /**
+   * Sends a request of a caller who has admin credentials. This server's own token is never used.
+   */
   async #send(
-    visitor: Visitor,
+    caller: Caller,
     request: Pick<MemberRequest, 'method' | 'path'>,
     address: Address,
   ): Promise<MemberReply> {
@@ -173,23 +175,23 @@ export class ServerEnsemble implements EnsembleSource {
     // The leader waits for the leases of the session.
     const waitMs = pathname === END_SESSION ? this.#parts.config.maxSessionTimeoutMs : 0;
     const reply = isOwn
-      ? await this.#answer(visitor, pathname, query).then(({ status, body }) => ({
+      ? await this.#answer(caller, pathname, query).then(({ status, body }) => ({
           status,
           text: String(body),
         }))
-      : await this.#passOn(visitor, { ...request, waitMs }, address);
+      : await this.#passOn(caller, { ...request, waitMs }, address);
     const operation = AUDITED.get(pathname);
-    // Another member knows only the address of this server, so the visitor is audited here. If
+    // Another member knows only the address of this server, so the caller is audited here. If
     // this server ends a session itself, that command writes the audit line.
     if (operation !== undefined && !(isOwn && pathname === END_SESSION)) {
       const [session, result] = [query.get('session'), resultOf(reply)];
-      this.#parts.loaded()?.audit?.write({ session, ...operatorOf(visitor), operation, result });
+      this.#parts.loaded()?.audit?.write({ session, ...operatorOf(caller), operation, result });
     }
     return reply;
   }
 
   async #passOn(
-    { authorization, isSecure }: Visitor,
+    { authorization, isSecure }: Caller,
     request: Pick<MemberRequest, 'method' | 'path' | 'waitMs'>,
     address: Address,
   ): Promise<MemberReply> {
@@ -202,14 +204,14 @@ export class ServerEnsemble implements EnsembleSource {
   }
 
   /** Executes what another member would execute for the same request. */
-  async #answer(visitor: Visitor, path: string, query: URLSearchParams): Promise<HttpReply> {
+  async #answer(caller: Caller, path: string, query: URLSearchParams): Promise<HttpReply> {
     const { blame, commands } = this.#parts.backend();
     if (blame === null) return { status: 503, headers: {}, body: '' };
     if (path === '/top') return topReply({ query }, blame);
     if (path === '/blame') return blameReply({ query }, blame);
     if (path === END_SESSION) {
       const session = int64FromHex(query.get('session')!.slice(2))!;
-      return sessionEndReply(await commands.endSession(session, operatorOf(visitor)));
+      return sessionEndReply(await commands.endSession(session, operatorOf(caller)));
     }
     const command = MAINTENANCE_COMMANDS.find(({ names }) => path === `/commands/${names[0]}`)!;
     // These commands read only the query.
@@ -291,19 +293,19 @@ function nameOf({ servers }: Config): string | null {
   return stems.size === 1 && stem !== undefined && stem !== 'localhost' ? stem : null;
 }
 
-function proofRemedyOf({ http, superDigest, superCertificate }: Config): string {
+function adminRemedyOf({ http, superDigest, superCertificate }: Config): string {
   if (http?.tokenFile !== null) return 'log in with the token of http.tokenFile';
   if (superDigest !== null || superCertificate !== null) return 'log in as the super user';
   return 'set http.tokenFile in zoo.cfg, and log in with that token';
 }
 
-function operatorOf({ users, address, authorization }: Visitor): {
+function operatorOf({ users, address, authorization }: Caller): {
   readonly user: string;
   readonly ip: string;
 } {
-  const proof = authorization?.toLowerCase().startsWith('bearer') === true ? 'token' : 'super';
+  const admin = authorization?.toLowerCase().startsWith('bearer') === true ? 'token' : 'super';
   const names = users.map((user) => user.slice(user.indexOf(':') + 1));
-  return { user: [...new Set([proof, ...names])].filter((it) => it !== '').join(), ip: address };
+  return { user: [...new Set([admin, ...names])].filter((it) => it !== '').join(), ip: address };
 }
 
 /** A member that does not serve refuses a command with status 200. */

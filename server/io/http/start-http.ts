@@ -5,10 +5,10 @@ import { possibleClientTls } from '../../../config/secure-port.ts';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { Log } from '../../../lib/log.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
+import type { FirstRun } from '../../../storage/history/first-run.ts';
 import { memoryBytes } from '../../../storage/io/memory-size.ts';
-import type { FirstRun } from '../../../storage/timeline/first-run.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
+import type { Horizon } from '../../../znodes/history/recent-history.ts';
 import { limitedLog } from '../../admin/limited-log.ts';
 import type { LogLevelControl } from '../../admin/log-level.ts';
 import { schemesOf } from '../../auth/providers.ts';
@@ -23,13 +23,13 @@ import type { TlsFamilies } from '../../metrics/tls-families.ts';
 import { SystemClock } from '../system-clock.ts';
 import { isTrustedAsClient } from './client-trust.ts';
 import { consoleFiles } from './console-files.ts';
+import { HISTORY_THREAD_TIMES, HistoryThread } from './history-thread.ts';
 import { HttpPort, type HttpPortOptions } from './http-port.ts';
-import { PAST_THREAD_TIMES, PastThread } from './past-thread.ts';
 import type { ServerEnsembleParts } from './server-ensemble.ts';
 import { readTokenFile } from './token-file.ts';
 
-/** Heap of the thread that reads the past: an eighth of the memory, within these limits. */
-const PAST_HEAP_MEGABYTES = { min: 64, max: 512 } as const;
+/** Heap of the thread that reads the history: an eighth of the memory, within these limits. */
+const HISTORY_HEAP_MEGABYTES = { min: 64, max: 512 } as const;
 const SECRET_BYTES = 24;
 const HOUR_MS = 3_600_000;
 
@@ -60,8 +60,8 @@ export async function startHttp(
   const clock = new SystemClock();
   // Log for what clients can cause.
   const clientLog = limitedLog(log, clock);
-  const past = pastThread(config, clientLog, async () => ({
-    sinceMs: clock.wallMs() - http.pastHours * HOUR_MS,
+  const history = historyThread(config, clientLog, async () => ({
+    sinceMs: clock.wallMs() - http.openHistoryHours * HOUR_MS,
     firstRun: await forConsole.firstRun(),
   }));
   let ensemble: EnsembleApi | null = null;
@@ -78,7 +78,7 @@ export async function startHttp(
     },
     token: () => readToken(http.tokenFile, clientLog),
     backend,
-    past,
+    history,
     consoleRoutes: async () => {
       const entry = await import('./console-entry.ts').catch((error: Error) => {
         clientLog.error({ reason: error.message }, 'cannot load the routes of the console');
@@ -92,7 +92,7 @@ export async function startHttp(
       consoleRoutes ??= entry.serverConsoleRoutes({
         ...forConsole.parts(),
         ensemble,
-        past,
+        history,
         log: clientLog,
       });
       return consoleRoutes;
@@ -123,12 +123,12 @@ export async function startHttp(
   return port;
 }
 
-function pastThread(config: Config, log: Log, horizon: () => Promise<Horizon>): PastThread {
-  const { min, max } = PAST_HEAP_MEGABYTES;
+function historyThread(config: Config, log: Log, horizon: () => Promise<Horizon>): HistoryThread {
+  const { min, max } = HISTORY_HEAP_MEGABYTES;
   const options = {
-    ...PAST_THREAD_TIMES,
+    ...HISTORY_THREAD_TIMES,
     horizon,
-    entry: siblingModule('./past-worker', import.meta.url),
+    entry: siblingModule('./history-worker', import.meta.url),
     heapMegabytes: Math.min(max, Math.max(min, Math.floor(memoryBytes() / 8 / 2 ** 20))),
     workerData: {
       directories: dataDirectories(config),
@@ -137,7 +137,7 @@ function pastThread(config: Config, log: Log, horizon: () => Promise<Horizon>): 
       skipAcl: config.skipAcl,
     },
   };
-  return new PastThread(options, log);
+  return new HistoryThread(options, log);
 }
 
 /** Returns whether a request authorizes with a certificate that the client ports do not trust. */

@@ -1,13 +1,13 @@
 import type { Config } from '../../../config/config-type.ts';
 import { addressesOf, setBackgroundTimer } from '../../../lib/io/listening-sockets.ts';
-import { type ListeningPlace, ListeningSet } from '../../../lib/listening-set.ts';
+import { type ListenAddress, ListeningSet } from '../../../lib/listening-set.ts';
 import type { ClientListener, SocketOwner } from './client-listener.ts';
 import type { SocketListenerOptions } from './socket-listener.ts';
 
 /** Creates the listener of one port, for every address of the host. Port 0 means any port. */
 export function openClientListener(
   config: Config,
-  { host, port, tls }: ListeningPlace & Pick<SocketListenerOptions, 'tls'>,
+  { host, port, tls }: ListenAddress & Pick<SocketListenerOptions, 'tls'>,
   owner: SocketOwner,
 ): ClientListener {
   const { listenBacklog: backlog, tcpKeepAlive: keepAlive } = config;

@@ -23,7 +23,7 @@ import type {
   SocketThreadMessage,
   TreeMessage,
 } from './socket-thread-messages.ts';
-import { CHECK_MS, StallWatch } from './stall-watch.ts';
+import { CHECK_MS, StallWatchdog } from './stall-watchdog.ts';
 import { ThreadConnection } from './thread-connection.ts';
 import { ThreadLink } from './thread-link.ts';
 import type { ReaderThread, ThreadReaders } from './thread-readers.ts';
@@ -208,7 +208,7 @@ class ThreadHandle implements ReaderThread {
   }
 
   supervise(onFailure: (reason: string) => void): void {
-    const watch = new StallWatch();
+    const watch = new StallWatchdog();
     const fail = (reason: string): void => {
       this.#endSupervision();
       onFailure(reason);

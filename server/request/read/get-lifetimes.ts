@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { MAX_LIFETIME_PATHS, writeLifetime } from '../../../protocol/lifetimes.ts';
 import { Permission } from '../../../protocol/permission.ts';
-import { lifetimeOf } from '../../../storage/timeline/replay.ts';
+import { lifetimeOf } from '../../../storage/history/replay.ts';
 import type { ReadContext } from './read-context.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { JuteReader, type JuteReaderOptions, type JuteWriter } from 'jute-ts';
 import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
 
-/** What exists and getData need of a tree: a DataTree, or a TreeView or TreeMoment of one. */
+/** What exists and getData need of a tree: a DataTree, or a TreeView or ReadView of one. */
 export interface ReadableNodes {
   /** Returns the node whose path is in `bytes[offset, offset + length)`; −1 if there is none. */
   findBytes(bytes: Uint8Array, offset: number, length: number): number;

@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../election/quorum-verifier.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { RepeatLimit } from '../../../lib/repeat-limit.ts';
+import type { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { isKeeperPath } from '../../../protocol/keeper.ts';
@@ -17,7 +17,7 @@ import { EphemeralType, ephemeralType } from '../../../storage/txn/ephemeral-typ
 import type { TxnWriter } from '../../../storage/txn/txn-writer.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { Session, SessionOwner } from '../request.ts';
-import type { LongMultis } from './long-multis.ts';
+import type { LargeMultis } from './large-multis.ts';
 import type { NewMembersOptions } from './new-members.ts';
 import type { NodeState } from './node-state.ts';
 import type { PendingChanges } from './pending-changes.ts';
@@ -80,11 +80,11 @@ export type PrepareContext = {
     readonly acceptsTtl: boolean;
   } | null;
   /** Null without `clickhouse.enabled`. */
-  readonly longMultis: LongMultis | null;
+  readonly largeMultis: LargeMultis | null;
   /** Called when a write was rejected for its size. */
   readonly onTooLong: (bytes: number) => void;
   /** Lets each warning pass once a minute, because clients retry failed requests. */
-  readonly warnings: RepeatLimit;
+  readonly warnings: LogRateLimiter;
   /** Called when a hard quota has rejected a write below `path`. */
   readonly onQuotaExceeded: (path: string) => void;
 };

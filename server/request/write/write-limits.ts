@@ -3,7 +3,7 @@ import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
 import { type CounterName, canJumpTo } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { childrenReplyBytes } from '../../../storage/tree/long-nodes.ts';
+import { childrenReplyBytes } from '../../../storage/tree/large-nodes.ts';
 import { checkQuota } from '../../../storage/tree/quota.ts';
 import type { PrepareContext, WriteOrigin } from './prepare-context.ts';
 
@@ -57,7 +57,7 @@ export function refusesFirstChange({ growthLimit }: PrepareContext, isFirst: boo
 
 /**
  * Whether the list of the parent's children would exceed `maxChildrenReplyBytes`. Without that
- * limit there is only a warning (`LongNodeLog`), because Apache's server accepts the node, and
+ * limit there is only a warning (`LargeNodeLog`), because Apache's server accepts the node, and
  * clients other than Apache's Java client may be able to read the list.
  */
 export function withTooManyChildren(

@@ -4,7 +4,7 @@ import type { Log } from '../../../lib/log.ts';
 import type { Clock } from '../../ports.ts';
 import { type KnownMembers, type PeerReport, votersOf } from '../joining/peer-report.ts';
 import type { ProbeRound } from '../joining/probe-round.ts';
-import { Departure } from './departure.ts';
+import { Decommission } from './decommission.ts';
 import { hasLine, nextStepOf } from './next-step.ts';
 
 /** The role of a leader that serves. */
@@ -31,7 +31,7 @@ export type DeclaredMembersParts = {
 
 /**
  * Takes an ensemble to its declared size. In each probe round, a server reads the size, and applies
- * `nextStepOf` and `Departure` to the replies.
+ * `nextStepOf` and `Decommission` to the replies.
  */
 export class DeclaredMembers {
   readonly #parts: DeclaredMembersParts;
@@ -39,7 +39,7 @@ export class DeclaredMembers {
   #reading: number | Error | null = null;
   /** What kept this leader from its next step in the last round; else null. */
   #obstacle: string | null = null;
-  #stop: { readonly departure: Departure; readonly done: () => void } | null = null;
+  #stop: { readonly decommission: Decommission; readonly done: () => void } | null = null;
   /** Whether this leader has been asked since its own last questions. */
   #wasAsked = false;
 
@@ -77,7 +77,7 @@ export class DeclaredMembers {
   }
 
   get intent(): PeerReport['intent'] {
-    return this.#stop?.departure.intent ?? 'staying';
+    return this.#stop?.decommission.intent ?? 'staying';
   }
 
   /** Whether a server that serves has a reason to ask the others. */
@@ -108,18 +108,18 @@ export class DeclaredMembers {
   /** Resolves when this server may stop; see {@link Departure}. Must be called once. */
   leave(): Promise<void> {
     return new Promise((done) => {
-      this.#stop = { departure: new Departure(), done };
+      this.#stop = { decommission: new Decommission(), done };
       this.#parts.wake();
-      void this.#noteIfSurplus(this.#stop.departure);
+      void this.#noteIfSurplus(this.#stop.decommission);
     });
   }
 
   /** A running round can last for seconds, and the size can have risen again by the next one. */
-  async #noteIfSurplus(departure: Departure): Promise<void> {
+  async #noteIfSurplus(decommission: Decommission): Promise<void> {
     const { readSize, lines, serverId, clock } = this.#parts;
     const size = await readSize().catch(() => 0);
     const isSurplus = size > 0 && [...lines.voters].indexOf(serverId) >= size;
-    if (isSurplus) departure.onSize(size, false, clock.monotonicMs());
+    if (isSurplus) decommission.onSize(size, false, clock.monotonicMs());
   }
 
   /** Servers ask when they join or leave, so the size may have changed. */
@@ -140,10 +140,10 @@ export class DeclaredMembers {
     const stop = this.#stop;
     await this.#readSize();
     const isDeclared = this.ids.includes(serverId);
-    if (stop?.departure.onSize(this.size, isDeclared, clock.monotonicMs())) stop.done();
+    if (stop?.decommission.onSize(this.size, isDeclared, clock.monotonicMs())) stop.done();
     return (round) => {
       this.#obstacle = round && this.#step(round);
-      if (round !== null && stop?.departure.onReplies(round, clock.monotonicMs())) stop.done();
+      if (round !== null && stop?.decommission.onReplies(round, clock.monotonicMs())) stop.done();
     };
   }
 

@@ -1,7 +1,7 @@
 import { readEpochIds } from '../../../backup/restore/new-history.ts';
 import type { Config } from '../../../config/config-type.ts';
 import { formatStoredMembers, membersFileOf } from '../../../config/stored-members.ts';
-import { RECOVERY_EPOCH_STEP } from '../../../election/history-origin.ts';
+import { RECOVERY_EPOCH_STEP } from '../../../election/lineage.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
@@ -9,7 +9,7 @@ import { newestZxidIn } from '../../../storage/files/newest-data.ts';
 import { writeEpoch } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { epochReached } from '../../history/damage.ts';
+import { epochReached } from '../../replica/damage.ts';
 
 /**
  * Makes a server forget its members if the volume of its log is empty. Stored members say that a

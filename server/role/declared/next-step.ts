@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
-import { toleratedFailureCount } from '../../../survey/fault-tolerance.ts';
+import { toleratedFailureCount } from '../../../health/fault-tolerance.ts';
 import { areUnrelated, type PeerReport } from '../joining/peer-report.ts';
 import { type ProbeRound, silentOf, startRemedy } from '../joining/probe-round.ts';
 import { NEW_VOLUMES_REMEDY, namesOf } from '../joining/reason.ts';

@@ -1,19 +1,19 @@
-import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
+import { type Lineage, parseLineage } from '../../../election/lineage.ts';
+import type { MemberPorts } from '../../../health/address.ts';
+import type { NoReply } from '../../../health/srvr-answer.ts';
 import { LOADING, POSITION } from '../../../protocol/admin-words.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { type MemberFacts, parsePosition, parseSrvr } from '../../../protocol/word-replies.ts';
 import { BUILT_IN_COUNT } from '../../../storage/database.ts';
-import type { MemberPorts } from '../../../survey/address.ts';
-import type { NoReply } from '../../../survey/srvr-answer.ts';
 
 /** Sends a four-letter word to another server. Settles within a few seconds, and never rejects. */
 export type AskWord = (ports: MemberPorts, word: string) => Promise<string | NoReply>;
 
 /** What a voter reports of its data. */
 export type VoterReport =
-  /** It has znodes. `origin` is null unless it is an Okapi member. */
-  | { readonly kind: 'znodes'; readonly origin: HistoryOrigin | null }
+  /** It has znodes. `lineage` is null unless it is an Okapi member. */
+  | { readonly kind: 'znodes'; readonly lineage: Lineage | null }
   /** It has txns, and does not tell whether they are more than sessions. */
   | { readonly kind: 'txns' }
   | { readonly kind: 'empty member' | 'empty standalone' }
@@ -40,7 +40,7 @@ export async function askVoter({ probe, word }: VoterPorts): Promise<VoterReport
     // A firewall may drop connections to the election port of a standalone server.
     if (served !== null && facts?.role === 'standalone') return served;
     const reply = await vote;
-    if (reply !== null) return reportOfOrigin(reply) ?? served ?? reportOfVote(reply);
+    if (reply !== null) return reportOfLineage(reply) ?? served ?? reportOfVote(reply);
     if (served !== null) return served;
     if (answer.kind !== 'notServing') return { kind: 'silent' };
     if ((await word(LOADING)) !== '') return { kind: 'loading' };
@@ -50,13 +50,13 @@ export async function askVoter({ probe, word }: VoterPorts): Promise<VoterReport
   };
   const both = byBoth();
   // A firewall may also keep members from each other's client ports.
-  return Promise.race([both, vote.then((reply) => (reply && reportOfOrigin(reply)) ?? both)]);
+  return Promise.race([both, vote.then((reply) => (reply && reportOfLineage(reply)) ?? both)]);
 }
 
-function reportOfOrigin(reply: Notification): VoterReport | null {
-  const origin = parseOrigin(reply.origin ?? '');
-  if (origin === null) return null;
-  return origin.hasZnodes ? { kind: 'znodes', origin } : { kind: 'empty member' };
+function reportOfLineage(reply: Notification): VoterReport | null {
+  const lineage = parseLineage(reply.lineage ?? '');
+  if (lineage === null) return null;
+  return lineage.hasZnodes ? { kind: 'znodes', lineage } : { kind: 'empty member' };
 }
 
 function reportOfVote({ zxid }: Notification): VoterReport {
@@ -65,7 +65,7 @@ function reportOfVote({ zxid }: Notification): VoterReport {
 
 function reportOfFacts({ nodeCount, zxid, role }: MemberFacts): VoterReport | null {
   if (nodeCount === null) return null;
-  if (nodeCount > BUILT_IN_COUNT) return { kind: 'znodes', origin: null };
+  if (nodeCount > BUILT_IN_COUNT) return { kind: 'znodes', lineage: null };
   if (zxid?.lo !== 0) return { kind: 'txns' };
   return { kind: role === 'standalone' ? 'empty standalone' : 'empty member' };
 }

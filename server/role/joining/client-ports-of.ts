@@ -1,7 +1,7 @@
 import type { Config } from '../../../config/config-type.ts';
 import { listenHost, type ServerLine } from '../../../election/server-line.ts';
-import type { MemberPorts } from '../../../survey/address.ts';
-import { isLoopback } from '../../../survey/same-ensemble.ts';
+import type { MemberPorts } from '../../../health/address.ts';
+import { isLoopback } from '../../../health/same-ensemble.ts';
 
 /**
  * Returns where another server may accept clients; null if that is unknown. A port that its line

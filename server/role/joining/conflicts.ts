@@ -1,10 +1,10 @@
 import {
-  type HistoryOrigin,
+  type Lineage,
+  type LineageConflict,
+  lineageConflict,
   newEpochId,
-  type OriginConflict,
-  originConflict,
   withEpochId,
-} from '../../../election/history-origin.ts';
+} from '../../../election/lineage.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { Obstacle } from '../../../election/vote/election-events.ts';
 import type { Rejection } from '../../../election/zab/learner-effects.ts';
@@ -23,7 +23,7 @@ import {
 
 export type ConflictsParts = Pick<
   RoleParts,
-  'config' | 'serverId' | 'history' | 'epochs' | 'position' | 'random' | 'log'
+  'config' | 'serverId' | 'replica' | 'epochs' | 'position' | 'random' | 'log'
 > & {
   /** Returns the voters of the ensemble. */
   readonly voters: () => ReadonlySet<ServerId>;
@@ -31,7 +31,7 @@ export type ConflictsParts = Pick<
    * Returns what a server last reported about its history; undefined if it has reported nothing,
    * such as an Apache server.
    */
-  readonly originOf: (id: ServerId) => HistoryOrigin | undefined;
+  readonly lineageOf: (id: ServerId) => Lineage | undefined;
   readonly obstacle: () => Obstacle | null;
 };
 
@@ -59,12 +59,12 @@ export class Conflicts {
   }
 
   /** What this server reports about its history. */
-  get origin(): HistoryOrigin {
-    const { history, epochs, position } = this.#parts;
+  get lineage(): Lineage {
+    const { replica, epochs, position } = this.#parts;
     return {
-      hasZnodes: position?.hasAcknowledged ?? history.hasZnodes,
+      hasZnodes: position?.hasAcknowledged ?? replica.hasZnodes,
       epochIds: epochs.ids,
-      committed: epochs.commitMark.write,
+      committed: epochs.commitRecorder.write,
     };
   }
 
@@ -84,12 +84,12 @@ export class Conflicts {
 
   /** Returns whether a server has reported a history that lacks a committed write of this one. */
   refuses(server: ServerId): boolean {
-    const origin = this.#parts.originOf(server);
-    return origin !== undefined && originConflict(this.origin, origin) === 'lost writes';
+    const lineage = this.#parts.lineageOf(server);
+    return lineage !== undefined && lineageConflict(this.lineage, lineage) === 'lost writes';
   }
 
   /** Called when a voter has data that must not replace the data of this server. */
-  onConflict(server: ServerId, conflict: OriginConflict): void {
+  onConflict(server: ServerId, conflict: LineageConflict): void {
     // If that server leads, `claimedEpoch` decides. If not, it receives the data of its leader.
     if (conflict !== 'no data') this.#log(server, conflictMessage(KINDS[conflict]));
   }
@@ -117,7 +117,7 @@ export class Conflicts {
   claimedEpoch(leader: ServerId, epoch: number): number | null {
     const { epochs, voters, serverId, log } = this.#parts;
     const silent = [...voters()].filter(
-      (sid) => sid !== serverId && this.#parts.originOf(sid) === undefined,
+      (sid) => sid !== serverId && this.#parts.lineageOf(sid) === undefined,
     );
     if (silent.length > 0) {
       // One of these servers may have data that was written a moment ago, which an Apache server
@@ -160,7 +160,7 @@ export class Conflicts {
     const { current, standalone, ids } = this.#parts.epochs;
     const base = ids.bases?.get(current);
     if (current !== standalone || base === undefined) return false;
-    if (this.#parts.originOf(voter)?.epochIds.bases !== undefined) return false;
+    if (this.#parts.lineageOf(voter)?.epochIds.bases !== undefined) return false;
     if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
     this.#reject(
       'diverged',
@@ -175,10 +175,10 @@ export class Conflicts {
    * leader and has data.
    */
   mustYieldTo(voter: ServerId): boolean {
-    const { originOf, history } = this.#parts;
-    if (history.hasZnodes) return false;
-    const origin = originOf(voter);
-    return origin === undefined || originConflict(origin, this.origin) !== null;
+    const { lineageOf, replica } = this.#parts;
+    if (replica.hasZnodes) return false;
+    const lineage = lineageOf(voter);
+    return lineage === undefined || lineageConflict(lineage, this.lineage) !== null;
   }
 
   #reject(kind: ReasonKind, server: ServerId | null, message: string, facts: object = {}): void {

@@ -1,4 +1,4 @@
-import { isFencedOff } from '../../../election/history-origin.ts';
+import { isFencedOff } from '../../../election/lineage.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { dnsProblemOf } from './dns-problem.ts';
 import {
@@ -66,15 +66,15 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
 export function conflictReason(own: PeerReport, other: PeerReport): Reason | null {
   const conflict = conflictOf(own, other);
   if (conflict === null || conflict === 'no data') return null;
-  const byOrigin = conflict === 'lost writes' ? 'diverged' : 'foreign-data';
-  const kind = isFencedOff(own.origin!, other.origin!) ? 'fenced' : byOrigin;
+  const byLineage = conflict === 'lost writes' ? 'diverged' : 'foreign-data';
+  const kind = isFencedOff(own.lineage!, other.lineage!) ? 'fenced' : byLineage;
   return conflictWith(kind, other.id, conflictMessage(kind));
 }
 
 export function foreignData(server: PeerReport, others: readonly PeerReport[]): Reason {
   const ids = others.map((it) => it.id);
   const isFenced = others.some(
-    ({ origin }) => server.origin && origin && isFencedOff(server.origin, origin),
+    ({ lineage }) => server.lineage && lineage && isFencedOff(server.lineage, lineage),
   );
   const since = isFenced ? ', which okapi restore or okapi recover has formed' : '';
   const text = `server ${server.id} has the data of another ensemble than ${namesOf(ids)}${since}; ${NEW_VOLUMES_REMEDY}`;

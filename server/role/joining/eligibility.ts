@@ -1,5 +1,5 @@
 import assert from 'node:assert';
-import { NO_EPOCH_IDS } from '../../../election/history-origin.ts';
+import { NO_EPOCH_IDS } from '../../../election/lineage.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { compareHistories } from '../../../election/vote/vote.ts';
@@ -22,12 +22,12 @@ import { rivalOf } from './rivals.ts';
 import { dataElsewhere, firstVoteDelay } from './static-bootstrap.ts';
 
 /** How a member takes part in its ensemble, and why it does not serve until it has a leader. */
-export type Eligibility = { readonly reason: Reason } & (
+export type VoteEligibility = { readonly reason: Reason } & (
   | { readonly kind: 'wait' }
   /** It stores the members of a new ensemble, or of its static one, and then has a vote. */
   | { readonly kind: 'bootstrap'; readonly members: QuorumConfig }
   /** It takes part like any member. `latest` is the last configuration that a server knows. */
-  | { readonly kind: 'vote'; readonly latest: QuorumConfig; readonly stands: boolean }
+  | { readonly kind: 'vote'; readonly latest: QuorumConfig; readonly isCandidate: boolean }
   /** It may have lost what it has acknowledged, and supports only servers that have all that. */
   | {
       readonly kind: 'catch up';
@@ -36,7 +36,7 @@ export type Eligibility = { readonly reason: Reason } & (
       readonly leaders: readonly ServerId[];
       /** Shortest history for which it votes; null if it votes for none. */
       readonly floor: Position | null;
-      readonly stands: boolean;
+      readonly isCandidate: boolean;
     }
 );
 
@@ -60,7 +60,7 @@ export const ONE_WAY: Reason = reason(
  * Decides whether a member bootstraps, votes, catches up or waits. A member that serves continues
  * unless it must wait. docs/internals/invariants.md, "Joining", has the table and the argument.
  */
-export function eligibilityOf(round: ProbeRound): Eligibility {
+export function eligibilityOf(round: ProbeRound): VoteEligibility {
   const { own } = round;
   const decided = decide({ ...round, others: round.others.map((it) => asSeenBy(own, it)) });
   const { kind } = decided;
@@ -68,10 +68,13 @@ export function eligibilityOf(round: ProbeRound): Eligibility {
   assert(kind !== 'catch up' || !isIntact(own), 'an intact member must keep its vote');
   assert(kind !== 'bootstrap' || (own.hasKey && own.damage === null), 'no bootstrap after damage');
   if (kind === 'catch up') {
-    const { floor, stands, leaders } = decided;
+    const { floor, isCandidate, leaders } = decided;
     assert(leaders.length > 0, 'a member must have a server to catch up from');
     assert(floor === null || own.damage?.needsQuorum !== true, 'unreadable data casts no vote');
-    assert(!stands || (floor !== null && leaders.includes(own.id)), 'only the longest may stand');
+    assert(
+      !isCandidate || (floor !== null && leaders.includes(own.id)),
+      'only the longest may stand',
+    );
   }
   if (own.damage === null) return decided;
   // An operator must not change the files while the member repairs itself.
@@ -88,19 +91,19 @@ export function eligibilityOf(round: ProbeRound): Eligibility {
 function asSeenBy(own: PeerReport, other: PeerReport): PeerReport {
   const mayLead = !own.hasKey && own.damage?.needsQuorum === false;
   if (!mayLead || other.damage !== null || conflictOf(own, other) !== 'no data') return other;
-  const origin = { hasZnodes: false, epochIds: NO_EPOCH_IDS };
-  return { ...other, position: NOTHING, origin, leader: null };
+  const lineage = { hasZnodes: false, epochIds: NO_EPOCH_IDS };
+  return { ...other, position: NOTHING, lineage, leader: null };
 }
 
-function decide(round: ProbeRound): Eligibility {
+function decide(round: ProbeRound): VoteEligibility {
   const { own, others, bootstrap } = round;
   if (!own.isSettled && own.leader === null) return wait(STORING_MEMBERS);
   if (bootstrap !== null && isIntact(own)) {
     const delay = firstVoteDelay(bootstrap, own.position);
     if (delay !== null) return wait(delay);
-    const elsewhere = dataElsewhere(bootstrap, own.position, own.origin);
+    const elsewhere = dataElsewhere(bootstrap, own.position, own.lineage);
     const why = elsewhere ?? electionReason(round, own.members!);
-    return { kind: 'vote', latest: own.members!.committed, stands: !elsewhere, reason: why };
+    return { kind: 'vote', latest: own.members!.committed, isCandidate: !elsewhere, reason: why };
   }
   const related = others.filter((it) => !areUnrelated(own, it));
   const leaders = related.filter((it) => isFollowed(it, related, round));
@@ -108,7 +111,7 @@ function decide(round: ProbeRound): Eligibility {
   const rival = rivalOf(round, leader !== undefined);
   if (rival !== null) return wait(rival);
   if (own.leader !== null && own.members !== null) {
-    return { kind: 'vote', latest: own.members.committed, stands: true, reason: ELECTING };
+    return { kind: 'vote', latest: own.members.committed, isCandidate: true, reason: ELECTING };
   }
   if (own.hasKey && leader !== undefined && !isExpectedBy(leader, round)) {
     const text = `server ${own.id} is outside the leader's declared size; raise the size, or stop it`;
@@ -119,7 +122,7 @@ function decide(round: ProbeRound): Eligibility {
   const latest = latestMembersOf([own, ...related]);
   if (isIntact(own) && latest !== null) {
     const why = electionReason(round, latest);
-    return { kind: 'vote', latest: latest.committed, stands: true, reason: why };
+    return { kind: 'vote', latest: latest.committed, isCandidate: true, reason: why };
   }
   if (leader?.members && leaders.length === 1) {
     const { members, id } = leader;
@@ -127,7 +130,14 @@ function decide(round: ProbeRound): Eligibility {
       return wait((own.damage && conflictReason(own, leader)) ?? foreignData(own, [leader]));
     }
     const why = round.rejection ?? catchingUp(own, [id]);
-    return { kind: 'catch up', members, leaders: [id], floor: null, stands: false, reason: why };
+    return {
+      kind: 'catch up',
+      members,
+      leaders: [id],
+      floor: null,
+      isCandidate: false,
+      reason: why,
+    };
   }
   if (own.damage?.needsQuorum === true) return wait(withoutQuorum(round, latest));
   const all = [own, ...others];
@@ -190,14 +200,14 @@ function latestMembersOf(servers: readonly PeerReport[]): KnownMembers | null {
 }
 
 /** No server knows members. Only the first one chooses them, so that there is one choice. */
-function firstMembersOf(round: ProbeRound): Eligibility {
+function firstMembersOf(round: ProbeRound): VoteEligibility {
   const { own, others, lines, declared } = round;
   const [first] = declared;
   if (first === undefined) {
     return waitFor('size-unknown', [], 'a new ensemble needs its size; declare 1 or more');
   }
   const all = [own, ...others];
-  const withData = all.filter(({ origin }) => origin?.hasZnodes).map(({ id }) => id);
+  const withData = all.filter(({ lineage }) => lineage?.hasZnodes).map(({ id }) => id);
   const earlier = reaching(all, longestOf(all)).flatMap(({ earlierVoters }) => earlierVoters);
   const voters = new Set([...declared, ...withData, ...earlier]);
   const silent = silentOf(round, [...voters, ...round.holders]);
@@ -219,7 +229,7 @@ function firstMembersOf(round: ProbeRound): Eligibility {
 }
 
 /** The ensemble may need the vote of this server, which does not know what it has acknowledged. */
-function recoveryOf(round: ProbeRound, members: KnownMembers): Eligibility {
+function recoveryOf(round: ProbeRound, members: KnownMembers): VoteEligibility {
   const { own, others, declared, witnesses } = round;
   if (!votersOf(members).includes(own.id)) return wait(electionReason(round, members));
   const all = [own, ...others].filter(({ position }) => position !== null);
@@ -228,7 +238,7 @@ function recoveryOf(round: ProbeRound, members: KnownMembers): Eligibility {
   // A quorum of these may have committed writes, and other members, that no intact voter knows.
   const rest = new Set(votersOf(members).filter((id) => !intact.some((it) => it.id === id)));
   const isInDoubt = Object.values(members).some(({ verifier }) => verifier.containsQuorum(rest));
-  const holders = intact.filter((it) => it.origin?.hasZnodes !== false && !witnesses.has(it.id));
+  const holders = intact.filter((it) => it.lineage?.hasZnodes !== false && !witnesses.has(it.id));
   if (voters.some(({ damage }) => damage !== null) && areQuorum(holders, members)) {
     return wait(withoutQuorum(round, members));
   }
@@ -248,8 +258,15 @@ function recoveryOf(round: ProbeRound, members: KnownMembers): Eligibility {
     const text = `the voters have lost their data, and the latest copy is on ${namesOf(ids)}, without a vote; run okapi recover there, or restore a backup`;
     return waitFor('no-intact-copy', ids, text);
   }
-  const stands = leaders.includes(own.id) && !intact.some(({ id }) => leaders.includes(id));
-  return { kind: 'catch up', members, leaders, floor, stands, reason: catchingUp(own, leaders) };
+  const isCandidate = leaders.includes(own.id) && !intact.some(({ id }) => leaders.includes(id));
+  return {
+    kind: 'catch up',
+    members,
+    leaders,
+    floor,
+    isCandidate,
+    reason: catchingUp(own, leaders),
+  };
 }
 
 /** Returns why the longest history of all voters is not known to be the last copy; else null. */
@@ -260,7 +277,7 @@ function lossAmong(voters: readonly PeerReport[], longest: Position): Reason | n
     return reason('no-intact-copy', unreadable, text);
   }
   // If no member has kept its data, an operator has restored older files on all of them.
-  if (!voters.some((it) => isIntact(it) && it.origin?.hasZnodes !== false)) return null;
+  if (!voters.some((it) => isIntact(it) && it.lineage?.hasZnodes !== false)) return null;
   for (const { id, damage } of voters) {
     if (!damage?.committed || compareInt64(damage.committed, longest.zxid) <= 0) continue;
     const text = `no voter has the writes up to ${zxidToString(damage.committed)}, which server ${id} has committed and lost; restore its log files; or, to accept the loss, stop it, remove version-2/committed, and start it again`;
@@ -313,10 +330,10 @@ function reaching(servers: readonly PeerReport[], floor: Position): readonly Pee
   return servers.filter(({ position }) => position && compareHistories(position, floor) >= 0);
 }
 
-function wait(why: Reason): Eligibility {
+function wait(why: Reason): VoteEligibility {
   return { kind: 'wait', reason: why };
 }
 
-function waitFor(...why: Parameters<typeof reason>): Eligibility {
+function waitFor(...why: Parameters<typeof reason>): VoteEligibility {
   return wait(reason(...why));
 }

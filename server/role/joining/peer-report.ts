@@ -1,17 +1,17 @@
 import {
   areOtherHistories,
-  type HistoryOrigin,
-  type OriginConflict,
-  originConflict,
-  parseOrigin,
-} from '../../../election/history-origin.ts';
+  type Lineage,
+  type LineageConflict,
+  lineageConflict,
+  parseLineage,
+} from '../../../election/lineage.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, serverIdFromInt64 } from '../../../election/server-id.ts';
 import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
 import type { Candidate } from '../../../election/vote/vote.ts';
 import { int64FromHex, int64ToHex } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
-import type { Damage } from '../../history/damage.ts';
+import type { Damage } from '../../replica/damage.ts';
 
 /** End of a history, in the order of elections. */
 export type Position = Pick<Candidate, 'peerEpoch' | 'zxid'>;
@@ -37,7 +37,7 @@ export type PeerReport = {
   readonly earlierVoters: readonly ServerId[];
   /** Null if it does not tell. */
   readonly position: Position | null;
-  readonly origin: HistoryOrigin | null;
+  readonly lineage: Lineage | null;
   /** The leader whose history it serves; null if there is none. */
   readonly leader: ServerId | null;
   /** The servers that it takes for declared and not leaving. */
@@ -52,7 +52,7 @@ const STATIC = '\n# static ';
 
 /** Returns a comment for the configuration in a notification, with what that does not contain. */
 export function formatReport(report: PeerReport): string {
-  const { members, damage, position, origin, hasKey, ...rest } = report;
+  const { members, damage, position, lineage, hasKey, ...rest } = report;
   const texts = members && [members.committed.text, members.proposed.text];
   const committed = damage?.committed ? int64ToHex(damage.committed) : null;
   const fields = {
@@ -67,10 +67,10 @@ export function formatReport(report: PeerReport): string {
 
 /** Parses the reply of server `id`. Returns null if it is invalid, or from another server. */
 export function parseReport(id: ServerId, reply: Notification): PeerReport | null {
-  const origin = parseOrigin(reply.origin ?? '');
+  const lineage = parseLineage(reply.lineage ?? '');
   const hasKey = reply.config?.includes(DECLARED) === true;
   const [text = '', json] = (reply.config ?? '').split(hasKey ? DECLARED : STATIC);
-  if (json === undefined) return reportOfVote({ id, origin }, reply, parseNotifiedConfig(text));
+  if (json === undefined) return reportOfVote({ id, lineage }, reply, parseNotifiedConfig(text));
   let fields: Record<string, unknown>;
   try {
     fields = JSON.parse(json) ?? {};
@@ -88,7 +88,7 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
   if (fields['id'] !== id || intent === undefined || typeof isSettled !== 'boolean') return null;
   if (!peerEpoch || !zxid || (members === null && fields['members'] !== null)) return null;
   if (!areIds(earlierVoters) || !areIds(wanted) || !(leader === null || isId(leader))) return null;
-  const history = { position: { peerEpoch, zxid }, origin };
+  const replica = { position: { peerEpoch, zxid }, lineage };
   return {
     id,
     hasKey,
@@ -96,7 +96,7 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
     damage,
     isSettled,
     earlierVoters,
-    ...history,
+    ...replica,
     leader,
     wanted,
     intent,
@@ -109,7 +109,7 @@ function damageOf({ needsQuorum, committed }: Record<string, unknown>): Damage {
 }
 
 function reportOfVote(
-  server: Pick<PeerReport, 'id' | 'origin'>,
+  server: Pick<PeerReport, 'id' | 'lineage'>,
   { state, leader, peerEpoch, zxid }: Notification,
   committed: QuorumConfig | null,
 ): PeerReport | null {
@@ -123,7 +123,7 @@ function reportOfVote(
     isSettled: true,
     earlierVoters: [],
     // Apache's server replies with its vote, which can be that of an earlier election.
-    position: state === 'LOOKING' && named !== null && server.origin ? { peerEpoch, zxid } : null,
+    position: state === 'LOOKING' && named !== null && server.lineage ? { peerEpoch, zxid } : null,
     leader: state === 'LOOKING' ? null : named,
     wanted: [],
     intent: 'staying',
@@ -161,16 +161,16 @@ export function isIntact({ members, damage }: PeerReport): boolean {
 }
 
 /** Returns why a server must not take the history of `leader`; null if it may. */
-export function conflictOf({ origin }: PeerReport, leader: PeerReport): OriginConflict | null {
-  return origin && leader.origin && originConflict(origin, leader.origin);
+export function conflictOf({ lineage }: PeerReport, leader: PeerReport): LineageConflict | null {
+  return lineage && leader.lineage && lineageConflict(lineage, leader.lineage);
 }
 
 /** Whether two servers have data or members of different ensembles. */
 export function areUnrelated(a: PeerReport, b: PeerReport): boolean {
-  if (a.origin === null || b.origin === null) return false;
-  if ([a, b].some(({ members, origin }) => members === null && !origin?.hasZnodes)) return false;
+  if (a.lineage === null || b.lineage === null) return false;
+  if ([a, b].some(({ members, lineage }) => members === null && !lineage?.hasZnodes)) return false;
   return (
-    areOtherHistories(a.origin, b.origin) ||
-    originConflict(a.origin, b.origin) === 'another ensemble'
+    areOtherHistories(a.lineage, b.lineage) ||
+    lineageConflict(a.lineage, b.lineage) === 'another ensemble'
   );
 }

@@ -47,14 +47,14 @@ export async function askServers(
   ports: ProbePorts,
 ): Promise<PeerReport[]> {
   const ask = async (line: ServerLine): Promise<PeerReport | null> => {
-    const reply = await probeServer(line, timeoutMs, ports);
+    const reply = await askSrvr(line, timeoutMs, ports);
     return reply && parseReport(toServerId(line.id), reply);
   };
   return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
 }
 
 /** Resolves with the reply of a server's election port; null if there is none. */
-export async function probeServer(
+export async function askSrvr(
   { addresses }: ServerLine,
   timeoutMs: number,
   ports: ProbePorts,

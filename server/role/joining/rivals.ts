@@ -1,4 +1,4 @@
-import { hasCommonEpoch, isFencedOff } from '../../../election/history-origin.ts';
+import { hasCommonEpoch, isFencedOff } from '../../../election/lineage.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import { foreignData } from './election-reason.ts';
 import { areQuorum, areUnrelated, isIntact, type PeerReport, votersOf } from './peer-report.ts';
@@ -35,18 +35,18 @@ export function rivalOf({ own, others }: ProbeRound, hasLeader: boolean): Reason
  * their ensemble, or has more voters, or the lower id.
  */
 function outranks(a: PeerReport, b: PeerReport): boolean {
-  if (a.origin && b.origin && hasCommonEpoch(a.origin, b.origin)) {
-    if (isFencedOff(b.origin, a.origin)) return true;
-    if (isFencedOff(a.origin, b.origin)) return false;
+  if (a.lineage && b.lineage && hasCommonEpoch(a.lineage, b.lineage)) {
+    if (isFencedOff(b.lineage, a.lineage)) return true;
+    if (isFencedOff(a.lineage, b.lineage)) return false;
   }
   return (votersOf(a.members).length - votersOf(b.members).length || b.id - a.id) > 0;
 }
 
 /** Whether `a` knows a later change of the members of the ensemble that both come from. */
 function supersedes(a: PeerReport, b: PeerReport): boolean {
-  if (!a.members || !b.members || !a.origin || !b.origin) return false;
-  if (isFencedOff(b.origin, a.origin) || isFencedOff(a.origin, b.origin)) return false;
+  if (!a.members || !b.members || !a.lineage || !b.lineage) return false;
+  if (isFencedOff(b.lineage, a.lineage) || isFencedOff(a.lineage, b.lineage)) return false;
   const [later, known] = [a.members.committed, b.members.proposed];
   const isLater = later.version.lo !== 0 && compareInt64(later.version, known.version) > 0;
-  return isLater && !later.hasSameMembers(known) && hasCommonEpoch(a.origin, b.origin);
+  return isLater && !later.hasSameMembers(known) && hasCommonEpoch(a.lineage, b.lineage);
 }

@@ -1,8 +1,4 @@
-import {
-  type HistoryOrigin,
-  NO_EPOCH_IDS,
-  originConflict,
-} from '../../../election/history-origin.ts';
+import { type Lineage, lineageConflict, NO_EPOCH_IDS } from '../../../election/lineage.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { VoterReport } from './ask-voter.ts';
 import type { Position } from './peer-report.ts';
@@ -11,7 +7,7 @@ import { ELECTING, type Reason, reason } from './reason.ts';
 /** Longest time for which a silent voter delays the first vote. */
 export const SILENCE_MS = 2000;
 
-const UNKNOWN_DATA: HistoryOrigin = { hasZnodes: true, epochIds: NO_EPOCH_IDS };
+const UNKNOWN_DATA: Lineage = { hasZnodes: true, epochIds: NO_EPOCH_IDS };
 
 /**
  * What a static member without znodes knows of the data of the other voters. It starts no ensemble
@@ -48,14 +44,14 @@ export function firstVoteDelay(bootstrap: StaticBootstrap, own: Position): Reaso
 export function dataElsewhere(
   { voters }: StaticBootstrap,
   { zxid, peerEpoch }: Position,
-  origin: HistoryOrigin | null,
+  lineage: Lineage | null,
 ): Reason | null {
   const wouldEmpty = (report: VoterReport | undefined): boolean => {
-    if (report?.kind === 'znodes' && origin !== null) {
-      return originConflict(report.origin ?? UNKNOWN_DATA, origin) === 'no data';
+    if (report?.kind === 'znodes' && lineage !== null) {
+      return lineageConflict(report.lineage ?? UNKNOWN_DATA, lineage) === 'no data';
     }
     // The vote of a leader has the zxid of its election, so only the epoch shows a history.
-    const hasHistory = zxid.lo !== 0 || peerEpoch.lo > 0 || origin?.hasZnodes === true;
+    const hasHistory = zxid.lo !== 0 || peerEpoch.lo > 0 || lineage?.hasZnodes === true;
     return hasData(report) && !hasHistory;
   };
   const [id] = [...voters].find(([, report]) => wouldEmpty(report)) ?? [];

@@ -3,12 +3,12 @@ import type { Membership } from '../membership.ts';
 import type { RoleParts } from '../role.ts';
 import { type AskWord, askVoter, type VoterReport } from './ask-voter.ts';
 import { clientPortsOf } from './client-ports-of.ts';
-import { type ProbePorts, probeServer } from './probe-round.ts';
+import { askSrvr, type ProbePorts } from './probe-round.ts';
 import { hasData, SILENCE_MS, type StaticBootstrap } from './static-bootstrap.ts';
 
 export type VoterDataParts = Pick<
   RoleParts,
-  'config' | 'ensemble' | 'serverId' | 'history' | 'clock'
+  'config' | 'ensemble' | 'serverId' | 'replica' | 'clock'
 > &
   ProbePorts & { readonly askWord?: AskWord; readonly membership: Membership };
 
@@ -30,9 +30,9 @@ export class VoterData {
   }
 
   get bootstrap(): StaticBootstrap {
-    const { history, membership, ensemble, config, clock } = this.#parts;
+    const { replica, membership, ensemble, config, clock } = this.#parts;
     const { voters } = membership.committed;
-    const ids = history.hasZnodes ? [] : this.#voters.filter((id) => voters.has(id));
+    const ids = replica.hasZnodes ? [] : this.#voters.filter((id) => voters.has(id));
     return {
       voters: new Map(ids.map((id) => [id, this.#reports.get(id)])),
       hasVoted: this.hasVoted,
@@ -60,7 +60,7 @@ export class VoterData {
     const line = servers.get(id)!;
     const ports = clientPortsOf(line, [...servers.values()], config);
     const report = await askVoter({
-      probe: () => probeServer(line, SILENCE_MS, this.#parts),
+      probe: () => askSrvr(line, SILENCE_MS, this.#parts),
       word: async (word) => {
         const reply = ports && (await askWord?.(ports, word));
         return typeof reply === 'string' ? reply : '';

@@ -3,7 +3,7 @@ import type { ServerId } from '../../../election/server-id.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import { FASTER_PART } from '../../history/progress-watch.ts';
+import { FASTER_PART } from '../../replica/progress-watchdog.ts';
 
 export type Follower = Pick<
   LearnerHandler,

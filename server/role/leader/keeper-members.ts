@@ -2,11 +2,11 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, serverIdFromInt64 } from '../../../election/server-id.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { KeeperAbilities, KeeperSupport } from '../../../protocol/keeper.ts';
+import type { KeeperCapabilities, KeeperSupport } from '../../../protocol/keeper.ts';
 
 export type KeeperMembersParts = {
   /** What this server has announced under its last leader. */
-  readonly before: KeeperAbilities;
+  readonly before: KeeperCapabilities;
   readonly membership: { readonly committed: QuorumConfig; readonly proposed: QuorumConfig };
   /** Returns whether a member is neither this server nor a witness. */
   readonly isOther: (id: ServerId) => boolean;
@@ -16,12 +16,12 @@ export type KeeperMembersParts = {
   readonly log: Pick<Log, 'warn'>;
 };
 
-type Connected = KeeperAbilities & { readonly sid: ServerId | null };
+type Connected = KeeperCapabilities & { readonly sid: ServerId | null };
 
 const WARNINGS = {
   keeper:
     'withholding the feature flags of ClickHouse Keeper: these members lack its requests, or have not connected yet; run a release of Okapi with clickhouse.enabled=true on each of them, or remove it from the ensemble',
-  longMultis:
+  largeMultis:
     'rejecting multis of ClickHouse above jute.maxbuffer: these members do not take them, or have not connected yet; run this release of Okapi with clickhouse.enabled=true on each of them, or remove it from the ensemble',
 } as const;
 
@@ -29,23 +29,23 @@ const WARNINGS = {
  * Decides for a leader with `clickhouse.enabled` what ClickHouse gets:
  *
  * - the feature flags, if all servers that can lead, and all connected learners, have its requests;
- * - long multis, if every server that will receive their transactions takes them. That includes
+ * - large multis, if every server that will receive their transactions takes them. That includes
  *   absent observers, those behind followers, and the members of a pending reconfig.
  */
 export class KeeperMembers {
   readonly #parts: KeeperMembersParts;
-  readonly #flags: SharedAbility;
-  readonly #longMultis: SharedAbility;
+  readonly #flags: SharedCapability;
+  readonly #largeMultis: SharedCapability;
   #reported = '';
 
   constructor(parts: KeeperMembersParts) {
     this.#parts = parts;
-    this.#flags = new SharedAbility('keeper', parts.before);
-    this.#longMultis = new SharedAbility('longMultis', parts.before);
+    this.#flags = new SharedCapability('keeper', parts.before);
+    this.#largeMultis = new SharedCapability('largeMultis', parts.before);
   }
 
   /** Returns the decision for the present members, and logs a new reason against it. */
-  decide(): KeeperAbilities {
+  decide(): KeeperCapabilities {
     const { membership, isOther } = this.#parts;
     const { committed, proposed } = membership;
     const learners = [...this.#parts.learners()].filter(({ isWitness }) => !isWitness);
@@ -55,19 +55,19 @@ export class KeeperMembers {
       .map((it) => ({ ...it, sid: serverIdFromInt64(it.sid) ?? null }));
     const members = new Set([...committed.servers.keys(), ...proposed.servers.keys()]);
     const ofFlags = this.#flags.obstacles([...committed.voters].filter(isOther), direct);
-    const ofMultis = this.#longMultis.obstacles([...members].filter(isOther), [
+    const ofMultis = this.#largeMultis.obstacles([...members].filter(isOther), [
       ...relayed,
       ...direct,
     ]);
-    this.#report(ofFlags === null ? 'longMultis' : 'keeper', ofFlags ?? ofMultis);
-    return { keeper: supportOf(ofFlags), longMultis: supportOf(ofFlags ?? ofMultis) };
+    this.#report(ofFlags === null ? 'largeMultis' : 'keeper', ofFlags ?? ofMultis);
+    return { keeper: supportOf(ofFlags), largeMultis: supportOf(ofFlags ?? ofMultis) };
   }
 
-  #report(ability: keyof KeeperAbilities, obstacles: Obstacles | null): void {
-    const reported = JSON.stringify([ability, obstacles]);
+  #report(capability: keyof KeeperCapabilities, obstacles: Obstacles | null): void {
+    const reported = JSON.stringify([capability, obstacles]);
     if (reported === this.#reported) return;
     this.#reported = reported;
-    if (obstacles !== null) this.#parts.log.warn(obstacles, WARNINGS[ability]);
+    if (obstacles !== null) this.#parts.log.warn(obstacles, WARNINGS[capability]);
   }
 }
 
@@ -81,22 +81,22 @@ function supportOf(obstacles: Obstacles | null): KeeperSupport {
 }
 
 /**
- * Which members have an ability. An absent one counts as it was seen last, so that the ability
- * outlasts the loss of a member. If this leader has not seen it, it has the ability if a server
+ * Which members have a capability. An absent one counts as it was seen last, so that the capability
+ * outlasts the loss of a member. If this leader has not seen it, it has the capability if a server
  * that is here has announced that before.
  *
  * Correct replies do not depend on this memory: a server forwards Keeper's writes only to a leader
  * that has them, and a server that cannot read a transaction does not acknowledge it.
  */
-class SharedAbility {
-  readonly #name: keyof KeeperAbilities;
+class SharedCapability {
+  readonly #name: keyof KeeperCapabilities;
   /** Whether each member had it when it was connected last. */
   readonly #seen = new Map<ServerId, boolean>();
   /** The members since this server was elected; an earlier decision says nothing about others. */
   #first: readonly ServerId[] | null = null;
   #wasAnnounced: boolean;
 
-  constructor(name: keyof KeeperAbilities, before: KeeperAbilities) {
+  constructor(name: keyof KeeperCapabilities, before: KeeperCapabilities) {
     this.#name = name;
     this.#wasAnnounced = before[name] === 'announced';
   }

@@ -12,7 +12,7 @@ const THROTTLED_WINDOW_BYTES = 16 << 20;
 
 export type LeaderPaceParts = {
   readonly clock: Clock;
-  readonly history: { readonly isLogBehind: boolean };
+  readonly replica: { readonly isLogBehind: boolean };
   readonly leader: {
     readonly longestQueueBytes: number;
     readonly needsThrottled: boolean;
@@ -35,10 +35,10 @@ export class LeaderPace {
   }
 
   get hasRoom(): boolean {
-    const { clock, history, leader } = this.#parts;
+    const { clock, replica, leader } = this.#parts;
     const isEarly = this.#dueMs !== null && clock.monotonicMs() < this.#dueMs;
     // A hand-over admits no new requests, and must complete the others even if this log hangs.
-    if ((isEarly || history.isLogBehind) && !leader.handOver.isPreparing) return false;
+    if ((isEarly || replica.isLogBehind) && !leader.handOver.isPreparing) return false;
     if (this.#window.hasRoom) return true;
     // The ACKs of a throttled follower wait behind its requests, in the buffers of its connection.
     return this.#window.bytes < THROTTLED_WINDOW_BYTES && leader.needsThrottled;

@@ -3,7 +3,7 @@ import { type Int64, JuteWriter } from 'jute-ts';
 import { isFirstState } from '../../../backup/restore/new-history.ts';
 import type { Config } from '../../../config/config-type.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { RepeatLimit } from '../../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { sizeReconfigRequest, writeReconfigRequest } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
@@ -15,12 +15,12 @@ import {
   Service,
   type ServiceParts,
 } from '../../connection/service.ts';
-import type { LiveDatabase } from '../../history/live-database.ts';
 import { namespaceOf } from '../../metrics/namespace-traffic.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
+import type { LiveDatabase } from '../../replica/live-database.ts';
 import { Preparer } from '../../request/preparer.ts';
 import { ownOrigin, type Request, type SessionOwner } from '../../request/request.ts';
-import { LongMultis } from '../../request/write/long-multis.ts';
+import { LargeMultis } from '../../request/write/large-multis.ts';
 import { PendingChanges } from '../../request/write/pending-changes.ts';
 import type {
   ChangeableEnsemble,
@@ -163,7 +163,7 @@ function makePreparer(
   lastZxid: Int64,
 ): Preparer {
   const { config, database, access, growthLimit, log, metrics, keeper, memory } = parts;
-  const warnings = new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS });
+  const warnings = new LogRateLimiter({ intervalMs: WARNING_INTERVAL_MS });
   const maxBufferBytes = config.juteMaxBufferBytes;
   const context = {
     options: prepareOptionsOf(config),
@@ -174,9 +174,9 @@ function makePreparer(
     log,
     growthLimit,
     keeper,
-    longMultis:
+    largeMultis:
       keeper &&
-      new LongMultis({
+      new LargeMultis({
         maxBufferBytes,
         maxTxnBytes: maxTxnBytesOf(config),
         members: keeper,

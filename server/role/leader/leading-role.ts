@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import { LEARNER_QUEUE_BYTES } from '../../../config/keys/keys-quorum.ts';
-import { newEpochId } from '../../../election/history-origin.ts';
+import { newEpochId } from '../../../election/lineage.ts';
 import type { Listener } from '../../../election/ports.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
-import { listeningPlacesOfLine } from '../../../election/server-line.ts';
+import { listeningEndpointsOfLine } from '../../../election/server-line.ts';
 import { Leader } from '../../../election/zab/leader.ts';
 import {
   HAND_OVER_REFUSALS,
@@ -24,17 +24,17 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../protocol/packet-type.ts';
 import {
   LEASE_QUESTION,
-  type LeaderAbilities,
+  type LeaderCapabilities,
   type LearnerRequest,
 } from '../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../protocol/zxid.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
 import type { BalancedClients } from '../../connection/client-moves.ts';
-import type { LogListener } from '../../history/history.ts';
 import { FollowersMemory } from '../../memory/followers-memory.ts';
 import { BufferStats } from '../../metrics/buffer-stats.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { LogListener } from '../../replica/replica-store.ts';
 import { bytesOfIds, type Request, type SessionOwner } from '../../request/request.ts';
 import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
@@ -88,7 +88,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #handOverLimit: Timer | null = null;
   /** Requests from observers behind followers whose own clients wait. */
   #late: (() => void)[] = [];
-  /** Whether a long multi was applied in this turn, so that the next commit waits for its end. */
+  /** Whether a large multi was applied in this turn, so that the next commit waits for its end. */
   #isYielding = false;
   /** The last request of `change`; null if there is none. */
   #reconfig: Request | null = null;
@@ -98,7 +98,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #followers: FollowersMemory;
   /** Null without `clickhouse.enabled`. */
   readonly #keeperMembers: KeeperMembers | null;
-  #abilities: LeaderAbilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
+  #capabilities: LeaderCapabilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
   /**
@@ -111,10 +111,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   constructor(parts: RoleParts) {
     this.#parts = parts;
-    const { config, ensemble, serverId, history, epochs, clock } = parts;
+    const { config, ensemble, serverId, replica, epochs, clock } = parts;
     // The whole history of a leader will be committed; otherwise this server does not come to lead.
-    history.live.commit(null);
-    history.live.markConsistent();
+    replica.live.commit(null);
+    replica.live.markConsistent();
     const { memory } = parts.serviceParts();
     // An eighth of the memory, for each direction.
     const peerLimitBytes = 2 * (memory?.bufferLimit(Infinity) ?? Infinity);
@@ -133,7 +133,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         joining: members.joining,
         acceptedEpoch: Math.max(epochs.accepted, epochs.skipped),
         currentEpoch: epochs.current,
-        lastZxid: history.lastZxid,
+        lastZxid: replica.lastZxid,
         epochIds: epochs.ids,
         newEpochId: newEpochId(parts.random()),
         get configVersion() {
@@ -160,7 +160,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         endangers: (voter, lastZxid) => parts.host.endangers(voter, lastZxid),
         admits: (sid) => parts.host.admits(sid),
       },
-      history.live.window,
+      replica.live.window,
       this.#effects(),
       clock.monotonicMs(),
     );
@@ -172,7 +172,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#forwarded.onStep(nowMs);
         this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
-        if (this.#service !== null) this.#updateAbilities();
+        if (this.#service !== null) this.#updateCapabilities();
       },
     );
     const { keeper } = parts.clients;
@@ -180,7 +180,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       keeper === null
         ? null
         : new KeeperMembers({
-            before: keeper.abilities,
+            before: keeper.capabilities,
             membership,
             isOther: (id) => id !== serverId && !ensemble.witnesses.has(id),
             learners: () => this.#leader.learners,
@@ -195,7 +195,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       clock,
     });
     this.#connections = new LearnerConnections({ ...parts, host: this.#leader, memory });
-    this.#pace = new LeaderPace({ clock, history, leader: this.#leader });
+    this.#pace = new LeaderPace({ clock, replica, leader: this.#leader });
     this.#forwarded = new ForwardedRequests({
       limitBytes: peerLimitBytes,
       whenIdle: (run) => this.#running.writes.whenIdle(run),
@@ -262,11 +262,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   start(): void {
-    const { history, network, ensemble, serverId, log, host } = this.#parts;
-    history.subscribe(this);
+    const { replica, network, ensemble, serverId, log, host } = this.#parts;
+    replica.subscribe(this);
     this.#listener = listenQuorum(
       network,
-      listeningPlacesOfLine(host.membership.own, ({ port }) => port, ensemble.listensOnAllIps),
+      listeningEndpointsOfLine(host.membership.own, ({ port }) => port, ensemble.listensOnAllIps),
       {
         accept: (link, remote) => this.#connections.accept(link, remote),
         onListening: (port) => log.info({ port }, 'waiting for learners'),
@@ -341,7 +341,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   #effects(): LeaderEffects<Request> {
-    const { history, epochs, log, metrics, clock, host } = this.#parts;
+    const { replica, epochs, log, metrics, clock, host } = this.#parts;
     const { membership } = host;
     return {
       writeAcceptedEpoch: (epoch, ids) =>
@@ -354,7 +354,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
           ),
         );
       },
-      hasZnodes: () => history.hasZnodes,
+      hasZnodes: () => replica.hasZnodes,
       examineLog: (learner, zxid) => this.#connections.examineLog(learner, zxid),
       beginSnapshot: (learner) => this.#connections.beginSnapshot(learner),
       synchronizing: (learner, plan, count) => {
@@ -401,7 +401,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       onClientCount: (learner, count) => this.balance.onCount(learner, count),
       onProfile: (learner, data) =>
         this.#parts.directory.onProfile(learner, data, this.#leader.learners),
-      abilities: () => this.#updateAbilities(),
+      capabilities: () => this.#updateCapabilities(),
       onActive: (learner, joined) => {
         this.#parts.directory.onLearnerActive(learner);
         if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
@@ -441,20 +441,22 @@ export class LeadingRole implements Role, Quorum, LogListener {
     };
   }
 
-  /** Returns the abilities for the present members, and tells all servers if they have changed. */
-  #updateAbilities(): LeaderAbilities {
-    const { keeper, longMultis } = this.#keeperMembers?.decide() ?? NO_KEEPER;
-    if (keeper === this.#abilities.keeper && longMultis === this.#abilities.longMultis)
-      return this.#abilities;
-    this.#abilities = { ...this.#abilities, keeper, longMultis };
-    this.#parts.clients.keeper?.follow(this.#abilities);
-    for (const learner of this.#leader.learners) learner.updateAbilities(this.#abilities);
-    return this.#abilities;
+  /**
+   * Returns the capabilities for the present members, and tells all servers if they have changed.
+   */
+  #updateCapabilities(): LeaderCapabilities {
+    const { keeper, largeMultis } = this.#keeperMembers?.decide() ?? NO_KEEPER;
+    if (keeper === this.#capabilities.keeper && largeMultis === this.#capabilities.largeMultis)
+      return this.#capabilities;
+    this.#capabilities = { ...this.#capabilities, keeper, largeMultis };
+    this.#parts.clients.keeper?.follow(this.#capabilities);
+    for (const learner of this.#leader.learners) learner.updateCapabilities(this.#capabilities);
+    return this.#capabilities;
   }
 
   /**
    * Delays further commits until the end of the turn. After a slow sync, a quorum acknowledges many
-   * long multis at once. Without PINGs in between, the learners would leave this leader.
+   * large multis at once. Without PINGs in between, the learners would leave this leader.
    */
   #yield(): void {
     this.#isYielding = true;
@@ -514,10 +516,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   #serve(zxid: Parameters<LeaderEffects<Request>['established']>[0]): void {
-    const { history, serviceParts, host, clock, log } = this.#parts;
+    const { replica, serviceParts, host, clock, log } = this.#parts;
     this.#establishedMs = clock.monotonicMs();
-    history.database.beginEpoch(zxid);
-    history.markCommitted();
+    replica.database.beginEpoch(zxid);
+    replica.markCommitted();
     host.membership.commit(host.membership.proposed);
     const { version } = host.membership.committed;
     if (host.membership.isChangeable && compareInt64(version, zxid) > 0) {
@@ -528,14 +530,14 @@ export class LeadingRole implements Role, Quorum, LogListener {
     }
     // The change that this leader has completed makes another server lead.
     if (this.#leader.isLeaving) return;
-    this.#updateAbilities();
+    this.#updateCapabilities();
     const parts = serviceParts();
     const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.#followers]);
     const service = new LeaderService(
       { ...parts, growthLimit },
       {
         mode: 'leader',
-        live: history.live,
+        live: replica.live,
         lastZxid: zxid,
         quorum: this,
         confirmedMs: (nowMs) => this.#leader.confirmedMs(nowMs),
@@ -558,8 +560,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#expectPauseFor(request);
     if (this.#isOver || !this.#leader.propose(request, this.#members.propose(request))) return;
     this.#pace.onProposed(request.packet.length);
-    this.#parts.history.append(zxid, txn);
-    if (request.type === OpCode.reconfig) this.#updateAbilities();
+    this.#parts.replica.append(zxid, txn);
+    if (request.type === OpCode.reconfig) this.#updateCapabilities();
   }
 
   #expectPauseFor({ packet }: Request): void {
@@ -591,8 +593,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#listener?.close();
     this.#timer.stop();
     this.#leader.end('stopped');
-    this.#parts.history.unsubscribe(this);
-    this.#parts.history.live.addUncommitted(this.#leader.outstanding());
+    this.#parts.replica.unsubscribe(this);
+    this.#parts.replica.live.addUncommitted(this.#leader.outstanding());
     if (why !== null) this.#parts.host.ended(why, failure);
   }
 }

@@ -1,8 +1,8 @@
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import {
   type ByteSource,
-  type HistorySource,
   LearnerSender,
+  type SyncSource,
 } from '../../../election/zab/learner-sender.ts';
 import { type LearnerHost, LearnerStream } from '../../../election/zab/learner-stream.ts';
 import { LoggedSource } from '../../../election/zab/logged-source.ts';
@@ -12,13 +12,13 @@ import { MAX_PACKET_DATA_BYTES } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { expectedSnapshotBytes } from '../../../storage/snapshot/snapshot-file.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
-import type { Epochs } from '../../history/epochs.ts';
-import type { History } from '../../history/history.ts';
-import type { ProgressWatch } from '../../history/progress-watch.ts';
 import type { MemoryGuard } from '../../memory/memory-guard.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Summary } from '../../metrics/summary.ts';
 import type { Clock } from '../../ports.ts';
+import type { Epochs } from '../../replica/epochs.ts';
+import type { ProgressWatchdog } from '../../replica/progress-watchdog.ts';
+import type { ReplicaStore } from '../../replica/replica-store.ts';
 import { SyncLog } from '../sync-log.ts';
 import { SnapshotSource } from './snapshot-source.ts';
 
@@ -30,9 +30,9 @@ const MAX_SNAPSHOT_BYTES = 256 << 20;
 
 export type LearnerConnectionsParts = {
   readonly host: LearnerHost;
-  readonly history: Pick<History, 'database' | 'findLogged' | 'readLogged'>;
+  readonly replica: Pick<ReplicaStore, 'database' | 'findLogged' | 'readLogged'>;
   readonly epochs: Pick<Epochs, 'ids'>;
-  readonly progress: Pick<ProgressWatch, 'unlessStalled'>;
+  readonly progress: Pick<ProgressWatchdog, 'unlessStalled'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: ServerMetrics;
@@ -68,7 +68,7 @@ export class LearnerConnections {
 
   /** Observers that have the history and receive transactions. */
   get observers(): readonly ObserverStatus[] {
-    const { database } = this.#parts.history;
+    const { database } = this.#parts.replica;
     const synchronized = [...this.#connections].filter(
       ([learner]) => learner.isObserver && learner.isSynchronized,
     );
@@ -123,7 +123,7 @@ export class LearnerConnections {
   logProgress(): void {
     for (const [learner, { sender, snapshot, syncLog }] of this.#connections) {
       if (learner.state !== 'synchronizing') continue;
-      const { database } = this.#parts.history;
+      const { database } = this.#parts.replica;
       const { name, reportedProgress } = learner;
       syncLog.logIfDue('still synchronizing a learner', {
         learner: name,
@@ -158,11 +158,11 @@ export class LearnerConnections {
    * cannot be read, the zxid counts as not found.
    */
   examineLog(learner: LearnerHandler, zxid: Zxid): void {
-    const { host, history, epochs, progress, log } = this.#parts;
+    const { host, replica, epochs, progress, log } = this.#parts;
     const bases = [...(epochs.ids.bases?.values() ?? [])].filter(({ lo }) => lo !== 0);
     // A snapshot needs no disk, and the quorum may need this learner in place of this server.
     progress
-      .unlessStalled(() => history.findLogged(zxid, bases, learner.retainsClients))
+      .unlessStalled(() => replica.findLogged(zxid, bases, learner.retainsClients))
       .then(
         (logged) => host.onLogExamined(learner, logged),
         (error: Error) => {
@@ -179,8 +179,8 @@ export class LearnerConnections {
   beginSnapshot(learner: LearnerHandler): void {
     const connection = this.#connections.get(learner);
     if (connection === undefined) return;
-    const { history, clock } = this.#parts;
-    connection.snapshot = new SnapshotSource(history.database, clock);
+    const { replica, clock } = this.#parts;
+    connection.snapshot = new SnapshotSource(replica.database, clock);
   }
 
   /** Stops or resumes reading from a learner. */
@@ -211,13 +211,13 @@ export class LearnerConnections {
     this.#parts.host.onSnapshotSent(learner);
   }
 
-  #historyFor(learner: LearnerHandler): HistorySource {
-    const { host, history } = this.#parts;
+  #historyFor(learner: LearnerHandler): SyncSource {
+    const { host, replica } = this.#parts;
     return {
       openSnapshot: (wake) => this.#connections.get(learner)?.snapshot?.open(wake) ?? NOTHING,
       openLog: (range, wake) => {
         const fail = (error: Error): void => host.refuse(learner, error.message);
-        return new LoggedSource(history.readLogged(range), wake, fail);
+        return new LoggedSource(replica.readLogged(range), wake, fail);
       },
       onSnapshotSent: () => host.onSnapshotSent(learner),
     };

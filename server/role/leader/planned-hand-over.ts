@@ -14,7 +14,7 @@ export type PlannedHandOverParts = {
   /** Returns the role of this server if it leads; else null. */
   readonly leading: () => LeadingRole | null;
   /** Called before an election in which this server must not stand. */
-  readonly standAside: () => void;
+  readonly abstain: () => void;
 };
 
 /** Time after which an operator must look at the servers, in ms. HTTP clients wait a bit longer. */
@@ -48,7 +48,7 @@ export class PlannedHandOver {
     if (refusal === null) return this.#start(LIMIT_MS);
     if (refusal !== 'UNSUPPORTED' || to !== null) return { refusal: HAND_OVER_REFUSALS[refusal] };
     const result = this.#start(LIMIT_MS);
-    this.#parts.standAside();
+    this.#parts.abstain();
     role.leader.end('another server must take over');
     return result;
   }

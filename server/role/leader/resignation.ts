@@ -23,7 +23,7 @@ export class Resignation {
     this.#role = role;
   }
 
-  /** Called at each step of `ProgressWatch`. */
+  /** Called at each step of `ProgressWatchdog`. */
   step(): void {
     const { progress, host, log } = this.#parts;
     const { leader } = this.#role;
@@ -45,12 +45,12 @@ export class Resignation {
   }
 
   get #hasSuccessor(): boolean {
-    const { progress, history, host, clock } = this.#parts;
+    const { progress, replica, host, clock } = this.#parts;
     const { committed, proposed } = host.membership;
     return hasSuccessor({
       nowMs: clock.monotonicMs(),
       limitMs: progress.limitMs,
-      durable: history.lastDurable,
+      durable: replica.lastDurable,
       verifiers: [committed.verifier, proposed.verifier],
       learners: this.#role.leader.learners,
     });

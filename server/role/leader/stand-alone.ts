@@ -3,7 +3,7 @@ import { toServerId } from '../../../election/server-id.ts';
 import { Broadcast, type BroadcastEffects } from '../../../election/zab/broadcast.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { ServiceParts } from '../../connection/service.ts';
-import type { History, LogListener } from '../../history/history.ts';
+import type { LogListener, ReplicaStore } from '../../replica/replica-store.ts';
 import type { Request } from '../../request/request.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
 import { LeaderService, type LeadOptions } from './leader-service.ts';
@@ -17,39 +17,39 @@ const SELF = toServerId(1);
  */
 export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request> {
   readonly leader: LeaderService;
-  readonly #history: History;
+  readonly #replica: ReplicaStore;
   readonly #broadcast = new Broadcast<Request>(new MajorityVerifier([SELF]), this);
 
-  constructor(parts: ServiceParts, history: History, start: Pick<LeadOptions, 'isRestored'>) {
-    this.#history = history;
+  constructor(parts: ServiceParts, replica: ReplicaStore, start: Pick<LeadOptions, 'isRestored'>) {
+    this.#replica = replica;
     // Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server
     // has none: its sessions own ephemeral nodes and survive its restart.
     const config = { ...parts.config, localSessionsEnabled: false };
-    parts.keeper?.follow({ keeper: 'announced', longMultis: 'announced' });
+    parts.keeper?.follow({ keeper: 'announced', largeMultis: 'announced' });
     this.leader = new LeaderService(
       { ...parts, config },
       {
         mode: 'standalone',
-        live: history.live,
+        live: replica.live,
         // On restored data, the database has begun an epoch that the log does not have yet.
-        lastZxid: history.database.lastProcessedZxid,
+        lastZxid: replica.database.lastProcessedZxid,
         quorum: this,
         confirmedMs: null,
         ensemble: null,
         ...start,
       },
     );
-    history.subscribe(this);
+    replica.subscribe(this);
   }
 
   /** The window of the pipeline limits requests, but their transactions can be much longer. */
   get hasRoom(): boolean {
-    return !this.#history.isLogBehind;
+    return !this.#replica.isLogBehind;
   }
 
   propose(request: Request, txn: Uint8Array): void {
     this.#broadcast.propose(request);
-    this.#history.append(request.zxid, txn);
+    this.#replica.append(request.zxid, txn);
   }
 
   /** Confirms at once, because no other server can lead. */

@@ -19,7 +19,7 @@ export class LeaderConnection {
   readonly #masters: readonly LearnerMasterAddress[];
   readonly #learner: Learner;
   readonly #clock: Clock;
-  readonly #history: RoleParts['history'];
+  readonly #replica: RoleParts['replica'];
   readonly #timer: DeadlineTimer;
   readonly #dial: LeaderDial;
   /** Monotonic time in ms at which the connection was established. */
@@ -35,7 +35,7 @@ export class LeaderConnection {
    * @param onFailed called if none can be reached; the end of a connection ends the learner
    */
   constructor(
-    { config, ensemble, network, clock, host, log, history }: RoleParts,
+    { config, ensemble, network, clock, host, log, replica }: RoleParts,
     masters: readonly LearnerMasterAddress[],
     learner: Learner,
     onFailed: (why: string) => void,
@@ -43,7 +43,7 @@ export class LeaderConnection {
     this.#masters = masters;
     this.#learner = learner;
     this.#clock = clock;
-    this.#history = history;
+    this.#replica = replica;
     const syncLog = new SyncLog({ clock, log });
     this.#timer = new DeadlineTimer(
       clock,
@@ -120,7 +120,7 @@ export class LeaderConnection {
       { maxDataBytes: MAX_PACKET_DATA_BYTES },
       learner,
       link,
-      () => this.#history.isLogBehind,
+      () => this.#replica.isLogBehind,
     );
     this.#stream = stream;
     this.connectedMs = this.#clock.monotonicMs();

@@ -13,14 +13,14 @@ import { ENSEMBLE_CHANGED, type RoleParts } from '../role.ts';
  * because this server or its leader has another role in the new ensemble; else null.
  */
 export class LearnedMembers {
-  readonly #parts: Pick<RoleParts, 'serverId' | 'host' | 'log' | 'history'>;
+  readonly #parts: Pick<RoleParts, 'serverId' | 'host' | 'log' | 'replica'>;
   readonly #kind: 'follower' | 'observer';
   readonly #reader: JuteReader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
   /** Configuration in NEWLEADER; null if there was none. */
   #ofLeader: QuorumConfig | null = null;
 
   constructor(
-    parts: Pick<RoleParts, 'serverId' | 'host' | 'log' | 'history'>,
+    parts: Pick<RoleParts, 'serverId' | 'host' | 'log' | 'replica'>,
     kind: 'follower' | 'observer',
   ) {
     this.#parts = parts;

@@ -1,4 +1,4 @@
-import type { LeaderAbilities } from '../../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities } from '../../../protocol/quorum-bodies.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import {
@@ -23,7 +23,7 @@ export class LearnerService {
   constructor(
     mode: 'follower' | 'observer',
     parts: ServiceParts,
-    leader: LeaderLink & LeaderAbilities,
+    leader: LeaderLink & LeaderCapabilities,
   ) {
     const local = parts.config.localSessionsEnabled ? newLocalSessions(parts) : null;
     const sessions = new LearnerSessions({

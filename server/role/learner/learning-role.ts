@@ -11,9 +11,9 @@ import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
 import { NOT_RETAINED } from '../../connection/retained-clients.ts';
-import type { LogListener } from '../../history/history.ts';
-import type { CommitListener } from '../../history/live-database.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { CommitListener } from '../../replica/live-database.ts';
+import type { LogListener } from '../../replica/replica-store.ts';
 import type { Role, RoleParts } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
@@ -53,7 +53,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#parts = parts;
     this.#kind = kind;
     this.#members = new LearnedMembers(parts, kind);
-    const { config, ensemble, serverId, history, epochs, clock } = parts;
+    const { config, ensemble, serverId, replica, epochs, clock } = parts;
     const [master] = masters;
     this.#learner = new Learner(
       {
@@ -61,16 +61,16 @@ export class LearningRole implements Role, LogListener, CommitListener {
         sid: serverId,
         acceptedEpoch: epochs.accepted,
         currentEpoch: epochs.current,
-        abstains: history.isUnreadable,
-        lastZxid: history.syncZxid,
-        origin: {
-          hasZnodes: history.hasZnodes,
+        abstains: replica.isUnreadable,
+        lastZxid: replica.syncZxid,
+        lineage: {
+          hasZnodes: replica.hasZnodes,
           epochIds: epochs.ids,
-          committed: epochs.commitMark.write,
+          committed: epochs.commitRecorder.write,
         },
-        isLogging: history.isLogging,
+        isLogging: replica.isLogging,
         retainsClients: parts.clients.state === 'retaining',
-        keeper: parts.clients.keeper?.abilities,
+        keeper: parts.clients.keeper?.capabilities,
         servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
         configVersion: parts.host.membership.versionFor(master?.sid),
         tickTimeMs: config.tickTimeMs,
@@ -123,7 +123,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   start(): void {
-    this.#parts.history.subscribe(this);
+    this.#parts.replica.subscribe(this);
     this.#connection.start();
   }
 
@@ -147,7 +147,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   #effects(): LearnerEffects {
-    const { history, epochs, server, serviceParts, clients, host, log, metrics, clock } =
+    const { replica, epochs, server, serviceParts, clients, host, log, metrics, clock } =
       this.#parts;
     const { memory } = serviceParts();
     const onFailed = (error: Error): void =>
@@ -165,12 +165,12 @@ export class LearningRole implements Role, LogListener, CommitListener {
           ),
         ),
       truncate: (zxid) => {
-        if (history.live.isAfter(zxid)) clients.disconnectClients(NOT_RETAINED.reload);
+        if (replica.live.isAfter(zxid)) clients.disconnectClients(NOT_RETAINED.reload);
         log.warn(
-          { zxid: zxidToString(zxid), last: zxidToString(history.lastZxid) },
+          { zxid: zxidToString(zxid), last: zxidToString(replica.lastZxid) },
           'the leader does not have the last transactions of this server: truncating them',
         );
-        history.truncate(zxid, this.#learner.progress).then((isDone) => {
+        replica.truncate(zxid, this.#learner.progress).then((isDone) => {
           if (isDone) host.membership.onTruncated(zxid);
           if (isDone) this.#connection.complete(() => this.#learner.onTruncated());
           else if (!this.#isOver)
@@ -186,9 +186,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
           progress: this.#learner.progress,
         };
         if (memory !== null && !memory.hasSpaceForSecondTree) {
-          history.release(snapshot.epochs, () => memory.collectGarbage());
+          replica.release(snapshot.epochs, () => memory.collectGarbage());
         }
-        this.#snapshot = new DatabaseReceiver(history, snapshot, (error) => {
+        this.#snapshot = new DatabaseReceiver(replica, snapshot, (error) => {
           if (error === null) host.membership.onTruncated(zxid);
           if (error === null) this.#connection.complete(() => this.#learner.onSnapshotStored());
           else onFailed(error);
@@ -204,10 +204,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
           metrics.proposalLatency.add(Math.max(0, clock.recent.wallMs() - timeMs));
         }
         this.#members.onProposal(txn);
-        history.receive(zxid, txn);
+        replica.receive(zxid, txn);
       },
       commit: (zxid, designatedLeader) => {
-        history.live.commit(zxid, this);
+        replica.live.commit(zxid, this);
         this.#observers?.onCommitted(designatedLeader);
       },
       activate: (designatedLeader) => this.#endFor(this.#members.onActivated(designatedLeader)),
@@ -224,9 +224,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
       },
       onSynced: () => this.#running.forwarder.onSynced(),
       onHandOver: (next) => this.#onHandOver(next),
-      onAbilities: () => {
-        clients.keeper?.follow(this.#learner.leaderAbilities);
-        this.#observers?.onAbilities();
+      onCapabilities: () => {
+        clients.keeper?.follow(this.#learner.leaderCapabilities);
+        this.#observers?.onCapabilities();
       },
       onProfile: (data) => {
         const reply = this.#parts.directory.onLeaderNote(data);
@@ -266,7 +266,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #compareLimits(txnBytes: number): void {
     const { juteMaxBufferBytes, juteMaxBufferExtraBytes } = this.#parts.config;
     if (this.#hasWarnedOfLimits || txnBytes <= juteMaxBufferBytes + juteMaxBufferExtraBytes) return;
-    // It can be a long multi of ClickHouse.
+    // It can be a large multi of ClickHouse.
     if (this.#parts.config.keeper !== null) return;
     this.#hasWarnedOfLimits = true;
     this.#parts.log.warn(
@@ -287,19 +287,19 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   #serve(): void {
-    const { history, serviceParts, host, metrics, clock, ensemble } = this.#parts;
+    const { replica, serviceParts, host, metrics, clock, ensemble } = this.#parts;
     const { epoch } = this.#learner;
     const syncTime =
       this.#kind === 'follower' ? metrics.followerSyncTime : metrics.observerSyncTime;
     syncTime.add(Math.round(clock.monotonicMs() - this.#connection.connectedMs));
     // As on the leader: clients that were connected to it have seen the first zxid of the epoch.
-    history.database.beginEpoch(firstZxidOf(epoch));
+    replica.database.beginEpoch(firstZxidOf(epoch));
     this.#endSnapshot();
-    this.#endFor(this.#members.onUpToDate(history.database.lastProcessedZxid));
+    this.#endFor(this.#members.onUpToDate(replica.database.lastProcessedZxid));
     if (this.#isOver) return;
-    this.#parts.clients.keeper?.follow(this.#learner.leaderAbilities);
+    this.#parts.clients.keeper?.follow(this.#learner.leaderCapabilities);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
-      ...this.#learner.leaderAbilities,
+      ...this.#learner.leaderCapabilities,
       // Requests of clients whose connections are being closed are not forwarded.
       request: (request, ids) => {
         if (this.#learner.isServing) this.#learner.request(request, ids);
@@ -332,8 +332,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
    * incomplete now.
    */
   #endSnapshot(): void {
-    const { history, log } = this.#parts;
-    history.markCommitted();
+    const { replica, log } = this.#parts;
+    replica.markCommitted();
     const path = this.#snapshot?.findUnresolvedAcl() ?? null;
     this.#snapshot = null;
     if (path === null) return;
@@ -355,8 +355,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#connection.close();
     this.#observers?.stop();
     this.#learner.end(why ?? 'stopped');
-    this.#parts.history.unsubscribe(this);
-    this.#parts.history.restore();
+    this.#parts.replica.unsubscribe(this);
+    this.#parts.replica.restore();
     if (why !== null) this.#parts.host.ended(why);
   }
 }

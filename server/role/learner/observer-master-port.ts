@@ -1,6 +1,6 @@
 import { type Int64, JuteWriter } from 'jute-ts';
 import type { Listener } from '../../../election/ports.ts';
-import { listeningPlacesOfLine } from '../../../election/server-line.ts';
+import { listeningEndpointsOfLine } from '../../../election/server-line.ts';
 import type { Learner } from '../../../election/zab/learner.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import {
@@ -69,16 +69,16 @@ export class ObserverMasterPort {
     this.#port = port;
     this.#learner = learner;
     this.#service = service;
-    const { config, ensemble, serverId, history, clock } = parts;
+    const { config, ensemble, serverId, replica, clock } = parts;
     const { membership } = parts.host;
     this.#master = new ObserverMaster(
       {
         sid: serverId,
         epoch: learner.epoch,
-        get leaderAbilities() {
-          return learner.leaderAbilities;
+        get leaderCapabilities() {
+          return learner.leaderCapabilities;
         },
-        origin: () => ({ hasZnodes: history.hasZnodes, epochIds: parts.epochs.ids }),
+        lineage: () => ({ hasZnodes: replica.hasZnodes, epochIds: parts.epochs.ids }),
         get configVersion() {
           return membership.current.version;
         },
@@ -94,8 +94,8 @@ export class ObserverMasterPort {
         forceSnapshotSync: ensemble.forceSnapshotSync,
         queueLimitBytes: ensemble.observerMasterLimitBytes,
       },
-      history.live.window,
-      history.database.lastTxnZxid,
+      replica.live.window,
+      replica.database.lastTxnZxid,
       this.#effects(),
       clock.monotonicMs(),
     );
@@ -115,9 +115,9 @@ export class ObserverMasterPort {
     this.connections = new LearnerConnections({ ...parts, host, memory });
   }
 
-  /** Called when the abilities of the leader have changed. */
-  onAbilities(): void {
-    this.#master.onAbilities();
+  /** Called when the capabilities of the leader have changed. */
+  onCapabilities(): void {
+    this.#master.onCapabilities();
   }
 
   get syncedCount(): number {
@@ -133,7 +133,7 @@ export class ObserverMasterPort {
     const { network, ensemble, host, log, clock } = this.#parts;
     this.#listener = listenQuorum(
       network,
-      listeningPlacesOfLine(host.membership.own, () => this.#port, ensemble.listensOnAllIps),
+      listeningEndpointsOfLine(host.membership.own, () => this.#port, ensemble.listensOnAllIps),
       {
         accept: (link, remote) => this.connections.accept(link, remote),
         onListening: (port) => log.info({ port }, 'waiting for observers'),
@@ -179,7 +179,7 @@ export class ObserverMasterPort {
       return false;
     }
     // The session may have been closed before the question, or never have existed.
-    const isGone = !isValid && this.#parts.history.database.sessions.get(key) === undefined;
+    const isGone = !isValid && this.#parts.replica.database.sessions.get(key) === undefined;
     if (isGone && others.length === 0) this.#owners.delete(key);
     observer.revalidated(sessionId, isValid);
     return true;
@@ -215,7 +215,7 @@ export class ObserverMasterPort {
 
   /** Reports the sessions of observers that cannot do so in time; see `areReportsDelayed`. */
   #touchDelayed(): void {
-    const { sessions } = this.#parts.history.database;
+    const { sessions } = this.#parts.replica.database;
     for (const [key, observer] of this.#owners) {
       const session = observer?.areReportsDelayed === true ? sessions.get(key) : undefined;
       if (session !== undefined) this.#service.sessions.relayTouched(session.id, session.timeoutMs);
@@ -238,8 +238,9 @@ export class ObserverMasterPort {
       examineLog: (observer, zxid) => this.connections.examineLog(observer, zxid),
       beginSnapshot: (observer) => this.connections.beginSnapshot(observer),
       onRelayed: () => {
-        if (!this.#learner.isServing || this.#learner.leaderAbilities.longMultis === 'none') return;
-        this.#learner.tell('ABILITIES', encodeRelayedObservers(this.#master.relayed));
+        if (!this.#learner.isServing || this.#learner.leaderCapabilities.largeMultis === 'none')
+          return;
+        this.#learner.tell('CAPABILITIES', encodeRelayedObservers(this.#master.relayed));
       },
       onRequest: (observer, request, ids) => {
         if (!this.#learner.isServing) return;

@@ -6,7 +6,7 @@ import {
   type SnapshotLoad,
   SnapshotLoader,
 } from '../../../storage/snapshot/snapshot-loader.ts';
-import type { History, LeaderEpochs } from '../../history/history.ts';
+import type { LeaderEpochs, ReplicaStore } from '../../replica/replica-store.ts';
 
 /**
  * Creates a database from the snapshot that a leader sends, and then replaces the current one by
@@ -17,8 +17,8 @@ import type { History, LeaderEpochs } from '../../history/history.ts';
  * was committed before UPTODATE is applied.
  */
 export class DatabaseReceiver implements SnapshotReceiver {
-  readonly #history: History;
-  readonly #database: ReturnType<History['emptyDatabase']>;
+  readonly #replica: ReplicaStore;
+  readonly #database: ReturnType<ReplicaStore['emptyDatabase']>;
   readonly #loader: SnapshotLoader;
   readonly #epochs: LeaderEpochs;
   readonly #progress: Progress;
@@ -26,7 +26,7 @@ export class DatabaseReceiver implements SnapshotReceiver {
   #load: SnapshotLoad | null = null;
 
   constructor(
-    history: History,
+    replica: ReplicaStore,
     {
       zxid,
       epochs,
@@ -34,11 +34,11 @@ export class DatabaseReceiver implements SnapshotReceiver {
     }: { readonly zxid: Zxid; readonly epochs: LeaderEpochs; readonly progress: Progress },
     onStored: (error: Error | null) => void,
   ) {
-    this.#history = history;
+    this.#replica = replica;
     this.#epochs = epochs;
     this.#progress = progress;
     this.#onStored = onStored;
-    this.#database = history.emptyDatabase();
+    this.#database = replica.emptyDatabase();
     this.#database.isConsistent = false;
     const options = { file: 'SNAP of the leader', zxid, form: 'body', logsFollow: true } as const;
     this.#loader = new SnapshotLoader(this.#database, options);
@@ -54,7 +54,7 @@ export class DatabaseReceiver implements SnapshotReceiver {
 
   store(): void {
     this.#load = this.#loader.end();
-    this.#history.replace(this.#database, this.#epochs, this.#progress).then(
+    this.#replica.replace(this.#database, this.#epochs, this.#progress).then(
       () => this.#onStored(null),
       (error: Error) => this.#onStored(error),
     );

@@ -4,8 +4,8 @@ import { Learner } from '../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../election/zab/learner-effects.ts';
 import { encodeInt } from '../../../protocol/quorum-bodies.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
-import type { WitnessPosition } from '../../history/witness-position.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { WitnessPosition } from '../../replica/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
 import type { Role, RoleParts } from '../role.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
@@ -46,7 +46,7 @@ export class WitnessRole implements Role {
         acceptedEpoch: epochs.accepted,
         currentEpoch: epoch,
         lastZxid: zxid,
-        origin: { hasZnodes: position.hasAcknowledged, epochIds: epochs.ids },
+        lineage: { hasZnodes: position.hasAcknowledged, epochIds: epochs.ids },
         isLogging: false,
         configVersion: host.membership.versionFor(masters[0]?.sid),
         tickTimeMs: config.tickTimeMs,
@@ -138,7 +138,7 @@ export class WitnessRole implements Role {
       onRevalidated: () => {},
       onSynced: () => {},
       onMoved: () => {},
-      onAbilities: () => {},
+      onCapabilities: () => {},
     };
   }
 

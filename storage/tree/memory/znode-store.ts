@@ -2,8 +2,8 @@ import assert from 'node:assert';
 import type { JuteWriter } from 'jute-ts';
 import type { PathBytes } from '../../../protocol/path-bytes.ts';
 import type { EncodedOp } from '../../txn/encoded-txn.ts';
-import { LastList } from '../last-list.ts';
-import { DEFAULT_MAX_REPLY_BYTES, LongNodes } from '../long-nodes.ts';
+import { ChildListCache } from '../child-list-cache.ts';
+import { DEFAULT_MAX_REPLY_BYTES, LargeNodes } from '../large-nodes.ts';
 import { PersistedOffset, type SnapshotNode } from '../node-record.ts';
 import { Arena } from './arena.ts';
 import { ChildLinks } from './child-links.ts';
@@ -50,16 +50,16 @@ export class ZnodeStore {
   readonly blocks: ZnodeBlocks = new ZnodeBlocks(this.#arena, this.#table);
   readonly #index: PathIndex = new PathIndex(this.#table, this.sharedMemory);
   readonly #links: ChildLinks = new ChildLinks(this.#table);
-  readonly #lastList: LastList = new LastList();
+  readonly #childListCache: ChildListCache = new ChildListCache();
   readonly compaction: Compaction = new Compaction(this.#arena, this.#table, this.#index);
   readonly hashSeed: number;
 
   /** Nodes that Java clients cannot read. */
-  readonly longNodes: LongNodes;
+  readonly largeNodes: LargeNodes;
 
   constructor(hashSeed: number, maxReplyBytes: number = DEFAULT_MAX_REPLY_BYTES) {
     this.hashSeed = hashSeed;
-    this.longNodes = new LongNodes(maxReplyBytes);
+    this.largeNodes = new LargeNodes(maxReplyBytes);
   }
 
   /** Number of nodes, including the root. */
@@ -198,11 +198,11 @@ export class ZnodeStore {
 
   /** Writes the names of the children as vector<ustring>, the oldest first. */
   writeChildren(slot: number, writer: JuteWriter): void {
-    if (this.#lastList.write(slot, writer)) return;
+    if (this.#childListCache.write(slot, writer)) return;
     writer.reserve(this.#table.get(slot, ZnodeField.CHILDREN_BYTES));
     const start = writer.offset;
     this.writeUncachedChildren(slot, writer);
-    this.#lastList.onWritten(slot, writer, start);
+    this.#childListCache.onWritten(slot, writer, start);
   }
 
   /**
@@ -247,7 +247,7 @@ export class ZnodeStore {
     table.set(slot, ZnodeField.PARENT, parent);
     table.set(slot, ZnodeField.CHILDREN_BYTES, LENGTH_BYTES);
     table.set(slot, ZnodeField.HASH, op.known === null ? this.hash(op) : op.hash);
-    this.longNodes.onData(slot, op.dataLength);
+    this.largeNodes.onData(slot, op.dataLength);
     if (parent >= 0) {
       this.#links.append(parent, slot);
       this.showChildren(parent);
@@ -274,7 +274,7 @@ export class ZnodeStore {
     chunk[record + ZnodeField.CHILDREN_BYTES] = LENGTH_BYTES;
     chunk[record + ZnodeField.CVERSION] = stat.getInt32(statAt + PersistedOffset.CVERSION);
     chunk[record + ZnodeField.HASH] = this.hash(node);
-    this.longNodes.onData(slot, Math.max(node.dataBytes, 0));
+    this.largeNodes.onData(slot, Math.max(node.dataBytes, 0));
     if (parent >= 0) this.#links.append(parent, slot);
     return slot;
   }
@@ -300,7 +300,7 @@ export class ZnodeStore {
       this.#links.unlink(parent, slot);
       this.showChildren(parent);
     }
-    this.longNodes.onRemoved(slot);
+    this.largeNodes.onRemoved(slot);
     this.#index.remove(slot);
     this.blocks.free(slot);
     this.#table.release(slot);
@@ -313,7 +313,7 @@ export class ZnodeStore {
 
   /** As in ZnodeBlocks. */
   setData(slot: number, op: EncodedOp): number {
-    this.longNodes.onData(slot, op.dataLength);
+    this.largeNodes.onData(slot, op.dataLength);
     return this.blocks.setData(slot, op);
   }
 
@@ -328,13 +328,13 @@ export class ZnodeStore {
    * counts creates and deletes: twice the number of creates, minus the existing children.
    */
   showChildren(slot: number): void {
-    this.#lastList.onChanged(slot);
+    this.#childListCache.onChanged(slot);
     const children = this.#table.get(slot, ZnodeField.CHILD_COUNT);
     const cversion = this.#table.get(slot, ZnodeField.CVERSION);
     const at = this.blocks.statToChange(slot);
     const view = this.blocks.view(slot);
     view.setInt32(at + StatOffset.NUM_CHILDREN, children);
     view.setInt32(at + StatOffset.CVERSION, 2 * cversion - children);
-    this.longNodes.onChildren(slot, this.#table.get(slot, ZnodeField.CHILDREN_BYTES));
+    this.largeNodes.onChildren(slot, this.#table.get(slot, ZnodeField.CHILDREN_BYTES));
   }
 }

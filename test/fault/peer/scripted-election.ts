@@ -74,7 +74,7 @@ export class ScriptedElection {
       electionEpoch: heard.electionEpoch,
       peerEpoch: int64FromNumber(epoch()),
       config: heard.config ?? '',
-      origin: null,
+      lineage: null,
     });
     const frame = Buffer.alloc(4);
     frame.writeInt32BE(vote.length);

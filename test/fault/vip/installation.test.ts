@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { json, text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { START_SOCKET_VARIABLE } from '../../../cli/run/service/vip-unit.ts';
-import type { StartReport } from '../../../failover/start-report.ts';
+import type { StartReport } from '../../../vip/start-report.ts';
 import { AddressNetwork } from './address-network.ts';
 import { type AgentFacts, OKAPI, VipPrograms } from './vip-programs.ts';
 

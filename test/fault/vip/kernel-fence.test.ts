@@ -1,10 +1,10 @@
 /** The kernel silences addresses whose lease has ended, without help of the agent. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { addressCommands } from '../../../failover/kernel/address-commands.ts';
-import { FenceCommands, type FencedAddress } from '../../../failover/kernel/fence-commands.ts';
-import { CommandChild, IP, NFT } from '../../../failover/kernel/io/command-child.ts';
-import { KernelFence } from '../../../failover/kernel/kernel-fence.ts';
+import { addressCommands } from '../../../vip/kernel/address-commands.ts';
+import { FenceCommands, type FencedAddress } from '../../../vip/kernel/fence-commands.ts';
+import { CommandChild, IP, NFT } from '../../../vip/kernel/io/command-child.ts';
+import { KernelFence } from '../../../vip/kernel/kernel-fence.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';

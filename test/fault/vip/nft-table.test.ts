@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { NftTable } from '../../../failover/balancer/nft/nft-table.ts';
-import type { Service } from '../../../failover/balancer/service.ts';
-import type { Tool } from '../../../failover/balancer/tool.ts';
-import { CommandChild, NFT_TERSE } from '../../../failover/kernel/io/command-child.ts';
+import { NftTable } from '../../../vip/balancer/nft/nft-table.ts';
+import type { Service } from '../../../vip/balancer/service.ts';
+import type { Tool } from '../../../vip/balancer/tool.ts';
+import { CommandChild, NFT_TERSE } from '../../../vip/kernel/io/command-child.ts';
 import { AddressNetwork } from './address-network.ts';
 import { RealServers } from './real-servers.ts';
 import { VIP, VIP6 } from './vip-programs.ts';

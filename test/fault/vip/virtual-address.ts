@@ -1,4 +1,4 @@
-import type { VirtualAddress } from '../../../failover/config/model.ts';
+import type { VirtualAddress } from '../../../vip/config/model.ts';
 
 /** Returns an address of `lan0` without further options. */
 export function virtualAddress(ip: string): VirtualAddress {

@@ -137,7 +137,7 @@ async function startRouter(): Promise<(parts: Partial<HttpRequest>) => Promise<b
     ...{ clock, log, backend: peer.http },
     lines: ['http.tokenFile=/token', '4lw.commands.whitelist=*'],
     routes: {
-      ...treeRoutes({ treeOf: ({ visitor }) => new ServerTree(peer.consoleParts, visitor), clock }),
+      ...treeRoutes({ treeOf: ({ caller }) => new ServerTree(peer.consoleParts, caller), clock }),
       // The stream of events has no end, and an undo needs the thread that reads the past.
       'GET events': () => ({ kind: 'json', value: {} }),
       'POST undo/plan': ({ body }) => ({ kind: 'json', value: parseTarget(body) }),

@@ -34,7 +34,7 @@ export async function peerPortsTarget(): Promise<Target> {
     zxid: one,
     electionEpoch: one,
     peerEpoch: one,
-    origin: null,
+    lineage: null,
   } as const;
   const votes = [`${MEMBERS}version=0`, `${MEMBERS}group.1=1\nweight.1=1\nversion=0`].map(
     (config) => encodeNotification({ ...vote, config }),
@@ -49,8 +49,8 @@ export async function peerPortsTarget(): Promise<Target> {
     encodeQuorumPacket({ type, zxid: INT64_ZERO, data, authinfo }),
   );
   const epochAck = encodePacket(PacketType.ACKEPOCH, INT64_ZERO, encodeInt(0));
-  const abilities = encodeEpochAck({ ...decodeEpochAck(encodeInt(0)), keeper: 'announced' });
-  const keeperAck = encodePacket(PacketType.ACKEPOCH, INT64_ZERO, abilities);
+  const capabilities = encodeEpochAck({ ...decodeEpochAck(encodeInt(0)), keeper: 'announced' });
+  const keeperAck = encodePacket(PacketType.ACKEPOCH, INT64_ZERO, capabilities);
   return {
     sources:
       /^(protocol\/(election-|notification|quorum-(auth|bodies|packet-r))|election\/(quorum-config|server-line|sasl\/accepted|vote\/(connection-m|notified|pending)))/,

@@ -5,7 +5,7 @@ import type { Stage } from '../stage/stage.ts';
 export async function loseClaims(stage: Stage): Promise<void> {
   const { namespace, release } = stage;
   await stage.install();
-  // Pod 0 is the one that founds a new ensemble.
+  // Pod 0 is the one that bootstraps a new ensemble.
   for (const lost of [[0], [0, 2]]) {
     await stage.outage(`install again, without the claims ${lost}`, async () => {
       await release.uninstall();

@@ -30,7 +30,7 @@ export function sourceOf(member: SimMember, process: ToolProcess, site: Site): S
       askCommitted: () =>
         process.step(() => {
           const { peer, isPaused } = member;
-          return peer?.mode == null || isPaused ? null : peer.history.database.lastProcessedZxid;
+          return peer?.mode == null || isPaused ? null : peer.replica.database.lastProcessedZxid;
         }),
     },
   );

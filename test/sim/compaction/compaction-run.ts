@@ -1,5 +1,5 @@
 /**
- * Compaction during work that takes several turns: long lists, long multis, recursive removes and
+ * Compaction during work that takes several turns: long lists, large multis, recursive removes and
  * the ends of large sessions. The trees of the other simulations are too small for these.
  */
 import { createHash, type Hash } from 'node:crypto';
@@ -64,7 +64,7 @@ async function outputOf(seed: number, betweenTurns: (tree: DataTree) => void): P
   const random = new Random(seed);
   const clients = new Clients(server, random.fork());
   const turn = (): boolean => {
-    betweenTurns(server.peer.history.database.tree);
+    betweenTurns(server.peer.replica.database.tree);
     return server.turn();
   };
   clients.fillAll();

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PathBytes } from '../../../protocol/path-bytes.ts';
 import { PendingChanges, type Subtree } from '../../../server/request/write/pending-changes.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
-import type { TreeMoment } from '../../../storage/tree/tree-moment.ts';
+import type { ReadView } from '../../../storage/tree/read-view.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import { wrap } from '../checkers/wrap.ts';
 import { runCompactionSeed } from './compaction-run.ts';
@@ -24,22 +24,22 @@ test(`clients receive the same bytes with and without compaction (${SEEDS} seeds
 /** Each function plants its bug in both runs of a seed, and returns one that removes it. */
 const PLANTED: Readonly<Record<string, () => () => void>> = {
   'a long list keeps views of values': () =>
-    wrap(DataTree.prototype, 'moment', (_, original, tree) => {
-      const moment = original() as TreeMoment;
+    wrap(DataTree.prototype, 'readView', (_, original, tree) => {
+      const readView = original() as ReadView;
       const views = new Map<number, Buffer | null>();
-      wrap(moment, 'keep', (_, keep) => {
+      wrap(readView, 'keep', (_, keep) => {
         const root = tree.find('/');
         for (let at = root; at >= 0; at = tree.nextInSubtree(at, root))
           views.set(at, tree.data(at));
         return keep();
       });
       const { digest } = tree;
-      wrap(moment, 'writeData', ([node, writer], writeData) =>
+      wrap(readView, 'writeData', ([node, writer], writeData) =>
         views.has(node) && tree.hasDigest(digest)
           ? writer.writeBuffer(views.get(node)!)
           : writeData(),
       );
-      return moment;
+      return readView;
     }),
   'a recursive remove keeps views of paths': () =>
     wrap(PendingChanges.prototype, 'subtree', (_, original) => {

@@ -194,7 +194,7 @@ export class Cluster {
     if (!rollbacks.hasSplitOff(member)) this.checkers.onRecovered(member, peer);
     // The model knows no foreign history, so such a leader is judged when it passes that on.
     for (const method of ['replace', 'append'] as const) {
-      wrap(peer.history, method, (_args, original) => {
+      wrap(peer.replica, method, (_args, original) => {
         const leader = this.ensemble.member(peer.member!.leaderId!);
         this.#check(() => rollbacks.onSync(member, leader));
         const isForeign = this.ledger.isForeign(leader) && !rollbacks.hasSplitOff(leader);

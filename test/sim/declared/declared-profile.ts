@@ -6,8 +6,8 @@ import type { StatefulSetOptions } from './stateful-set.ts';
 /** What exists when `declaredSize` is first set. */
 export const ORIGINS = [
   'nothing',
-  /** An ensemble that is founded before the faults begin. */
-  'founded',
+  /** An ensemble that is bootstrapped before the faults begin. */
+  'bootstrapped',
   /** A static ensemble, whose pods are replaced one by one. */
   'rolling upgrade',
   /** A static ensemble, whose pods are all deleted. */

@@ -61,7 +61,7 @@ export class DeclaredRun {
     }
     if (origin === 'upgrade at once') for (const member of set.present) set.delete(member);
     set.scale(size);
-    if (origin === 'founded' || isCalm) await converge(cluster);
+    if (origin === 'bootstrapped' || isCalm) await converge(cluster);
     if (!isCalm) return;
     world.count('calm runs');
     cluster.forbidPauses();

@@ -42,7 +42,7 @@ export async function beginRestored(cluster: Cluster): Promise<void> {
   const source = new Cluster({ seed: cluster.world.random.next(), prefix: '/restored-' });
   await source.resize(1);
   await source.resize(2);
-  const { database } = source.leader!.peer!.history;
+  const { database } = source.leader!.peer!.replica;
   const { disk, config } = cluster.ensemble.member(1);
   const highestEpoch = database.lastProcessedZxid.hi;
   const history = { kind: 'new', highestEpoch, newestMs: null } as const;

@@ -10,7 +10,7 @@ import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
 import { beginRestored } from './origins.ts';
-import { founded, hideLastWrites, LONG_MS, splitBrain, takeDown } from './steps.ts';
+import { bootstrapped, hideLastWrites, LONG_MS, splitBrain, takeDown } from './steps.ts';
 
 /** Makes the leader change to these voters. */
 async function changeTo(
@@ -35,7 +35,7 @@ const BUGS: readonly Bug[] = [
     'WritesAreKept',
     'a server stores the members before it has the data',
     async () => {
-      const cluster = await founded(3);
+      const cluster = await bootstrapped(3);
       const first = cluster.ensemble.member(1);
       const members = first.peer!.member!.membership;
       await hideLastWrites(cluster);
@@ -49,8 +49,8 @@ const BUGS: readonly Bug[] = [
     'OneTree',
     'a follower lacks a restored znode',
     async () => {
-      const sabotage: Sabotage = ({ history }) =>
-        wrap(history, 'replace', ([{ tree }], original) => {
+      const sabotage: Sabotage = ({ replica }) =>
+        wrap(replica, 'replace', ([{ tree }], original) => {
           wrap(tree, 'find', ([path], find) => (path === '/restored-0' ? -1 : find()));
           return original();
         });
@@ -63,7 +63,7 @@ const BUGS: readonly Bug[] = [
     'OneQuorum',
     'a server takes the declared size for its members',
     async () => {
-      const cluster = await founded(3);
+      const cluster = await bootstrapped(3);
       takeDown(cluster, 2, 3);
       cluster.set.scale(1);
       const { membership } = cluster.ensemble.member(1).peer!.member!;
@@ -76,7 +76,7 @@ const BUGS: readonly Bug[] = [
     'OneQuorum',
     'a leader commits with a minority',
     async () => {
-      const cluster = await founded(3);
+      const cluster = await bootstrapped(3);
       const undo = wrap(MajorityVerifier.prototype, 'containsQuorum', ([ids]) => ids.size > 0);
       for (const member of cluster.set.present) member.isDiskHung = member !== cluster.leader;
       await cluster.world.run(LONG_MS).finally(undo);
@@ -85,18 +85,18 @@ const BUGS: readonly Bug[] = [
   [
     'OneVoterPerChange',
     'a leader adds two voters at once',
-    async () => changeTo(await founded(3), [1, 2, 3, 4, 5]),
+    async () => changeTo(await bootstrapped(3), [1, 2, 3, 4, 5]),
   ],
   [
     'OnlyDeclaredVote',
     'a leader adds a server that is not declared',
-    async () => changeTo(await founded(3), [1, 2, 3, 4]),
+    async () => changeTo(await bootstrapped(3), [1, 2, 3, 4]),
   ],
   [
     'OnlySurplusLeave',
     'a leader removes a voter that is down',
     async () => {
-      const cluster = await founded(3);
+      const cluster = await bootstrapped(3);
       takeDown(cluster, 3);
       await cluster.write();
       await changeTo(cluster, [1, 2]);
@@ -106,7 +106,9 @@ const BUGS: readonly Bug[] = [
     'WritesGoOn',
     'surplus servers stop before their removal',
     async () => {
-      const cluster = await founded(3, { sabotage: (peer) => wrap(peer, 'leave', async () => {}) });
+      const cluster = await bootstrapped(3, {
+        sabotage: (peer) => wrap(peer, 'leave', async () => {}),
+      });
       cluster.forbidPauses();
       await cluster.resize(1);
     },
@@ -126,7 +128,7 @@ const BUGS: readonly Bug[] = [
     'a server waits without a reason',
     async () => {
       const sabotage: Sabotage = ({ member }) => fixed(member!.joining, 'waitsFor', null);
-      const cluster = await founded(3, { sabotage, pods: { graceMs: 0 } });
+      const cluster = await bootstrapped(3, { sabotage, pods: { graceMs: 0 } });
       cluster.set.scale(1);
       await cluster.world.run(LONG_MS);
       await converge(cluster);
@@ -136,7 +138,7 @@ const BUGS: readonly Bug[] = [
     'Convergence',
     'a server gives a false reason',
     async () => {
-      const cluster = await founded(1);
+      const cluster = await bootstrapped(1);
       fixed(cluster.leader!.peer!.member!.joining, 'waitsFor', 'raise the size to 2');
       await converge(cluster);
     },

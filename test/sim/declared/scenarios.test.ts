@@ -5,7 +5,14 @@ import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
 import { beginRestored, beginStandalone, beginStatic, foreignVolumes } from './origins.ts';
-import { founded, hideLastWrites, LONG_MS, nextChange, splitBrain, takeDown } from './steps.ts';
+import {
+  bootstrapped,
+  hideLastWrites,
+  LONG_MS,
+  nextChange,
+  splitBrain,
+  takeDown,
+} from './steps.ts';
 
 function waitsFor({ ensemble }: Cluster, sid: number): string {
   return ensemble.member(sid).peer?.member?.joining.waitsFor ?? '';
@@ -19,7 +26,7 @@ async function mustWait(cluster: Cluster, sid: number, reason: RegExp): Promise<
 }
 
 test('writes go on through 1, 3, 5, 1, 9, 2 and 3 servers, on reused volumes', async () => {
-  const cluster = await founded(1, { pods: { hidesNames: true } });
+  const cluster = await bootstrapped(1, { pods: { hidesNames: true } });
   cluster.forbidPauses();
   for (const size of [3, 5, 1, 9, 2, 3]) await cluster.resize(size);
   equal(cluster.world.counts['killed after the grace period'], undefined);
@@ -30,7 +37,7 @@ for (const [from, to] of [
   [5, 1],
 ] as const) {
   test(`writes go on if a change from ${from} to ${to} is reversed halfway`, async () => {
-    const cluster = await founded(from);
+    const cluster = await bootstrapped(from);
     cluster.forbidPauses();
     cluster.set.scale(to);
     await cluster.until('three voters', () => cluster.voters.ids.length === 3);
@@ -46,7 +53,7 @@ for (const [from, to] of [
 ] as const) {
   test(`a change from ${from} to ${to} survives a power cut of its leader`, async () => {
     for (const delayMs of [0, 5, 10, 20]) {
-      const cluster = await founded(from);
+      const cluster = await bootstrapped(from);
       cluster.set.scale(to);
       const leader = await nextChange(cluster);
       await cluster.world.run(delayMs);
@@ -57,7 +64,7 @@ for (const [from, to] of [
 }
 
 test('voters ask no questions while they synchronize with a new leader', async (t) => {
-  const cluster = await founded(5);
+  const cluster = await bootstrapped(5);
   await cluster.world.run(1000);
   const before = cluster.leader!;
   const probes = cluster.set.present.map((it) =>
@@ -72,7 +79,7 @@ test('voters ask no questions while they synchronize with a new leader', async (
 });
 
 test('size 0 stops all servers, and removes none', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   cluster.set.scale(0);
   await cluster.until('no pods', () => cluster.set.present.length === 0);
   await cluster.resize(3);
@@ -81,7 +88,7 @@ test('size 0 stops all servers, and removes none', async () => {
 });
 
 test('an ensemble restarts while no server can read the size', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   for (const member of cluster.set.present) {
     cluster.reads.troubles.set(member, 'failing reads');
     member.stop('crash');
@@ -92,7 +99,7 @@ test('an ensemble restarts while no server can read the size', async () => {
 });
 
 test('a voter that is down keeps its vote, and a server that never starts gets none', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   takeDown(cluster, 2, 4);
   cluster.set.scale(5);
   await cluster.world.run(LONG_MS);
@@ -102,14 +109,14 @@ test('a voter that is down keeps its vote, and a server that never starts gets n
 });
 
 test('if a surplus majority is killed before its removal, the rest asks for it', async () => {
-  const cluster = await founded(3, { pods: { graceMs: 0 } });
+  const cluster = await bootstrapped(3, { pods: { graceMs: 0 } });
   cluster.set.scale(1);
   await mustWait(cluster, 1, /raise the size to 3/);
   await converge(cluster);
 });
 
 test('an empty server and one that is behind wait for the last writes', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   await hideLastWrites(cluster);
   await mustWait(cluster, 1, /no reply from server 3/);
   cluster.set.pending.clear();
@@ -118,7 +125,7 @@ test('an empty server and one that is behind wait for the last writes', async ()
 
 for (const kept of [1, 3]) {
   test(`the volume of server ${kept} alone restores an ensemble of five`, async () => {
-    const cluster = await founded(5);
+    const cluster = await bootstrapped(5);
     const last = () => cluster.checkers.proposals.committed.at(-1)!.zxid;
     await cluster.until('five copies', () => cluster.ledger.holdersOf(last()).length === 5);
     for (const member of cluster.set.present) if (member.sid !== kept) cluster.loseVolume(member);
@@ -127,7 +134,7 @@ for (const kept of [1, 3]) {
 }
 
 test('a server on the volume of another ensemble stays out', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   const [volume] = await foreignVolumes({ seed: 2, size: 3, isStatic: false });
   cluster.loseVolume(cluster.ensemble.member(1), volume);
   await cluster.world.run(LONG_MS);
@@ -137,15 +144,15 @@ test('a server on the volume of another ensemble stays out', async () => {
 });
 
 test('a voter names the foreign volume that leaves it without a quorum', async () => {
-  const cluster = await founded(2);
+  const cluster = await bootstrapped(2);
   const [, volume] = await foreignVolumes({ seed: 2, size: 3, isStatic: false });
   cluster.loseVolume(cluster.ensemble.member(2), volume);
   await mustWait(cluster, 1, /another ensemble than server 2/);
   await converge(cluster);
 });
 
-test('an empty server founds nothing when those that it has seen with data stop', async () => {
-  const cluster = await founded(3, { pods: { graceMs: 0 } });
+test('an empty server bootstraps nothing when those that it has seen with data stop', async () => {
+  const cluster = await bootstrapped(3, { pods: { graceMs: 0 } });
   takeDown(cluster, 3);
   cluster.loseVolume(cluster.ensemble.member(1));
   await mustWait(cluster, 1, /no reply from server 3/);
@@ -155,7 +162,7 @@ test('an empty server founds nothing when those that it has seen with data stop'
 });
 
 test('a server that is told to stop during a round still learns that it is surplus', async () => {
-  const cluster = await founded(2);
+  const cluster = await bootstrapped(2);
   const { set, ensemble, world } = cluster;
   if (cluster.leader!.sid !== 2) void cluster.leader!.peer!.member!.handOvers.request(null);
   await cluster.until('server 2 as the leader', () => cluster.leader?.sid === 2);
@@ -183,7 +190,7 @@ test('a volume from before the growth leads alone only until it meets the others
 });
 
 test('a rolled-back volume that reaches the others from its start catches up', async () => {
-  const cluster = await founded(1);
+  const cluster = await bootstrapped(1);
   const first = cluster.ensemble.member(1);
   const copy = first.copyVolume();
   await cluster.resize(3);
@@ -193,7 +200,7 @@ test('a rolled-back volume that reaches the others from its start catches up', a
 });
 
 test('voters that accept no new connections are removed before their grace period ends', async () => {
-  const cluster = await founded(1, { pods: { hasSidecar: true } });
+  const cluster = await bootstrapped(1, { pods: { hasSidecar: true } });
   await cluster.resize(3);
   cluster.forbidPauses();
   await cluster.resize(1);
@@ -201,14 +208,14 @@ test('voters that accept no new connections are removed before their grace perio
 });
 
 test('new pods join although their name lookups lag', async () => {
-  const cluster = await founded(1);
+  const cluster = await bootstrapped(1);
   cluster.set.options = { ...cluster.set.options, lookupMs: 8000 };
   cluster.forbidPauses();
   await cluster.resize(3);
 });
 
 test('a member whose snapshot is newer than those of the others says why it stays out', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   const { set, world, ensemble, writer } = cluster;
   const last = ensemble.member(3);
   const copies = [1, 2].map((sid) => ensemble.member(sid).copyVolume());
@@ -233,13 +240,13 @@ test('a member whose snapshot is newer than those of the others says why it stay
 });
 
 test('known limit: empty declared volumes found anew while the others are stopped', async () => {
-  const cluster = await founded(3);
+  const cluster = await bootstrapped(3);
   await cluster.resize(1);
   cluster.loseVolume(cluster.ensemble.member(1));
   await rejects(cluster.settle(), /all declared volumes are lost/);
 });
 
-test('a founding waits for each declared server, until the size excludes it', async () => {
+test('a bootstrap waits for each declared server, until the size excludes it', async () => {
   const cluster = new Cluster();
   takeDown(cluster, 3);
   cluster.set.scale(3);
@@ -247,7 +254,7 @@ test('a founding waits for each declared server, until the size excludes it', as
   await cluster.resize(2);
 });
 
-test('a founder does not adopt a vote for the history of its previous volume', async () => {
+test('a bootstrapping server does not adopt a vote for the history of its previous volume', async () => {
   const cluster = new Cluster();
   const first = cluster.ensemble.member(1);
   cluster.set.scale(3);

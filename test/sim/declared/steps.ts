@@ -7,7 +7,7 @@ import { Cluster, type ClusterOptions } from './cluster.ts';
 export const LONG_MS = 20_000;
 
 /** Returns a new ensemble with the chart's `tickTime` that has acknowledged writes. */
-export async function founded(size: number, options: ClusterOptions = {}): Promise<Cluster> {
+export async function bootstrapped(size: number, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = new Cluster({ ensemble: { tickTimeMs: 2000 }, ...options });
   await cluster.resize(size);
   return cluster;
@@ -42,7 +42,7 @@ export async function hideLastWrites(cluster: Cluster): Promise<void> {
 
 /** Returns three voters, of which the first leads alone on a volume from before the others. */
 export async function splitBrain(options: ClusterOptions = {}): Promise<Cluster> {
-  const cluster = await founded(1, options);
+  const cluster = await bootstrapped(1, options);
   const { set, ensemble, rollbacks } = cluster;
   const first = ensemble.member(1);
   const copy = first.copyVolume();

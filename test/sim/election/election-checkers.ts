@@ -1,7 +1,7 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
-import type { Outcome } from '../../../election/vote/poll.ts';
 import type { Vote } from '../../../election/vote/vote.ts';
+import type { Outcome } from '../../../election/vote/vote-tracker.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts';
 import type { PeerState } from '../../../protocol/notification.ts';
 import { Violation } from '../checkers/violation.ts';

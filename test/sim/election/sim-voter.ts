@@ -1,11 +1,11 @@
 import type { Int64 } from 'jute-ts';
-import { NO_EPOCH_IDS } from '../../../election/history-origin.ts';
+import { NO_EPOCH_IDS } from '../../../election/lineage.ts';
 import type { Clock, Network, Trace } from '../../../election/ports.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { ElectionService } from '../../../election/vote/election-service.ts';
-import type { Outcome } from '../../../election/vote/poll.ts';
 import type { Vote } from '../../../election/vote/vote.ts';
+import type { Outcome } from '../../../election/vote/vote-tracker.ts';
 import type { PeerState } from '../../../protocol/notification.ts';
 import type { SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import { ELECTION_PORT } from './election-profile.ts';
@@ -87,7 +87,7 @@ export class SimVoter {
         committed: config,
         lastSeen: null,
         reconfigEnabled: false,
-        origin: () => ({ hasZnodes: false, epochIds: NO_EPOCH_IDS }),
+        lineage: () => ({ hasZnodes: false, epochIds: NO_EPOCH_IDS }),
         isTentative: () => this.#isTentative,
         minNotificationIntervalMs: 200,
         maxNotificationIntervalMs: 60_000,

@@ -96,7 +96,7 @@ export function showsState(operation: ClientOperation): boolean {
 
 /**
  * Returns whether a server has answered that it does not know a request of ClickHouse Keeper. For
- * Apache's server, a multi that contains one is malformed. A long multi has an error of its own.
+ * Apache's server, a multi that contains one is malformed. A large multi has an error of its own.
  */
 export function isRefused(operation: ClientOperation, err: number): boolean {
   if (operation.kind !== 'keeper') return false;

@@ -135,7 +135,7 @@ test('it keeps the write after it was started as a standalone server by mistake'
   await it.stayOut(LOST, 1);
 });
 
-test('planted: without its commit mark, it gives the write up', async () => {
+test('planted: without its commit record, it gives the write up', async () => {
   const it = await emptyAndLagging();
   const { disk } = it.member(1);
   await disk.run(disk.remove('/data/version-2/committed'));

@@ -95,7 +95,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     const probe = this.#probes.get(member);
     if (probe === undefined) return;
     probe.isIgnored = true;
-    this.replaced.ignore(probe.peer.history);
+    this.replaced.ignore(probe.peer.replica);
     this.#probes.delete(member);
   }
 
@@ -103,12 +103,12 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
 
   onRecovered(member: SimMember, peer: QuorumPeer): void {
     const fail = (error: unknown): void => this.#world.fail(error);
-    this.directories.onRecovered(member, peer.history.database).catch(fail);
+    this.directories.onRecovered(member, peer.replica.database).catch(fail);
     this.#probes.set(member, new ServerProbe(member.sid, peer, this.proposals, fail));
     this.flags.onRecovered(member);
     this.#promises?.watch(member, peer);
     this.#meddle(peer, member);
-    this.replaced.watch(member, peer.history);
+    this.replaced.watch(member, peer.replica);
   }
 
   onTurn(member: SimMember): void {

@@ -43,7 +43,7 @@ export class KeeperWorkload {
     }
     const { maxBufferBytes } = this.#flags;
     if (told === 'announced' && maxBufferBytes < 100_000 && random.chance(15)) {
-      return longMultiOf(random.pick(this.#ordinary.paths), maxBufferBytes);
+      return largeMultiOf(random.pick(this.#ordinary.paths), maxBufferBytes);
     }
     if (!random.chance(told === 'announced' ? 70 : 35)) return this.#ordinary.next();
     const origin = {
@@ -58,7 +58,7 @@ export class KeeperWorkload {
 }
 
 /** Returns a multi that Apache ZooKeeper cannot read as a transaction, if the znode exists. */
-export function longMultiOf(path: string, maxBufferBytes: number): ClientOperation {
+export function largeMultiOf(path: string, maxBufferBytes: number): ClientOperation {
   const set = (bytes: number) =>
     ({ kind: 'setData', path, data: 'x'.repeat(bytes), version: -1 }) as const;
   const ops = [...new Array(5).fill(set(maxBufferBytes >> 1)), set(1)];

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { API_VERSION_PATH, FLAGS_PATH } from '../../support/keeper-requests.ts';
 import { EnsembleRun } from './ensemble-run.ts';
-import { longMultiOf } from './keeper-workload.ts';
+import { largeMultiOf } from './keeper-workload.ts';
 import { KEEPER } from './profile.ts';
 import { Scenario } from './scenario.ts';
 
@@ -63,7 +63,7 @@ test('a client must connect again when a server without the key leads, and when 
   equal(await codeOf(FLAGS_PATH), ErrorCode.OK);
   await restartOlder({ keeper: null });
   equal(await write(), ErrorCode.OK);
-  const long = longMultiOf('/a', checkers.flags.maxBufferBytes);
+  const long = largeMultiOf('/a', checkers.flags.maxBufferBytes);
   equal((await scenario.ask(client, long)).err, ErrorCode.BADARGUMENTS);
   equal(checkers.flags.toldTo(client), 'announced');
 

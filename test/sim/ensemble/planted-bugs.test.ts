@@ -101,27 +101,27 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   },
   'a witness can be elected': {
     sabotage: ({ member }) => {
-      Object.defineProperty(member, 'mayStand', { value: true });
+      Object.defineProperty(member, 'mayBeCandidate', { value: true });
     },
     properties: ['WitnessesOnlyVote'],
     profile: WITNESS,
     seeds: 5,
   },
   'acknowledge before sync': {
-    sabotage: ({ history }) => {
-      let role: Parameters<typeof history.subscribe>[0] | undefined;
-      const subscribe = history.subscribe.bind(history);
-      history.subscribe = (listener) => {
+    sabotage: ({ replica }) => {
+      let role: Parameters<typeof replica.subscribe>[0] | undefined;
+      const subscribe = replica.subscribe.bind(replica);
+      replica.subscribe = (listener) => {
         role = listener;
         subscribe(listener);
       };
-      const append = history.append.bind(history);
-      history.append = (zxid, txn) => {
+      const append = replica.append.bind(replica);
+      replica.append = (zxid, txn) => {
         append(zxid, txn);
         role?.onDurable(zxid);
       };
-      const receive = history.receive.bind(history);
-      history.receive = (zxid, txn) => {
+      const receive = replica.receive.bind(replica);
+      replica.receive = (zxid, txn) => {
         receive(zxid, txn);
         role?.onDurable(zxid);
       };
@@ -148,8 +148,8 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     seeds: 30,
   },
   'skip TRUNC': {
-    sabotage: ({ history }) => {
-      history.truncate = async () => true;
+    sabotage: ({ replica }) => {
+      replica.truncate = async () => true;
     },
     // The transactions that should be truncated include the end of a session, which was never
     // committed.
@@ -159,9 +159,9 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     firstSeed: 20,
   },
   'leave out the digest before the last zxid of a snapshot': {
-    sabotage: ({ history }, { disk }) => {
-      const replace = history.replace.bind(history);
-      history.replace = async (database, epochs) => {
+    sabotage: ({ replica }, { disk }) => {
+      const replace = replica.replace.bind(replica);
+      replica.replace = async (database, epochs) => {
         await replace(database, epochs);
         for (const path of disk.paths) {
           const bytes = path.includes('/snapshot.') ? disk.contentOf(path) : undefined;
@@ -186,9 +186,9 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     firstSeed: 4,
   },
   'forget that there is data': {
-    sabotage: ({ history }) => {
-      Object.defineProperty(history, 'hasZnodes', { get: () => false });
-      history.live.commitMark = null;
+    sabotage: ({ replica }) => {
+      Object.defineProperty(replica, 'hasZnodes', { get: () => false });
+      replica.live.commitRecorder = null;
     },
     properties: ['Integrity', 'PrimaryOrder', 'TotalOrder'],
     profile: {

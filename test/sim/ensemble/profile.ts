@@ -138,7 +138,7 @@ function withKeeper(profile: Profile): Profile {
   const settings = {
     ...profile.ensemble.settings,
     'clickhouse.enabled': true,
-    // Long multis need not take megabytes then.
+    // Large multis need not take megabytes then.
     ...(profile.maxValueBytes <= 4096 && { 'jute.maxbuffer': 65_536 }),
   };
   return { ...profile, ensemble: { ...profile.ensemble, settings } };

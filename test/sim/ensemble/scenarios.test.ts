@@ -64,7 +64,7 @@ test('what a leader could not bring to a quorum is there when it leads again', a
   );
   const last = scenario.checkers.proposals.committed.at(-1);
   for (const { peer } of scenario.ensemble.members) {
-    deepEqual(peer?.history.database.lastTxnZxid, last?.zxid);
+    deepEqual(peer?.replica.database.lastTxnZxid, last?.zxid);
   }
 });
 

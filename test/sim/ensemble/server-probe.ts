@@ -33,11 +33,11 @@ export class ServerProbe {
     this.peer = peer;
     this.#proposals = proposals;
     this.#onViolation = onViolation;
-    const { history, member } = peer;
+    const { replica, member } = peer;
     if (member === null) throw new Error('only members of ensembles are looked at');
-    const append = history.append.bind(history);
-    history.append = (zxid, txn) => {
-      this.#check(() => proposals.onAppended(sid, history.lastZxid, zxid, txn));
+    const append = replica.append.bind(replica);
+    replica.append = (zxid, txn) => {
+      this.#check(() => proposals.onAppended(sid, replica.lastZxid, zxid, txn));
       append(zxid, txn);
     };
     const serve = member.serve.bind(member);
@@ -72,7 +72,7 @@ export class ServerProbe {
    * replaced its database.
    */
   look(): void {
-    const { database } = this.peer.history;
+    const { database } = this.peer.replica;
     if (this.#database === database) return;
     this.#database = database;
     const apply = database.apply.bind(database);
@@ -98,17 +98,17 @@ export class ServerProbe {
   }
 
   #onServe(service: Service, epoch: number): void {
-    const { history } = this.peer;
+    const { replica } = this.peer;
     this.#epoch = epoch;
-    if (service.database !== history.database) {
+    if (service.database !== replica.database) {
       throw new Violation('OneDatabase', `${this.sid} serves a database that is not its own`);
     }
-    const { lastProcessedZxid } = history.database;
+    const { lastProcessedZxid } = replica.database;
     if (this.peer.position !== null && service.mode !== 'witness') {
       throw new Violation('WitnessesOnlyVote', `${this.sid} has no data, and is a ${service.mode}`);
     }
     if (service.mode === 'leader') {
-      this.#proposals.onLeading(this.sid, epoch, history.lastZxid);
+      this.#proposals.onLeading(this.sid, epoch, replica.lastZxid);
     } else if (service.mode !== 'read-only') {
       this.#proposals.onDelivered(this.sid, lastProcessedZxid);
     }

@@ -26,7 +26,7 @@ function cut(scenario: Scenario, member: SimMember, how: 'block' | 'unblock'): v
 
 function epochsOf(scenario: Scenario): number[] {
   return scenario.ensemble.members.map(
-    ({ peer }) => peer?.history.database.lastProcessedZxid.hi ?? 0,
+    ({ peer }) => peer?.replica.database.lastProcessedZxid.hi ?? 0,
   );
 }
 

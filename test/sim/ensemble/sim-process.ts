@@ -164,7 +164,7 @@ export class SimProcess {
   /** Runs before each half of a turn, when the promise callbacks of the last one have run. */
   #compact(): void {
     if (!this.#options.compacts || !this.#hasWorked || this.#peer === null) return;
-    if (this.#compaction.afterEvent(this.#peer.history.database.tree)) this.#events.onCompacted();
+    if (this.#compaction.afterEvent(this.#peer.replica.database.tree)) this.#events.onCompacted();
   }
 
   async #run(): Promise<void> {

@@ -5,10 +5,10 @@ import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
-import type { PastNode } from '../../../storage/timeline/timeline-types.ts';
+import type { HistoricalNode } from '../../../storage/history/history-types.ts';
 import type { ApiMissing } from '../../../znodes/api/undo-types.ts';
 import { usualOrFull } from '../../support/full-run.ts';
-import type { ModelState } from '../../unit/storage/timeline/past-model.ts';
+import type { ModelState } from '../../unit/storage/history/history-model.ts';
 import { forEachSeed, refused, type UndoRun } from './undo-run.ts';
 
 const TOP = '/p';
@@ -26,7 +26,7 @@ class Accident {
 
   private constructor(run: UndoRun) {
     this.run = run;
-    this.application = run.client(run.timeline.script.sids);
+    this.application = run.client(run.storedHistory.script.sids);
   }
 
   static async cause(run: UndoRun): Promise<Accident> {
@@ -39,7 +39,7 @@ class Accident {
       await accident.#work();
     });
     accident.origin = run.state;
-    for (let count = run.timeline.random.between(2, 4); count > 0; count--) {
+    for (let count = run.storedHistory.random.between(2, 4); count > 0; count--) {
       await run.drive((client) => accident.#attempt(client));
       await accident.#disturb();
     }
@@ -49,7 +49,7 @@ class Accident {
   /** Deletes leaves first, and stops anywhere. */
   async #attempt(client: OkapiClient): Promise<void> {
     const { run } = this;
-    const { random } = run.timeline;
+    const { random } = run.storedHistory;
     const before = zxidToString(run.state.zxid);
     const paths = pathsOf(run.state).filter((path) => isBelow(path, TOP));
     if (random.chance(50)) paths.sort((a, b) => a.split('/').length - b.split('/').length);
@@ -74,7 +74,7 @@ class Accident {
   /** Creates its parents again, takes and releases a lock, uses a queue, and may register. */
   async #work(): Promise<void> {
     const { application, registered } = this;
-    const { random } = this.run.timeline;
+    const { random } = this.run.storedHistory;
     for (const path of [TOP, QUEUE]) await application.create(path).catch(refused);
     const add = (name: string, mode: CreateMode) =>
       application.create(`${QUEUE}/${name}-${random.next()}`, name, { mode });
@@ -86,13 +86,13 @@ class Accident {
 
   async #disturb(): Promise<void> {
     const { run } = this;
-    const { random, script } = run.timeline;
+    const { random, script } = run.storedHistory;
     const leader = script.ensemble.member(script.inMode('leader'));
     if (random.chance(30)) leader.shiftWall(random.pick([-2 * HOUR_MS, -5000, 5000, 2 * HOUR_MS]));
     if (random.chance(20)) {
       leader.stop('kill');
       await script.run(100);
-      await run.timeline.settle();
+      await run.storedHistory.settle();
       await script.until(() => this.application.state === 'connected');
     }
     await script.run(random.pick([100, 3000]));
@@ -103,7 +103,7 @@ class Accident {
 test('after deletes that break off and are repeated, undo reports exactly what is missing', async () => {
   const seen = { lost: 0, ephemeral: 0, excepted: 0, other: 0, whole: 0, interruptions: 0 };
   await forEachSeed(usualOrFull(24, 300), async (run) => {
-    const { random } = run.timeline;
+    const { random } = run.storedHistory;
     const accident = await Accident.cause(run);
     const { session, before, after } = random.pick(accident.attempts);
     const line = random.pick([
@@ -157,13 +157,13 @@ async function undoChecked(
   seen: { interruptions: number },
 ): Promise<{ missing: ApiMissing; whole?: string }> {
   const line = `undo ${options} --yes --json`.split(' ');
-  if (options.includes('--missing-since') && run.timeline.random.chance(30))
+  if (options.includes('--missing-since') && run.storedHistory.random.chance(30))
     seen.interruptions += (await run.okapi([...line, '--max-bytes', '400'], 1)).exitCode;
   const { exitCode, text } = await run.okapi(line, Infinity);
   assert(exitCode === 0, text);
   const [plan, done] = [0, -1].map((at) => JSON.parse(text.split('\n').at(at)!));
   const { at, until, lost, ephemeral, excepted, other, unchecked } = done.missing as ApiMissing;
-  const { states, changes } = run.timeline.model();
+  const { states, changes } = run.storedHistory.model();
   const now = states.at(-1)!;
   const why = `${options}\n${text}`;
   const { whole, command } = plan.missing;
@@ -200,7 +200,7 @@ async function undoChecked(
 }
 
 function statesBetween(run: UndoRun, from: string, to: string): ModelState[] {
-  const { states } = run.timeline.model();
+  const { states } = run.storedHistory.model();
   const indexOf = (zxid: string) =>
     states.findLastIndex((it) => BigInt(zxidToString(it.zxid)) <= BigInt(zxid));
   return states.slice(indexOf(from), indexOf(to) + 1);
@@ -214,7 +214,7 @@ function lastingIn(states: readonly ModelState[], now: ModelState): string[] {
   return [...paths].filter((path) => !pathsOf(now).includes(path)).sort();
 }
 
-function isLasting({ lifetime }: PastNode): boolean {
+function isLasting({ lifetime }: HistoricalNode): boolean {
   return lifetime.kind !== 'ephemeral';
 }
 
@@ -222,10 +222,15 @@ function pathsOf({ nodes }: ModelState): string[] {
   return nodes.map(({ path }) => path);
 }
 
-function identityOf({ path, data, acl, stat: { czxid, mzxid, aversion } }: PastNode): unknown {
+function identityOf({
+  path,
+  data,
+  acl,
+  stat: { czxid, mzxid, aversion },
+}: HistoricalNode): unknown {
   return { path, data, acl, czxid, mzxid, aversion };
 }
 
-function sequenceOf({ stat }: PastNode): number {
+function sequenceOf({ stat }: HistoricalNode): number {
   return (stat.cversion + stat.numChildren) / 2;
 }

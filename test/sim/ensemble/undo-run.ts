@@ -9,12 +9,12 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { parentPath } from '../../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
-import { PastReader } from '../../../znodes/past/past-reader.ts';
+import { HistoryReader } from '../../../znodes/history/history-reader.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../support/tool-run.ts';
-import type { ModelState } from '../../unit/storage/timeline/past-model.ts';
+import type { ModelState } from '../../unit/storage/history/history-model.ts';
+import { HistoryRun } from './history-run.ts';
 import { hostName } from './sim-member.ts';
 import { CLIENT_PORT } from './sim-process.ts';
-import { TimelineRun } from './timeline-run.ts';
 
 export const USER: ACL['id'] = { scheme: 'digest', id: digestId('undo', 'secret') };
 const reader = (name: string): ACL => ({ perms: 1, id: { scheme: 'digest', id: `${name}:hash` } });
@@ -31,7 +31,7 @@ export async function forEachSeed(
   play: (run: UndoRun) => Promise<void>,
 ): Promise<void> {
   for (let seed = 1; seed <= count; seed++) {
-    const run = new UndoRun(await TimelineRun.start(seed));
+    const run = new UndoRun(await HistoryRun.start(seed));
     await play(run).catch((cause) => Promise.reject(new Error(`seed ${seed}`, { cause })));
   }
 }
@@ -40,22 +40,22 @@ export function refused(error: unknown): void {
   if (!isZkError(error) || error.code === ErrorCode.CONNECTIONLOSS) throw error;
 }
 
-/** Runs commands and the real client in the virtual time of a {@link TimelineRun}. */
+/** Runs commands and the real client in the virtual time of a {@link HistoryRun}. */
 export class UndoRun {
-  readonly timeline: TimelineRun;
+  readonly storedHistory: HistoryRun;
   #clientCount = 0;
 
-  constructor(timeline: TimelineRun) {
-    this.timeline = timeline;
+  constructor(storedHistory: HistoryRun) {
+    this.storedHistory = storedHistory;
   }
 
   get state(): ModelState {
-    return this.timeline.model().states.at(-1)!;
+    return this.storedHistory.model().states.at(-1)!;
   }
 
   /** Creates a subtree with values that no two writes share, and seals some of its znodes. */
   async fill(client: OkapiClient, top = '/p', sealedPercent = 40): Promise<void> {
-    const { random } = this.timeline;
+    const { random } = this.storedHistory;
     const paths = [top, `${top}/n`];
     for (let i = 0; i < 8; i++) paths.push(`${random.pick(paths)}/${i}`);
     for (const path of paths) {
@@ -67,7 +67,7 @@ export class UndoRun {
 
   /** Gives each znode of /p a writable ACL, and then changes, deletes and creates some. */
   async scramble(client: OkapiClient): Promise<void> {
-    const { random } = this.timeline;
+    const { random } = this.storedHistory;
     const paths = this.state.nodes.map(({ path }) => path).filter((it) => it.startsWith('/p'));
     for (const path of paths) await client.setACL(path, random.pick(WRITABLE));
     for (const path of paths.toReversed()) {
@@ -81,7 +81,7 @@ export class UndoRun {
 
   /** Calls `act` with a session on a random member, while the ensemble runs. */
   async drive<T>(act: (client: OkapiClient, sid: number) => Promise<T>): Promise<T> {
-    const { script, random } = this.timeline;
+    const { script, random } = this.storedHistory;
     const sid = random.pick(script.sids);
     const client = this.client([sid]);
     let isDone = false;
@@ -106,7 +106,10 @@ export class UndoRun {
     const out = new KeptOutput();
     const exitCode = await this.drive((client, sid) => {
       const authors = { authorOf: async () => null };
-      const past = new PastReader({ openTimeline: () => this.timeline.timeline(sid), authors });
+      const past = new HistoryReader({
+        openFileHistory: () => this.storedHistory.storedHistory(sid),
+        authors,
+      });
       const api = Object.assign(past, { server: 'sim', me: async () => ({ serverId: null }) });
       const target: Partial<Target> = {
         connectString: null,
@@ -122,7 +125,7 @@ export class UndoRun {
 
   /** Returns a client whose requests complete while another one is driven. */
   client(sids: readonly number[]): OkapiClient {
-    const { script, random } = this.timeline;
+    const { script, random } = this.storedHistory;
     const host = script.ensemble.network.startHost(`undo-${++this.#clientCount}`);
     const client = new OkapiClient(
       { servers: sids.map((sid) => `${hostName(toServerId(sid))}:${CLIENT_PORT}`).join() },

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
-import type { PastNode } from '../../../storage/timeline/timeline-types.ts';
+import type { HistoricalNode } from '../../../storage/history/history-types.ts';
 import { usualOrFull } from '../../support/full-run.ts';
-import type { ModelState } from '../../unit/storage/timeline/past-model.ts';
+import type { ModelState } from '../../unit/storage/history/history-model.ts';
 
 import { forEachSeed, refused, type UndoRun, USER } from './undo-run.ts';
 
@@ -14,18 +14,18 @@ const SMALL_PARTS = ['--max-bytes', '400'];
 test('after undo --to, data and ACLs are those of then, also after interruptions', async () => {
   const total = { interruptions: 0, interim: 0 };
   await forEachSeed(usualOrFull(3, 12), async (run) => {
-    await run.timeline.play(40);
+    await run.storedHistory.play(40);
     await run.drive((client) => run.fill(client));
     const then = run.state;
     await run.drive((client) => run.scramble(client));
-    await run.timeline.play(40);
+    await run.storedHistory.play(40);
     const before = run.state;
     const line = ['undo', '/', '--to', zxidToString(then.zxid), '--yes'];
-    const isWhole = run.timeline.random.chance(20);
+    const isWhole = run.storedHistory.random.chance(20);
     for (let attempt = 0; ; attempt++) {
       assert(attempt < 200, 'the undo does not end');
       const start = run.state.zxid;
-      const writes = isWhole ? Number.POSITIVE_INFINITY : run.timeline.random.between(1, 2);
+      const writes = isWhole ? Number.POSITIVE_INFINITY : run.storedHistory.random.between(1, 2);
       const { exitCode, text } = await run.okapi(
         [...line, ...(isWhole ? [] : SMALL_PARTS)],
         writes,
@@ -37,7 +37,9 @@ test('after undo --to, data and ACLs are those of then, also after interruptions
         continue;
       }
       // The server deletes restored containers and TTL nodes again, and ends sessions.
-      const later = run.timeline.model().changes.filter((it) => compareInt64(it.zxid, start) > 0);
+      const later = run.storedHistory
+        .model()
+        .changes.filter((it) => compareInt64(it.zxid, start) > 0);
       if (later.every(({ cause }) => cause === 'client')) break;
     }
     assert.deepEqual(lasting(run.state, run.state, then), lasting(then, run.state, then));
@@ -69,7 +71,7 @@ async function repeatUntilRestored(
     const before = run.state;
     const line = [
       'undo',
-      ...target(run.timeline.random.pick(paths), zxidToString(then.zxid)),
+      ...target(run.storedHistory.random.pick(paths), zxidToString(then.zxid)),
       '--yes',
       ...SMALL_PARTS,
     ];
@@ -88,10 +90,10 @@ async function repeatUntilRestored(
 
 /** Returns the znodes of `state` that an undo to `then` controls, given the ephemerals of `now`. */
 function lasting(state: ModelState, now: ModelState, then: ModelState): unknown[] {
-  const isEphemeral = ({ lifetime }: PastNode): boolean => lifetime.kind === 'ephemeral';
+  const isEphemeral = ({ lifetime }: HistoricalNode): boolean => lifetime.kind === 'ephemeral';
   const live = now.nodes.filter(isEphemeral).map(({ path }) => path);
   const existed = new Set(then.nodes.filter((it) => !isEphemeral(it)).map(({ path }) => path));
-  const isControlled = ({ path }: PastNode): boolean =>
+  const isControlled = ({ path }: HistoricalNode): boolean =>
     !live.some((it) => `${path}/`.startsWith(`${it}/`)) &&
     (existed.has(path) || !live.some((it) => it.startsWith(`${path}/`)));
   return state.nodes
@@ -104,9 +106,11 @@ function lasting(state: ModelState, now: ModelState, then: ModelState): unknown[
  * the user. Returns the number of interim ACLs seen.
  */
 function assertProtected(run: UndoRun, before: ModelState, then: ModelState): number {
-  const readers = ({ acl }: PastNode): string[] =>
+  const readers = ({ acl }: HistoricalNode): string[] =>
     acl.filter(({ perms, id }) => (perms & 17) !== 0 && id.id !== USER.id).map(({ id }) => id.id!);
-  const states = run.timeline.model().states.filter((it) => compareInt64(it.zxid, before.zxid) > 0);
+  const states = run.storedHistory
+    .model()
+    .states.filter((it) => compareInt64(it.zxid, before.zxid) > 0);
   let interimCount = 0;
   for (const node of states.flatMap(({ nodes }) => nodes)) {
     if (!node.path.startsWith('/p')) continue;

@@ -93,7 +93,7 @@ export class VolumeFaults {
         if (this.#isOver || member.isUp) return;
         const peers = peersWithAll();
         if (peers !== null) {
-          void Promise.all(peers.map(({ history }) => history.settled())).then(() => {
+          void Promise.all(peers.map(({ replica }) => replica.settled())).then(() => {
             // Whoever has been started again since may have lost some of it.
             const isSame = peersWithAll()?.every((peer, i) => peer === peers[i]) === true;
             if (!this.#isOver && !member.isUp && isSame) this.#mount(member, kind);

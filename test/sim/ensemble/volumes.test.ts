@@ -11,7 +11,7 @@ import type { Volume } from './sim-member.ts';
 
 /** Returns the znodes that clients have created on a server. */
 function pathsOn(script: EnsembleScript, sid: number): string[] {
-  const tree = script.ensemble.member(sid).peer?.history.database.tree;
+  const tree = script.ensemble.member(sid).peer?.replica.database.tree;
   const known = ['/ours', '/theirs', '/later'];
   return known.filter((path) => tree !== undefined && tree.find(path) >= 0);
 }

@@ -143,7 +143,7 @@ test('a server with data becomes a witness of all that it has', async () => {
   member.start();
   await scenario.until('it votes', () => member.peer?.mode === 'witness');
   equal(member.peer?.position?.hasAcknowledged, true);
-  equal(member.peer?.history.hasZnodes, false);
+  equal(member.peer?.replica.hasZnodes, false);
   const kept = member.disk.paths.filter((path) => /replaced-.*\/log\./.test(path));
   notEqual(kept.length, 0);
   // It starts again without data.

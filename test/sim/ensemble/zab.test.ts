@@ -33,15 +33,15 @@ const PLANTED: Readonly<Record<string, [property: string, Sabotage]>> = {
   ],
   'acknowledge NEWLEADER before sync': [
     'HistoryBeforeEpoch',
-    ({ history, member }) => {
-      let role: Parameters<typeof history.subscribe>[0] | undefined;
-      const subscribe = history.subscribe.bind(history);
-      history.subscribe = (listener) => {
+    ({ replica, member }) => {
+      let role: Parameters<typeof replica.subscribe>[0] | undefined;
+      const subscribe = replica.subscribe.bind(replica);
+      replica.subscribe = (listener) => {
         role = listener;
         subscribe(listener);
       };
-      const receive = history.receive.bind(history);
-      history.receive = (zxid, txn) => {
+      const receive = replica.receive.bind(replica);
+      replica.receive = (zxid, txn) => {
         receive(zxid, txn);
         if (member?.state === 'synchronizing') role?.onDurable(zxid);
       };
@@ -110,24 +110,24 @@ async function cutAcknowledgedWrite(): Promise<void> {
   await scenario.ask(client, { kind: 'create', path: '/a', data: '', mode: CreateMode.PERSISTENT });
   await world.run(100);
   for (const { name } of followers.slice(1)) ensemble.network.block(leader.name, name);
-  const { history } = first!.peer!;
-  const before = history.lastZxid;
+  const { replica } = first!.peer!;
+  const before = replica.lastZxid;
   client.send({ kind: 'setData', path: '/a', data: 'cut', version: -1 });
   await world.run(100);
-  ok(compareInt64(history.lastZxid, before) > 0);
-  const truncate = history.truncate.bind(history);
-  history.truncate = async (zxid) => {
+  ok(compareInt64(replica.lastZxid, before) > 0);
+  const truncate = replica.truncate.bind(replica);
+  replica.truncate = async (zxid) => {
     await truncate(zxid);
     return new Promise(() => {});
   };
   ensemble.network.reset(first!.name, leader.name);
-  await scenario.until('a truncation', () => compareInt64(history.lastZxid, before) === 0);
+  await scenario.until('a truncation', () => compareInt64(replica.lastZxid, before) === 0);
   await world.run(100);
   first!.stop('crash');
   ensemble.network.unblock(leader.name, second!.name);
   await world.run(2000);
-  ok(compareInt64(second!.peer!.history.lastZxid, before) > 0);
-  deepEqual(leader.peer!.history.database.lastTxnZxid, before);
+  ok(compareInt64(second!.peer!.replica.lastZxid, before) > 0);
+  deepEqual(leader.peer!.replica.database.lastTxnZxid, before);
 }
 
 test('the acknowledgement of a write that was truncated does not count', cutAcknowledgedWrite);

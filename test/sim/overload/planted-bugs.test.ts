@@ -4,9 +4,9 @@ import { ConnectedLearners } from '../../../election/zab/connected-learners.ts';
 import { LearnerQueue } from '../../../election/zab/learner-queue.ts';
 import { ClientConnection } from '../../../server/connection/client-connection.ts';
 import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
-import { History } from '../../../server/history/history.ts';
-import { ProgressWatch } from '../../../server/history/progress-watch.ts';
 import { ReadyDelay } from '../../../server/http/readiness.ts';
+import { ProgressWatchdog } from '../../../server/replica/progress-watchdog.ts';
+import { ReplicaStore } from '../../../server/replica/replica-store.ts';
 import { ByteWindow } from '../../../server/request/byte-window.ts';
 import { LeadingRole } from '../../../server/role/leader/leading-role.ts';
 import { Resignation } from '../../../server/role/leader/resignation.ts';
@@ -64,7 +64,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'a leader outruns its log': {
     profile: { trouble: "the leader's disk is slow" },
-    plant: (t) => t.mock.getter(History.prototype, 'isLogBehind', () => false),
+    plant: (t) => t.mock.getter(ReplicaStore.prototype, 'isLogBehind', () => false),
     violation: /QueuesAreBounded.*a log's queue/,
   },
   'the queue of a learner has no limit': {
@@ -95,12 +95,12 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'only finished disk operations count': {
     profile: { trouble: "the leader's disk hangs", burst: NO_BURST },
-    plant: (t) => t.mock.getter(ProgressWatch.prototype, 'diskWaitMs', () => 0),
+    plant: (t) => t.mock.getter(ProgressWatchdog.prototype, 'diskWaitMs', () => 0),
     violation: /StatusSeesFailures.*tolerates 1 more failure/,
   },
   'a healthy member reports a stall': {
     profile: { burst: NO_BURST },
-    plant: (t) => t.mock.getter(ProgressWatch.prototype, 'problem', () => 'the disk is busy'),
+    plant: (t) => t.mock.getter(ProgressWatchdog.prototype, 'problem', () => 'the disk is busy'),
     violation: /StatusRaisesNoFalseAlarm/,
   },
   'a healthy member is not ready': {

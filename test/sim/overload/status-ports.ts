@@ -1,4 +1,4 @@
-import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import type { SimPeerNetwork } from '../peer-network.ts';
 
 const TIMEOUT_MS = 3000;

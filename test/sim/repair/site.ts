@@ -133,7 +133,7 @@ export class Site {
     await this.write();
     const records = [...this.writer.records];
     const lacking = (member: SimMember, paths: readonly string[]): string | undefined =>
-      paths.find((path) => !member.isWitness && member.peer!.history.database.tree.find(path) < 0);
+      paths.find((path) => !member.isWitness && member.peer!.replica.database.tree.find(path) < 0);
     const isCurrent = (it: SimMember): boolean =>
       this.serves(it) && !lacking(it, records.slice(-1));
     await this.until('the last write on all', () => members.every(isCurrent));

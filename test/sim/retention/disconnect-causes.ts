@@ -45,7 +45,7 @@ export class DisconnectCauses {
       if (opened && isFence(txn, result)) opened.isFenced = true;
       onApplied.call(clients, txn, result);
     };
-    const { live } = peer.history;
+    const { live } = peer.replica;
     const commit = live.commit.bind(live);
     live.commit = (zxid, listener) => {
       hasBeenElected = zxid === null;

@@ -18,8 +18,8 @@ const SEEDS = 30;
 
 const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'submit a write again that the next leader has': {
-    sabotage: ({ history }) =>
-      history.live.subscribe({ onApplying: () => {}, onApplied: () => {} }),
+    sabotage: ({ replica }) =>
+      replica.live.subscribe({ onApplying: () => {}, onApplied: () => {} }),
     property: 'ExactlyOnce',
     events: ['kill the leader'],
   },

@@ -4,7 +4,7 @@ import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { TxnLog } from '../../../storage/log/txn-log.ts';
 import type { CheckpointStore, Disk } from '../../../storage/ports.ts';
 import { type Recovery, recover } from '../../../storage/recovery/recovery.ts';
-import { StorageKeeper } from '../../../storage/storage-keeper.ts';
+import { StorageMaintenance } from '../../../storage/storage-maintenance.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Txn } from '../../../storage/txn/txn-codec.ts';
 import { encoded } from '../../support/encode-txn.ts';
@@ -63,7 +63,7 @@ export class StorageStack {
   /** Whether a stop has discarded transactions that a full disk did not accept. */
   hasAbandoned = false;
   readonly txnLog: TxnLog;
-  readonly keeper: StorageKeeper;
+  readonly maintenance: StorageMaintenance;
   readonly #recovery: Recovery;
   readonly #profile: Profile;
   readonly #ports: StackPorts;
@@ -85,11 +85,11 @@ export class StorageStack {
     this.#counts = parts.counts;
     this.#sabotage = parts.sabotage;
     this.txnLog = this.#openLog();
-    this.keeper = this.#makeKeeper();
+    this.maintenance = this.#makeKeeper();
   }
 
   start(): void {
-    this.keeper.start();
+    this.maintenance.start();
   }
 
   append({ txn, bytes }: LoggedTxn): void {
@@ -100,7 +100,7 @@ export class StorageStack {
   /** Stops in an orderly way; see QuorumPeer.stop. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.keeper.stop();
+    await this.maintenance.stop();
     await this.txnLog.close();
   }
 
@@ -125,8 +125,8 @@ export class StorageStack {
           onDurable: (zxid) => {
             this.#acknowledge(zxid);
             const { lastBatchTxnCount, lastBatchByteCount, lastBatchFile } = this.txnLog.stats;
-            if (!this.#sabotage.hidesLogs) this.keeper.neededFiles.addLog(lastBatchFile);
-            this.keeper.onLogged(lastBatchTxnCount, lastBatchByteCount);
+            if (!this.#sabotage.hidesLogs) this.maintenance.neededFiles.addLog(lastBatchFile);
+            this.maintenance.onLogged(lastBatchTxnCount, lastBatchByteCount);
           },
           onFailed: (error) => {
             this.failure = error;
@@ -163,12 +163,12 @@ export class StorageStack {
     });
   }
 
-  #makeKeeper(): StorageKeeper {
+  #makeKeeper(): StorageMaintenance {
     const { snapCount, snapSizeLimitBytes, digestEnabled, sliceNodes, ...profile } = this.#profile;
     const { disk, store, clock, log, random } = this.#ports;
     const { database, checkpoint, txnCount } = this.#recovery;
     const counts = this.#counts;
-    return new StorageKeeper(
+    return new StorageMaintenance(
       {
         directories: dataDirectories({ dataDir: DATA_DIR, dataLogDir: DATA_DIR }),
         checkpoints: { snapCount, snapSizeLimitBytes, digestEnabled, sliceNodes },

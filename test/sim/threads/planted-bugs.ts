@@ -110,9 +110,9 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
   },
   'the tree is opened before its zxid is written': {
     edits: [
-      ['storage/tree/tree-state', 'Atomics.add(fields, SEQUENCE, 1)', SKIP],
+      ['storage/tree/seqlock', 'Atomics.add(fields, SEQUENCE, 1)', SKIP],
       [
-        'storage/tree/tree-state',
+        'storage/tree/seqlock',
         'fields[MEMORY_VERSION] = memoryVersion',
         '($&, Atomics.add(this.#fields, SEQUENCE, 1))',
       ],

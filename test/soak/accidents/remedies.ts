@@ -1,7 +1,7 @@
 /** What a user does after an accident, with nothing but what Okapi prints or shows. */
 import assert from 'node:assert/strict';
 import type { ApiRows, ApiUndoLine, ApiUndoPlan } from '../../../znodes/api/undo-types.ts';
-import { ApiVisitor } from '../../support/api-visitor.ts';
+import { ApiCaller } from '../../support/api-caller.ts';
 import { runLine } from '../command-line.ts';
 import { HOST } from '../raw-connection.ts';
 
@@ -28,7 +28,7 @@ export async function undoByCommand(
 
 /** Sends the requests of the console's "Put back", after "Plan the whole" if it offers that. */
 export async function undoByButton(port: number, clue: Clue, overwrite: boolean): Promise<void> {
-  const api = new ApiVisitor(port, LOGIN);
+  const api = new ApiCaller(port, LOGIN);
   const [row] = await rowsOf(port, clue);
   assert(row?.kind === 'row', 'the accident has no row');
   let plan = await api.post<ApiUndoPlan>('undo/plan', { ...row.scope, row: row.lastZxid });
@@ -52,7 +52,7 @@ export async function undoByButton(port: number, clue: Clue, overwrite: boolean)
 }
 
 export async function rowsOf(port: number, clue: Clue): Promise<ApiRows['rows']> {
-  const api = new ApiVisitor(port);
+  const api = new ApiCaller(port);
   const query = { ...clue, recursive: 'true' };
   let page = await api.get<ApiRows>('rows', query);
   const rows = [...page.rows];

@@ -1,6 +1,6 @@
 /** The accidents, and the ways to copy a subtree. */
 import assert from 'node:assert/strict';
-import { ApiVisitor } from '../../support/api-visitor.ts';
+import { ApiCaller } from '../../support/api-caller.ts';
 import { removeTree, runLine } from '../command-line.ts';
 import { HOST } from '../raw-connection.ts';
 import type { Culprit } from './culprit.ts';
@@ -78,7 +78,7 @@ export const COPIES: Readonly<Record<string, Copy>> = {
   'okapi export and import': (port, from, to) =>
     runLine(`${HOST}:${port}`, `okapi export ${from} | okapi import - ${to}`),
   'POST copy': (port, from, to) =>
-    new ApiVisitor(port, LOGIN).post('copy', {
+    new ApiCaller(port, LOGIN).post('copy', {
       from,
       to,
       move: false,

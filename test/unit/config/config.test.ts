@@ -175,7 +175,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       allowedHosts: [],
       tokenFile: null,
       hasHistory: true,
-      pastHours: 24,
+      openHistoryHours: 24,
       hasIpAcls: false,
       hasPrometheusProvider: false,
       isAdminKeySet: false,

@@ -12,14 +12,17 @@ import { asksForProtection } from '../../../config/protection.ts';
 import { Settings } from '../../../config/settings.ts';
 
 type Texts = Readonly<Record<string, string>>;
-type Place = { readonly files?: Readonly<Record<string, string | Error>>; readonly env?: Texts };
+type SourceLocation = {
+  readonly files?: Readonly<Record<string, string | Error>>;
+  readonly env?: Texts;
+};
 
 const CONF = '/etc/zookeeper/conf';
 const ENV = `${CONF}/java.env`;
 const FILE = `${CONF}/zoo.cfg`;
 
 /** Places from which Okapi takes a flag. */
-const FOLLOWED: readonly ((flag: string) => Place)[] = [
+const FOLLOWED: readonly ((flag: string) => SourceLocation)[] = [
   ...[
     'JVMFLAGS',
     'SERVER_JVMFLAGS',
@@ -45,7 +48,7 @@ const FOLLOWED: readonly ((flag: string) => Place)[] = [
 ];
 
 /** Places in which a flag may or may not count for the server. */
-const UNCERTAIN: readonly ((flag: string) => Place)[] = [
+const UNCERTAIN: readonly ((flag: string) => SourceLocation)[] = [
   (flag) => ({ env: { KAFKA_OPTS: flag } }),
   (flag) => ({ files: { [`${CONF}/environment`]: `JAVA_OPTS="${flag}"` } }),
   (flag) => ({ files: { '/etc/default/zookeeper': `JAVA_OPTS="${flag}"` } }),
@@ -79,7 +82,7 @@ function requestOf(key: ConfigKey): readonly [name: string, value: string] | nul
   return value === undefined || findKey(name) !== key ? null : [name, value];
 }
 
-async function flagsAt({ files = {}, env = {} }: Place) {
+async function flagsAt({ files = {}, env = {} }: SourceLocation) {
   const flagFindings = new Findings();
   const readText = async (path: string) => {
     const text = files[path];
@@ -97,7 +100,7 @@ async function flagsAt({ files = {}, env = {} }: Place) {
 }
 
 /** Returns the value that a key receives, and the errors; its feature is switched on. */
-async function outcomeOf(key: ConfigKey, name: string, place: Place, line = '') {
+async function outcomeOf(key: ConfigKey, name: string, place: SourceLocation, line = '') {
   const feature = key.onlyWith?.includes('admin.serverPort')
     ? ['admin.serverPort', '8080']
     : key.onlyWith?.map((it) => requestOf(findKey(it)!)).find(Boolean);
@@ -143,7 +146,7 @@ test('a protecting switch with a value that Java reads as false prevents the sta
   }
 });
 
-const parse = async (lines: string, place: Place = {}) =>
+const parse = async (lines: string, place: SourceLocation = {}) =>
   parseConfig(`dataDir=/data\nclientPort=2181\n${lines}`, {
     file: FILE,
     systemProperties: new Map(),
@@ -152,7 +155,7 @@ const parse = async (lines: string, place: Place = {}) =>
 
 test('a protection that cannot take effect prevents the start', async () => {
   const denied = Object.assign(new Error('permission denied'), { code: 'EACCES' });
-  const cases: readonly [lines: string, place: Place, message: RegExp][] = [
+  const cases: readonly [lines: string, place: SourceLocation, message: RegExp][] = [
     ['audit.enabled=true', {}, /did you mean audit\.enable\?/],
     ['sessionRequireClientSaslAuth=true', {}, /did you mean sessionRequireClientSASLAuth\?/],
     ['authprovider.1=a.B', {}, /did you mean authProvider\.1\?/],
@@ -174,8 +177,8 @@ test('a protection that cannot take effect prevents the start', async () => {
 });
 
 test('a configuration that asks for no protection, or has it, starts', async () => {
-  const inDoubt = (flag: string): Place => ({ files: { [ENV]: `x && JVMFLAGS=${flag}` } });
-  const cases: readonly [lines: string, place?: Place][] = [
+  const inDoubt = (flag: string): SourceLocation => ({ files: { [ENV]: `x && JVMFLAGS=${flag}` } });
+  const cases: readonly [lines: string, place?: SourceLocation][] = [
     ['audit.enable=no\nadmin.forceHttps=0\nadmin.needClientAuth='],
     ['audit.enabled=false\nrequireClientAuthScheme=sasl\n//audit.enable=true'],
     ['audit.enable=true\naudit.enabled=true'],

@@ -58,7 +58,7 @@ test('a voter that may not continue alone follows the other one, which leads alo
     peerEpoch: { hi: 0, lo: 2 },
     version: 2,
     config: null,
-    origin: null,
+    lineage: null,
   } as const;
   scenario.input(1, { kind: 'notification', from: toServerId(2), notification });
   assert.deepEqual(scenario.narrative(), ['1 is FOLLOWING 2 (round 7; for it 2)']);

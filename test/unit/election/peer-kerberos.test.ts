@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Link, Network } from '../../../election/ports.ts';
-import { type AdmissionRules, refusalOf } from '../../../election/sasl/peer-admission.ts';
+import {
+  type PeerAuthorizationRules,
+  refusalOf,
+} from '../../../election/sasl/peer-authorization.ts';
 import { SaslNetwork } from '../../../election/sasl/sasl-network.ts';
 import type { PeerPort, SaslPeers } from '../../../election/sasl/sasl-peers.ts';
 import { toServerId } from '../../../election/server-id.ts';
@@ -25,7 +28,7 @@ import { damaged, ScriptedKdc } from '../../support/scripted-kdc.ts';
 
 const SERVER = 'zkquorum/one';
 const MEMBERS = new Map(['one', 'two', 'three'].map((host, at) => [toServerId(at + 1), [host]]));
-const RULES: AdmissionRules = {
+const RULES: PeerAuthorizationRules = {
   serviceNames: ['zkquorum'],
   realms: ['OKAPI.TEST'],
   own: principalOf(SERVER),
@@ -70,7 +73,7 @@ type Visit = {
   /** A principal, or the login. Null sends only `writes`. */
   readonly from: string | SaslLogin | null;
   readonly writes: readonly Buffer[];
-  readonly rules?: Partial<AdmissionRules>;
+  readonly rules?: Partial<PeerAuthorizationRules>;
   readonly isRequired?: boolean;
 };
 
@@ -131,7 +134,7 @@ for (const port of ['election', 'quorum'] as const) {
     visit({ port, from, writes: [greeting(port, id)], ...more });
 
   test(`a member, a probe and a trusted principal use the ${port} port`, async () => {
-    const cases: readonly (readonly [string, number, Partial<AdmissionRules>?])[] = [
+    const cases: readonly (readonly [string, number, Partial<PeerAuthorizationRules>?])[] = [
       ['zkquorum/two', 2],
       ['ZKQuorum/TWO', 2],
       ['zkquorum/TWO', 2],

@@ -7,7 +7,9 @@ import { Random } from '../../support/random.ts';
 import { inRepository } from '../../support/repository.ts';
 
 test('findSources agrees with Node.js at random positions of a bundle', () => {
-  const map = JSON.parse(readFileSync(inRepository('dist/cli/bundle/past-worker.js.map'), 'utf8'));
+  const map = JSON.parse(
+    readFileSync(inRepository('dist/cli/bundle/history-worker.js.map'), 'utf8'),
+  );
   const random = new Random(1);
   const lineCount = map.mappings.split(';').length;
   const positions = Array.from({ length: 500 }, () => ({

@@ -12,11 +12,11 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { pathText } from '../../../protocol/path-bytes.ts';
 import {
   decodeEpochAck,
-  decodeLeaderAbilities,
+  decodeLeaderCapabilities,
   decodeRelayedObservers,
   encodeEpochAck,
   encodeInt,
-  encodeLeaderAbilities,
+  encodeLeaderCapabilities,
   encodeRelayedObservers,
 } from '../../../protocol/quorum-bodies.ts';
 import { QuorumPacketError } from '../../../protocol/quorum-packet-reader.ts';
@@ -155,26 +155,29 @@ test('no byte is taken from the first bytes of other connections', () => {
   }
 });
 
-test('the abilities of a leader are decoded as they were encoded', () => {
+test('the capabilities of a leader are decoded as they were encoded', () => {
   for (const keeper of ['none', 'withheld', 'announced'] as const) {
     for (const canRaise of [true, false]) {
-      const longMultis = canRaise ? keeper : 'none';
-      const abilities = { canRaise, fencesSessions: !canRaise, keeper, longMultis } as const;
-      assert.deepEqual(decodeLeaderAbilities(encodeLeaderAbilities(abilities)), abilities);
+      const largeMultis = canRaise ? keeper : 'none';
+      const capabilities = { canRaise, fencesSessions: !canRaise, keeper, largeMultis } as const;
+      assert.deepEqual(
+        decodeLeaderCapabilities(encodeLeaderCapabilities(capabilities)),
+        capabilities,
+      );
     }
   }
 });
 
-test("a server has Keeper's requests by two bits of its abilities, whatever else it sends", () => {
+test("a server has Keeper's requests by two bits of its capabilities, whatever else it sends", () => {
   const random = new Random(4);
-  assert.equal(decodeLeaderAbilities(null).keeper, 'none');
+  assert.equal(decodeLeaderCapabilities(null).keeper, 'none');
   for (let round = 0; round < 1000; round++) {
     const data = random.bytes(random.below(9));
     const bits = data.length < 4 ? 0 : (data.readInt32BE() >> 9) & 3;
     // Nobody can announce what it lacks.
     const expected = ['none', 'withheld', 'none', 'announced'][bits];
     const ack = decodeEpochAck(Buffer.concat([encodeInt(7), data]));
-    assert.deepEqual([decodeLeaderAbilities(data).keeper, ack.keeper], [expected, expected]);
+    assert.deepEqual([decodeLeaderCapabilities(data).keeper, ack.keeper], [expected, expected]);
     assert.deepEqual(decodeEpochAck(encodeEpochAck(ack)), ack);
   }
 });

@@ -58,22 +58,22 @@ const OLDER: readonly { readonly name: string; readonly hex: string; readonly is
   {
     name: '28 bytes: the epoch is that of the zxid',
     hex: START,
-    is: { peerEpoch: { hi: 0, lo: 1 }, version: 0, config: null, origin: null },
+    is: { peerEpoch: { hi: 0, lo: 1 }, version: 0, config: null, lineage: null },
   },
   {
     name: '40 bytes: version 0, whatever stands in its place',
     hex: `${START}${long(0, 9)}deadbeef`,
-    is: { peerEpoch: { hi: 0, lo: 9 }, version: 0, config: null, origin: null },
+    is: { peerEpoch: { hi: 0, lo: 9 }, version: 0, config: null, lineage: null },
   },
   {
     name: 'version 1 with something behind it: no configuration',
     hex: `${START}${long(0, 9)}00000001ffffffff`,
-    is: { peerEpoch: { hi: 0, lo: 9 }, version: 1, config: null, origin: null },
+    is: { peerEpoch: { hi: 0, lo: 9 }, version: 1, config: null, lineage: null },
   },
   {
     name: 'a later version, with more behind the configuration',
     hex: `${START}${long(0, 9)}000000030000000161ffff`,
-    is: { peerEpoch: { hi: 0, lo: 9 }, version: 3, config: 'a', origin: null },
+    is: { peerEpoch: { hi: 0, lo: 9 }, version: 3, config: 'a', lineage: null },
   },
 ];
 
@@ -87,7 +87,7 @@ test('the epoch of the oldest form is negative where the zxid is', () => {
 });
 
 test('the origin of the history is a comment after the configuration', () => {
-  const said = { ...VOTE, peerEpoch: { hi: 0, lo: 1 }, config: 'version=0', origin: 'data 1:0' };
+  const said = { ...VOTE, peerEpoch: { hi: 0, lo: 1 }, config: 'version=0', lineage: 'data 1:0' };
   const body = encodeNotification(said);
   equal(body.toString('utf8', 44), 'version=0\n# okapi data 1:0');
   deepEqual(decodeNotification(body), { ...said, version: 2 });

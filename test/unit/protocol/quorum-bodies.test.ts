@@ -58,19 +58,19 @@ test('a LearnerInfo without data is that of a server without a sid', () => {
 test('other bodies are decoded as they were encoded', () => {
   const id = { hi: 0x0100_0024, lo: -5 };
   assert.equal(decodeInt(encodeInt(-1)), -1);
-  for (let abilities = 0; abilities < 256; abilities++) {
+  for (let capabilities = 0; capabilities < 256; capabilities++) {
     const ack = {
       currentEpoch: 7,
-      truncatesExactly: (abilities & 1) !== 0,
-      knowsSilenceLimit: (abilities & 2) !== 0,
-      knowsHandOver: (abilities & 4) !== 0,
-      isWitness: (abilities & 8) !== 0,
-      storesHistory: (abilities & 16) !== 0,
-      knowsProfiles: (abilities & 32) !== 0,
-      knowsProgress: (abilities & 64) !== 0,
-      retainsClients: (abilities & 128) !== 0,
-      keeper: (['none', 'withheld', 'announced'] as const)[abilities % 3]!,
-      longMultis: (['none', 'withheld', 'announced'] as const)[(abilities >> 2) % 3]!,
+      truncatesExactly: (capabilities & 1) !== 0,
+      knowsSilenceLimit: (capabilities & 2) !== 0,
+      knowsHandOver: (capabilities & 4) !== 0,
+      isWitness: (capabilities & 8) !== 0,
+      storesHistory: (capabilities & 16) !== 0,
+      knowsProfiles: (capabilities & 32) !== 0,
+      knowsProgress: (capabilities & 64) !== 0,
+      retainsClients: (capabilities & 128) !== 0,
+      keeper: (['none', 'withheld', 'announced'] as const)[capabilities % 3]!,
+      largeMultis: (['none', 'withheld', 'announced'] as const)[(capabilities >> 2) % 3]!,
     };
     assert.deepEqual(decodeEpochAck(encodeEpochAck(ack)), ack);
     // Apache's leader reads only these bytes.

@@ -39,14 +39,14 @@ export function fill(client: NetworkClient, path: string, count: number, data = 
   return names;
 }
 
-/** With it, the default `longMulti` is long. */
+/** With it, the default `largeMulti` is long. */
 export const SMALL_BUFFER = {
   juteMaxBufferBytes: 20_000,
   juteMaxBufferExtraBytes: 20_000,
 } as const;
 
 /** Returns a multi that creates a znode and its children. */
-export function longMulti(
+export function largeMulti(
   path: string,
   { count = 100, bytes = 1000 }: { readonly count?: number; readonly bytes?: number } = {},
 ): KeeperRequest & { readonly kind: 'multi' } {

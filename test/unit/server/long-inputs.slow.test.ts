@@ -20,7 +20,7 @@ import type { NetworkClient } from '../../sim/network-client.ts';
 import { assertLinear, type Workload } from '../../support/linear-work.ts';
 import * as requests from '../../vectors/requests.ts';
 import { request } from './http/http-request.ts';
-import { configWith, consolePorts, EMPTY_PAST } from './http/sim-router.ts';
+import { configWith, consolePorts, EMPTY_HISTORY } from './http/sim-router.ts';
 
 const { addWatch, auth, check, create, multi, read, setAcl, setData } = requests;
 
@@ -255,7 +255,7 @@ const router = new HttpRouter({
   hostNames: { own: [], allowed: ['.example.org'] },
   token: () => 'token',
   backend: () => httpServer.peer.http,
-  past: EMPTY_PAST,
+  history: EMPTY_HISTORY,
   ...consolePorts(),
   log: httpServer.log,
   logLevel: { level: 'info', setLevel: () => {} },

@@ -1,7 +1,7 @@
 /** The commands `snapshot` and `restore` on a whole server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isAcrossRecovery } from '../../../election/history-origin.ts';
+import { isAcrossRecovery } from '../../../election/lineage.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -68,12 +68,12 @@ for (const snapshotCompression of ['none', 'gz', 'snappy'] as const) {
     const file = await download(server);
     client.request(setData('/a', 'new'));
     client.request(create('/b'));
-    const before = server.peer.history.lastZxid;
+    const before = server.peer.replica.lastZxid;
 
     const restored = await restore(server, file);
     assert.deepEqual('zxid' in restored && restored.zxid, { hi: 0, lo: 2 });
     assert.equal(client.ended, 'closed');
-    const { database } = server.peer.history;
+    const { database } = server.peer.replica;
     assert.deepEqual(childrenOf(database.tree), ['a']);
     assert.equal(database.tree.data(database.tree.find('/a'))?.toString(), 'old');
     // A client that has seen the last transaction would otherwise be rejected.
@@ -95,7 +95,7 @@ test('restore starts a new history, also twice, and in an emptied server', async
   const file = await download(server);
   const epochAfterRestore = async (target: InProcessServer): Promise<number> => {
     assert.ok('zxid' in (await restore(target, file)));
-    const { tree, sessions } = target.peer.history.database;
+    const { tree, sessions } = target.peer.replica.database;
     assert.deepEqual([childrenOf(tree), sessions.size], [['a'], 0]);
     const early = target.client();
     early.handshake();
@@ -104,7 +104,7 @@ test('restore starts a new history, also twice, and in an emptied server', async
     target.advance(100);
     assert.equal(sessions.size, 1);
     assert.equal(target.session().request(create('/b')).err, 0);
-    return target.peer.history.lastZxid.hi;
+    return target.peer.replica.lastZxid.hi;
   };
   const first = await epochAfterRestore(server);
   assert.ok(isAcrossRecovery(0, first));
@@ -128,7 +128,7 @@ test('a session that has waited after a restore has its whole timeout', async ()
   const client = server.client();
   client.handshake({ timeOutMs: 4000 });
   server.advance(NOTICE_MS + 2000);
-  assert.equal(server.peer.history.database.sessions.size, 1);
+  assert.equal(server.peer.replica.database.sessions.size, 1);
   assert.equal(client.ended, undefined);
 });
 
@@ -139,7 +139,7 @@ test('a later start on restored data opens sessions at once', async () => {
   server.advance(NOTICE_MS);
   server.session().request(create('/b'));
   server.advance(60_000);
-  assert.equal(server.peer.history.database.sessions.size, 0);
+  assert.equal(server.peer.replica.database.sessions.size, 0);
   assert.equal((await server.crashAndRestart()).session().request(create('/c')).err, 0);
 });
 
@@ -169,11 +169,11 @@ test('restore changes nothing when the snapshot does not fit into memory', async
   assert.equal(refusal.status, 507);
   assert.match(refusal.reason, /does not fit.*cgroup \/g: 1000 MiB\); give the server more memory/);
   assert.equal(client.ended, undefined);
-  assert.deepEqual(childrenOf(server.peer.history.database.tree), ['a']);
+  assert.deepEqual(childrenOf(server.peer.replica.database.tree), ['a']);
 
   garbageBytes = 2 << 20;
   assert.ok('zxid' in (await restore(server, file)));
-  assert.deepEqual(childrenOf(server.peer.history.database.tree), ['a', 'b']);
+  assert.deepEqual(childrenOf(server.peer.replica.database.tree), ['a', 'b']);
 });
 
 test('restore is refused while another one replaces the data, and after a stop', async () => {
@@ -214,7 +214,7 @@ test('restore changes nothing when the snapshot is damaged or truncated', async 
     assert.equal(refusal.status, 500);
   }
   assert.equal(client.request(create('/c')).err, 0);
-  assert.deepEqual(childrenOf(server.peer.history.database.tree), ['a', 'c']);
+  assert.deepEqual(childrenOf(server.peer.replica.database.tree), ['a', 'c']);
   assert.equal(server.peer.metrics.restoreErrorCount.value, 60);
 });
 

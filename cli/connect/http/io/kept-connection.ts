@@ -90,8 +90,8 @@ class Connection {
 
   post({ path, authorization, silenceMs }: Post): Promise<LinkReply> {
     const { tls } = this.#access;
-    const proof = authorization ?? (tls !== false && tls.cert !== undefined ? 'x509' : null);
-    const headers = { host: 'localhost', ...(proof === null ? {} : { authorization: proof }) };
+    const admin = authorization ?? (tls !== false && tls.cert !== undefined ? 'x509' : null);
+    const headers = { host: 'localhost', ...(admin === null ? {} : { authorization: admin }) };
     let timer: NodeJS.Timeout | undefined;
     return new Promise<LinkReply>((resolve, reject) => {
       // Ticks are counted, so that a pause of this process is not taken for one of the server.

@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
 import { sendHttp } from '../../../../lib/io/send-http.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { type Address, addressText } from '../../../../survey/address.ts';
 import { TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
 import { ApiClient, type LinesReply } from '../../../command/api-client.ts';
 import { CommandError } from '../../../command/exit.ts';

@@ -1,9 +1,9 @@
 import { ConfigError, type SystemProperties } from '../../../../config/config.ts';
 import type { ConfigPorts } from '../../../../config/load-config.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
+import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
-import { type Address, addressText } from '../../../../survey/address.ts';
-import type { EnsembleHints } from '../../../../survey/learned-ensemble.ts';
 import { CommandError, hasFailed, InvocationError } from '../../../command/exit.ts';
 import type { Output } from '../../../output/output.ts';
 import { findConfigFile } from '../../config/io/config-file.ts';

@@ -1,8 +1,8 @@
 import { connect } from '../../../../client/io/connect.ts';
 import { resolveServers } from '../../../../client/io/resolve.ts';
-import { type Address, addressText } from '../../../../survey/address.ts';
-import type { EnsemblePorts, SessionFacts } from '../../../../survey/ensemble-ports.ts';
-import { NO_DNS_ANSWER } from '../../../../survey/srvr-answer.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
+import type { EnsemblePorts, SessionFacts } from '../../../../health/ensemble-ports.ts';
+import { NO_DNS_ANSWER } from '../../../../health/srvr-answer.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 import { ask, whyRefused } from '../../words/io/status-client.ts';
 

@@ -1,18 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { PLAIN_SOCKETS, type Sockets } from '../../../../client/io/sockets.ts';
-import { MEMBERS } from '../../../../protocol/admin-words.ts';
-import { askWord, opened } from '../../../../server/io/ask-word.ts';
-import { type Address, addressText } from '../../../../survey/address.ts';
-import { askReport, obstacleIn } from '../../../../survey/member-answer.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
+import { askReport, obstacleIn } from '../../../../health/member-answer.ts';
 import {
   type Ask,
+  askSrvr,
   NO_DNS_ANSWER,
   type NoReply,
-  probeServer,
   type SrvrAnswer,
   statusReport,
-} from '../../../../survey/srvr-answer.ts';
+} from '../../../../health/srvr-answer.ts';
+import { MEMBERS } from '../../../../protocol/admin-words.ts';
+import { askWord, opened } from '../../../../server/io/ask-word.ts';
 
 export type AskOptions = {
   readonly timeoutMs: number;
@@ -34,7 +34,7 @@ const LIST_WORDS: readonly string[] = ['cons', 'dump', 'wchc', 'wchp'];
 /** Sends `srvr` to a server. Never rejects: errors are part of the result. */
 export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
   const send: Ask = (word) => ask(address, word, options);
-  const answer = await probeServer(send);
+  const answer = await askSrvr(send);
   const obstacle = answer.kind === 'notServing' ? obstacleIn(await askReport(send)) : null;
   return obstacle === null ? answer : { kind: 'notServing', obstacle };
 }

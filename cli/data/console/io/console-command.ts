@@ -5,12 +5,12 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { isSrvName, parseConnectString } from '../../../../client/connect-string.ts';
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
+import { examineMember } from '../../../../health/member-answer.ts';
 import type { Log } from '../../../../lib/log.ts';
 import { CONSOLE_PATH } from '../../../../server/http/static.ts';
 import { consoleFiles } from '../../../../server/io/http/console-files.ts';
 import { HttpPort } from '../../../../server/io/http/http-port.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
-import { examineMember } from '../../../../survey/member-answer.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, type Target } from '../../../command/context.ts';
@@ -18,9 +18,9 @@ import { CommandError, Exit, hasFailed, InvocationError } from '../../../command
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
 import { openTarget, type SystemTarget } from '../../../connect/io/open-target.ts';
 import { visibleLine } from '../../../output/visible-text.ts';
-import { FROM_OPTIONS } from '../../past/past-options.ts';
+import { FROM_OPTIONS } from '../../history-source/history-options.ts';
 import { runUntil } from '../../write/io/lasting-session.ts';
-import { Admission, CODE_MINUTES } from '../admission.ts';
+import { CODE_MINUTES, ConsoleAccess } from '../console-access.ts';
 import { ConsoleRouter } from '../console-router.ts';
 import { KeptSession } from '../kept-session.ts';
 import { openInBrowser } from './browser.ts';
@@ -112,13 +112,13 @@ async function serve({ args, context, target, port }: Served, signal: AbortSigna
   hasStarted = true;
 
   const log = logOf(note);
-  const admission = new Admission({
+  const access = new ConsoleAccess({
     clock,
     newSecret: () => randomBytes(24).toString('base64url'),
   });
   const isReadOnly = args.flag('read-only');
   const files = consoleFiles();
-  const router = new ConsoleRouter({ ...routes, isReadOnly, admission, files, clock, log });
+  const router = new ConsoleRouter({ ...routes, isReadOnly, access, files, clock, log });
   const http = new HttpPort({
     answer: (request) => router.answer(request),
     idleTimeoutMs: IDLE_MS,
@@ -133,7 +133,7 @@ async function serve({ args, context, target, port }: Served, signal: AbortSigna
   });
   if (signal.aborted) return;
 
-  const newLink = (): string => `${page}#code=${admission.newCode()}`;
+  const newLink = (): string => `${page}#code=${access.newCode()}`;
   const name = visibleLine(target.connectString ?? DEFAULT_SERVER);
   out.line(`The ${isReadOnly ? 'read-only ' : ''}console of ${name} is at\n\n  ${newLink()}\n`);
   out.line(`The link works once, within ${CODE_MINUTES} minutes. Enter: a new link. Ctrl-C: quit.`);

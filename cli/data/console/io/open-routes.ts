@@ -1,12 +1,12 @@
 import { parseConnectString } from '../../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import { addressText } from '../../../../health/address.ts';
 import { EnsembleApi } from '../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
-  EnsembleVisitor,
-  MemberProof,
+  AdminRequests,
+  EnsembleCaller,
 } from '../../../../server/http/api/ensemble/ensemble-port.ts';
 import type { Clock } from '../../../../server/ports.ts';
-import { addressText } from '../../../../survey/address.ts';
 import { toHex } from '../../../../znodes/api/api-json.ts';
 import { REQUEST_HEADER, TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
 import type { ApiMe } from '../../../../znodes/api/api-types.ts';
@@ -15,9 +15,9 @@ import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';
 import type { SystemTarget } from '../../../connect/io/open-target.ts';
-import { explained, GIVE_PROOF } from '../api-failure.ts';
+import { explained, GIVE_CREDENTIALS } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
-import { ConsolePast } from '../console-past.ts';
+import { ConsoleHistory } from '../console-history.ts';
 import type { ConsoleRouterParts } from '../console-router.ts';
 import { ConsoleUser } from '../console-user.ts';
 import type { KeptSession } from '../kept-session.ts';
@@ -50,9 +50,9 @@ export async function openRoutes(
       explained,
       login: target,
     });
-  const past = new ConsolePast(parts);
-  const pastOf = (): ReturnType<ConsolePast['open']> => past.open();
-  if (hasFiles) await past.openFiles();
+  const history = new ConsoleHistory(parts);
+  const historyOf = (): ReturnType<ConsoleHistory['open']> => history.open();
+  if (hasFiles) await history.openFiles();
 
   // Other logins prove nothing over HTTP; the ticket of the session has them.
   const httpLogin = {
@@ -75,7 +75,7 @@ export async function openRoutes(
         access,
       }),
   });
-  const proof: MemberProof = {
+  const admin: AdminRequests = {
     key: 'command',
     send: (method, path, address) =>
       askOverHttp(addressText(address), {
@@ -85,9 +85,9 @@ export async function openRoutes(
         access,
       }).catch((error: Error) => ({ problem: error.message })),
   };
-  const visitorOf = (): EnsembleVisitor => ({
-    proof: hasProof ? proof : null,
-    proofRemedy: GIVE_PROOF,
+  const callerOf = (): EnsembleCaller => ({
+    admin: hasProof ? admin : null,
+    adminRemedy: GIVE_CREDENTIALS,
     // The servers apply their own whitelists.
     allowsWord: () => true,
     openTree: treeOf,
@@ -109,7 +109,7 @@ export async function openRoutes(
       nowMs: () => clock.wallMs(),
       pause: context.pause,
     },
-    visitorOf,
+    callerOf,
   );
   const user = new ConsoleUser({
     name,
@@ -117,7 +117,7 @@ export async function openRoutes(
     hasProof,
     hasFiles,
     current,
-    pastOf,
+    historyOf,
     serverMe: async () =>
       (await serverConsole.ask('GET me', {
         query: new URLSearchParams(),
@@ -128,7 +128,7 @@ export async function openRoutes(
   });
   const handlers = consoleHandlers({
     treeOf,
-    pastOf,
+    historyOf,
     ensemble: ensemble.handlers,
     serverConsole,
     chroot,

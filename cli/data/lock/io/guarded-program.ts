@@ -14,9 +14,9 @@ import {
   FAMILY_FD,
   isInForeground,
   POLL_MS,
-  ProcessFamily,
+  ProcessTree,
   whyNotListable,
-} from './process-family.ts';
+} from './process-tree.ts';
 
 /** The lock, as far as the program's end depends on it. */
 export type LockLease = {
@@ -159,7 +159,7 @@ export class GuardedProgram {
       return { kind: 'notStarted', error: await new Promise((it) => child.once('error', it)) };
     }
     this.#tell(`pid ${pid} ${socket}`);
-    const family = new ProcessFamily({ pid, variable: this.#variable, socket });
+    const family = new ProcessTree({ pid, variable: this.#variable, socket });
 
     let code = null as number | null;
     let wake = (): void => {};
@@ -257,7 +257,7 @@ export class GuardedProgram {
    */
   #passSignals(
     child: ChildProcess,
-    family: ProcessFamily,
+    family: ProcessTree,
     onLate: (name: NodeJS.Signals) => void,
   ): void {
     for (const name of USER_SIGNALS) process.on(name, () => child.kill(name));

@@ -12,7 +12,7 @@
  */
 import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { ProcessFamily } from './process-family.ts';
+import { ProcessTree } from './process-tree.ts';
 
 // A supervisor can send these to all processes, and this one has to be the last.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2']) {
@@ -21,7 +21,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGU
 process.stdout.on('error', () => {});
 
 async function guard(variable: string): Promise<void> {
-  let family = new ProcessFamily({ pid: null, variable, socket: '' });
+  let family = new ProcessTree({ pid: null, variable, socket: '' });
   // `okapi lock` may be gone, so the program must not outlast this process.
   process.on('uncaughtException', () => void family.kill().finally(() => process.exit(1)));
   let timer: NodeJS.Timeout | undefined;
@@ -42,7 +42,7 @@ async function guard(variable: string): Promise<void> {
     const [word, value, socket = ''] = line.split(' ');
     if (word === 'changed') family.running();
     else if (word === 'pid') {
-      family = new ProcessFamily({ pid: Number(value), variable, socket });
+      family = new ProcessTree({ pid: Number(value), variable, socket });
       family.expectKillIn(leftMs());
       family.follow();
     } else {

@@ -3,7 +3,7 @@ import type { Command } from '../../../command/command.ts';
 import { type Context, openTargetPorts } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
-import { NEEDS_PROOF, TargetSurvey } from '../target-survey.ts';
+import { NEEDS_ADMIN, TargetSampler } from '../target-sampler.ts';
 import { TopSampler } from '../top-sampler.ts';
 import { topLines } from '../top-text.ts';
 import { FullScreen } from './full-screen.ts';
@@ -23,7 +23,7 @@ export const top: Command = {
       'terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
       '--json, it samples for one second and prints one report. The "last min" column counts ' +
       'requests in the last minute. The command’s own requests are excluded.\n\n' +
-      `${NEEDS_PROOF}`,
+      `${NEEDS_ADMIN}`,
     operands: [],
     options: [
       { name: 'once', value: null, describe: 'print one report, even on a terminal' },
@@ -58,7 +58,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     throw new InvocationError(`--interval ${seconds}: expected 1 to ${MAX_SECONDS} seconds`);
   }
   const sampler = await TopSampler.start(
-    new TargetSurvey(await openTargetPorts(args, context)),
+    new TargetSampler(await openTargetPorts(args, context)),
     time,
   );
   const isScreen = style.isTerminal === true && context.environmentVariable('TERM') !== 'dumb';

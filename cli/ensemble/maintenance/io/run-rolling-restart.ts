@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
-import type { EnsembleHints } from '../../../../survey/learned-ensemble.ts';
+import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Context } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';

@@ -4,10 +4,10 @@ import {
   runsWithoutServing,
   type SrvrAnswer,
   statusReport,
-} from '../../../../survey/srvr-answer.ts';
+} from '../../../../health/srvr-answer.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
-import { clientPlaceOf } from '../../../connect/tls/client-place.ts';
-import { askServerAt } from '../../../connect/words/io/ask-place.ts';
+import { clientEndpointOf } from '../../../connect/tls/client-endpoint.ts';
+import { askServerAt } from '../../../connect/words/io/ask-endpoint.ts';
 import type { Output } from '../../../output/output.ts';
 
 const TIMEOUT_MS = 5000;
@@ -30,7 +30,7 @@ export async function printLocalStatus(
   question: LocalQuestion,
   out: Output,
 ): Promise<number> {
-  const place = clientPlaceOf(config);
+  const place = clientEndpointOf(config);
   if (place === null) throw new CommandError(`${path} names no port for clients; add clientPort`);
   const answer = await askServerAt(place, TIMEOUT_MS);
   const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);

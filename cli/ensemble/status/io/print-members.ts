@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseConnectString } from '../../../../client/connect-string.ts';
-import type { EnsembleHints } from '../../../../survey/learned-ensemble.ts';
+import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
 import type { Environment } from '../../../command/environment.ts';
 import { findHints, findOwnAddress } from '../../../connect/members/io/find-hints.ts';
 import { systemEnsemblePorts } from '../../../connect/members/io/system-ensemble-ports.ts';

@@ -6,7 +6,7 @@ import { readTextFile } from '../../../../server/io/text-file.ts';
 import { zxidOfDataFile } from '../../../../storage/files/data-directories.ts';
 import { findConfigFile } from '../../../connect/config/io/config-file.ts';
 import { type ContainerFacts, configFileOf, layoutInFile } from '../container-plan.ts';
-import { type DirectoryFacts, homeOf, surveyedDirectories } from '../data-layout.ts';
+import { type DirectoryFacts, homeOf, inspectedDirectories } from '../data-layout.ts';
 import { imageOf, VariableError, type Variables } from '../image-variables.ts';
 import { IMAGES } from '../variable-table.ts';
 
@@ -20,7 +20,7 @@ export async function findContainer(
   variables: Variables,
   { root, operand }: { readonly root: string; readonly operand: string | null },
 ): Promise<ContainerFacts> {
-  const directories = await survey(surveyedDirectories(variables, root));
+  const directories = await survey(inspectedDirectories(variables, root));
   const home = homeOf(variables, { root, directories });
   let image = imageOf(variables, home);
   // An existing file shows the image. Bitnami's volume is the better evidence.

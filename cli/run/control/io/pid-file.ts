@@ -8,7 +8,7 @@ import { CommandError } from '../../../command/exit.ts';
 import { type FoundProcess, lookUpProcess, realPath } from './process-lookup.ts';
 
 /** A server that can be started and stopped in the background. */
-export type ServerPlace = {
+export type ServerPaths = {
   readonly configFile: string;
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -31,9 +31,9 @@ export type PidFileState =
 /** The file with the number of the server's process, where zkServer.sh writes it, too. */
 export class PidFile {
   readonly path: string;
-  readonly #place: ServerPlace;
+  readonly #place: ServerPaths;
 
-  constructor(place: ServerPlace) {
+  constructor(place: ServerPaths) {
     this.#place = place;
     this.path = place.pidFile ?? path.join(place.dataDir, 'zookeeper_server.pid');
   }
@@ -42,7 +42,7 @@ export class PidFile {
    * Returns the file of a server that may run. The file of `place` comes first; the server can have
    * been started before zookeeper-env.sh named that file.
    */
-  static async find(place: ServerPlace): Promise<PidFile> {
+  static async find(place: ServerPaths): Promise<PidFile> {
     for (const pidFile of new Set([place.pidFile ?? null, process.env['ZOOPIDFILE'] || null])) {
       const file = new PidFile({ ...place, pidFile });
       const { kind } = await file.state();

@@ -8,7 +8,7 @@ import { findDataSource } from '../../../files/data-source.ts';
 import type { Output } from '../../../output/output.ts';
 import { readServerConfig } from '../../server/io/server-config.ts';
 import { restartText, startForegroundText, startText, stopText } from '../control-text.ts';
-import type { ServerPlace } from './pid-file.ts';
+import type { ServerPaths } from './pid-file.ts';
 import { startServer } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
@@ -85,9 +85,9 @@ async function stopIn(
 
 function placeOf(
   configFile: string,
-  { dataDir, dataLogDir }: Omit<ServerPlace, 'configFile'>,
+  { dataDir, dataLogDir }: Omit<ServerPaths, 'configFile'>,
   variables: ScriptVariables,
-): ServerPlace {
+): ServerPaths {
   const [pidFile, logDir] = [variables.get('ZOOPIDFILE'), variables.get('ZOO_LOG_DIR')];
   return { configFile, dataDir, dataLogDir, pidFile, logDir };
 }

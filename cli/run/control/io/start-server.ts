@@ -7,7 +7,7 @@ import type { SystemProperties } from '../../../../config/config.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
 import { archiveFolder } from '../../../connect/config/io/archive-folders.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
-import { PidFile, type ServerPlace } from './pid-file.ts';
+import { PidFile, type ServerPaths } from './pid-file.ts';
 import { StepLine } from './step-line.ts';
 
 /** Part of the log that explains a failed start. */
@@ -19,7 +19,7 @@ const REASON_LINES = 3;
  * when the server has loaded its data, or has ended.
  */
 export function startServer(
-  place: ServerPlace,
+  place: ServerPaths,
   systemProperties: SystemProperties,
 ): Promise<number> {
   const line = new StepLine('Starting zookeeper ... ');
@@ -27,7 +27,7 @@ export function startServer(
 }
 
 async function start(
-  place: ServerPlace,
+  place: ServerPaths,
   systemProperties: SystemProperties,
   line: StepLine,
 ): Promise<number> {
@@ -80,7 +80,7 @@ async function start(
 }
 
 function spawnServer(
-  { configFile }: ServerPlace,
+  { configFile }: ServerPaths,
   systemProperties: SystemProperties,
   log: FileHandle,
 ): ChildProcess {
@@ -105,7 +105,7 @@ function hasStarted(child: ChildProcess, line: StepLine): Promise<boolean> {
   });
 }
 
-function logFileOf({ dataDir, logDir = null }: ServerPlace): string {
+function logFileOf({ dataDir, logDir = null }: ServerPaths): string {
   if (logDir === null) return path.join(dataDir, 'zookeeper_server.out');
   return path.join(logDir, `zookeeper-${userInfo().username}-server-${hostname()}.out`);
 }

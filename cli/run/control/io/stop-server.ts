@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { PidFile, type ServerPlace } from './pid-file.ts';
+import { PidFile, type ServerPaths } from './pid-file.ts';
 import { lookUpProcess } from './process-lookup.ts';
 import { StepLine } from './step-line.ts';
 
@@ -13,12 +13,12 @@ const EXPLAIN_AFTER_MS = 10_000;
  * Stops the server of a pid file, with the messages of zkServer.sh. Resolves with the exit code
  * when its process has ended. Sends no signal to another program.
  */
-export function stopServer(place: ServerPlace): Promise<number> {
+export function stopServer(place: ServerPaths): Promise<number> {
   const line = new StepLine('Stopping zookeeper ... ');
   return line.guard('FAILED', () => stop(place, line));
 }
 
-async function stop(place: ServerPlace, line: StepLine): Promise<number> {
+async function stop(place: ServerPaths, line: StepLine): Promise<number> {
   const pidFile = await PidFile.find(place);
   const state = await pidFile.state();
   if (state.kind === 'unknown') return line.fail('FAILED', state.why);
@@ -57,6 +57,6 @@ async function stop(place: ServerPlace, line: StepLine): Promise<number> {
   return 0;
 }
 
-async function isServer(pid: number, { configFile }: ServerPlace): Promise<boolean> {
+async function isServer(pid: number, { configFile }: ServerPaths): Promise<boolean> {
   return (await lookUpProcess(pid, configFile)).kind !== 'ended';
 }

@@ -7,7 +7,6 @@ import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/admin/log-level.ts';
-import { StopLimit, stopLimitMsOf } from '../../../../server/history/stop-limit.ts';
 import { limitExit } from '../../../../server/io/limit-exit.ts';
 import { openLog } from '../../../../server/io/log/log.ts';
 import {
@@ -18,6 +17,10 @@ import {
 } from '../../../../server/io/server-process.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { SystemMachine } from '../../../../server/io/system-machine.ts';
+import {
+  ShutdownDeadline,
+  shutdownDeadlineMsOf,
+} from '../../../../server/replica/shutdown-deadline.ts';
 import { ensureStart } from '../../../../server/startup/ensure-start.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
@@ -123,9 +126,9 @@ async function serve(
     const machine = new SystemMachine();
     const clock = new SystemClock();
     await ensureStart(config, { machine, disk: new FileDisk(), clock, log });
-    let stopLimit: StopLimit | null = null;
+    let shutdownDeadline: ShutdownDeadline | null = null;
     limitExit(() => {
-      const leftMs = stopLimit?.leftMs() ?? Infinity;
+      const leftMs = shutdownDeadline?.leftMs() ?? Infinity;
       return Math.min(EXIT_SECONDS, 1 + Math.floor(leftMs / 1000));
     });
     const server = await startServer(
@@ -145,8 +148,8 @@ async function serve(
       log.info({ signal }, 'stopping');
       // No time limit: without this server, the others may have no quorum.
       await server.leave();
-      const limit = new StopLimit(stopLimitMsOf(config), clock);
-      stopLimit = limit;
+      const limit = new ShutdownDeadline(shutdownDeadlineMsOf(config), clock);
+      shutdownDeadline = limit;
       settledInTime(server.stop(limit), limit.leftMs(), clock).then(
         (isInTime) => {
           if (isInTime) return exit(0);

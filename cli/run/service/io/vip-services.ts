@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import path from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import type { StartReport } from '../../../../failover/start-report.ts';
+import type { StartReport } from '../../../../vip/start-report.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { VipMachine } from '../vip-service.ts';
 import { startSocketPath } from '../vip-unit.ts';
@@ -50,7 +50,7 @@ export const VIP_SERVICES: VipMachine = {
     return (json(socket) as Promise<StartReport>).catch(() => null);
   },
   cleanKernel: async () =>
-    (await import('../../../../failover/io/remove-left-rules.ts')).removeLeftRules(),
+    (await import('../../../../vip/io/remove-left-rules.ts')).removeLeftRules(),
   nowMs: () => performance.now(),
   pause: (ms) => setTimeout(ms),
 };

@@ -1,22 +1,22 @@
-import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
-import { NO_FACTS } from '../../../../protocol/word-replies.ts';
 import {
   askBlameFacts,
   type BlameFacts,
   joinBlame,
-} from '../../../../survey/activity/blame-facts.ts';
+} from '../../../../health/activity/blame-facts.ts';
+import { type Member, membersOf } from '../../../../health/activity/member-sampler.ts';
 import {
   type MemberSession,
   perSecond,
   plainAddress,
   sessionsOf,
   withCounts,
-} from '../../../../survey/activity/member-sessions.ts';
-import { type Member, membersOf } from '../../../../survey/activity/member-survey.ts';
-import { readOwners } from '../../../../survey/activity/read-owners.ts';
-import { COUNTERS, SESSION_DETAIL } from '../../../../survey/activity/report-shapes.ts';
-import { type Reading, type Sample, topView } from '../../../../survey/activity/top-report.ts';
-import { parseCons, parseGroups } from '../../../../survey/activity/word-replies.ts';
+} from '../../../../health/activity/member-sessions.ts';
+import { readOwners } from '../../../../health/activity/read-owners.ts';
+import { COUNTERS, SESSION_DETAIL } from '../../../../health/activity/report-shapes.ts';
+import { type Reading, type Sample, topView } from '../../../../health/activity/top-report.ts';
+import { parseCons, parseGroups } from '../../../../health/activity/word-replies.ts';
+import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
+import { NO_FACTS } from '../../../../protocol/word-replies.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type {
   ApiBlame,
@@ -26,16 +26,16 @@ import type {
   ApiSessions,
   ApiTop,
 } from '../ensemble-types.ts';
-import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
+import { CallerSampler, sharedMsOf } from './caller-sampler.ts';
+import type { EnsembleCaller, EnsembleSource } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
 import { SessionList, type SessionQuery } from './session-list.ts';
-import { SharedAnswers } from './shared-answers.ts';
-import { sharedMsOf, VisitorSurvey } from './visitor-survey.ts';
+import { SingleFlight } from './single-flight.ts';
 
 type Listing = ApiPartial & { readonly list: SessionList; readonly atMs: number };
 
 /** A survey remembers refusals; after this time, the members are asked again. */
-const SURVEY_MS = 30_000;
+const SAMPLER_MS = 30_000;
 /** An earlier sample is too old for present rates after this time. */
 const RATE_MS = 60_000;
 const MAX_PATHS = 1000;
@@ -59,34 +59,34 @@ const NOT_ASKED: BlameFacts = {
 };
 
 /**
- * The reports about clients for the visitors that have one and the same proof, or none. What it
- * keeps must reach no other visitor. What depends on ACLs is read for each request.
+ * The reports about clients for the callers that have the same admin credentials, or none. What it
+ * keeps must reach no other caller. What depends on ACLs is read for each request.
  */
 export class ClientReports {
   readonly #source: EnsembleSource;
-  #survey: { readonly value: VisitorSurvey; readonly sinceMs: number } | null = null;
-  readonly #listings: SharedAnswers<Listing>;
-  readonly #tops: SharedAnswers<ApiTop>;
-  readonly #facts: SharedAnswers<BlameFacts>;
+  #sampler: { readonly value: CallerSampler; readonly sinceMs: number } | null = null;
+  readonly #listings: SingleFlight<Listing>;
+  readonly #tops: SingleFlight<ApiTop>;
+  readonly #facts: SingleFlight<BlameFacts>;
   #lastListing: Listing | null = null;
   #lastSample: { readonly sample: Sample; readonly atMs: number } | null = null;
 
   constructor(source: EnsembleSource) {
     const nowMs = (): number => source.nowMs();
     this.#source = source;
-    this.#listings = new SharedAnswers(nowMs, ({ list }) => sharedMsOf(list.sessions.length));
-    this.#tops = new SharedAnswers(nowMs, ({ clients }) => sharedMsOf(clients?.length ?? 0));
-    this.#facts = new SharedAnswers(nowMs);
+    this.#listings = new SingleFlight(nowMs, ({ list }) => sharedMsOf(list.sessions.length));
+    this.#tops = new SingleFlight(nowMs, ({ clients }) => sharedMsOf(clients?.length ?? 0));
+    this.#facts = new SingleFlight(nowMs);
   }
 
   /** Makes the next replies new ones, after an action. */
   forget(): void {
-    this.#survey = null;
+    this.#sampler = null;
     for (const answers of [this.#listings, this.#tops, this.#facts]) answers.clear();
   }
 
-  async top(round: Round, visitor: EnsembleVisitor, limit: number): Promise<ApiTop> {
-    const top = await this.#tops.get('', () => this.#sample(round, this.#surveyOf(visitor)));
+  async top(round: Round, caller: EnsembleCaller, limit: number): Promise<ApiTop> {
+    const top = await this.#tops.get('', () => this.#sample(round, this.#samplerOf(caller)));
     const { paths, clients } = top;
     return {
       ...top,
@@ -95,12 +95,8 @@ export class ClientReports {
     };
   }
 
-  async sessions(
-    round: Round,
-    visitor: EnsembleVisitor,
-    query: SessionQuery,
-  ): Promise<ApiSessions> {
-    const { list, hidden, absent } = await this.#listing(round, visitor);
+  async sessions(round: Round, caller: EnsembleCaller, query: SessionQuery): Promise<ApiSessions> {
+    const { list, hidden, absent } = await this.#listing(round, caller);
     const members = membersOf(round.ensemble).serving.map(({ name, id }) => {
       const clientCount = round.rows.find((it) => it.name === name)?.facts?.clientCount ?? null;
       return { name, id, clientCount };
@@ -108,19 +104,15 @@ export class ClientReports {
     return { ...list.page(query), members, hidden, absent };
   }
 
-  async session(
-    round: Round,
-    visitor: EnsembleVisitor,
-    session: string,
-  ): Promise<ApiSessionDetail> {
-    const survey = this.#surveyOf(visitor);
+  async session(round: Round, caller: EnsembleCaller, session: string): Promise<ApiSessionDetail> {
+    const sampler = this.#samplerOf(caller);
     const { serving } = membersOf(round.ensemble);
-    const { list, absent } = await this.#listing(round, visitor);
+    const { list, absent } = await this.#listing(round, caller);
     const connection = list.sessions.find((it) => it.session === session) ?? null;
     const own = serving.find(({ name }) => name === connection?.server);
     const asked = own === undefined ? serving : [own];
     const reports = await Promise.all(
-      asked.map((it) => survey.askReport(it, `/top?view=session&id=${session}`, SESSION_DETAIL)),
+      asked.map((it) => sampler.askReport(it, `/top?view=session&id=${session}`, SESSION_DETAIL)),
     );
     const report =
       reports.find((it) => it?.isConnected) ?? reports.find((it) => it?.exists) ?? null;
@@ -144,7 +136,7 @@ export class ClientReports {
       );
     }
     const group = async (member: Member | undefined, word: string, head: string) => {
-      const reply = member === undefined ? null : await survey.askWord(member, word);
+      const reply = member === undefined ? null : await sampler.askWord(member, word);
       return reply === null ? null : (parseGroups(reply).get(head) ?? []).toSorted();
     };
     const [ephemerals, watches] = await Promise.all([
@@ -158,7 +150,7 @@ export class ClientReports {
       ephemeralCount: ephemerals?.length ?? null,
       watches: watches?.slice(0, MAX_PATHS) ?? null,
       watchCount: watches?.length ?? null,
-      hidden: survey.hidden([
+      hidden: sampler.hidden([
         'users',
         ...(ephemerals ? [] : ['ephemerals']),
         ...(watches ? [] : ['watches']),
@@ -167,13 +159,13 @@ export class ClientReports {
     };
   }
 
-  async blame(round: Round, visitor: EnsembleVisitor, path: string): Promise<ApiBlame> {
-    const { chroot, proof } = visitor;
+  async blame(round: Round, caller: EnsembleCaller, path: string): Promise<ApiBlame> {
+    const { chroot, admin } = caller;
     const members = membersOf(round.ensemble);
-    // Apache's server knows no proofs, so its whitelist alone decides.
-    const asksMembers = proof !== null || members.serving.every(({ isOkapi }) => !isOkapi);
-    const read = await readOwners(visitor.openTree(), path, MAX_LOCK_CHILDREN);
-    if (read === null && proof === null) {
+    // Apache's server knows no admin credentials, so its whitelist alone decides.
+    const asksMembers = admin !== null || members.serving.every(({ isOkapi }) => !isOkapi);
+    const read = await readOwners(caller.openTree(), path, MAX_LOCK_CHILDREN);
+    if (read === null && admin === null) {
       throw new ApiError(
         'NO_AUTH',
         'cannot read the znode: its ACL does not permit that',
@@ -182,9 +174,9 @@ export class ClientReports {
     }
     const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
     const held = read?.owners[0]?.path ?? path;
-    const survey = this.#surveyOf(visitor);
+    const sampler = this.#samplerOf(caller);
     const ask = (): Promise<BlameFacts> =>
-      askBlameFacts(survey, members, rooted(path), held === path ? null : rooted(held));
+      askBlameFacts(sampler, members, rooted(path), held === path ? null : rooted(held));
     const facts = asksMembers
       ? await this.#facts.get(JSON.stringify([path, held]), ask)
       : NOT_ASKED;
@@ -214,28 +206,28 @@ export class ClientReports {
         read === null
           ? { what: 'children', remedy: 'log in as a user who may read this znode' }
           : asksMembers
-            ? survey.hidden(facts.missing)
-            : { what: facts.missing.join(', '), remedy: visitor.proofRemedy },
+            ? sampler.hidden(facts.missing)
+            : { what: facts.missing.join(', '), remedy: caller.adminRemedy },
       absent: facts.absent,
     };
   }
 
-  #surveyOf(visitor: EnsembleVisitor): VisitorSurvey {
+  #samplerOf(caller: EnsembleCaller): CallerSampler {
     const nowMs = this.#source.nowMs();
-    if (this.#survey === null || Math.abs(nowMs - this.#survey.sinceMs) > SURVEY_MS) {
-      this.#survey = { value: new VisitorSurvey(this.#source, visitor), sinceMs: nowMs };
+    if (this.#sampler === null || Math.abs(nowMs - this.#sampler.sinceMs) > SAMPLER_MS) {
+      this.#sampler = { value: new CallerSampler(this.#source, caller), sinceMs: nowMs };
     }
-    return this.#survey.value;
+    return this.#sampler.value;
   }
 
-  #listing(round: Round, visitor: EnsembleVisitor): Promise<Listing> {
-    return this.#listings.get('', () => this.#list(round, this.#surveyOf(visitor)));
+  #listing(round: Round, caller: EnsembleCaller): Promise<Listing> {
+    return this.#listings.get('', () => this.#list(round, this.#samplerOf(caller)));
   }
 
-  async #list({ ensemble }: Round, survey: VisitorSurvey): Promise<Listing> {
+  async #list({ ensemble }: Round, sampler: CallerSampler): Promise<Listing> {
     const { serving, absent } = membersOf(ensemble);
     const lists = await Promise.all(
-      serving.map(async (it) => withCounts(survey, it, await sessionsOf(survey, it))),
+      serving.map(async (it) => withCounts(sampler, it, await sessionsOf(sampler, it))),
     );
     const atMs = this.#source.nowMs();
     const last = this.#lastListing;
@@ -263,7 +255,7 @@ export class ClientReports {
       };
     };
     const sessions = lists.flatMap((list) => list?.map(toJson) ?? []);
-    const hidden = survey.hidden([
+    const hidden = sampler.hidden([
       ...(lists.includes(null) ? ['sessions'] : []),
       ...(sessions.some((it) => it.users === null) ? ['users'] : []),
       ...(sessions.some((it) => it.ephemeralCount === null) ? ['ephemerals'] : []),
@@ -273,11 +265,11 @@ export class ClientReports {
     return this.#lastListing;
   }
 
-  async #sample({ ensemble }: Round, survey: VisitorSurvey): Promise<ApiTop> {
+  async #sample({ ensemble }: Round, sampler: CallerSampler): Promise<ApiTop> {
     const { serving, absent } = membersOf(ensemble);
     const read = async (member: Member): Promise<Reading> => {
-      const counters = await survey.askReport(member, '/top?view=counters', COUNTERS);
-      const cons = counters === null ? await survey.askWord(member, 'cons') : null;
+      const counters = await sampler.askReport(member, '/top?view=counters', COUNTERS);
+      const cons = counters === null ? await sampler.askWord(member, 'cons') : null;
       const connections = cons === null ? null : parseCons(cons);
       return {
         member,
@@ -297,7 +289,7 @@ export class ClientReports {
     const { paths, clients } = topView(before, sample);
     const partial = sample.readings.filter(({ counters }) => counters === null);
     const lacksClients = partial.some(({ connections }) => connections === null);
-    const hidden = survey.hidden(
+    const hidden = sampler.hidden(
       partial.length === 0 ? [] : ['paths', lacksClients ? 'clients' : 'users'],
     );
     const own = this.#source.ownSession?.();

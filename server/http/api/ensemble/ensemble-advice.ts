@@ -1,16 +1,16 @@
-import { differenceText, SAME_VALUE_REMEDY } from '../../../../survey/difference-text.ts';
+import { differenceText, SAME_VALUE_REMEDY } from '../../../../health/difference-text.ts';
 import type { ApiAdvice, ApiFinding } from '../ensemble-types.ts';
-import type { EnsembleVisitor } from './ensemble-port.ts';
+import type { EnsembleCaller } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
 
 const SEVERITIES: readonly ApiFinding['severity'][] = ['error', 'warning', 'note'];
 
-/** Returns the findings about the ensemble and about this server that a visitor may see. */
-export async function adviceOf(round: Round, visitor: EnsembleVisitor): Promise<ApiAdvice> {
-  const own = await visitor.findings();
+/** Returns the findings about the ensemble and about this server that a caller may see. */
+export async function adviceOf(round: Round, caller: EnsembleCaller): Promise<ApiAdvice> {
+  const own = await caller.findings();
   const findings = [
-    ...round.rows.flatMap((row) => memberFindings(row, round, visitor)),
-    ...ensembleFindings(round, visitor),
+    ...round.rows.flatMap((row) => memberFindings(row, round, caller)),
+    ...ensembleFindings(round, caller),
     ...own.findings,
   ];
   findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
@@ -20,7 +20,7 @@ export async function adviceOf(round: Round, visitor: EnsembleVisitor): Promise<
 function memberFindings(
   { name: server, state, problem, isStalled, facts, probe }: Round['rows'][number],
   { rows }: Round,
-  visitor: EnsembleVisitor,
+  caller: EnsembleCaller,
 ): ApiFinding[] {
   const found: ApiFinding[] = [];
   const add = (
@@ -50,7 +50,7 @@ function memberFindings(
       'undrain it when the work is done',
     );
   }
-  const resources = visitor.allowsWord('mntr') ? probe?.resources : null;
+  const resources = caller.allowsWord('mntr') ? probe?.resources : null;
   if (resources?.isDiskLow === true) {
     add(
       'error',
@@ -70,9 +70,9 @@ function memberFindings(
   return found;
 }
 
-function ensembleFindings({ ensemble, rows }: Round, visitor: EnsembleVisitor): ApiFinding[] {
+function ensembleFindings({ ensemble, rows }: Round, caller: EnsembleCaller): ApiFinding[] {
   const base = { topic: 'members', server: null };
-  const showsValues = visitor.allowsWord('conf');
+  const showsValues = caller.allowsWord('conf');
   const found = ensemble.differences.map((it): ApiFinding => {
     const what = differenceText(showsValues ? it : { ...it, value: '', expected: '' });
     return { ...base, severity: 'warning', what, remedy: SAME_VALUE_REMEDY };

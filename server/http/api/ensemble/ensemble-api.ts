@@ -1,6 +1,6 @@
+import { addressText } from '../../../../health/address.ts';
+import { nameOf } from '../../../../health/learned-ensemble.ts';
 import { MEMBERS } from '../../../../protocol/admin-words.ts';
-import { addressText } from '../../../../survey/address.ts';
-import { nameOf } from '../../../../survey/learned-ensemble.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseQuery } from '../../../../znodes/api/api-query.ts';
 import type { NodeQuery } from '../../../../znodes/api/api-types.ts';
@@ -9,13 +9,13 @@ import type { ApiEnsembleEvent } from '../ensemble-types.ts';
 import { ClientReports } from './client-reports.ts';
 import { adviceOf } from './ensemble-advice.ts';
 import { ensembleJson } from './ensemble-json.ts';
-import type { AskedMembers, EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
+import type { AskedMembers, EnsembleCaller, EnsembleSource } from './ensemble-port.ts';
 import { countIn, expectParameters, sessionIdOf } from './ensemble-query.ts';
 import { EnsembleWatch, seriesOf } from './ensemble-watch.ts';
 import { drain, endSession, handOver, type MemberAction, undrain } from './member-actions.ts';
 import { parseSessionQuery } from './session-list.ts';
 
-/** Number of proofs whose reports are kept. A server has a token and a super user. */
+/** Number of admin credentials whose reports are kept. A server has a token and a super user. */
 const MAX_PROOFS = 8;
 /** Seconds of the series in the first point of a stream. */
 const FIRST_POINT_MS = 5000;
@@ -23,50 +23,50 @@ const FIRST_POINT_MS = 5000;
 /** The routes about members and clients, in a server and in `okapi console`. */
 export class EnsembleApi {
   readonly #source: EnsembleSource;
-  readonly #visitorOf: (request: ApiRequest) => EnsembleVisitor;
+  readonly #callerOf: (request: ApiRequest) => EnsembleCaller;
   readonly #watch: EnsembleWatch;
-  /** By the key of a proof, or null; the least recently used first. */
+  /** By the key of admin credentials, or null; the least recently used first. */
   readonly #reports = new Map<string | null, ClientReports>();
 
-  constructor(source: EnsembleSource, visitorOf: (request: ApiRequest) => EnsembleVisitor) {
+  constructor(source: EnsembleSource, callerOf: (request: ApiRequest) => EnsembleCaller) {
     this.#source = source;
-    this.#visitorOf = visitorOf;
+    this.#callerOf = callerOf;
     this.#watch = new EnsembleWatch(source);
   }
 
   get handlers(): ApiHandlers {
     const watch = this.#watch;
     return {
-      'GET ensemble': this.#reading(async (query, visitor) => {
+      'GET ensemble': this.#reading(async (query, caller) => {
         expectParameters(query, []);
-        return ensembleJson(await watch.round(), this.#source, visitor);
+        return ensembleJson(await watch.round(), this.#source, caller);
       }),
       'GET series': this.#reading(async (query) => {
         expectParameters(query, ['since']);
         const sinceMs = countIn(query, 'since', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
         return seriesOf(await watch.round(), sinceMs);
       }),
-      'GET advice': this.#reading(async (query, visitor) => {
+      'GET advice': this.#reading(async (query, caller) => {
         expectParameters(query, []);
-        return adviceOf(await watch.round(), visitor);
+        return adviceOf(await watch.round(), caller);
       }),
-      'GET top': this.#reading(async (query, visitor) => {
+      'GET top': this.#reading(async (query, caller) => {
         expectParameters(query, ['limit']);
         const limit = countIn(query, 'limit', { min: 1, max: 200 }) ?? 10;
-        return this.#reportsOf(visitor).top(await watch.round(), visitor, limit);
+        return this.#reportsOf(caller).top(await watch.round(), caller, limit);
       }),
-      'GET sessions': this.#reading(async (query, visitor) => {
+      'GET sessions': this.#reading(async (query, caller) => {
         const parsed = parseSessionQuery(query);
-        return this.#reportsOf(visitor).sessions(await watch.round(), visitor, parsed);
+        return this.#reportsOf(caller).sessions(await watch.round(), caller, parsed);
       }),
-      'GET session': this.#reading(async (query, visitor) => {
+      'GET session': this.#reading(async (query, caller) => {
         expectParameters(query, ['id']);
         const id = sessionIdOf(query.get('id'), 'id');
-        return this.#reportsOf(visitor).session(await watch.round(), visitor, id);
+        return this.#reportsOf(caller).session(await watch.round(), caller, id);
       }),
-      'GET blame': this.#reading(async (query, visitor) => {
+      'GET blame': this.#reading(async (query, caller) => {
         const { path } = parseQuery('blame', ['path'], query) as NodeQuery;
-        return this.#reportsOf(visitor).blame(await watch.round(), visitor, path);
+        return this.#reportsOf(caller).blame(await watch.round(), caller, path);
       }),
       'POST drain': this.#acting(drain),
       'POST undrain': this.#acting(undrain),
@@ -78,26 +78,26 @@ export class EnsembleApi {
   /**
    * Returns a function that gives the next line about the ensemble for one stream of events.
    *
-   * @throws ApiError unless the visitor has what the route `ensemble` needs
+   * @throws ApiError unless the caller has what the route `ensemble` needs
    */
   points(request: ApiRequest): () => Promise<ApiEnsembleEvent> {
-    const visitor = this.#visitorOf(request);
-    if (visitor.proof === null && !visitor.allowsWord(MEMBERS)) {
+    const caller = this.#callerOf(request);
+    if (caller.admin === null && !caller.allowsWord(MEMBERS)) {
       const problem = 'ensemble=true needs the token, or the super user';
-      throw new ApiError('NOT_ADMINISTRATOR', problem, visitor.proofRemedy);
+      throw new ApiError('NOT_ADMINISTRATOR', problem, caller.adminRemedy);
     }
     let sinceMs = this.#source.nowMs() - FIRST_POINT_MS;
     return async () => {
       const round = await this.#watch.round();
       const series = seriesOf(round, sinceMs);
       sinceMs = series.wallMs.at(-1) ?? sinceMs;
-      return { kind: 'ensemble', ensemble: ensembleJson(round, this.#source, visitor), series };
+      return { kind: 'ensemble', ensemble: ensembleJson(round, this.#source, caller), series };
     };
   }
 
-  /** Returns the other members for an administrator; none for any other visitor. */
+  /** Returns the other members for an administrator; none for any other caller. */
   async others(request: ApiRequest): Promise<AskedMembers> {
-    const send = this.#visitorOf(request).proof?.send;
+    const send = this.#callerOf(request).admin?.send;
     if (send === undefined) return { members: [], unreachable: [] };
     const { members, witnesses } = (await this.#watch.round()).ensemble;
     const ownId = this.#source.hints().own?.id;
@@ -113,23 +113,21 @@ export class EnsembleApi {
     };
   }
 
-  #reading(
-    read: (query: URLSearchParams, visitor: EnsembleVisitor) => Promise<object>,
-  ): ApiHandler {
+  #reading(read: (query: URLSearchParams, caller: EnsembleCaller) => Promise<object>): ApiHandler {
     return async (request) => ({
       kind: 'json',
-      value: await read(request.query, this.#visitorOf(request)),
+      value: await read(request.query, this.#callerOf(request)),
     });
   }
 
   #acting(action: MemberAction): ApiHandler {
     return async (request) => {
-      const { proof, proofRemedy } = this.#visitorOf(request);
-      if (proof === null) {
+      const { admin, adminRemedy } = this.#callerOf(request);
+      if (admin === null) {
         throw new ApiError(
           'NOT_ADMINISTRATOR',
           'this needs the token, or the super user',
-          proofRemedy,
+          adminRemedy,
         );
       }
       expectParameters(request.query, []);
@@ -137,7 +135,7 @@ export class EnsembleApi {
       try {
         return {
           kind: 'json',
-          value: await action(request.body, await this.#watch.round(), proof),
+          value: await action(request.body, await this.#watch.round(), admin),
         };
       } finally {
         this.#watch.forget();
@@ -146,8 +144,8 @@ export class EnsembleApi {
     };
   }
 
-  #reportsOf({ proof }: EnsembleVisitor): ClientReports {
-    const key = proof?.key ?? null;
+  #reportsOf({ admin }: EnsembleCaller): ClientReports {
+    const key = admin?.key ?? null;
     const reports = this.#reports.get(key) ?? new ClientReports(this.#source);
     this.#reports.delete(key);
     this.#reports.set(key, reports);

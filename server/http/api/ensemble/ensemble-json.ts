@@ -1,27 +1,27 @@
 import { toServerId } from '../../../../election/server-id.ts';
+import { addressText } from '../../../../health/address.ts';
+import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../../health/ensemble-verdict.ts';
+import { keepsQuorumWithout } from '../../../../health/fault-tolerance.ts';
+import type { LearnedEnsemble } from '../../../../health/learned-ensemble.ts';
+import { logsDespiteStall } from '../../../../health/probe-result.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../../protocol/word-replies.ts';
-import { addressText } from '../../../../survey/address.ts';
-import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../../survey/ensemble-verdict.ts';
-import { keepsQuorumWithout } from '../../../../survey/fault-tolerance.ts';
-import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
-import { logsDespiteStall } from '../../../../survey/probe-result.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
-import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
+import type { EnsembleCaller, EnsembleSource } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
 
 type Row = Round['rows'][number];
 
-/** Returns what a visitor may see of a round. */
+/** Returns what a caller may see of a round. */
 export function ensembleJson(
   round: Round,
   source: EnsembleSource,
-  visitor: EnsembleVisitor,
+  caller: EnsembleCaller,
 ): ApiEnsemble {
   const { own } = source.hints();
   const ownName = own === undefined ? null : addressText(own.address);
   const members = round.rows.map((row) => ({
-    ...memberJson(row, round.ensemble, visitor),
+    ...memberJson(row, round.ensemble, caller),
     isSelf: row.name === ownName,
     origins: originsOf(row, round, source),
   }));
@@ -33,7 +33,7 @@ export function ensembleJson(
     leaderId:
       members.find(({ role, state }) => role === 'leader' && state === 'serves')?.id ?? null,
     members,
-    hasProof: visitor.proof !== null,
+    hasProof: caller.admin !== null,
     hidden: lacksDisk
       ? { what: 'disks', remedy: 'add dirs, mntr to 4lw.commands.whitelist' }
       : null,
@@ -89,13 +89,13 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
 function memberJson(
   row: Row,
   ensemble: LearnedEnsemble,
-  visitor: EnsembleVisitor,
+  caller: EnsembleCaller,
 ): Omit<ApiMember, 'isSelf'> {
   const { name, id, state, problem, lag, probe } = row;
   const { role, version, isDraining, zxid, clientCount, nodeCount, latencyMs } =
     row.facts ?? NO_FACTS;
-  const usedBytes = visitor.allowsWord('dirs') ? (probe?.usedBytes ?? null) : null;
-  const freeBytes = visitor.allowsWord('mntr') ? (probe?.resources?.freeBytes ?? null) : null;
+  const usedBytes = caller.allowsWord('dirs') ? (probe?.usedBytes ?? null) : null;
+  const freeBytes = caller.allowsWord('mntr') ? (probe?.resources?.freeBytes ?? null) : null;
   const kind = kindOf(row, ensemble);
   return {
     name,

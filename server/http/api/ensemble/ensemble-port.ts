@@ -1,6 +1,6 @@
-import type { Address } from '../../../../survey/address.ts';
-import type { EnsemblePorts } from '../../../../survey/ensemble-ports.ts';
-import type { EnsembleHints } from '../../../../survey/learned-ensemble.ts';
+import type { Address } from '../../../../health/address.ts';
+import type { EnsemblePorts } from '../../../../health/ensemble-ports.ts';
+import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
 import type { TreeReader } from '../../../../znodes/tree/tree-port.ts';
 import type { ApiAdvice } from '../ensemble-types.ts';
 
@@ -32,25 +32,25 @@ export type MemberReply =
   /** `isUnsent`: the member has certainly not received the request. */
   | { readonly problem: string; readonly isUnsent?: boolean };
 
-/** What one visitor may do with the members. */
-export interface EnsembleVisitor {
+/** What one caller may do with the members. */
+export interface EnsembleCaller {
   /** Null without a token or the super user's credentials. */
-  readonly proof: MemberProof | null;
-  /** Says how to get a proof, as in `log in with the token of http.tokenFile`. */
-  readonly proofRemedy: string;
-  /** Returns whether the visitor may see the reply to a word; equal for equal proofs. */
+  readonly admin: AdminRequests | null;
+  /** Says how to get admin credentials, as in `log in with the token of http.tokenFile`. */
+  readonly adminRemedy: string;
+  /** Returns whether the caller may see the reply to a word; equal for equal admin credentials. */
   allowsWord(word: string): boolean;
-  /** Returns the tree with the visitor's rights. Throws ApiError. */
+  /** Returns the tree with the caller's rights. Throws ApiError. */
   openTree(): TreeReader;
-  /** Prefix of the visitor's paths on the servers; empty without a chroot. */
+  /** Prefix of the caller's paths on the servers; empty without a chroot. */
   readonly chroot: string;
   /** Resolves with the findings about the machine of this console's server, if it has one. */
   findings(): Promise<ApiAdvice>;
 }
 
-/** Sends requests with a visitor's proof. */
-export interface MemberProof {
-  /** Visitors with the same key have the same rights on all members, and share replies. */
+/** Sends requests with a caller's admin credentials. */
+export interface AdminRequests {
+  /** Callers with the same key have the same rights on all members, and share replies. */
   readonly key: string;
   /** Sends a request to an address at which a member has proven its id. Never rejects. */
   send(method: 'GET' | 'POST', path: string, address: Address): Promise<MemberReply>;

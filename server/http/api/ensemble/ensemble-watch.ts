@@ -1,12 +1,12 @@
-import { type Address, addressText } from '../../../../survey/address.ts';
-import { learnEnsemble } from '../../../../survey/learn-ensemble.ts';
-import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
-import { rowsOf, type StatusRow } from '../../../../survey/status-rows.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
+import { learnEnsemble } from '../../../../health/learn-ensemble.ts';
+import type { LearnedEnsemble } from '../../../../health/learned-ensemble.ts';
+import { rowsOf, type StatusRow } from '../../../../health/status-rows.ts';
 import { TRAFFIC_SECONDS } from '../../../metrics/recent-traffic.ts';
 import type { ApiSeries } from '../ensemble-types.ts';
 import type { EnsembleSource } from './ensemble-port.ts';
 import { MemberProbe } from './member-probe.ts';
-import { SharedAnswers } from './shared-answers.ts';
+import { SingleFlight } from './single-flight.ts';
 
 /** One round of questions to all members. Nothing in it was fetched with credentials. */
 export type Round = {
@@ -19,16 +19,16 @@ export type Round = {
 /** Members sample at different moments of a second, so later seconds would have false gaps. */
 const SERIES_DELAY_SECONDS = 2;
 
-/** Asks the members for all visitors of a console, about once a second at most. */
+/** Asks the members for all callers of a console, about once a second at most. */
 export class EnsembleWatch {
   readonly #source: EnsembleSource;
-  readonly #rounds: SharedAnswers<Round>;
+  readonly #rounds: SingleFlight<Round>;
   /** The probes of the last round, by address. */
   #probes = new Map<string, MemberProbe>();
 
   constructor(source: EnsembleSource) {
     this.#source = source;
-    this.#rounds = new SharedAnswers(() => source.nowMs());
+    this.#rounds = new SingleFlight(() => source.nowMs());
   }
 
   round(): Promise<Round> {

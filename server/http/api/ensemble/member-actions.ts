@@ -1,3 +1,6 @@
+import { type Member, membersOf } from '../../../../health/activity/member-sampler.ts';
+import { addressText } from '../../../../health/address.ts';
+import { isLastForClients } from '../../../../health/status-rows.ts';
 import {
   BOOLEAN,
   INTEGER,
@@ -7,17 +10,14 @@ import {
   type Shape,
   TEXT,
 } from '../../../../lib/json-shape.ts';
-import { type Member, membersOf } from '../../../../survey/activity/member-survey.ts';
-import { addressText } from '../../../../survey/address.ts';
-import { isLastForClients } from '../../../../survey/status-rows.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { ApiDone } from '../ensemble-types.ts';
-import type { MemberProof } from './ensemble-port.ts';
+import type { AdminRequests } from './ensemble-port.ts';
 import { fieldsOf, SECONDS, sessionIdOf } from './ensemble-query.ts';
 import type { Round } from './ensemble-watch.ts';
 
 /** An action on the members of a round that has just been made. Rejects with ApiError. */
-export type MemberAction = (body: unknown, round: Round, proof: MemberProof) => Promise<ApiDone>;
+export type MemberAction = (body: unknown, round: Round, admin: AdminRequests) => Promise<ApiDone>;
 
 type Reply = { readonly status: number; readonly text: string };
 
@@ -29,7 +29,7 @@ const HANDED_OVER = objectOf<{ leader_id: number; ms: number }>({
   ms: Number.isFinite as Shape<number>,
 });
 
-export const drain: MemberAction = async (body, round, proof) => {
+export const drain: MemberAction = async (body, round, admin) => {
   const {
     server,
     seconds = 10,
@@ -40,24 +40,24 @@ export const drain: MemberAction = async (body, round, proof) => {
     const problem = `cannot drain ${member.name}: no other member is known to accept clients`;
     throw new ApiError('LAST_MEMBER', problem, 'bring another one back first, or force it');
   }
-  const reply = await run(`drain?seconds=${seconds}`, member, proof);
+  const reply = await run(`drain?seconds=${seconds}`, member, admin);
   const count = parseShaped(accepted(reply, `drain ${member.name}`), DRAINED)?.clients;
   const clients = count === 1 ? '1 client moves' : `${count ?? 'its'} clients move`;
   return { message: `${member.name} is drained: ${clients} to other members within ${seconds} s.` };
 };
 
-export const undrain: MemberAction = async (body, round, proof) => {
+export const undrain: MemberAction = async (body, round, admin) => {
   const member = memberNamed(fieldsOf(body, { server: TEXT }).server, round);
-  accepted(await run('undrain', member, proof), `undrain ${member.name}`);
+  accepted(await run('undrain', member, admin), `undrain ${member.name}`);
   return { message: `${member.name} accepts clients again.` };
 };
 
-export const handOver: MemberAction = async (body, round, proof) => {
+export const handOver: MemberAction = async (body, round, admin) => {
   const { to } = fieldsOf(body, { to: (it): it is number => INTEGER(it) && it >= 0 });
   const reply = await run(
     to === undefined ? 'handover' : `handover?to=${to}`,
     leaderOf(round),
-    proof,
+    admin,
   );
   const result = parseShaped(accepted(reply, 'hand over'), HANDED_OVER);
   return {
@@ -68,18 +68,18 @@ export const handOver: MemberAction = async (body, round, proof) => {
   };
 };
 
-export const endSession: MemberAction = async (body, round, proof) => {
+export const endSession: MemberAction = async (body, round, admin) => {
   const session = sessionIdOf(fieldsOf(body, { session: TEXT }).session, 'session');
   const command = `end_session?session=${session}`;
   const leader = leaderOf(round);
-  let reply = await run(command, leader, proof);
+  let reply = await run(command, leader, admin);
   // A local session exists only on the member that has created it, whose id is its first byte.
   const creator = membersOf(round.ensemble).serving.find(
     ({ id, name, isOkapi }) =>
       isOkapi && name !== leader.name && id !== null && BigInt(id % 256) === BigInt(session) >> 56n,
   );
   if (reply.status === 404 && creator !== undefined) {
-    const local = await run(command, creator, proof);
+    const local = await run(command, creator, admin);
     if (local.status !== 409) reply = local;
   }
   if (reply.status === 404) {
@@ -89,7 +89,7 @@ export const endSession: MemberAction = async (body, round, proof) => {
   return { message: `The session ${session} has ended.` };
 };
 
-/** A visitor's text only chooses among the members; it never becomes an address. */
+/** A caller's text only chooses among the members; it never becomes an address. */
 function memberNamed(name: string | undefined, { ensemble }: Round): Member {
   const { serving, absent } = membersOf(ensemble);
   const member = serving.find((it) => it.name === name);
@@ -117,11 +117,11 @@ function leaderOf({ ensemble, rows }: Round): Member {
 async function run(
   command: string,
   { name, address, isOkapi }: Member,
-  proof: MemberProof,
+  admin: AdminRequests,
 ): Promise<Reply> {
   if (!isOkapi)
     throw new ApiError('NOT_SUPPORTED', `${name} is not an Okapi server, and lacks this command`);
-  const reply = await proof.send('POST', `/commands/${command}`, address);
+  const reply = await admin.send('POST', `/commands/${command}`, address);
   if (!('problem' in reply)) return reply;
   if (reply.isUnsent === true) throw new ApiError('REFUSED', reply.problem);
   throw new ApiError('OUTCOME_UNKNOWN', reply.problem, 'check the state before you try again');

@@ -1,3 +1,6 @@
+import type { Address } from '../../../../health/address.ts';
+import type { SessionFacts } from '../../../../health/ensemble-ports.ts';
+import type { NoReply } from '../../../../health/srvr-answer.ts';
 import {
   BOOLEAN,
   INTEGER,
@@ -10,9 +13,6 @@ import {
 } from '../../../../lib/json-shape.ts';
 import { LOADING, MEMBERS, notWhitelisted } from '../../../../protocol/admin-words.ts';
 import { type MemberFacts, parseSrvr } from '../../../../protocol/word-replies.ts';
-import type { Address } from '../../../../survey/address.ts';
-import type { SessionFacts } from '../../../../survey/ensemble-ports.ts';
-import type { NoReply } from '../../../../survey/srvr-answer.ts';
 import {
   RecentTraffic,
   TRAFFIC_SECONDS,

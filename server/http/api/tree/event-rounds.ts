@@ -33,7 +33,7 @@ export class EventRounds {
     const tick = Math.floor(nowMs() / TICK_MS);
     if (tick !== this.#tick) {
       this.#tick = tick;
-      // Visitors who keep clicking must not stop the rounds.
+      // Callers who keep clicking must not stop the rounds.
       const isLate = (tick - this.#roundTick) * TICK_MS >= LIMITS.maxPauseMs;
       if (isLate || this.budget.pauseMs === 0) this.#roundTick = tick;
     }

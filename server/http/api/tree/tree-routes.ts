@@ -2,16 +2,20 @@
 import type { TurnClock } from '../../../../lib/clock.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseCall, parseQuery } from '../../../../znodes/api/api-query.ts';
-import type { ChildrenQuery, NodeQuery, PastApi } from '../../../../znodes/api/api-types.ts';
+import type { ChildrenQuery, HistoryApi, NodeQuery } from '../../../../znodes/api/api-types.ts';
 import type { SearchQuery, TableQuery } from '../../../../znodes/api/tree-types.ts';
-import { MAX_TABLE_ROWS, pastTable, presentTable } from '../../../../znodes/browse/child-table.ts';
+import {
+  historicalTable,
+  MAX_TABLE_ROWS,
+  presentTable,
+} from '../../../../znodes/browse/child-table.ts';
 import { presentChildren, presentNode } from '../../../../znodes/browse/read-present.ts';
+import { search, sizes } from '../../../../znodes/browse/search.ts';
 import { SortedChildren } from '../../../../znodes/browse/sorted-children.ts';
-import { search, sizes } from '../../../../znodes/browse/survey.ts';
 import { copySubtree, importFile } from '../../../../znodes/transfer/copy-requests.ts';
 import {
+  downloadHistory,
   downloadName,
-  downloadPast,
   downloadPresent,
 } from '../../../../znodes/transfer/download.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
@@ -24,10 +28,10 @@ import { EventRounds } from './event-rounds.ts';
 import { MAX_WATCHED, treeEvents } from './tree-events.ts';
 
 export type TreeRoutePorts = {
-  /** Returns the tree as the visitor of a request may read and change it. */
+  /** Returns the tree as the caller of a request may read and change it. */
   readonly treeOf: (request: ApiRequest) => TreePort | Promise<TreePort>;
-  /** Returns the past for `download` and `table` with `at`; absent if there is none. */
-  readonly pastOf?: (request: ApiRequest) => PastExport | Promise<PastExport>;
+  /** Returns the history for `download` and `table` with `at`; absent if there is none. */
+  readonly historyOf?: (request: ApiRequest) => HistoricalExport | Promise<HistoricalExport>;
   /** Returns whether the process stops, so that streams of events end. */
   readonly isStopping?: () => boolean;
   /** Returns the source of the lines for `events?ensemble=true`; absent if there is none. */
@@ -35,21 +39,21 @@ export type TreeRoutePorts = {
   readonly clock: TurnClock;
 };
 
-type PastExport = { readonly api: Pick<PastApi, 'export'> };
+type HistoricalExport = { readonly api: Pick<HistoryApi, 'export'> };
 
 const MAX_SIZES = 1000;
 
 /** Returns the handlers. `node` and `children` are for requests without `at`. */
 export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
-  const { clock, pastOf, isStopping = () => false } = ports;
+  const { clock, historyOf, isStopping = () => false } = ports;
   const lists = new SortedChildren(clock);
   const rounds = new EventRounds(clock);
   const { budget } = rounds;
   // Short requests must not wait for long ones, and writes not for reads.
   const [pages, walks, writes] = [new QuerySlots(), new QuerySlots(), new QuerySlots()];
   const tables = new QuerySlots();
-  const openPast = async (request: ApiRequest): Promise<PastExport['api']> => {
-    if (pastOf !== undefined) return (await pastOf(request)).api;
+  const openHistory = async (request: ApiRequest): Promise<HistoricalExport['api']> => {
+    if (historyOf !== undefined) return (await historyOf(request)).api;
     throw new ApiError('NOT_SUPPORTED', 'there is no history', 'omit at');
   };
   const open = async (request: ApiRequest): Promise<TreeRequest> => ({
@@ -62,7 +66,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
     request: ApiRequest,
     work: (tree: TreeRequest) => Promise<object>,
   ) => {
-    const release = await slots.take(request.visitor.address, request.signal);
+    const release = await slots.take(request.caller.address, request.signal);
     try {
       return { kind: 'json', value: await work(await open(request)) } as const;
     } finally {
@@ -73,7 +77,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
     request: ApiRequest,
     work: (tree: TreeRequest) => AsyncIterable<Line>,
   ): AsyncGenerator<Line> {
-    const release = await walks.take(request.visitor.address, request.signal);
+    const release = await walks.take(request.caller.address, request.signal);
     try {
       yield* work(await open(request));
     } finally {
@@ -99,7 +103,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
       return json(tables, request, async (tree) =>
         at === undefined
           ? budget.count(() => presentTable(tree, lists, query))
-          : pastTable(tree, await openPast(request), { ...query, at }),
+          : historicalTable(tree, await openHistory(request), { ...query, at }),
       );
     },
     'GET search': (request) => {
@@ -128,7 +132,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
       return {
         kind: 'file',
         name,
-        lines: downloadPast((await openPast(request)).export(query), path),
+        lines: downloadHistory((await openHistory(request)).export(query), path),
       };
     },
     'GET events': async (request) => {

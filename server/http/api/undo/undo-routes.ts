@@ -1,6 +1,6 @@
 /**
  * The routes `undo/plan` and `undo`. No plan is kept between the two: `undo` plans again, with the
- * rights that the visitor has then. The fingerprint has the zxid of the first plan, so nothing
+ * rights that the caller has then. The fingerprint has the zxid of the first plan, so nothing
  * that was written after it is destroyed.
  */
 import { createHash } from 'node:crypto';
@@ -13,7 +13,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { fromHex, toHex } from '../../../../znodes/api/api-json.ts';
 import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/api/undo-types.ts';
-import { addToHex } from '../../../../znodes/past/past.ts';
+import { addToHex } from '../../../../znodes/history/history.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
 import { type CheckedUndo, planChecked } from '../../../../znodes/undo/checked-undo.ts';
 import type { Agreed } from '../../../../znodes/undo/judge-tree.ts';
@@ -36,17 +36,17 @@ import type { WriterTally } from '../../../../znodes/write/node-writer.ts';
 import { countersError } from '../../../../znodes/write/raising.ts';
 import { isConflict, RefusedWrite } from '../../../../znodes/write/write-refusal.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
-import type { PastOf } from '../past/past-routes.ts';
+import type { HistoryOf } from '../history/history-routes.ts';
 import { QuerySlots } from '../query-slots.ts';
 import { parseTarget, parseUndoRequest } from './undo-request.ts';
 
 export type UndoRoutePorts = {
-  readonly pastOf: PastOf;
+  readonly historyOf: HistoryOf;
   readonly treeOf: (request: ApiRequest) => TreePort | Promise<TreePort>;
   readonly clock: TurnClock;
 };
 
-/** Limits of a plan, for the past and again for the present. A plan is held in memory. */
+/** Limits of a plan, for the history and again for the present. A plan is held in memory. */
 const MAX_ZNODES = 10_000;
 const MAX_BYTES = 16 << 20;
 /** Limit of the creates and deletes that a plan looks through. */
@@ -58,7 +58,7 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
   return {
     'POST undo/plan': async (request) => {
       const target = parseTarget(request.body);
-      const release = await slots.take(request.visitor.address, request.signal);
+      const release = await slots.take(request.caller.address, request.signal);
       try {
         return {
           kind: 'json',
@@ -76,7 +76,7 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
         ...target
       } = parseUndoRequest(request.body);
       const lines = linesOf<ApiUndoLine>(async (report) => {
-        const release = await slots.take(request.visitor.address, request.signal);
+        const release = await slots.take(request.caller.address, request.signal);
         try {
           const zxid = /^0x[0-9a-f]{1,16}(?=\.)/.exec(fingerprint)?.[0];
           if (zxid === undefined) throw outdatedError();
@@ -97,17 +97,17 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
 async function propose(
   target: UndoTarget,
   request: ApiRequest,
-  { pastOf, treeOf, clock }: UndoRoutePorts,
+  { historyOf, treeOf, clock }: UndoRoutePorts,
   earlier?: Agreed,
 ): Promise<CheckedUndo> {
-  const past = await pastOf(request);
+  const history = await historyOf(request);
   const tree = { tree: await treeOf(request), clock, signal: request.signal };
   const scales = {
-    ...{ past: scale(MAX_ZNODES, 'undo'), present: scale(MAX_ZNODES, 'undo') },
+    ...{ history: scale(MAX_ZNODES, 'undo'), present: scale(MAX_ZNODES, 'undo') },
     ...{ deleted: scale(MAX_CHANGES, 'undo'), compared: scale(MAX_CHANGES, 'compare') },
   };
   const ports: UndoPorts = {
-    ...{ past, tree, earlier, time: UTC, pathText: String, openFile: null },
+    ...{ history, tree, earlier, time: UTC, pathText: String, openFile: null },
     overwrites: 'overwrite' in target,
     weigh: (bytes, of) => scales[of](bytes),
   };

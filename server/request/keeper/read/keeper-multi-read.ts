@@ -33,7 +33,7 @@ const MAX_WATCHING_BYTES = 2 << 20;
  */
 export function* keeperMultiRead(read: ListRead): Generator<void, ErrorCode> {
   const { reader, writer, context } = read;
-  const { count, watchCount, isApaches } = survey(reader);
+  const { count, watchCount, isApaches } = summarize(reader);
   const watchesTooMuch = watchCount > (reader.remaining > MAX_WATCHING_BYTES ? 0 : MAX_WATCHES);
   if (count > Math.min(context.multiRead.maxOps ?? MAX_READS, MAX_READS) || watchesTooMuch) {
     context.keeper?.onLongList(context.session, '', 'too many', read.requestBytes);
@@ -99,14 +99,18 @@ export function setWatchesAhead(read: ListRead): void {
 }
 
 /** What a multiRead contains. */
-type Survey = { readonly count: number; readonly watchCount: number; readonly isApaches: boolean };
+type MultiReadSummary = {
+  readonly count: number;
+  readonly watchCount: number;
+  readonly isApaches: boolean;
+};
 
 /**
  * Checks the form of the reads, up to one more than MAX_READS, without moving the reader.
  *
  * @throws MalformedRequestError
  */
-function survey({ buffer, offset, end, maxBufferBytes }: JuteReader): Survey {
+function summarize({ buffer, offset, end, maxBufferBytes }: JuteReader): MultiReadSummary {
   let watchCount = 0;
   let isApaches = true;
   for (let at = offset, count = 0; at + MULTI_HEADER_BYTES <= end; count++) {

@@ -13,7 +13,7 @@ import {
   KEEPER_PATH,
   MAX_REQUEST_SIZE_PATH,
 } from '../../../../protocol/keeper.ts';
-import { LONG_MULTI_BYTES } from '../../../../protocol/long-multi.ts';
+import { LARGE_MULTI_BYTES } from '../../../../protocol/large-multi.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { READ_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { DataTree } from '../../../../storage/tree/data-tree.ts';
@@ -27,7 +27,7 @@ const API_VERSION = 3;
  * `jute.maxbuffer`, only multis and multiReads are executed, but no request costs the connection.
  */
 export function maxRequestBytesOf({ juteMaxBufferBytes }: Config): number {
-  return Math.min(Math.max(juteMaxBufferBytes, LONG_MULTI_BYTES), MAX_FRAME_BYTES);
+  return Math.min(Math.max(juteMaxBufferBytes, LARGE_MULTI_BYTES), MAX_FRAME_BYTES);
 }
 
 /**

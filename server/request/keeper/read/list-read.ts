@@ -2,7 +2,7 @@ import { JuteWriter } from 'jute-ts';
 import type { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { Id } from '../../../../protocol/generated/data.ts';
 import { Permission } from '../../../../protocol/permission.ts';
-import type { TreeMoment } from '../../../../storage/tree/tree-moment.ts';
+import type { ReadView } from '../../../../storage/tree/read-view.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { Watcher } from '../../../watch/watch-manager.ts';
 import { WatchMode } from '../../../watch/watch-table.ts';
@@ -27,10 +27,10 @@ const BYTES_PER_NODE = 256;
  * A read of ClickHouse that can cover very many nodes. It sees the tree of one moment, also if it
  * takes several turns, and collects its reply in chunks. Each request has an instance.
  */
-export class ListRead extends NodeRead<TreeMoment> {
+export class ListRead extends NodeRead<ReadView> {
   /** The data; during a read of `/keeper`, the tree of that. */
-  tree: TreeMoment;
-  readonly data: TreeMoment;
+  tree: ReadView;
+  readonly data: ReadView;
   /** The parts that all reads share. Its fields about a request change with the next one. */
   readonly context: ReadContext;
   /** Type of the request. */
@@ -62,7 +62,7 @@ export class ListRead extends NodeRead<TreeMoment> {
     this.reader.reset(buffer, offset, end);
     this.writer = new JuteWriter({ grow });
     this.context = context;
-    this.data = context.tree.moment();
+    this.data = context.tree.readView();
     this.tree = this.data;
     this.type = type;
     this.requestBytes = end - offset;
@@ -74,7 +74,7 @@ export class ListRead extends NodeRead<TreeMoment> {
   }
 
   override readNode(field: string): number {
-    const own = ownTreeOf(this.reader, this.data, this.context.keeper)?.moment() ?? null;
+    const own = ownTreeOf(this.reader, this.data, this.context.keeper)?.readView() ?? null;
     // Each tree numbers its ACLs.
     if (own !== null || this.tree !== this.data) this.#verdicts.clear();
     this.tree = own ?? this.data;

@@ -5,7 +5,7 @@ import type { Clock } from '../../../ports.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { ReadContext } from '../../read/read-context.ts';
 import { replyBytesOf } from '../../read/reply-size.ts';
-import type { LateReply, Requester, Session } from '../../request.ts';
+import type { Requester, Session, StreamedReply } from '../../request.ts';
 import type { GrowthLimit } from '../../write/prepare-context.ts';
 import { setWatchesAhead } from './keeper-multi-read.ts';
 import { ListRead, type ListSteps } from './list-read.ts';
@@ -76,7 +76,7 @@ export class ListRunner {
     read.data.keep();
     setWatchesAhead(read);
     const running: Running = { read, steps, session, done: () => {}, isCancelled: false };
-    const reply: LateReply = {
+    const reply: StreamedReply = {
       expectedBytes: replyBytesOf({ type, buffer, start, end }, context.tree, 0),
       write: (done) => {
         running.done = done;

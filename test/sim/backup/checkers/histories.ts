@@ -67,21 +67,21 @@ export class Histories implements MemberObserver, ClientObserver {
 
   onRecovered(member: SimMember, peer: QuorumPeer): void {
     const own = this.of(member);
-    const { history, member: voter } = peer;
-    const append = history.append.bind(history);
-    history.append = (zxid, bytes) => {
-      this.#check(() => this.#onProposed(member, history.lastZxid, bytes));
+    const { replica, member: voter } = peer;
+    const append = replica.append.bind(replica);
+    replica.append = (zxid, bytes) => {
+      this.#check(() => this.#onProposed(member, replica.lastZxid, bytes));
       append(zxid, bytes);
     };
     if (voter === null) {
       // A standalone server begins an epoch on restored data.
-      const { hi, lo } = history.database.lastProcessedZxid;
+      const { hi, lo } = replica.database.lastProcessedZxid;
       if (lo === 0 && own.tip === own.base) own.onLeading(hi, own.base.zxid);
       return;
     }
     const serve = voter.serve.bind(voter);
     voter.serve = (service, epoch) => {
-      if (service.mode === 'leader') this.#check(() => own.onLeading(epoch, history.lastZxid));
+      if (service.mode === 'leader') this.#check(() => own.onLeading(epoch, replica.lastZxid));
       serve(service, epoch);
     };
   }
@@ -91,7 +91,7 @@ export class Histories implements MemberObserver, ClientObserver {
     const txn = own.onProposed(last, bytes);
     for (const listener of this.#listeners) listener(member.sid, txn);
     this.#checkJump(own, txn.header.zxid);
-    if (member.peer?.history.database.sessions.size === 0) this.#checkNotice(own);
+    if (member.peer?.replica.database.sessions.size === 0) this.#checkNotice(own);
   }
 
   #checkNotice(own: SimHistory): void {
@@ -116,7 +116,7 @@ export class Histories implements MemberObserver, ClientObserver {
       this.#served.delete(member);
       return;
     }
-    const { database } = peer.history;
+    const { database } = peer.replica;
     if (!this.#firstServedMs.has(this.of(member)))
       this.#firstServedMs.set(this.of(member), this.#world.nowMs);
     if (peer.mode !== 'follower') this.#checkJump(this.of(member), database.lastProcessedZxid);

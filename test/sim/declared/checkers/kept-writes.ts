@@ -25,7 +25,7 @@ export function firstLacking(
   leader: SimMember,
 ): Zxid | null {
   const { proposals } = checkers;
-  const { lastZxid, database } = leader.peer!.history;
+  const { lastZxid, database } = leader.peer!.replica;
   if (inherited?.paths.some((path) => database.tree.find(path) < 0)) return inherited.zxid;
   const has = ({ zxid }: { readonly zxid: Zxid }): boolean =>
     !ledger.isForeign(leader) && proposals.hasIn(lastZxid, zxid);

@@ -24,8 +24,8 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
   }
   const namesVoters = ({ peer }: SimMember): boolean =>
     (peer?.member?.membership.earlierVoters.length ?? 0) > 0;
-  const isFounding = leader.peer!.member!.membership.committed.version.lo === 0;
-  if (isFounding && ids.length < voters.staticIds.length && !members.some(namesVoters)) {
+  const isBootstrapping = leader.peer!.member!.membership.committed.version.lo === 0;
+  if (isBootstrapping && ids.length < voters.staticIds.length && !members.some(namesVoters)) {
     throw new HistoryLost('an upgrade has lowered the size, and the data names no voters');
   }
 }

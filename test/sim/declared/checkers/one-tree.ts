@@ -7,7 +7,7 @@ import type { Cluster } from '../cluster.ts';
  * its tree has the inherited znodes and the digest of the committed history.
  */
 export function checkTree({ checkers, ledger, inherited }: Cluster, member: SimMember): void {
-  const { tree, lastProcessedZxid } = member.peer!.history.database;
+  const { tree, lastProcessedZxid } = member.peer!.replica.database;
   if (ledger.isForeign(member)) {
     throw new Violation('OneTree', `${member.name} serves on the volume of another ensemble`);
   }

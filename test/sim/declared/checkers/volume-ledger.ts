@@ -60,21 +60,21 @@ export class VolumeLedger {
 
   /** Observes a server that is about to start. */
   watch(member: SimMember, peer: QuorumPeer): void {
-    const { history, stats } = peer;
+    const { replica, stats } = peer;
     const entry = this.#entryOf(member);
     const { ends, isForeign } = entry;
     if (isForeign) return;
     if (peer.member !== null) entry.epochs = [...(entry.epochs ?? []), peer.member.epochs];
     // A server that splits off continues on the same volume, with a history that is not modelled.
     const isModelled = (): boolean => this.#mounted.get(member) === entry;
-    const begin = (): void => void (isModelled() && ends.unshift(history.lastZxid));
+    const begin = (): void => void (isModelled() && ends.unshift(replica.lastZxid));
     begin();
     wrap(stats.syncTimes, 'add', ([zxid], original) => {
       if (isModelled()) ends[0] = zxid;
       return original();
     });
-    after(history, 'truncate', begin);
-    after(history, 'replace', begin);
+    after(replica, 'truncate', begin);
+    after(replica, 'replace', begin);
   }
 
   /** Returns the servers whose present volumes have stored a transaction. */

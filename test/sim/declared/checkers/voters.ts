@@ -25,7 +25,7 @@ export class Voters {
   staticIds: readonly number[] = [];
   readonly #cluster: Cluster;
   /** Whether a server with `declaredSize` has led. */
-  #isFounded = false;
+  #isBootstrapped = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -37,10 +37,10 @@ export class Voters {
   onLeading(leader: SimMember): void {
     const own = idsOf(leader.peer!.member!.membership.committed);
     const hasKey = leader.peer!.member!.declared !== null;
-    if (hasKey && !this.#isFounded) this.#checkFounders(own);
-    if (hasKey ? !this.#isFounded : this.ids.length === 0) this.ids = own;
+    if (hasKey && !this.#isBootstrapped) this.#checkFirstVoters(own);
+    if (hasKey ? !this.#isBootstrapped : this.ids.length === 0) this.ids = own;
     if (!hasKey) this.staticIds = own;
-    this.#isFounded ||= hasKey;
+    this.#isBootstrapped ||= hasKey;
     if (`${own}` === `${this.ids}`) return;
     throw new Violation('OneQuorum', `${leader.name} leads [${own}], not [${this.ids}]`);
   }
@@ -50,11 +50,13 @@ export class Voters {
     const { ensemble, ledger } = this.#cluster;
     const hasMembers = (it: SimMember): boolean =>
       !ledger.isForeign(it) && it.disk.contentOf(MEMBERS_FILE) !== undefined;
-    if (!ensemble.members.some(hasMembers)) this.#isFounded = false;
+    if (!ensemble.members.some(hasMembers)) this.#isBootstrapped = false;
   }
 
-  /** The founders are declared servers, and voters of the static ensemble that they take over. */
-  #checkFounders(ids: readonly number[]): void {
+  /**
+   * The first voters are declared servers, and voters of the static ensemble that they take over.
+   */
+  #checkFirstVoters(ids: readonly number[]): void {
     const { reads, ensemble } = this.#cluster;
     if (ids.at(-1)! <= Math.max(...this.ids, ...reads.toldTo(ensemble.member(1), 0))) return;
     throw new Violation('OnlyDeclaredVote', `the founders [${ids}] were never declared`);

@@ -41,7 +41,7 @@ type Connection = {
  *   connection stays that was told otherwise.
  * - LongTxnsAreTaken: a transaction that Apache ZooKeeper could not read is proposed only while no
  *   member is unknown or was last seen without the key, not even an observer. Without faults, a
- *   long multi is not refused if all have the key.
+ *   large multi is not refused if all have the key.
  */
 export class KeeperFlags {
   readonly #world: World;

@@ -21,7 +21,7 @@ export class KeptWrites {
 
   /** Returns the expected znodes that a running server has. */
   pathsOn({ peer }: SimMember): string[] {
-    return [...this.#paths].filter((path) => (peer?.history.database.tree.find(path) ?? -1) >= 0);
+    return [...this.#paths].filter((path) => (peer?.replica.database.tree.find(path) ?? -1) >= 0);
   }
 
   /** @throws Violation */
@@ -29,7 +29,7 @@ export class KeptWrites {
     const trees = new Map<string, string>();
     for (const member of members) {
       const { peer, name } = member;
-      if (peer === null || !peer.history.hasDatabase) continue;
+      if (peer === null || !peer.replica.hasDatabase) continue;
       const paths = this.pathsOn(member);
       const lost = this.#served.get(member)?.find((path) => !paths.includes(path));
       if (lost !== undefined) throw new Violation('KeptWrites', `${name} has given up ${lost}`);
@@ -37,7 +37,7 @@ export class KeptWrites {
       this.#served.set(member, paths);
       if (peer.member === null) continue;
       const { ids, current } = peer.member.epochs;
-      const point = `${ids.get(current)} ${peer.history.database.lastProcessedZxid.lo}`;
+      const point = `${ids.get(current)} ${peer.replica.database.lastProcessedZxid.lo}`;
       const other = trees.get(point) ?? paths.join();
       if (other !== paths.join()) {
         throw new Violation('Agreement', `${name} has ${paths}, and another member ${other}`);

@@ -1,6 +1,6 @@
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
-import type { History } from '../../../../server/history/history.ts';
+import type { ReplicaStore } from '../../../../server/replica/replica-store.ts';
 import type { Database } from '../../../../storage/database.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { findReplacedFolders } from '../../../../storage/files/replaced-folder.ts';
@@ -23,7 +23,7 @@ const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 export class ReplacedHistories {
   readonly #proposals: Proposals;
   readonly #onViolation: (error: unknown) => void;
-  readonly #ignored = new WeakSet<History>();
+  readonly #ignored = new WeakSet<ReplicaStore>();
   /** Number of histories that could be restored. */
   count = 0;
 
@@ -33,7 +33,7 @@ export class ReplacedHistories {
   }
 
   /** Checks each later replacement of a history. */
-  watch(member: SimMember, history: History): void {
+  watch(member: SimMember, history: ReplicaStore): void {
     const truncate = history.truncate.bind(history);
     history.truncate = async (zxid) => {
       const { lastZxid } = history;
@@ -50,13 +50,13 @@ export class ReplacedHistories {
     };
   }
 
-  ignore(history: History): void {
+  ignore(history: ReplicaStore): void {
     this.#ignored.add(history);
   }
 
   async #check(
     member: SimMember,
-    history: History,
+    history: ReplicaStore,
     { before, after }: { readonly before: Zxid; readonly after: Zxid },
   ): Promise<void> {
     const proposals = this.#proposals;

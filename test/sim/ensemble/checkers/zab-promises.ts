@@ -45,34 +45,34 @@ export class ZabPromises {
 
   /** Observes a server that is about to start. */
   watch({ sid }: SimMember, peer: QuorumPeer): void {
-    const { history, stats } = peer;
+    const { replica, stats } = peer;
     const member = peer.member!;
     this.#peers.set(sid, peer);
-    const onDurable = (zxid = history.lastZxid): void => {
+    const onDurable = (zxid = replica.lastZxid): void => {
       if (this.#peers.get(sid) === peer) this.#durable.set(sid, zxid);
     };
     onDurable();
     // The log reports each sync here, whatever it tells the role.
     this.#before(stats.syncTimes, 'add', (zxid) => onDurable(zxid));
-    this.#before(history.live, 'apply', ({ header }) => {
+    this.#before(replica.live, 'apply', ({ header }) => {
       if (peer.mode === 'leader') this.#checkDurable(sid, header.zxid);
     });
     this.#before(member, 'serve', ({ mode }) => {
-      if (mode === 'leader') this.#checkDurable(sid, history.lastZxid);
+      if (mode === 'leader') this.#checkDurable(sid, replica.lastZxid);
     });
     this.#before(member.epochs, 'enter', (epoch) => {
-      if (!history.isLogging || equalInt64(this.#durable.get(sid)!, history.lastZxid)) return;
+      if (!replica.isLogging || equalInt64(this.#durable.get(sid)!, replica.lastZxid)) return;
       throw new Violation('HistoryBeforeEpoch', `${sid} writes epoch ${epoch} before its history`);
     });
     this.#before(member, 'rejected', ({ conflict }) => {
       if (conflict === 'another ensemble')
         throw new Violation('Membership', `${sid} rejects a leader`);
     });
-    this.#before(history, 'truncate', (zxid) => this.#checkGivenUp(sid, history.lastZxid, zxid));
-    this.#before(history, 'replace', (database) => this.#checkSnapshot(sid, peer, database));
-    after(history, 'truncate', () => onDurable());
-    after(history, 'replace', () => onDurable());
-    after(history, 'findLogged', (found, zxid) => {
+    this.#before(replica, 'truncate', (zxid) => this.#checkGivenUp(sid, replica.lastZxid, zxid));
+    this.#before(replica, 'replace', (database) => this.#checkSnapshot(sid, peer, database));
+    after(replica, 'truncate', () => onDurable());
+    after(replica, 'replace', () => onDurable());
+    after(replica, 'findLogged', (found, zxid) => {
       this.#logged.set(`${sid} ${int64Key(zxid)}`, found?.hasZxid === true);
     });
   }
@@ -137,11 +137,11 @@ export class ZabPromises {
     throw new Violation('Agreement', `${sid} gives up ${zxidToString(last)}, which was delivered`);
   }
 
-  #checkSnapshot(sid: ServerId, { history, member }: QuorumPeer, database: Database): void {
+  #checkSnapshot(sid: ServerId, { replica, member }: QuorumPeer, database: Database): void {
     const proposals = this.#proposals;
     const zxid = database.lastProcessedZxid;
-    const own = history.syncZxid;
-    this.#checkGivenUp(sid, history.lastZxid, zxid);
+    const own = replica.syncZxid;
+    this.#checkGivenUp(sid, replica.lastZxid, zxid);
     // A leader whose own history is a snapshot does not know the last transaction in it.
     if (zxid.lo === 0) return;
     const digest = proposals.committedAt(zxid)?.digest ?? null;
@@ -151,7 +151,7 @@ export class ZabPromises {
     if (this.#forcesSnapshots || member?.learnerType !== 'participant') return;
     if (proposals.committedAt(own) === null || compareInt64(own, zxid) > 0) return;
     const leader = member.leaderId!;
-    const oldest = this.#peers.get(leader)?.history.live.window.minZxid ?? zxid;
+    const oldest = this.#peers.get(leader)?.replica.live.window.minZxid ?? zxid;
     const isInMemory = equalInt64(own, zxid) || compareInt64(oldest, own) <= 0;
     if (!isInMemory && this.#logged.get(`${leader} ${int64Key(own)}`) !== true) return;
     throw new Violation('NeedlessSnapshot', `${sid} has ${zxidToString(own)}, and gets a snapshot`);

@@ -1,5 +1,5 @@
+import { parseMemberReport } from '../../../../health/member-report.ts';
 import { MEMBERS } from '../../../../protocol/admin-words.ts';
-import { parseMemberReport } from '../../../../survey/member-report.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import type { Stage } from '../stage.ts';

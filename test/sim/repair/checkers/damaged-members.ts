@@ -81,7 +81,7 @@ export class DamagedMembers {
   watch(member: SimMember, peer: QuorumPeer): void {
     const site = this.#site;
     // A history that is set aside with such a file cannot be restored.
-    if (this.#latent.has(member)) site.checkers.replaced.ignore(peer.history);
+    if (this.#latent.has(member)) site.checkers.replaced.ignore(peer.replica);
     const { damage } = peer.member!.repair;
     if (this.countOf(member) === 0 && damage !== null) {
       site.world.fail(new Violation('NoFalseAlarm', `${member.name} reports: ${damage.text}`));
@@ -102,7 +102,7 @@ export class DamagedMembers {
       });
     }
     // An epoch that is on disk already is not accepted again.
-    wrap(peer.history, 'replace', ([, { leader: epoch }], original) => {
+    wrap(peer.replica, 'replace', ([, { leader: epoch }], original) => {
       onLeader(epoch);
       return original();
     });

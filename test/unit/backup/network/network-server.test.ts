@@ -60,8 +60,8 @@ test('a survey of a lagging follower has each acknowledged write on its disk, an
   follower.diskMs = [100, 100];
   ensemble.network.block(leader.name, follower.name);
   await write(scenario, '/acknowledged');
-  const { history } = leader.peer!;
-  const committed = { zxid: history.lastZxid, digest: history.database.tree.digest };
+  const { replica } = leader.peer!;
+  const committed = { zxid: replica.lastZxid, digest: replica.database.tree.digest };
   const surveyed = files.survey();
   ensemble.network.unblock(leader.name, follower.name);
   const survey = await run(scenario, surveyed);
@@ -74,7 +74,7 @@ test('a survey of a lagging follower has each acknowledged write on its disk, an
     [{ accepted: 1, current: 1 }, [1]],
   );
   assert.deepEqual(await files.confirm(survey.logs[0]!, { hi: 1, lo: 99 }), committed.zxid);
-  assert.deepEqual(history.lastZxid, committed.zxid);
+  assert.deepEqual(replica.lastZxid, committed.zxid);
 });
 
 for (const role of ['leader', 'follower']) {
@@ -148,7 +148,7 @@ test('a slow snapshot is awaited, and one that has begun too early is not taken'
   follower.diskMs = [600, 600];
   const first = files.takeSnapshot(earlier);
   await write(scenario, '/b');
-  const later = scenario.leader.peer!.history.lastZxid;
+  const later = scenario.leader.peer!.replica.lastZxid;
   const taken = await run(scenario, Promise.all([first, files.takeSnapshot(later)]));
   assert.deepEqual(
     taken.map((it) => it?.zxid),

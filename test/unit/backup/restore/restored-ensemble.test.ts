@@ -44,7 +44,7 @@ function untilServed(
   return script.until(() =>
     sids.every((sid) => {
       if (script.modeOf(sid) === null) return false;
-      const { tree } = script.ensemble.member(sid).peer!.history.database;
+      const { tree } = script.ensemble.member(sid).peer!.replica.database;
       return [...tree.children(tree.find('/'))].sort().join(' ') === `${names} zookeeper`;
     }),
   );
@@ -148,7 +148,7 @@ test('a forgotten member keeps its data, although its first votes were those of 
   await untilServed(script, [1, 2], 'saved');
   await script.run(5000);
   assert.equal(script.modeOf(3), null);
-  assert.ok(script.ensemble.member(3).peer!.history.database.tree.find('/old') >= 0);
+  assert.ok(script.ensemble.member(3).peer!.replica.database.tree.find('/old') >= 0);
 });
 
 for (const step of ['receiving a snapshot', 'replaced the history']) {

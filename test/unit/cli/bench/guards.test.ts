@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findOtherUse } from '../../../../cli/bench/guards.ts';
-import { examineMember } from '../../../../survey/member-answer.ts';
+import { examineMember } from '../../../../health/member-answer.ts';
 
 const srvr = (connectionCount: number, mode: string): string =>
   `Zookeeper version: 3.9.5\nConnections: ${connectionCount}\nZxid: 0x1\nMode: ${mode}\n`;

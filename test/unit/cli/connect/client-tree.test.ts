@@ -9,7 +9,7 @@ import {
   ZkError,
 } from '../../../../client/index.ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
-import { comparePaths } from '../../../../storage/timeline/path-filter.ts';
+import { comparePaths } from '../../../../storage/history/path-filter.ts';
 import { Random } from '../../../support/random.ts';
 
 /** Answers the reads of a walk from a map, after `before` has had the chance to interfere. */

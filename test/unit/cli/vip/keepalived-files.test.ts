@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { dataText, statsText } from '../../../../cli/vip/dump-text.ts';
 import { replaceFile } from '../../../../cli/vip/io/dump-files.ts';
 import { KeepalivedPidFile } from '../../../../cli/vip/io/keepalived-pid-file.ts';
-import type { VipFacts } from '../../../../failover/vip-facts.ts';
+import type { VipFacts } from '../../../../vip/vip-facts.ts';
 import { loadText } from '../../../support/config-files.ts';
 import { needsLinux } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';

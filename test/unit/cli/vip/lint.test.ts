@@ -99,7 +99,7 @@ test('vip lint reads one file as each machine that its lines name', async () => 
   assert.match(alone.lines.join('\n'), /unless another machine has a priority above 90/);
 });
 
-test('vip lint --json prints an object for each remark and service', async () => {
+test('vip lint --json prints an object for each diagnostic and service', async () => {
   const { lines } = await lint('--json --ensemble zk1 x.conf', {
     'x.conf': instance('priority x'),
   });
@@ -114,7 +114,7 @@ test('vip lint --json prints an object for each remark and service', async () =>
     remedy: 'write a number from 1 to 255',
   });
   assert.deepEqual(objects[1]!['addresses'], ['10.0.0.1']);
-  assert.deepEqual(objects[2], { total: true, starts: true, remarks: 1 });
+  assert.deepEqual(objects[2], { total: true, starts: true, diagnostics: 1 });
 });
 
 test('nameMachines returns short names that differ', () => {

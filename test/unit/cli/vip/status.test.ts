@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { ErrorCode, type OkapiClient, ZkError } from '../../../../client/index.ts';
-import type { ServiceReport } from '../../../../failover/balancer/service-report.ts';
-import { leasePath } from '../../../../failover/lease/lease-paths.ts';
-import { encodeRecord, newRecord } from '../../../../failover/lease/lease-record.ts';
-import { decodeRequest } from '../../../../failover/lease/move-request.ts';
+import type { ServiceReport } from '../../../../vip/balancer/service-report.ts';
+import { leasePath } from '../../../../vip/lease/lease-paths.ts';
+import { encodeRecord, newRecord } from '../../../../vip/lease/lease-record.ts';
+import { decodeRequest } from '../../../../vip/lease/move-request.ts';
 import {
   encodeReport,
   type MachineReport,
   reportPath,
-} from '../../../../failover/report/machine-report.ts';
-import { missingAddresses } from '../../../../failover/report/missing-addresses.ts';
-import { readVipStatus } from '../../../../failover/report/vip-status.ts';
+} from '../../../../vip/report/machine-report.ts';
+import { missingAddresses } from '../../../../vip/report/missing-addresses.ts';
+import { readVipStatus } from '../../../../vip/report/vip-status.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { loadText, memoryFiles } from '../../../support/config-files.ts';
 import { KeptOutput, parseOkapi, runVipTool } from '../../../support/tool-run.ts';

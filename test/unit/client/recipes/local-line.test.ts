@@ -7,7 +7,7 @@ import {
   type RunnableLockSide,
   Semaphore,
 } from '../../../../client/recipes/index.ts';
-import { Admission } from '../../../../client/recipes/locks/admission.ts';
+import { FifoGate } from '../../../../client/recipes/locks/fifo-gate.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { stageTest } from './stage.ts';
 
@@ -116,11 +116,11 @@ stageTest('a try does not overtake a waiter that excludes it and has no znode', 
 });
 
 test('aborted waiters are forgotten, and the others keep their order', async () => {
-  const admission = new Admission();
-  const leave = await admission.enter(1, undefined);
+  const gate = new FifoGate();
+  const leave = await gate.enter(1, undefined);
   const order: number[] = [];
   const wait = async (id: number, signal?: AbortSignal): Promise<void> => {
-    (await admission.enter(1, signal))();
+    (await gate.enter(1, signal))();
     order.push(id);
   };
   const staying = [wait(0)];

@@ -9,11 +9,11 @@ test('only a static Apache server with the same members gets a notification with
   const [voter, other] = [toServerId(2), toServerId(3)];
   const lines = ensemble([1, 2, 3]).text;
   const { text } = ensemble([1, 2, 3], { version: '100000007' });
-  versions.note(voter, { config: lines, origin: null });
+  versions.note(voter, { config: lines, lineage: null });
   equal(versions.textFor(voter, text), lines);
   equal(versions.textFor(other, text), text, 'nothing is known of that server');
   const grown = ensemble([1, 2, 3, 4], { version: '100000009' }).text;
   equal(versions.textFor(voter, grown), grown, 'its lines are outdated');
-  versions.note(voter, { config: lines, origin: 'empty ' });
+  versions.note(voter, { config: lines, lineage: 'empty ' });
   equal(versions.textFor(voter, text), text, 'it runs Okapi now');
 });

@@ -21,7 +21,7 @@ type Said = {
   readonly epoch?: number;
   readonly version?: number;
   readonly config?: string | null;
-  readonly origin?: string;
+  readonly lineage?: string;
 };
 
 /** Server 2 of an ensemble, with the history 1.5. Records its actions as text. */
@@ -36,7 +36,7 @@ class Server {
       committed: config,
       lastSeen: null,
       reconfigEnabled: false,
-      origin: null,
+      lineage: null,
       minNotificationIntervalMs: 200,
       maxNotificationIntervalMs: 60_000,
       finalizeWaitMs: 200,
@@ -83,7 +83,7 @@ class Server {
       peerEpoch: int64FromNumber(epoch),
       version: said.version ?? 2,
       config: said.config ?? null,
-      origin: said.origin ?? null,
+      lineage: said.lineage ?? null,
     };
     return this.step({ kind: 'notification', from: toServerId(from), notification });
   }
@@ -112,7 +112,7 @@ const NOBODY: Notification = {
   peerEpoch: NO_PROPOSAL,
   version: 2,
   config: null,
-  origin: null,
+  lineage: null,
 };
 
 /** Actions of server 2 of five in its first round when it receives one vote. */
@@ -370,7 +370,7 @@ test('a server outside the ensemble follows a leader and proposes none', () => {
 // -- reconfiguration
 
 const WITH_DATA: Partial<ElectionOptions> = {
-  origin: () => ({ hasZnodes: true, epochIds: new Map([[1, 'aaaaaaaa']]) }),
+  lineage: () => ({ hasZnodes: true, epochIds: new Map([[1, 'aaaaaaaa']]) }),
 };
 const NEW_CONFIG = ensemble([2, 3, 4], { version: '100000005' });
 
@@ -389,8 +389,10 @@ test('a server to which only a pending change gives a vote stands for election w
   const none = 'to 1: LOOKING 8000000000000000 round 0 epoch 8000000000000000';
   const look = { kind: 'look', ...own } as const;
   deepEqual(new Server(ensemble([1]), options).step(look), [none]);
-  const stands = { ...look, standsByChange: true };
-  deepEqual(new Server(ensemble([1]), options).step(stands), ['to 1: LOOKING 2 round 1 epoch 1']);
+  const isCandidate = { ...look, isCandidateByChange: true };
+  deepEqual(new Server(ensemble([1]), options).step(isCandidate), [
+    'to 1: LOOKING 2 round 1 epoch 1',
+  ]);
 });
 
 test('a new round starts when the best candidate proposes nobody any more', () => {
@@ -412,12 +414,12 @@ test('a server without a vote tells its newer configuration to a voter, but not 
 
 test('a witness supports only servers of Okapi that have what it has acknowledged', () => {
   const server = new Server(THREE, { ...WITH_DATA, isWitness: true });
-  const own = { zxid: toZxid('1.5'), currentEpoch: int64FromNumber(1), stands: false };
+  const own = { zxid: toZxid('1.5'), currentEpoch: int64FromNumber(1), isCandidate: false };
   server.step({ kind: 'look', ...own });
   const none = toAllOfThree('LOOKING 8000000000000000 round 1 epoch 8000000000000000');
-  deepEqual(server.hear(1, { zxid: '1.4', origin: 'data 1:aaaaaaaa' }), none, 'an older history');
+  deepEqual(server.hear(1, { zxid: '1.4', lineage: 'data 1:aaaaaaaa' }), none, 'an older history');
   deepEqual(server.hear(3, { zxid: '1.6' }), [], 'a server of Apache ZooKeeper');
-  const vote = { zxid: '1.5', origin: 'data 1:aaaaaaaa' };
+  const vote = { zxid: '1.5', lineage: 'data 1:aaaaaaaa' };
   deepEqual(server.hear(3, vote), toAllOfThree('LOOKING 3 round 1 epoch 1'));
   deepEqual(server.timeout(), ['FOLLOWING 3']);
 });
@@ -492,7 +494,7 @@ test('a quorum of the committed configuration shows an established leader during
 
 test('the configuration of a foreign ensemble is not taken over', () => {
   const server = looking(THREE, { ...WITH_DATA, reconfigEnabled: true });
-  const said = { config: NEW_CONFIG.text, epoch: 9, origin: 'data 1:bbbbbbbb' };
+  const said = { config: NEW_CONFIG.text, epoch: 9, lineage: 'data 1:bbbbbbbb' };
   deepEqual(server.hear(3, said), ['conflict']);
 });
 
@@ -503,10 +505,10 @@ test('an equal configuration does not restart the election', () => {
 
 test('a server does not vote for a server of another ensemble', () => {
   const server = looking(THREE, WITH_DATA);
-  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, origin: 'data 1:bbbbbbbb' }), ['conflict']);
-  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, origin: 'data 1:bbbbbbbb' }), []);
+  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, lineage: 'data 1:bbbbbbbb' }), ['conflict']);
+  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, lineage: 'data 1:bbbbbbbb' }), []);
   deepEqual(server.hear(1, { leader: 3, zxid: '9.1', epoch: 9 }), [], 'nor when others propose it');
-  deepEqual(server.hear(1, { leader: 2, origin: 'data 1:aaaaaaaa' }), []);
+  deepEqual(server.hear(1, { leader: 2, lineage: 'data 1:aaaaaaaa' }), []);
   deepEqual(server.timeout(), ['LEADING 2']);
 });
 
@@ -516,7 +518,7 @@ test('a proposal is withdrawn when its server turns out to be of another ensembl
     server.hear(1, { leader: 3, zxid: '9.1', epoch: 9 }),
     toThree('LOOKING 3 round 1 epoch 9'),
   );
-  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, origin: 'data 1:bbbbbbbb' }), [
+  deepEqual(server.hear(3, { zxid: '9.1', epoch: 9, lineage: 'data 1:bbbbbbbb' }), [
     'conflict',
     ...toThree('LOOKING 2 round 2 epoch 1'),
     'to 3: LOOKING 2 round 2 epoch 1',
@@ -525,16 +527,16 @@ test('a proposal is withdrawn when its server turns out to be of another ensembl
 
 test('a server with data does not follow a leader that never had data', () => {
   const server = looking(THREE, WITH_DATA);
-  const settled = { leader: 3, zxid: '2.1', epoch: 2, round: 5, origin: 'empty 2:bbbbbbbb' };
+  const settled = { leader: 3, zxid: '2.1', epoch: 2, round: 5, lineage: 'empty 2:bbbbbbbb' };
   deepEqual(server.hear(1, { ...settled, state: 'FOLLOWING' }), ['conflict']);
   deepEqual(server.hear(3, { ...settled, state: 'LEADING' }), ['emptyLeader', 'conflict']);
   equal(server.machine.peerState, 'LOOKING');
 });
 
 test('a server without data follows any leader', () => {
-  const origin = { hasZnodes: false, epochIds: new Map([[1, 'aaaaaaaa']]) };
-  const server = looking(THREE, { origin: () => origin });
-  const settled = { leader: 3, zxid: '2.1', epoch: 2, round: 5, origin: 'data 1:bbbbbbbb' };
+  const lineage = { hasZnodes: false, epochIds: new Map([[1, 'aaaaaaaa']]) };
+  const server = looking(THREE, { lineage: () => lineage });
+  const settled = { leader: 3, zxid: '2.1', epoch: 2, round: 5, lineage: 'data 1:bbbbbbbb' };
   server.hear(1, { ...settled, state: 'FOLLOWING' });
   deepEqual(server.hear(3, { ...settled, state: 'LEADING' }), ['FOLLOWING 3']);
 });

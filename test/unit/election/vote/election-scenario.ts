@@ -1,4 +1,4 @@
-import { NO_EPOCH_IDS } from '../../../../election/history-origin.ts';
+import { NO_EPOCH_IDS } from '../../../../election/lineage.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../../election/server-id.ts';
 import type {
@@ -74,10 +74,10 @@ export class ElectionScenario {
   }
 
   /** Starts the election of a server. */
-  look(id: number, { zxid, epoch }: History, stands: boolean = true): void {
+  look(id: number, { zxid, epoch }: History, isCandidate: boolean = true): void {
     const value = toZxid(zxid);
     const lo = epoch ?? Math.max(value.hi, 0);
-    this.input(id, { kind: 'look', zxid: value, currentEpoch: { hi: 0, lo }, stands });
+    this.input(id, { kind: 'look', zxid: value, currentEpoch: { hi: 0, lo }, isCandidate });
   }
 
   /** Starts the process of a server with another configuration. */
@@ -110,7 +110,7 @@ export class ElectionScenario {
         committed,
         lastSeen: null,
         reconfigEnabled: false,
-        origin: () => EMPTY,
+        lineage: () => EMPTY,
         minNotificationIntervalMs: 200,
         maxNotificationIntervalMs: 60_000,
         finalizeWaitMs: 200,

@@ -26,7 +26,7 @@ function options(id: number, config: QuorumConfig, port: number): ElectionServic
     committed: config,
     lastSeen: null,
     reconfigEnabled: false,
-    origin: null,
+    lineage: null,
     minNotificationIntervalMs: 200,
     maxNotificationIntervalMs: 60_000,
     finalizeWaitMs: 200,

@@ -1,7 +1,7 @@
 /** An ensemble that `okapi recover` has formed, the members of the previous one, and the probe. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RECOVERY_EPOCH_STEP } from '../../../../election/history-origin.ts';
+import { RECOVERY_EPOCH_STEP } from '../../../../election/lineage.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import {
   type ElectionProbeResult,
@@ -25,7 +25,7 @@ for (const [sender, facts, own, isBlocked] of [
   ['an old voter of Apache', history(3), NEW, true],
   ['an old voter with later epochs', history(900), NEW, true],
   ['data of a standalone server', history(0), NEW, true],
-  ['an old witness', { ...OBSERVER, origin: 'data 3:aaaaaaaa' }, NEW, true],
+  ['an old witness', { ...OBSERVER, lineage: 'data 3:aaaaaaaa' }, NEW, true],
   [
     'an old observer of Apache',
     { ...OBSERVER, config: `${line(1)}\nversion=100000000` },
@@ -35,14 +35,14 @@ for (const [sender, facts, own, isBlocked] of [
   ['the new leader, at an old member', history(NEW), 3, true],
   ['a new observer of Apache', { ...OBSERVER, config: `${line(1)}\nversion=0` }, NEW, false],
   ['an empty server of Apache', history(0, 0), NEW, false],
-  ['an empty server that votes for an old one', { ...history(3), origin: 'empty ' }, NEW, false],
+  ['an empty server that votes for an old one', { ...history(3), lineage: 'empty ' }, NEW, false],
   ['a member that has missed elections', history(NEW), NEW + 1000, false],
   ['the new leader, at an empty server', history(NEW), 0, false],
 ] as const) {
   test(`the fence ${isBlocked ? 'blocks' : 'passes'} ${sender}`, () => {
     const fence = new RecoveryFence({ debug() {}, info() {}, warn() {} });
     const round = { leader: int64FromNumber(2), electionEpoch: int64FromNumber(1), version: 2 };
-    const body = { state: 'LOOKING', config: null, origin: null, ...round, ...facts } as const;
+    const body = { state: 'LOOKING', config: null, lineage: null, ...round, ...facts } as const;
     assert.equal(fence.blocks(toServerId(2), body, [history(own, 0), null]), isBlocked);
   });
 }

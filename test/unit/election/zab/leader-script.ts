@@ -1,4 +1,4 @@
-import type { EpochIds } from '../../../../election/history-origin.ts';
+import type { EpochIds } from '../../../../election/lineage.ts';
 import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { CommittedLog } from '../../../../election/zab/committed-log.ts';
@@ -92,11 +92,11 @@ export class LeaderScript {
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
         onProfile: () => {},
-        abilities: () => ({
+        capabilities: () => ({
           canRaise: true,
           fencesSessions: true,
           keeper: 'none',
-          longMultis: 'none',
+          largeMultis: 'none',
         }),
         whenProposed: (run) => run(),
         isIdle: () => this.isIdle,
@@ -182,7 +182,7 @@ export class LeaderScript {
     isOkapi = true,
     isWitness = false,
   ): void {
-    const abilities = {
+    const capabilities = {
       truncatesExactly: isOkapi,
       knowsSilenceLimit: isOkapi,
       knowsHandOver: isOkapi,
@@ -192,7 +192,12 @@ export class LeaderScript {
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };
-    const data = encodeEpochAck({ currentEpoch, keeper: 'none', longMultis: 'none', ...abilities });
+    const data = encodeEpochAck({
+      currentEpoch,
+      keeper: 'none',
+      largeMultis: 'none',
+      ...capabilities,
+    });
     this.says(sid, PacketType.ACKEPOCH, lastZxid, data);
   }
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/history-origin.ts';
+import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/lineage.ts';
 import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
 import {
-  decodeLeaderOrigin,
+  decodeLeaderLineage,
   encodeRequest,
   encodeRevalidate,
   encodeTouched,
@@ -674,7 +674,7 @@ test('the leader sends the epoch ids of its history with a new one, and stores t
   reader.push(packet as Buffer);
   assert.ok(reader.next());
   assert.equal(
-    decodeLeaderOrigin(reader.data as Buffer),
+    decodeLeaderLineage(reader.data as Buffer),
     'data 1:00000001 2:00000001 2:00000001 2:aaaaaaaa',
   );
   assert.equal(formatEpochIds(script.storedIds), '1:00000001 2:00000001 2:00000001 2:aaaaaaaa');

@@ -1,4 +1,4 @@
-import { type EpochIds, formatEpochIds } from '../../../../election/history-origin.ts';
+import { type EpochIds, formatEpochIds } from '../../../../election/lineage.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerOptions } from '../../../../election/zab/learner-effects.ts';
@@ -26,7 +26,7 @@ export class LearnerScript {
         acceptedEpoch: 1,
         currentEpoch: 1,
         lastZxid: zxid(last),
-        origin: { hasZnodes: true, epochIds: new Map() },
+        lineage: { hasZnodes: true, epochIds: new Map() },
         isLogging: true,
         configVersion: zxid('0:7'),
         tickTimeMs: 2 * HALF_TICK_MS,
@@ -55,7 +55,7 @@ export class LearnerScript {
         onSynced: () => this.#note('synced'),
         onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),
         onProfile: () => {},
-        onAbilities: () => this.#note(`abilities: ${this.learner.leaderAbilities.keeper}`),
+        onCapabilities: () => this.#note(`abilities: ${this.learner.leaderCapabilities.keeper}`),
         onClientBalance: (target) => this.#note(`clients: ${target}`),
         onMoved: ({ lo }) => this.#note(`moved ${lo}`),
         rejected: ({ conflict, leaderEpoch, historyEpoch }) =>

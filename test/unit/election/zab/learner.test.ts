@@ -339,13 +339,13 @@ test('a learner reports a history of another ensemble when its history is later 
 const OWN_ORIGIN = { hasZnodes: true, epochIds: new Map([[1, 'aaaaaaaa']]) };
 
 test('a learner with znodes does not accept the history of a leader of another ensemble', () => {
-  for (const [origin, conflict] of [
+  for (const [lineage, conflict] of [
     ['data 1:bbbbbbbb 2:cccccccc', 'another ensemble'],
     ['empty 2:cccccccc', 'no data'],
   ] as const) {
-    const script = new LearnerScript({ origin: OWN_ORIGIN });
+    const script = new LearnerScript({ lineage: OWN_ORIGIN });
     script.take();
-    script.hears(LEADERINFO, '2:0', encodeLeaderInfo(origin));
+    script.hears(LEADERINFO, '2:0', encodeLeaderInfo(lineage));
     assert.deepEqual(script.take(), ['write acceptedEpoch 2, ids 1:aaaaaaaa']);
     script.learner.onAcceptedEpochWritten();
     assert.deepEqual(
@@ -369,7 +369,7 @@ test('a leader without ids may remove committed writes only of its own epoch, wh
     [TRUNC, '1:0', '1:3', false],
   ] as const) {
     const committed = { zxid: { hi: 1, lo: 4 }, byEpoch: 1 };
-    const script = new LearnerScript({ origin: { ...OWN_ORIGIN, committed } });
+    const script = new LearnerScript({ lineage: { ...OWN_ORIGIN, committed } });
     script.hears(LEADERINFO, epoch, encodeInt(0x10000));
     if (epoch === '2:0') script.learner.onAcceptedEpochWritten();
     script.take();
@@ -379,12 +379,12 @@ test('a leader without ids may remove committed writes only of its own epoch, wh
 });
 
 test('a learner keeps the id of its epoch when a leader without that epoch may still fail', () => {
-  const origin = { hasZnodes: false, epochIds: new Map([[1, 'aaaaaaaa']]) };
+  const lineage = { hasZnodes: false, epochIds: new Map([[1, 'aaaaaaaa']]) };
   for (const [leader, stored] of [
     ['empty 2:cccccccc', '1:aaaaaaaa'],
     ['data 1:aaaaaaaa 2:cccccccc', '1:aaaaaaaa 2:cccccccc'],
   ] as const) {
-    const script = new LearnerScript({ origin });
+    const script = new LearnerScript({ lineage });
     script.take();
     script.hears(LEADERINFO, '2:0', encodeLeaderInfo(leader));
     assert.deepEqual(script.take(), [`write acceptedEpoch 2, ids ${stored}`]);
@@ -392,12 +392,12 @@ test('a learner keeps the id of its epoch when a leader without that epoch may s
 });
 
 test('a learner without znodes asks for a snapshot when its leader is of another ensemble', () => {
-  const origin = { ...OWN_ORIGIN, hasZnodes: false };
+  const lineage = { ...OWN_ORIGIN, hasZnodes: false };
   for (const [acceptedEpoch, vote] of [
     [1, '00000000'],
     [2, 'ffffffff'],
   ] as const) {
-    const script = new LearnerScript({ origin, acceptedEpoch });
+    const script = new LearnerScript({ lineage, acceptedEpoch });
     script.take();
     script.hears(LEADERINFO, '2:0', encodeLeaderInfo('data 1:bbbbbbbb 2:cccccccc'));
     assert.deepEqual(script.take(), ['write acceptedEpoch 2, ids 1:bbbbbbbb 2:cccccccc']);
@@ -407,7 +407,7 @@ test('a learner without znodes asks for a snapshot when its leader is of another
 });
 
 test('a learner keeps the id of its epoch until a leader with another one has shown its quorum', () => {
-  const script = new LearnerScript({ origin: { ...OWN_ORIGIN, hasZnodes: false } });
+  const script = new LearnerScript({ lineage: { ...OWN_ORIGIN, hasZnodes: false } });
   script.take();
   script.hears(LEADERINFO, '1:0', encodeLeaderInfo('empty 1:bbbbbbbb'));
   assert.deepEqual(script.take(), ['ACKEPOCH 2147483647:0 ffffffff000001b5']);
@@ -419,7 +419,7 @@ test('a learner keeps the id of its epoch until a leader with another one has sh
 });
 
 test('a learner stores the epoch ids of its leader with the current epoch', () => {
-  const script = new LearnerScript({ origin: OWN_ORIGIN });
+  const script = new LearnerScript({ lineage: OWN_ORIGIN });
   script.hears(LEADERINFO, '2:0', encodeLeaderInfo('data 1:aaaaaaaa 2:cccccccc'));
   script.learner.onAcceptedEpochWritten();
   script.hears(DIFF, '1:5');
@@ -600,7 +600,7 @@ test('a witness leaves a leader that takes it for an observer', () => {
   assert.match(script.take().join('\n'), /^ended: .*only observers receive INFORM$/);
 });
 
-test('each ABILITIES replaces what the leader has said before, whatever its length', () => {
+test('each CAPABILITIES replaces what the leader has said before, whatever its length', () => {
   const script = serving();
   for (const [hex, keeper] of [
     ['00000601', 'announced'],
@@ -610,7 +610,7 @@ test('each ABILITIES replaces what the leader has said before, whatever its leng
     ['ffffffffff', 'announced'],
     ['', 'none'],
   ] as const) {
-    script.hears(PacketType.ABILITIES, '-1', hex === null ? null : Buffer.from(hex, 'hex'));
+    script.hears(PacketType.CAPABILITIES, '-1', hex === null ? null : Buffer.from(hex, 'hex'));
     assert.deepEqual(script.take(), [`abilities: ${keeper}`]);
   }
 });

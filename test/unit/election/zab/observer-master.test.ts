@@ -28,13 +28,13 @@ class MasterScript {
       {
         sid: toServerId(1),
         epoch: 2,
-        leaderAbilities: {
+        leaderCapabilities: {
           canRaise: true,
           fencesSessions: true,
           keeper: 'none',
-          longMultis: 'none',
+          largeMultis: 'none',
         },
-        origin: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
+        lineage: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
         configVersion: zxid('0:7'),
         configText: Buffer.from('config'),
         tickTimeMs: 2 * HALF_TICK_MS,
@@ -162,7 +162,7 @@ function epochAck(currentEpoch: number): Buffer {
     knowsProgress: false,
     retainsClients: false,
     keeper: 'none',
-    longMultis: 'none',
+    largeMultis: 'none',
   });
 }
 

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { askServer } from '../../../../cli/connect/words/io/status-client.ts';
+import { type SrvrAnswer, statusReport } from '../../../../health/srvr-answer.ts';
 import { parseSrvr } from '../../../../protocol/word-replies.ts';
-import { type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-okapi.0.1.0, built on 2026-02-11 20:18 UTC
 Latency min/avg/max: 0/0.0/0

@@ -97,7 +97,7 @@ export const GAUGES: ServerGaugeSource = {
   txnLogHeldMs: 0,
   diskFreeBytes: 0,
   diskLowWaterBytes: 0,
-  longNodeCounts: { data: 0, lists: 0 },
+  largeNodeCounts: { data: 0, lists: 0 },
   quotaCountLimits: new Map(),
   quotaBytesLimits: new Map(),
   quotaCountUsage: new Map(),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Int64 } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
-import { AuthorReader } from '../../../../storage/timeline/authors.ts';
+import { AuthorReader } from '../../../../storage/history/authors.ts';
 import type { SentOperation } from '../../../sim/network-client.ts';
 import { auth, create } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
@@ -76,7 +76,7 @@ test('an upgraded local session and its expiry have an author, and no secret is 
   ];
   client.disconnect();
   const member = script.ensemble.member(sid);
-  const { database } = member.peer!.history;
+  const { database } = member.peer!.replica;
   await script.until(() => database.tree.find('/b') < 0);
   writes.push({ session: writes[0]!.session, zxid: database.lastProcessedZxid });
   for (const each of [sid, script.inMode('leader')]) {

@@ -1,8 +1,8 @@
 /** What the servers of an ensemble know about clients that are connected to other servers. */
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BlameReport } from '../../../../health/activity/blame-report.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import type { BlameReport } from '../../../../survey/activity/blame-report.ts';
 import { auth, create } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 

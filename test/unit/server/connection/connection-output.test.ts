@@ -31,7 +31,7 @@ function start(count: number) {
     const owner = {
       transport: transport as Transport,
       onSent: () => {},
-      onLateReply: () => {},
+      onStreamedReply: () => {},
       onDropped: () => assert.fail('a client was disconnected'),
     };
     return { output: new ConnectionOutput(owner, pool, budget), calls, unfinished };

@@ -81,7 +81,7 @@ test('with xids of 64 bits, replies and events differ only in their xids', async
 
 test('a request that is truncated at any byte is refused, and changes nothing', async () => {
   const server = await startServer();
-  const { tree } = server.peer.history.database;
+  const { tree } = server.peer.replica.database;
   const before = { ...tree.digest };
   const shortest = new Map<string, Buffer>();
   for (const request of drawRequests(new Random(2), 300)) {

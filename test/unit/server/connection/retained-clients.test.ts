@@ -158,8 +158,8 @@ test('a write that waits on the leader happens once if its follower reconnects',
 });
 
 test('a client with a pending write is disconnected if its leader was of an earlier release', async (t) => {
-  const abilities = { canRaise: true, fencesSessions: false, ...NO_KEEPER };
-  t.mock.getter(Learner.prototype, 'leaderAbilities', () => abilities);
+  const capabilities = { canRaise: true, fencesSessions: false, ...NO_KEEPER };
+  t.mock.getter(Learner.prototype, 'leaderCapabilities', () => capabilities);
   const { script, network, leader, first, session } = await start();
   const [writer, idle] = [await session(first), await session(first)];
   network.block(first.name, leader.name);

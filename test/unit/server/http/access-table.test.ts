@@ -73,7 +73,7 @@ const PATHS = [
  * 'members': a proof if the server hides its members. 'action': a proof, and a header.
  */
 const API_NEEDS: Readonly<
-  Record<string, 'nothing' | 'client' | 'login' | 'proof' | 'members' | 'action'>
+  Record<string, 'nothing' | 'client' | 'login' | 'admin' | 'members' | 'action'>
 > = {
   'GET history': 'client',
   'GET changes': 'client',
@@ -81,7 +81,7 @@ const API_NEEDS: Readonly<
   'GET children': 'client',
   'GET export': 'client',
   'GET me': 'client',
-  'GET authors': 'proof',
+  'GET authors': 'admin',
   'POST login': 'nothing',
   'POST logout': 'nothing',
 
@@ -130,8 +130,8 @@ type Caller = {
   readonly name: string;
   readonly header?: string;
   readonly certificate?: Buffer;
-  /** `proof`: configured by the operator; `owner`: in OWNED_ROOT; `stranger`: any identity. */
-  readonly is: 'proof' | 'owner' | 'stranger' | 'nobody';
+  /** `admin`: configured by the operator; `owner`: in OWNED_ROOT; `stranger`: any identity. */
+  readonly is: 'admin' | 'owner' | 'stranger' | 'nobody';
 };
 
 const CALLERS: readonly Caller[] = [
@@ -149,9 +149,9 @@ const CALLERS: readonly Caller[] = [
     is: 'owner',
   },
   { name: 'the address of an owner', header: 'ip', is: 'owner' },
-  { name: 'the token', header: `Bearer ${TOKEN}`, is: 'proof' },
-  { name: 'the password of super', header: 'digest super:secret', is: 'proof' },
-  { name: 'the certificate of super', header: 'x509', certificate: SUPER_CERTIFICATE, is: 'proof' },
+  { name: 'the token', header: `Bearer ${TOKEN}`, is: 'admin' },
+  { name: 'the password of super', header: 'digest super:secret', is: 'admin' },
+  { name: 'the certificate of super', header: 'x509', certificate: SUPER_CERTIFICATE, is: 'admin' },
 ];
 
 const OWNED_ROOT: readonly ACL[] = [
@@ -211,7 +211,7 @@ type Call = {
 
 function isPermitted({ method, route, listener, caller }: Call, server: Server): boolean {
   const isClient = listener === 'client' || listener === 'secureClient';
-  const isAdmin = caller.is === 'proof';
+  const isAdmin = caller.is === 'admin';
   const allows = (word: string): boolean =>
     !isClient || server.words === '*' || server.words.split(',').includes(word);
   if (API.includes(route))
@@ -261,7 +261,7 @@ function usesApi(key: string, { is, header, certificate }: Caller, server: Serve
   if (need === 'client' || need === 'login') return server.lines !== REQUIRE_SASL;
   if (need === 'members' && server.lines !== REQUIRE_SASL) return true;
   // As on a ZooKeeper connection, a certificate counts without a header.
-  return is === 'proof' || certificate === SUPER_CERTIFICATE;
+  return is === 'admin' || certificate === SUPER_CERTIFICATE;
 }
 
 function requestOf({ method, route, caller }: Call): HttpRequest {

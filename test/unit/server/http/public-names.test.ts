@@ -6,7 +6,7 @@ import { HttpRouter } from '../../../../server/http/http-router.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { create, setAcl } from '../../../vectors/requests.ts';
 import { request } from './http-request.ts';
-import { configWith, consolePorts, EMPTY_PAST, TOKEN } from './sim-router.ts';
+import { configWith, consolePorts, EMPTY_HISTORY, TOKEN } from './sim-router.ts';
 
 const REQUIRED = ['enforce.auth.enabled=true', 'enforce.auth.schemes=ip'];
 
@@ -32,7 +32,7 @@ async function shown({ lines, isRootProtected }: Case, authorization?: string): 
     hostNames: { own: [], allowed: [] },
     token: () => TOKEN,
     backend: () => server.peer.http,
-    past: EMPTY_PAST,
+    history: EMPTY_HISTORY,
     ...consolePorts(),
     log: server.log,
     logLevel: { level: 'info', setLevel: () => {} },

@@ -7,7 +7,7 @@ import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { type LogLevel, toLogLevel } from '../../../../server/admin/log-level.ts';
 import { AccessControl } from '../../../../server/auth/access-control.ts';
 import { authenticationProviders } from '../../../../server/auth/providers.ts';
-import type { ApiBackend, PastRunner } from '../../../../server/http/api/api-backend.ts';
+import type { ApiBackend, HistoryRunner } from '../../../../server/http/api/api-backend.ts';
 import type { ApiHandlers } from '../../../../server/http/api/api-handler.ts';
 import type { HttpBackend } from '../../../../server/http/http-backend.ts';
 import { HttpRouter, type HttpRouterOptions } from '../../../../server/http/http-router.ts';
@@ -24,7 +24,7 @@ export type SimRouterOptions = {
   readonly lines?: readonly string[];
   readonly rootAcl?: readonly ACL[];
   readonly backend?: Partial<HttpBackend>;
-  readonly past?: PastRunner;
+  readonly history?: HistoryRunner;
   readonly log?: SimLog;
   /** Handlers of the console. */
   readonly routes?: ApiHandlers;
@@ -39,7 +39,7 @@ export const SIM_API: ApiBackend = {
   presentRights: (_ids, paths) => new Uint8Array(paths.length),
 };
 
-export const EMPTY_PAST: PastRunner = {
+export const EMPTY_HISTORY: HistoryRunner = {
   async *run() {
     yield Buffer.from('{}\n');
   },
@@ -94,7 +94,7 @@ export function simRouter(options: SimRouterOptions = {}): HttpRouter {
     token: () => (config.http?.tokenFile === null ? null : TOKEN),
     backend: () => backend,
     ...consolePorts(options.routes, options.clock),
-    past: options.past ?? EMPTY_PAST,
+    history: options.history ?? EMPTY_HISTORY,
     log,
     logLevel: {
       get level() {

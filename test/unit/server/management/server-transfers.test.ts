@@ -12,7 +12,7 @@ function transfersOf(serializeLastProcessedZxid: boolean): ServerTransfers {
   const config = configWith(['admin.snapshot.enabled=true', 'admin.restore.enabled=true']);
   const parts: Partial<ServerTransfersParts> = {
     config: { ...config, serializeLastProcessedZxid },
-    history: {
+    replica: {
       takeSnapshot: () => Promise.reject(new Error('ENOSPC')),
       emptyDatabase: () => assert.fail('the file was loaded'),
       lastZxid: { hi: 1, lo: 1 },

@@ -34,7 +34,7 @@ class Memory implements MemorySource {
       memory: this,
       config: { memoryLowWaterBytes, ...more },
     });
-    this.#treeBytes = () => server.peer.history.database.tree.memory.arenaReservedBytes;
+    this.#treeBytes = () => server.peer.replica.database.tree.memory.arenaReservedBytes;
     return server;
   }
 
@@ -76,7 +76,7 @@ test('a server rejects only growth when memory is low', async () => {
   let count = 0;
   // There is no reading in between: the tree itself reports its growth.
   for (; client.request(create(`/n${count}`, { data: DATA })).err === 0; count++) {}
-  const { tree } = server.peer.history.database;
+  const { tree } = server.peer.replica.database;
   ok(count > 150, `${count} nodes`);
   ok(tree.memory.arenaReservedBytes <= 26 * MIB, `${tree.memory.arenaReservedBytes} bytes`);
   await pass(server, 0);
@@ -120,7 +120,7 @@ test('a server rejects growth while other processes leave too little memory', as
 test('a restore gets no room for its tree from memory that cannot be read', async () => {
   const source = new Memory(200 * MIB);
   const { clock, log, peer } = await source.start(null);
-  const tree = () => peer.history.database.tree;
+  const tree = () => peer.replica.database.tree;
   const ports = { source, clock, log, metrics: new ServerMetrics(), tree, releaseCaches: () => 0 };
   const guard = new MemoryGuard({ lowWaterBytes: 8 * MIB }, { ...ports, service: () => null });
   equal(await guard.limitOfSecondTree(), null);
@@ -227,7 +227,7 @@ test('first changes of nodes, which make them larger, use only a part of the low
   let at = 0;
   while (at < count && client.request(setData(`/n${at}`, small)).err === 0) at += 2;
   ok(at > 1000 && at < count, `${at} of ${count}`);
-  ok(server.peer.history.database.tree.memory.arenaReservedBytes <= 16 * MIB);
+  ok(server.peer.replica.database.tree.memory.arenaReservedBytes <= 16 * MIB);
   equal(client.request(setData('/n0', small)).err, 0);
   equal(client.request(remove(`/n${at}`)).err, 0);
 });
@@ -250,7 +250,7 @@ test('deleted large nodes make room although the allocator keeps their memory', 
 test('a guard refuses growth before the tree has used all of its buffers', async () => {
   const memory = new Memory(2 ** 38);
   const server = await memory.start(null);
-  const { tree } = server.peer.history.database;
+  const { tree } = server.peer.replica.database;
   const client = server.session({ timeOutMs: 40_000 });
   const usual = tree.memory;
   for (const [arenaSlabCount, err] of [
@@ -276,7 +276,7 @@ function churn(client: ReturnType<InProcessServer['session']>, mib: number, byte
 
 test('a server compacts its tree, also without a low-water mark', async () => {
   const server = await new Memory(1000 * MIB).start(0);
-  const { tree } = server.peer.history.database;
+  const { tree } = server.peer.replica.database;
   churn(server.session({ timeOutMs: 40_000 }), 20, 20_000);
   ok(tree.reservedBytes > 20 * MIB);
   await pass(server, 2000);
@@ -310,7 +310,7 @@ test('memory that compaction has freed counts as available until threads have co
 
 test('a compaction that gets no memory is repeated later', async (t) => {
   const server = await new Memory(1000 * MIB).start(0);
-  const { tree } = server.peer.history.database;
+  const { tree } = server.peer.replica.database;
   const client = server.session({ timeOutMs: 40_000 });
   churn(client, 20, 20_000);
   const failing = t.mock.method(

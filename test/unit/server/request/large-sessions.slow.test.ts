@@ -38,9 +38,9 @@ async function start(count = COUNT, config: object = LIMITS): Promise<Fixture> {
     assert.equal(owner.request(create(pathOf(i), EPHEMERAL)).err, ErrorCode.OK);
   }
   const txns: { bytes: number; txn: Txn }[] = [];
-  const { history } = server.peer;
-  const append = history.append.bind(history);
-  history.append = (zxid, bytes) => {
+  const { replica } = server.peer;
+  const append = replica.append.bind(replica);
+  replica.append = (zxid, bytes) => {
     txns.push({ bytes: bytes.length, ...decodeTxn(new JuteReader().reset(Buffer.from(bytes))) });
     append(zxid, bytes);
   };
@@ -97,7 +97,7 @@ test('earlier writes are applied and reads are answered while the end of a sessi
   assert.deepEqual(typesOf(f).slice(before), [OpCode.multi, OpCode.create]);
   f.server.settle();
   assert.deepEqual(typesOf(f).slice(before), [OpCode.multi, OpCode.create, OpCode.closeSession]);
-  const { tree } = f.server.peer.history.database;
+  const { tree } = f.server.peer.replica.database;
   assert.equal(tree.ephemeralCount, 0);
   assert.ok(tree.find('/reuses-the-slot') >= 0);
   const again = await f.server.crashAndRestart();
@@ -158,7 +158,7 @@ async function ownerOf(script: EnsembleScript, sid: number): Promise<ScriptClien
 }
 
 function ephemeralCounts(script: EnsembleScript): (number | undefined)[] {
-  return script.ensemble.members.map(({ peer }) => peer?.history.database.tree.ephemeralCount);
+  return script.ensemble.members.map(({ peer }) => peer?.replica.database.tree.ephemeralCount);
 }
 
 test('a large session can be closed over every server of an ensemble', async () => {

@@ -55,7 +55,7 @@ test('a leader whose disk hangs in a burst hands over, and no write fails', asyn
   const client = await session(first);
   script.ensemble.member(leader).isDiskHung = true;
   for (let i = 0; i < 42; i++) client.send(LONG);
-  await script.until(() => script.ensemble.member(leader).peer?.history.isLogBehind === true);
+  await script.until(() => script.ensemble.member(leader).peer?.replica.isLogBehind === true);
   assert.equal(await client.errorOf(create('/after')), 0);
   assert.equal(client.received.filter((it) => it.kind === 'reply' && it.err === 0).length, 42);
   await script.until(() =>
@@ -69,7 +69,7 @@ test('a follower whose disk hangs in a burst lets its clients move while their s
   const [writer, reader] = [await session(leader), await session(first)];
   script.ensemble.member(first).isDiskHung = true;
   for (let i = 0; i < 42; i++) writer.send(LONG);
-  await script.until(() => script.ensemble.member(first).peer?.history.isLogBehind === true);
+  await script.until(() => script.ensemble.member(first).peer?.replica.isLogBehind === true);
   await script.run(3000);
   assert.equal(reader.isClosed, true);
   const moved = await script.session(second, reader.credentials);

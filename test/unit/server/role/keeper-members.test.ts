@@ -1,4 +1,4 @@
-/** When an ensemble announces the feature flags of ClickHouse Keeper, and takes long multis. */
+/** When an ensemble announces the feature flags of ClickHouse Keeper, and takes large multis. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ import { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { API_VERSION_PATH, encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
 import { create, createTtl, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
-import { longMulti, SMALL_BUFFER, WITH_KEY } from '../keeper-fixture.ts';
+import { largeMulti, SMALL_BUFFER, WITH_KEY } from '../keeper-fixture.ts';
 
 const ENSURE = { kind: 'createIfNotExists', path: '/a', data: '' } as const;
 
@@ -160,7 +160,7 @@ test('an observer behind a follower learns of each change', async () => {
   assert.deepEqual(await announcing(script), [1, 2, 3, 4]);
 });
 
-/** Returns whether a long multi reaches all running servers. If not, it must have reached none. */
+/** Returns whether a large multi reaches all running servers. If not, it must have reached none. */
 async function takesLong(script: EnsembleScript, client: ScriptClient): Promise<boolean> {
   await script.run(50);
   const path = `/long-${script.nowMs}`;
@@ -168,16 +168,16 @@ async function takesLong(script: EnsembleScript, client: ScriptClient): Promise<
   const alerts = (): number =>
     peers.reduce((sum, it) => sum + it.metrics.longRequestCount.value, 0);
   const before = alerts();
-  const err = await client.errorOf(encodeRequest(longMulti(path)));
+  const err = await client.errorOf(encodeRequest(largeMulti(path)));
   await script.run(50);
   const isTaken = err === ErrorCode.OK;
   assert.deepEqual([err, alerts() - before], isTaken ? [0, 0] : [ErrorCode.BADARGUMENTS, 1]);
-  for (const { history } of peers) assert.equal(history.database.tree.find(path) >= 0, isTaken);
+  for (const { replica } of peers) assert.equal(replica.database.tree.find(path) >= 0, isTaken);
   return isTaken;
 }
 
 for (const observerMasterPort of [0, 2191]) {
-  test(`long multis wait for every observer, with observerMasterPort=${observerMasterPort}`, async () => {
+  test(`large multis wait for every observer, with observerMasterPort=${observerMasterPort}`, async () => {
     const config = { ...WITH_KEY, ...SMALL_BUFFER };
     const script = EnsembleScript.make({
       config,
@@ -204,7 +204,7 @@ for (const observerMasterPort of [0, 2191]) {
   });
 }
 
-test('long multis end with the reconfig that adds an unknown member', async () => {
+test('large multis end with the reconfig that adds an unknown member', async () => {
   const script = await start([1, 2, 3], { settings: { reconfigEnabled: true, skipACL: 'yes' } });
   await announcing(script);
   const { client } = await connect(script, script.inMode('follower'));
@@ -221,7 +221,7 @@ test('long multis end with the reconfig that adds an unknown member', async () =
     }) satisfies Parameters<ScriptClient['send']>[0];
   // The follower forwards both before it learns of the first.
   client.send(reconfig('server.9=server-9:2888:3888:observer;2181', null));
-  assert.equal(await client.errorOf(encodeRequest(longMulti('/a'))), ErrorCode.BADARGUMENTS);
+  assert.equal(await client.errorOf(encodeRequest(largeMulti('/a'))), ErrorCode.BADARGUMENTS);
   assert.equal(
     script.ensemble.member(script.inMode('leader')).peer!.metrics.longRequestCount.value,
     1,
@@ -237,7 +237,7 @@ for (const stalling of ['leader', 'follower']) {
     await script.run(2000);
     const { client } = await connect(script, script.inMode('leader'));
     const epochs = () =>
-      script.ensemble.members.map(({ peer }) => peer!.history.database.lastProcessedZxid.hi);
+      script.ensemble.members.map(({ peer }) => peer!.replica.database.lastProcessedZxid.hi);
     const stall = async (): Promise<void> => {
       const members = script.ensemble.members.filter(({ peer }) => peer!.mode === stalling);
       for (const member of members) member.pause();
@@ -247,7 +247,7 @@ for (const stalling of ['leader', 'follower']) {
     };
     const before = epochs();
     assert.equal(
-      await client.errorOf(encodeRequest(longMulti('/a', { count: 2200 }))),
+      await client.errorOf(encodeRequest(largeMulti('/a', { count: 2200 }))),
       ErrorCode.OK,
     );
     await stall();
@@ -257,7 +257,7 @@ for (const stalling of ['leader', 'follower']) {
   });
 }
 
-test('the pause is announced before the step that proposes a long multi, which stalls', async (t) => {
+test('the pause is announced before the step that proposes a large multi, which stalls', async (t) => {
   const script = await start([1, 2, 3]);
   await announcing(script);
   const { sid, peer } = script.ensemble.member(script.inMode('leader'));
@@ -265,8 +265,8 @@ test('the pause is announced before the step that proposes a long multi, which s
   const calls: string[] = [];
   t.mock.method(peer!.member!.role as LeadingRole, 'expectPause', () => calls.push('pause'));
   t.mock.method(peer!.metrics.proposalCount, 'add', () => calls.push('propose'));
-  await client.ask(encodeRequest(longMulti('/short')));
-  await client.ask(encodeRequest(longMulti('/a', { count: 2200 })));
+  await client.ask(encodeRequest(largeMulti('/short')));
+  await client.ask(encodeRequest(largeMulti('/a', { count: 2200 })));
   assert.match(calls.join(), /^propose,(pause,)+propose/);
 });
 
@@ -285,7 +285,7 @@ test('so is the pause for the end of a session with very many ephemeral nodes', 
   }
 });
 
-test('long multis stop before a member that returns without the key is synchronized', async (t) => {
+test('large multis stop before a member that returns without the key is synchronized', async (t) => {
   const script = await start([1, 2, 3]);
   await makeLeader(script, 3);
   assert.deepEqual(await announcing(script), [1, 2, 3]);
@@ -297,7 +297,7 @@ test('long multis stop before a member that returns without the key is synchroni
     'onEpochAck',
     function (this: Leader<never>, ...args: Parameters<typeof onEpochAck>) {
       onEpochAck.apply(this, args);
-      decisions.push(follow.mock.calls.at(-1)?.arguments[0].longMultis);
+      decisions.push(follow.mock.calls.at(-1)?.arguments[0].largeMultis);
     },
   );
   await restart(script, 1, false);

@@ -85,7 +85,7 @@ async function expectPatience(
     assert(logged(side).length <= tookMs / 5000);
   }
   for (const sid of sids) {
-    const { tree } = script.ensemble.member(sid).peer!.history.database;
+    const { tree } = script.ensemble.member(sid).peer!.replica.database;
     assert(tree.find(`/n${NODE_COUNT - 1}`) >= 0);
   }
 }

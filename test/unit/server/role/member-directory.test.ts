@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type MemberReport, parseMemberReport } from '../../../../health/member-report.ts';
 import { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
 import { MemberDirectory } from '../../../../server/role/member-directory.ts';
 import { Revocations } from '../../../../server/role/revocations.ts';
-import { type MemberReport, parseMemberReport } from '../../../../survey/member-report.ts';
 import { issue, listOf } from '../../../support/pki.ts';
 import { Random } from '../../../support/random.ts';
 import { EnsembleScript } from '../ensemble-script.ts';

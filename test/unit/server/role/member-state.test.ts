@@ -1,7 +1,7 @@
 /** The states of a member, tested with whole ensembles. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatOrigin } from '../../../../election/history-origin.ts';
+import { formatLineage } from '../../../../election/lineage.ts';
 import { encodeInitialMessage } from '../../../../protocol/election-handshake.ts';
 import { INT64_ZERO, int64FromNumber } from '../../../../protocol/int64.ts';
 import { encodeNotification, type PeerState } from '../../../../protocol/notification.ts';
@@ -19,7 +19,7 @@ function membersOf(script: EnsembleScript): Member[] {
 /** Sends notifications to server 1 in one packet, as server `sid`. */
 function notify(
   script: EnsembleScript,
-  { sid, origin }: { readonly sid: number; readonly origin: string | null },
+  { sid, lineage }: { readonly sid: number; readonly lineage: string | null },
   votes: readonly [state: PeerState, leader: number][],
 ): void {
   const frames = votes.map(([state, leader]) => {
@@ -30,7 +30,7 @@ function notify(
       electionEpoch: int64FromNumber(1),
       peerEpoch: int64FromNumber(state === 'LEADING' ? 1 : 0),
       config: script.ensemble.member(1).config.ensemble?.quorum.text ?? '',
-      origin,
+      lineage,
     });
     const length = Buffer.alloc(4);
     length.writeInt32BE(body.length);
@@ -75,7 +75,7 @@ const SCENARIOS = {
     const script = EnsembleScript.make({ voterCount: 2 });
     script.ensemble.member(1).start();
     await script.run(100);
-    notify(script, { sid: 2, origin: null }, [
+    notify(script, { sid: 2, lineage: null }, [
       ['LOOKING', 1],
       ['LOOKING', 2],
     ]);
@@ -93,8 +93,8 @@ const SCENARIOS = {
     script.ensemble.member(1).mount(await makeVolume({ isStandalone: true, paths: ['/a'] }));
     script.ensemble.member(1).start();
     await script.run(200);
-    const origin = formatOrigin({ hasZnodes: false, epochIds: new Map() });
-    notify(script, { sid: 2, origin }, [
+    const lineage = formatLineage({ hasZnodes: false, epochIds: new Map() });
+    notify(script, { sid: 2, lineage }, [
       ['LEADING', 2],
       ['LEADING', 2],
     ]);

@@ -13,7 +13,7 @@ import { EnsembleScript } from '../ensemble-script.ts';
 async function untilSeen(script: EnsembleScript, sid: number, path: string): Promise<void> {
   await script.until(() => {
     const { peer } = script.ensemble.member(sid);
-    return peer !== null && peer.history.database.tree.find(path) >= 0;
+    return peer !== null && peer.replica.database.tree.find(path) >= 0;
   });
 }
 
@@ -141,7 +141,7 @@ test('a leader follows another server when its voter has changed its mind in the
       electionEpoch: int64FromNumber(1),
       peerEpoch: INT64_ZERO,
       config: script.ensemble.member(1).config.ensemble?.quorum.text ?? '',
-      origin: null,
+      lineage: null,
     });
     const length = Buffer.alloc(4);
     length.writeInt32BE(body.length);

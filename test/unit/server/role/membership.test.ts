@@ -76,8 +76,8 @@ test('a member hides its version only from a static Apache leader with the same 
     [ensemble([1, 2, 3, 4]), null, grown.version],
     [ensemble([1, 2, 3], { version: '100000002' }), null, grown.version],
   ] as const;
-  for (const [{ text }, origin, version] of cases) {
-    versions.note(leader, { config: text, origin });
-    deepEqual(membership.versionFor(leader), version, `${text} ${origin}`);
+  for (const [{ text }, lineage, version] of cases) {
+    versions.note(leader, { config: text, lineage });
+    deepEqual(membership.versionFor(leader), version, `${text} ${lineage}`);
   }
 });

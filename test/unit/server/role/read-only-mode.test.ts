@@ -6,7 +6,7 @@ import { SimLog } from '../../../sim/in-process-server.ts';
 
 test('read-only clients are not served while the database is being loaded again', () => {
   const clock = new SimClock();
-  const history = { hasDatabase: false };
+  const replica = { hasDatabase: false };
   const serviceParts = () => assert.fail('a service is created');
   const clients = { readOnly: false, state: 'refusing' as const, disconnectClients: () => {} };
   const parts = {
@@ -15,10 +15,10 @@ test('read-only clients are not served while the database is being loaded again'
     log: new SimLog(),
     hasLeftEarly: () => false,
   };
-  new ReadOnlyMode({ ...parts, clock, history, clients, serviceParts, serve: () => {} }).expect();
+  new ReadOnlyMode({ ...parts, clock, replica, clients, serviceParts, serve: () => {} }).expect();
   clock.pass(10_000);
   assert(clock.fireTimers());
-  history.hasDatabase = true;
+  replica.hasDatabase = true;
   clock.pass(2000);
   assert.throws(() => clock.fireTimers(), /a service is created/);
 });

@@ -67,7 +67,7 @@ class Servers {
     await this.write(sids, '/after');
     const expected = [...lines, `version=${AFTER}`].join('\n').replaceAll(';', ';0.0.0.0:');
     for (const sid of sids) {
-      const { tree } = script.ensemble.member(sid).peer!.history.database;
+      const { tree } = script.ensemble.member(sid).peer!.replica.database;
       assert.equal(String(tree.data(tree.find('/zookeeper/config'))), expected, `server ${sid}`);
     }
   }

@@ -19,7 +19,7 @@ async function start() {
   const done: string[] = [];
   const sessions = new LearnerSessions({
     ...server.config,
-    database: server.peer.history.database,
+    database: server.peer.replica.database,
     clock: server.clock,
     log: server.log,
     metrics: server.peer.metrics,

@@ -12,7 +12,7 @@ const TIMEOUT_MS = 4000;
 const OPERATOR = { user: 'root', ip: '10.0.0.9' };
 
 function sessionCounts(script: EnsembleScript): readonly number[] {
-  return script.ensemble.members.map(({ peer }) => peer!.history.database.sessions.size);
+  return script.ensemble.members.map(({ peer }) => peer!.replica.database.sessions.size);
 }
 
 test('a local session can write, creates no txn, and exists on its server only', async () => {

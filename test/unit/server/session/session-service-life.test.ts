@@ -123,10 +123,10 @@ for (const [sessions, ephemerals] of [
       server.settle();
       client.connection.reset();
     }
-    const { history } = server.peer;
-    const append = history.append.bind(history);
+    const { replica } = server.peer;
+    const append = replica.append.bind(replica);
     let proposed = 0;
-    history.append = (zxid, txn) => {
+    replica.append = (zxid, txn) => {
       proposed += 1;
       append(zxid, txn);
     };

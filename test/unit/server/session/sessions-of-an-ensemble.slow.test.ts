@@ -217,7 +217,7 @@ test('no server answers «expired» while it still has the ephemerals of the ses
     await script.run(2 * TIMEOUT_MS);
     const back = script.client(sid);
     assert.equal((await back.handshake(client.credentials))?.timeOut, 0);
-    const { database } = script.ensemble.member(sid).peer!.history;
+    const { database } = script.ensemble.member(sid).peer!.replica;
     assert.equal(database.tree.find('/mine'), -1, `server ${sid}`);
     for (const member of script.ensemble.members) member.diskMs = [0, 2];
     // A slow operation that has begun would hold the next handshake beyond its timeout.

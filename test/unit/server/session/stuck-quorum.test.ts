@@ -25,7 +25,7 @@ async function start(mode: string) {
     return Math.round((script.nowMs - startMs) / 1000);
   };
   const untilSessions = (count: number): Promise<void> =>
-    script.until(() => members.every(({ peer }) => peer?.history.database.sessions.size === count));
+    script.until(() => members.every(({ peer }) => peer?.replica.database.sessions.size === count));
   return { script, sid, setDisks, secondsUntilClosed, untilSessions };
 }
 

@@ -30,7 +30,7 @@ function start(): {
       request: (request) => sent.push(request),
       canRaise: true,
       keeper: 'none',
-      longMultis: 'none',
+      largeMultis: 'none',
     },
     requestIds: new RequestIds(1, 0),
     sessions: {

@@ -7,7 +7,7 @@ import { Database } from '../../../../storage/database.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { TxnLog } from '../../../../storage/log/txn-log.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
-import { StorageKeeper } from '../../../../storage/storage-keeper.ts';
+import { StorageMaintenance } from '../../../../storage/storage-maintenance.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
@@ -149,7 +149,7 @@ class History {
       { disk, clock, events },
     );
     const sliceNodes = this.#random.pick([1, 5, 50]);
-    const keeper = new StorageKeeper(
+    const keeper = new StorageMaintenance(
       {
         directories: dataDirectories(OPTIONS),
         checkpoints: {

@@ -10,13 +10,13 @@ import { after, describe, test } from 'node:test';
 import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
 import { int64FromHex } from '../../../../protocol/int64.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
+import { recordFirstRun } from '../../../../storage/history/first-run.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
 import { startEpochs } from '../../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
-import { recordFirstRun } from '../../../../storage/timeline/first-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
 import {

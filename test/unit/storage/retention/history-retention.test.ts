@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { surveyFiles } from '../../../../storage/retention/file-survey.ts';
+import { listFileSizes } from '../../../../storage/retention/file-listing.ts';
 import { historyReachMs } from '../../../../storage/retention/history-retention.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
 import type { HistoryRule, RetentionRule } from '../../../../storage/retention/retention.ts';
@@ -32,7 +32,7 @@ function scene(agesInHours: readonly number[]) {
   /** Purges, and returns the index of the oldest snapshot that is left. */
   const purge = async (rule: RetentionRule): Promise<number> => {
     await disk.run(purger.purge(rule, null));
-    const { snapshots, logs } = await surveyFiles(DIRECTORIES, disk);
+    const { snapshots, logs } = await listFileSizes(DIRECTORIES, disk);
     const oldest = snapshots[0]!.zxid.lo / 16;
     equal(
       logs[0]!.name,
@@ -59,7 +59,7 @@ test('a purge keeps the snapshot and the logs that reach back over the period', 
   ] as const) {
     const { disk, purge } = scene(ages);
     equal(await purge(ruleWith()), oldest, why);
-    const reachMs = await historyReachMs(await surveyFiles(DIRECTORIES, disk), disk);
+    const reachMs = await historyReachMs(await listFileSizes(DIRECTORIES, disk), disk);
     equal(reachMs, NOW_MS - ages[oldest]! * HOUR_MS, why);
   }
 });

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Purger } from '../../../../storage/retention/purge.ts';
-import { surveyReplacedFolders } from '../../../../storage/retention/replaced-folders.ts';
+import { measureReplacedFolders } from '../../../../storage/retention/replaced-folders.ts';
 import { MINIMUM_RULE, type RetentionRule } from '../../../../storage/retention/retention.ts';
 import { RetentionHold } from '../../../../storage/retention/retention-hold.ts';
 import { SNAPSHOT_MARK } from '../../../../storage/snapshot/snapshot-format.ts';
@@ -55,7 +55,7 @@ test('Purger moves files instead of removing them in the first purge of a first 
   const purger = new Purger(directories, ports, { isFirstStart: true });
   await disk.run(purger.purge(RULE, CHECKPOINT));
   deepEqual(goneFrom(disk), SUPERFLUOUS);
-  const [folder] = await surveyReplacedFolders(directories, disk);
+  const [folder] = await measureReplacedFolders(directories, disk);
   deepEqual([folder?.kind, folder?.fileCount, folder?.bytes], ['unneeded', 5, 400]);
   const before = disk.paths.length;
   await disk.run(purger.purge({ ...RULE, snapRetainCount: 1 }, null));
@@ -69,7 +69,7 @@ test('Purger removes files at a first start when disk space is low', async () =>
   const purger = new Purger(directories, ports, { isFirstStart: true });
   await disk.run(purger.purge(MINIMUM_RULE, CHECKPOINT));
   equal(disk.paths.length, scene().disk.paths.length - 6);
-  deepEqual(await surveyReplacedFolders(directories, disk), []);
+  deepEqual(await measureReplacedFolders(directories, disk), []);
 });
 
 /** Returns the files that were removed since the start, in the order of `SUPERFLUOUS`. */

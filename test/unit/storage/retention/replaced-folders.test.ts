@@ -6,10 +6,10 @@ import {
   replacedFolder,
 } from '../../../../storage/files/replaced-folder.ts';
 import {
+  measureReplacedFolders,
   ReplacedFolders,
   type SizedFolder,
   superfluousFolders,
-  surveyReplacedFolders,
 } from '../../../../storage/retention/replaced-folders.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
@@ -94,7 +94,7 @@ class Site {
   }
 
   async names(): Promise<string[]> {
-    return (await surveyReplacedFolders(DIRECTORIES, this.disk)).map(({ name }) => name);
+    return (await measureReplacedFolders(DIRECTORIES, this.disk)).map(({ name }) => name);
   }
 }
 
@@ -134,11 +134,11 @@ test('ReplacedFolders removes the largest folders when disk space is low, except
   equal(told.length, 1);
 });
 
-test('surveyReplacedFolders does not count the size of files that are also in use', async () => {
+test('measureReplacedFolders does not count the size of files that are also in use', async () => {
   const site = new Site();
   await site.make(10);
   site.disk.putFile(`${DIRECTORIES.logDir}/log.6`, Buffer.alloc(10));
-  const [folder] = await surveyReplacedFolders(DIRECTORIES, site.disk);
+  const [folder] = await measureReplacedFolders(DIRECTORIES, site.disk);
   deepEqual([folder?.fileCount, folder?.bytes], [2, 10]);
 });
 

@@ -1,6 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FileSurvey } from '../../../../storage/retention/file-survey.ts';
+import type { FileListing } from '../../../../storage/retention/file-listing.ts';
 import {
   MINIMUM_RULE,
   type RetentionNeeds,
@@ -15,8 +15,8 @@ const BYTES = 100;
  * Returns logs and snapshots with these zxids, 100 bytes each. A negative number stands for an
  * incomplete file.
  */
-function survey(logs: readonly number[], snapshots: readonly number[]): FileSurvey {
-  const file = (kind: string, lo: number): FileSurvey['logs'][number] => {
+function listing(logs: readonly number[], snapshots: readonly number[]): FileListing {
+  const file = (kind: string, lo: number): FileListing['logs'][number] => {
     const name = `${kind}.${Math.abs(lo)}`;
     return { name, path: `/${name}`, zxid: zxid(Math.abs(lo)), bytes: BYTES };
   };
@@ -27,7 +27,7 @@ function survey(logs: readonly number[], snapshots: readonly number[]): FileSurv
 }
 
 function removed(
-  files: FileSurvey,
+  files: FileListing,
   rule: Partial<RetentionRule> = {},
   needs: Partial<RetentionNeeds> = {},
 ): string {
@@ -41,7 +41,7 @@ function removed(
 }
 
 /** Files of a server that has written a snapshot every ten txns. The last txn has zxid 52. */
-const USUAL = survey([1, 11, 21, 31, 41, 51], [0, 10, 20, 30, 40, 50]);
+const USUAL = listing([1, 11, 21, 31, 41, 51], [0, 10, 20, 30, 40, 50]);
 
 test('superfluousFiles keeps the newest snapshots, and all logs from the zxid of the oldest of them', () => {
   for (const [snapRetainCount, names] of [
@@ -56,21 +56,21 @@ test('superfluousFiles keeps the newest snapshots, and all logs from the zxid of
 });
 
 test('superfluousFiles keeps a log that spans several snapshots, and one that begins at a snapshot', () => {
-  deepEqual(removed(survey([1], [0, 5, 9, 12, 15])), 'snapshot.0 snapshot.5');
-  deepEqual(removed(survey([1, 10, 20], [5, 10, 20, 25])), 'snapshot.5 log.1');
-  deepEqual(removed(survey([], [1, 2, 3, 4])), 'snapshot.1');
+  deepEqual(removed(listing([1], [0, 5, 9, 12, 15])), 'snapshot.0 snapshot.5');
+  deepEqual(removed(listing([1, 10, 20], [5, 10, 20, 25])), 'snapshot.5 log.1');
+  deepEqual(removed(listing([], [1, 2, 3, 4])), 'snapshot.1');
   // Txns between the two zxids were appended to the old file when the cut of the snapshot was made.
-  deepEqual(removed(survey([1, 13, 25], [10, 20, 30, 40])), 'snapshot.10 log.1');
+  deepEqual(removed(listing([1, 13, 25], [10, 20, 30, 40])), 'snapshot.10 log.1');
 });
 
 test('superfluousFiles returns nothing when no snapshot is complete, and old incomplete ones otherwise', () => {
-  deepEqual(removed(survey([1, 11], [])), '');
-  deepEqual(removed(survey([1, 11], [-5, -10]), { snapRetainCount: 1 }), '');
+  deepEqual(removed(listing([1, 11], [])), '');
+  deepEqual(removed(listing([1, 11], [-5, -10]), { snapRetainCount: 1 }), '');
   deepEqual(
-    removed(survey([1, 11, 21, 31], [0, -10, 20, -30]), { snapRetainCount: 1 }),
+    removed(listing([1, 11, 21, 31], [0, -10, 20, -30]), { snapRetainCount: 1 }),
     'snapshot.0 snapshot.10 log.1',
   );
-  deepEqual(removed(survey([1, 11, 21], [-10, 20]), { snapRetainCount: 2 }), 'snapshot.10 log.1');
+  deepEqual(removed(listing([1, 11, 21], [-10, 20]), { snapRetainCount: 2 }), 'snapshot.10 log.1');
 });
 
 test('superfluousFiles keeps the logs from the txn of the checkpoint, but no snapshot for it', () => {
@@ -97,7 +97,11 @@ test('superfluousFiles keeps the snapshot before a hold, its logs, and all later
   ] as const) {
     deepEqual(removed(USUAL, rule, { held: zxid(held) }), names);
   }
-  deepEqual(removed(survey([1, 11], [10, 20]), rule, { held: zxid(5) }), '', 'nothing leads to it');
+  deepEqual(
+    removed(listing([1, 11], [10, 20]), rule, { held: zxid(5) }),
+    '',
+    'nothing leads to it',
+  );
 });
 
 test('superfluousFiles keeps fewer snapshots above the size limit, but always the newest with its logs', () => {
@@ -114,7 +118,7 @@ test('superfluousFiles keeps fewer snapshots above the size limit, but always th
     const expected = removed(USUAL, { snapRetainCount: kept });
     deepEqual(removed(USUAL, { retainBytes }), expected, `${retainBytes} bytes`);
   }
-  deepEqual(removed(survey([1], [0]), { retainBytes: 1 }), '');
+  deepEqual(removed(listing([1], [0]), { retainBytes: 1 }), '');
 });
 
 test('the size limit does not affect files that the checkpoint or a hold needs', () => {

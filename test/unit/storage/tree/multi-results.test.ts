@@ -65,7 +65,7 @@ test('the results are in order', () => {
   assert.equal(encode(all), RESULTS.map(({ hex }) => hex).join('') + END);
 });
 
-test('the buffer grows for a long multi, and is replaced before the next one', () => {
+test('the buffer grows for a large multi, and is replaced before the next one', () => {
   const results = new MultiResults();
   const long = { type: OpCode.create, err: 0, path: `/${'x'.repeat(2000)}`, stat: null };
   results.begin();

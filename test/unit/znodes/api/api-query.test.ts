@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import {
-  type PastCall,
+  type HistoryCall,
   parseCall,
   parseMoment,
   targetOf,
 } from '../../../../znodes/api/api-query.ts';
 import { Random } from '../../../support/random.ts';
 
-const CALLS: readonly PastCall[] = [
+const CALLS: readonly HistoryCall[] = [
   {
     route: 'history',
     query: { path: '/a b+&é', recursive: true, before: '0x9,0x1@0x5', limit: 3 },
@@ -27,7 +27,7 @@ const CALLS: readonly PastCall[] = [
   },
 ];
 
-const queryOf = (call: PastCall): string => targetOf(call).split('?')[1]!;
+const queryOf = (call: HistoryCall): string => targetOf(call).split('?')[1]!;
 
 test('a call is parsed as it was written', () => {
   for (const call of CALLS) {
@@ -87,7 +87,7 @@ test('a damaged query is parsed, or is a bad request', () => {
 });
 
 test('a query beyond a limit is refused with that limit', () => {
-  const cases: readonly [PastCall['route'], query: string, message: RegExp][] = [
+  const cases: readonly [HistoryCall['route'], query: string, message: RegExp][] = [
     ['history', 'path=/&limit=0', /limit=0 is out of range; use 1 to 1000$/],
     ['history', 'path=/&limit=1001', /limit=1001 is out of range/],
     ['children', `path=/&filter=${'x'.repeat(257)}`, /too long; write 256 characters/],

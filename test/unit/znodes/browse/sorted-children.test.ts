@@ -18,7 +18,7 @@ function cache() {
   return { clock, listing };
 }
 
-test('visitors share the list of a wide parent, until it is unused for a minute', async () => {
+test('callers share the list of a wide parent, until it is unused for a minute', async () => {
   const { clock, listing } = cache();
   assert.deepEqual(await Promise.all([listing(), listing()]), [1, 1]);
   clock.pass(59_999);
@@ -27,7 +27,7 @@ test('visitors share the list of a wide parent, until it is unused for a minute'
   assert.equal(await listing(), 2);
 });
 
-test('visitors of a parent that keeps changing wait, and share one new list', async () => {
+test('callers of a parent that keeps changing wait, and share one new list', async () => {
   const { clock, listing } = cache();
   await listing();
   const waiting = Promise.all([listing(1), listing(2)]);

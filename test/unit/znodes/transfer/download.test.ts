@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { toApiNode } from '../../../../znodes/api/api-json.ts';
-import { downloadPast, downloadPresent } from '../../../../znodes/transfer/download.ts';
+import { downloadHistory, downloadPresent } from '../../../../znodes/transfer/download.ts';
 import { MemoryTree } from '../memory-tree.ts';
 
 /** Returns the paths of the znodes in a file, and its last line. */
@@ -28,6 +28,6 @@ test('a long download of the past has each znode once, and counts the denied', a
     yield { kind: 'denied', path: '/a/b' } as const;
     yield toApiNode({ ...node, path: '/a/c', lifetime: { kind: 'persistent' } }, 'whole');
   }
-  const content = await contentOf(downloadPast(lines(), '/a'));
+  const content = await contentOf(downloadHistory(lines(), '/a'));
   assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1 }]);
 });

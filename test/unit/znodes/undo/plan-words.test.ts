@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_PAUSE_MS } from '../../../../storage/timeline/rows.ts';
+import { MAX_PAUSE_MS } from '../../../../storage/history/rows.ts';
 import { mayBeCut } from '../../../../znodes/undo/plan-words.ts';
 
 test('a run of deletes may be cut if it directly follows a gap, or begins purged logs', () => {

@@ -3,11 +3,11 @@
 import { compareSettings, type SettingValues } from '../../../../../config/shared-settings.ts';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
+import { type Address, addressText } from '../../../../../health/address.ts';
+import type { EnsemblePorts, SessionFacts } from '../../../../../health/ensemble-ports.ts';
+import type { MemberReport } from '../../../../../health/member-report.ts';
+import type { NoReply } from '../../../../../health/srvr-answer.ts';
 import { NOT_SERVING, notWhitelisted } from '../../../../../protocol/admin-words.ts';
-import { type Address, addressText } from '../../../../../survey/address.ts';
-import type { EnsemblePorts, SessionFacts } from '../../../../../survey/ensemble-ports.ts';
-import type { MemberReport } from '../../../../../survey/member-report.ts';
-import type { NoReply } from '../../../../../survey/srvr-answer.ts';
 
 /** `apache` permits all words; `apache, srvr` has the default whitelist. */
 export type ModelKind = 'okapi' | 'apache' | 'apache, srvr';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readHints } from '../../../../../cli/connect/members/read-hints.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
+import { addressText } from '../../../../../health/address.ts';
+import { ProbeSet } from '../../../../../health/probe-set.ts';
 import { decodeText } from '../../../../../lib/decode-text.ts';
-import { addressText } from '../../../../../survey/address.ts';
-import { Evidence } from '../../../../../survey/evidence.ts';
 
 /** Reads `file` among these files. Addresses that are only guessed have a question mark. */
 async function find(files: Readonly<Record<string, string>>, file = 'zoo.cfg', usesTls = false) {
@@ -23,7 +23,7 @@ async function find(files: Readonly<Record<string, string>>, file = 'zoo.cfg', u
       environmentVariable: () => undefined,
     },
   );
-  const evidence = new Evidence(list, [], { usesTls });
+  const evidence = new ProbeSet(list, [], { usesTls });
   const places = evidence.lines.map((line) => {
     const { stated, guessed } = evidence.placesOf(line);
     return stated.length > 0 ? stated.map(addressText) : guessed.map((it) => `${addressText(it)}?`);

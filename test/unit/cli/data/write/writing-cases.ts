@@ -12,7 +12,7 @@ import { CreateMode, connect, digestId, type OkapiClient } from '../../../../../
 import { ZkError } from '../../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../../protocol/permission.ts';
-import { comparePaths } from '../../../../../storage/timeline/path-filter.ts';
+import { comparePaths } from '../../../../../storage/history/path-filter.ts';
 import type { NodeChange } from '../../../../../znodes/write/node-change.ts';
 import { NodeWriter, writeNodes } from '../../../../../znodes/write/node-writer.ts';
 import { EventQueue } from '../../../../support/event-queue.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lossOf } from '../../../../../cli/ensemble/recover/loss.ts';
-import type { Survey, Survivor } from '../../../../../cli/ensemble/recover/survivors.ts';
+import type { Survivor, SurvivorProbe } from '../../../../../cli/ensemble/recover/survivors.ts';
 import type { DataSource } from '../../../../../cli/files/data-source.ts';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
@@ -14,12 +14,12 @@ function members(voters: readonly number[], rest = 'version=100000000'): QuorumC
 }
 
 function survivor(id: number, isComplete = true): Survivor {
-  const unknown = { ms: null, source: {} as DataSource, origin: null };
+  const unknown = { ms: null, source: {} as DataSource, lineage: null };
   return { ...NEWEST, ...unknown, id: toServerId(id), place: `zk${id}`, isComplete };
 }
 
 /** Returns the verdict for server 1 as the only survivor, unless `facts` has others. */
-function verdict(facts: Partial<Survey> & { readonly hasOracle?: boolean }): string {
+function verdict(facts: Partial<SurvivorProbe> & { readonly hasOracle?: boolean }): string {
   const none = { missing: [], witnesses: [], untold: [], proposed: [], votes: [], committed: [] };
   const found = { ...none, survivors: [survivor(1)], highestEpoch: 3, ...facts };
   try {

@@ -9,7 +9,7 @@ import {
 } from '../../../../../cli/ensemble/status/status-report.ts';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
-import type { EnsembleHints } from '../../../../../survey/learned-ensemble.ts';
+import type { EnsembleHints } from '../../../../../health/learned-ensemble.ts';
 import { Random } from '../../../../support/random.ts';
 import {
   addressesOf,

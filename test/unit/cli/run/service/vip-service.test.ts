@@ -9,7 +9,7 @@ import {
   type VipPlan,
 } from '../../../../../cli/run/service/vip-service.ts';
 import { vipUnit } from '../../../../../cli/run/service/vip-unit.ts';
-import type { StartReport } from '../../../../../failover/start-report.ts';
+import type { StartReport } from '../../../../../vip/start-report.ts';
 
 const UNIT = '/units/okapi-vip.service';
 const DROP_IN = '/units/keepalived.service.d/zz-okapi-vip.conf';

@@ -47,7 +47,7 @@ test('an address is an identity only by http.ipAcls, or by the ticket of a clien
   const idsOf = async (headers: object, ...lines: string[]): Promise<string> => {
     const api = { ...SIM_API, idsOfTicket: (id: string) => [{ scheme: 'ip', id }] };
     const routes: ApiHandlers = {
-      'GET table': ({ visitor }) => ({ kind: 'json', value: visitor.ids.map(({ id }) => id) }),
+      'GET table': ({ caller }) => ({ kind: 'json', value: caller.ids.map(({ id }) => id) }),
     };
     const sent = request('/api/v1/table', { headers: { 'okapi-request': '1', ...headers } });
     const { body } = await simRouter({ lines, routes, backend: { api } }).answer(sent, 'client');
@@ -68,13 +68,13 @@ test('the probe of okapi rm, a URL alone, learns whether there is a history', as
 });
 
 test('an error after the first line is the last line', async () => {
-  const past = {
+  const history = {
     async *run() {
       yield Buffer.from('{}\n');
       throw new ApiError('TIMEOUT', 'late');
     },
   };
-  const { body } = await simRouter({ past }).answer(
+  const { body } = await simRouter({ history }).answer(
     request('/api/v1/export?path=/', { headers: { 'okapi-request': '1' } }),
     'client',
   );

@@ -1,6 +1,6 @@
-/** Stands in for past-worker.ts. The path of a query says how it behaves. */
+/** Stands in for history-worker.ts. The path of a query says how it behaves. */
 import { parentPort, threadId } from 'node:worker_threads';
-import type { JobStart, ToWorker } from '../../../../../server/io/http/past-messages.ts';
+import type { JobStart, ToWorker } from '../../../../../server/io/http/history-messages.ts';
 
 parentPort!.on('message', ({ call, port }: JobStart) => {
   const { path } = call.query as { path: string };

@@ -162,7 +162,7 @@ test('a sink that accepts nothing for ten steps is reported once, and a slow one
   equal(count, 1);
 });
 
-test('the audit lines of a long multi, which come in one turn, are all written', async () => {
+test('the audit lines of a large multi, which come in one turn, are all written', async () => {
   const scene = new Scene();
   const audit = { info: (_: object, text: string) => scene.output.write(`${text}\n`) };
   const log = { audit, output: scene.output } as ServerLog;

@@ -179,12 +179,12 @@ class JudgedEnsemble {
   private constructor(seed: number, reached: Set<string>) {
     this.#reached = reached;
     const settings = { 'clickhouse.enabled': true };
-    this.#script = EnsembleScript.make({ settings }, seed, (_member, { history }) => {
-      const append = history.append.bind(history);
-      history.append = (zxid, bytes) => {
+    this.#script = EnsembleScript.make({ settings }, seed, (_member, { replica }) => {
+      const append = replica.append.bind(replica);
+      replica.append = (zxid, bytes) => {
         if (!this.#proposed.has(int64Key(zxid))) {
           const { txn } = decodeTxn(new JuteReader().reset(Buffer.from(bytes)));
-          const committed = { ...history.database.lastProcessedZxid };
+          const committed = { ...replica.database.lastProcessedZxid };
           this.#proposed.set(int64Key(zxid), { txn, committed });
         }
         append(zxid, bytes);

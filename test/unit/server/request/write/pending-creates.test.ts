@@ -35,7 +35,7 @@ test('PendingCreates finds the newest create of a path, as a list does', () => {
   }
 });
 
-test('PendingCreates is empty and usable after a very long multi', () => {
+test('PendingCreates is empty and usable after a very large multi', () => {
   const creates = new PendingCreates();
   for (let number = 0; number < 20_000; number++) creates.push(createOf(number));
   for (let number = 0; number < 20_000; number++) creates.shift();

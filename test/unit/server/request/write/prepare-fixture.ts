@@ -1,7 +1,7 @@
 /** Environment for tests that prepare writes: a tree, pending changes, and a log. */
 
 import { type Int64, JuteError, JuteReader, JuteWriter } from 'jute-ts';
-import { RepeatLimit } from '../../../../../lib/repeat-limit.ts';
+import { LogRateLimiter } from '../../../../../lib/log-rate-limiter.ts';
 import { ErrorCode, errorCodeName } from '../../../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../../../protocol/generated/data.ts';
 import { INT64_ZERO, int64FromNumber } from '../../../../../protocol/int64.ts';
@@ -129,9 +129,9 @@ export class PrepareFixture {
       growthLimit: this.growthLimit,
       ensemble,
       keeper: null,
-      longMultis: null,
+      largeMultis: null,
       onTooLong: () => {},
-      warnings: new RepeatLimit({ intervalMs: 60_000 }),
+      warnings: new LogRateLimiter({ intervalMs: 60_000 }),
       onQuotaExceeded: (path) => this.quotaExceeded.push(path),
     };
     this.preparer = new Preparer(context, int64FromNumber(FIRST_ZXID), 0xfffff);

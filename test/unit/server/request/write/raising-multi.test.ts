@@ -15,7 +15,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../../../protocol/permission.
 import { COUNTER_CHILD } from '../../../../../protocol/raising.ts';
 import { AddWatchMode } from '../../../../../protocol/watch-event.ts';
 import { auditText } from '../../../../../server/audit/audit-event.ts';
-import { VisitorSession } from '../../../../../server/management/visitor-session.ts';
+import { CallerSession } from '../../../../../server/management/caller-session.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { encoded } from '../../../../support/encode-txn.ts';
 import { Random } from '../../../../support/random.ts';
@@ -322,15 +322,15 @@ test('an ordinary multi cannot contain a raise', () => {
   assert.equal(new PrepareFixture().verdict(request), 'MARSHALLINGERROR');
 });
 
-test('the session of a visitor raises all three numbers', async () => {
+test('the session of a caller raises all three numbers', async () => {
   const { server, ask, next } = await start();
   const settled = <T>(reply: Promise<T>): Promise<T> => {
     server.settle();
     return reply;
   };
   const session = await settled(
-    VisitorSession.open({
-      visitor: { address: '127.0.0.1', ids: [] },
+    CallerSession.open({
+      caller: { address: '127.0.0.1', ids: [] },
       accept: (transport) => server.peer.accept(transport),
       maxRequestBytes: 1000,
       clock: server.clock,

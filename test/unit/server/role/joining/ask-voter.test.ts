@@ -5,8 +5,8 @@ import type { Notification } from '../../../../../protocol/notification.ts';
 import { askVoter } from '../../../../../server/role/joining/ask-voter.ts';
 
 const NEVER = new Promise<never>(() => {});
-const vote = (origin: string | null, hi = 0, lo = 0) =>
-  ({ origin, zxid: { hi, lo } }) as Notification;
+const vote = (lineage: string | null, hi = 0, lo = 0) =>
+  ({ lineage, zxid: { hi, lo } }) as Notification;
 const serves = (mode: string, zxid: string, count: number) => ({
   srvr: `Zxid: ${zxid}\nMode: ${mode}\nNode count: ${count}\n`,
 });

@@ -2,8 +2,8 @@ import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Config } from '../../../../../config/config-type.ts';
 import { parseServerLine, type ServerLine } from '../../../../../election/server-line.ts';
+import { addressText } from '../../../../../health/address.ts';
 import { clientPortsOf } from '../../../../../server/role/joining/client-ports-of.ts';
-import { addressText } from '../../../../../survey/address.ts';
 
 const PLAIN = { clientPort: 2181 };
 const TLS_ONLY = { clientPort: -1, secureClient: { port: 2281 } };

@@ -9,10 +9,10 @@ function decided(...call: Parameters<typeof probeRound>): string {
   if (it.kind === 'vote') return `vote among ${[...it.latest.voters]}`;
   if (it.kind !== 'catch up') return `store ${[...it.members.voters]}`;
   const floor = it.floor === null ? 'no vote' : `vote from ${it.floor.zxid.lo}`;
-  return `follow ${it.leaders}; ${floor}${it.stands ? '; stand' : ''}`;
+  return `follow ${it.leaders}; ${floor}${it.isCandidate ? '; stand' : ''}`;
 }
 
-test('only the first server founds, when all declared servers have replied', () => {
+test('only the first server bootstraps, when all declared servers have replied', () => {
   equal(decided(1, empty(1)), 'store 1');
   equal(decided(3, empty(1), empty(2), empty(3)), 'store 1,2,3');
   match(decided(3, empty(1), empty(2)), /^wait: no reply from server 3,/);
@@ -85,9 +85,9 @@ test('in a rolling upgrade, only a server with data takes the static members at 
 test('servers that have held elections without data do not outrank a standalone server', () => {
   const alone = empty(1, {
     position: { peerEpoch: { hi: 0, lo: 0 }, zxid: { hi: 0, lo: 7 } },
-    origin: { hasZnodes: true, epochIds: new Map() },
+    lineage: { hasZnodes: true, epochIds: new Map() },
   });
-  const idle = { ...data(0), origin: { ...data(0).origin!, hasZnodes: false } };
+  const idle = { ...data(0), lineage: { ...data(0).lineage!, hasZnodes: false } };
   equal(decided(3, alone, empty(2), empty(3)), 'store 1,2,3');
   match(decided(3, alone, empty(2, idle), empty(3, idle)), /^wait: .*than servers 2, 3/);
 });

@@ -3,7 +3,10 @@ import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { compareHistories } from '../../../../../election/vote/vote.ts';
-import { type Eligibility, eligibilityOf } from '../../../../../server/role/joining/eligibility.ts';
+import {
+  eligibilityOf,
+  type VoteEligibility,
+} from '../../../../../server/role/joining/eligibility.ts';
 import type { PeerReport } from '../../../../../server/role/joining/peer-report.ts';
 import { data, empty, membersOf, probeRound, upTo } from './reports.ts';
 
@@ -48,16 +51,16 @@ function reportOf(id: number, { states, hasKey, hasLeader }: World): PeerReport 
   return empty(id, { ...common, ...own[state] });
 }
 
-function decide(id: number, world: World): Eligibility {
+function decide(id: number, world: World): VoteEligibility {
   const { states, hasKey } = world;
   const ids = upTo(states.length).filter((it) => it !== id && states[it - 1] !== 'unreachable');
   const others = ids.map((it) => reportOf(it, world));
   const round = probeRound(hasKey ? states.length : 0, reportOf(id, world), ...others);
   if (hasKey) return eligibilityOf(round);
   const asked = states[id - 1] === 'empty' ? others : [];
-  const reports = asked.map(({ id: other, origin }) => {
-    const kind = origin!.hasZnodes ? 'znodes' : 'empty member';
-    return [other, { kind, origin }] as const;
+  const reports = asked.map(({ id: other, lineage }) => {
+    const kind = lineage!.hasZnodes ? 'znodes' : 'empty member';
+    return [other, { kind, lineage }] as const;
   });
   const bootstrap = { voters: new Map(reports), hasVoted: false, elapsedMs: 1e6, loadLimitMs: 1 };
   return eligibilityOf({ ...round, bootstrap });
@@ -75,18 +78,18 @@ function* worlds(size: number, hasKey: boolean): Generator<World> {
   }
 }
 
-function checkSafety(id: number, world: World, it: Eligibility): void {
+function checkSafety(id: number, world: World, it: VoteEligibility): void {
   const { states, hasKey, hasLeader } = world;
   const state = states[id - 1]!;
   if (isDamaged(state) || (hasKey && state === 'empty')) ok(it.kind !== 'vote', 'it has a vote');
   if (it.kind === 'bootstrap') ok(states.every((one) => one === 'empty') && id === 1);
-  if (it.kind === 'vote' && state === 'empty' && it.stands) {
+  if (it.kind === 'vote' && state === 'empty' && it.isCandidate) {
     ok(states.every((one) => one === 'empty' || one === 'unreachable'));
   }
   if (it.kind !== 'catch up') return;
   if (hasLeader) {
     equal(`${it.leaders}`, `${states.indexOf('intact') + 1}`);
-    ok(it.floor === null && !it.stands, 'it votes beside a leader');
+    ok(it.floor === null && !it.isCandidate, 'it votes beside a leader');
     return;
   }
   ok(!states.includes('unreachable'), 'a silent voter may have the last write');
@@ -97,7 +100,7 @@ function checkSafety(id: number, world: World, it: Eligibility): void {
   if (states.includes('lagging') && states.includes('incomplete')) ok(states.includes('intact'));
 }
 
-function checkProgress(id: number, world: World, it: Eligibility): void {
+function checkProgress(id: number, world: World, it: VoteEligibility): void {
   const { states, hasLeader } = world;
   const state = states[id - 1]!;
   if (state === 'foreign') return;
@@ -111,7 +114,7 @@ function checkProgress(id: number, world: World, it: Eligibility): void {
   if (state === 'incomplete' && isComparable && isNeeded && !isLost) equal(it.kind, 'catch up');
 }
 
-function checkReason(id: number, { states, hasLeader }: World, { reason }: Eligibility): void {
+function checkReason(id: number, { states, hasLeader }: World, { reason }: VoteEligibility): void {
   const own = states[id - 1]!;
   const named = reason.servers.map((it) => states[it - 1]!);
   if (reason.kind === 'no-reply') ok(named.every((it) => it === 'unreachable'));

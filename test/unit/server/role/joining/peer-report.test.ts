@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatOrigin } from '../../../../../election/history-origin.ts';
+import { formatLineage } from '../../../../../election/lineage.ts';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { NO_PROPOSAL, type Notification } from '../../../../../protocol/notification.ts';
@@ -14,7 +14,7 @@ import { configOf, data, empty, serving } from './reports.ts';
 
 function replyOf(report: PeerReport, comment = formatReport(report)): Notification {
   const vote = { leader: NO_PROPOSAL, zxid: NO_PROPOSAL, peerEpoch: NO_PROPOSAL };
-  const texts = { config: configOf(3).text + comment, origin: formatOrigin(report.origin!) };
+  const texts = { config: configOf(3).text + comment, lineage: formatLineage(report.lineage!) };
   return { state: 'LOOKING', electionEpoch: { hi: 0, lo: 0 }, version: 2, ...vote, ...texts };
 }
 

@@ -27,7 +27,7 @@ export function empty(id: number, more: Partial<PeerReport> = {}): PeerReport {
     isSettled: true,
     earlierVoters: [],
     position: { peerEpoch: { hi: 0, lo: 0 }, zxid: { hi: 0, lo: 0 } },
-    origin: { hasZnodes: false, epochIds: new Map() },
+    lineage: { hasZnodes: false, epochIds: new Map() },
     leader: null,
     wanted: [],
     intent: 'staying',
@@ -36,10 +36,13 @@ export function empty(id: number, more: Partial<PeerReport> = {}): PeerReport {
 }
 
 /** A history with this number of transactions. */
-export function data(count: number, epochId = '0000000a'): Pick<PeerReport, 'position' | 'origin'> {
+export function data(
+  count: number,
+  epochId = '0000000a',
+): Pick<PeerReport, 'position' | 'lineage'> {
   return {
     position: { peerEpoch: { hi: 0, lo: 1 }, zxid: { hi: 1, lo: count } },
-    origin: { hasZnodes: true, epochIds: new Map([[1, epochId]]) },
+    lineage: { hasZnodes: true, epochIds: new Map([[1, epochId]]) },
   };
 }
 

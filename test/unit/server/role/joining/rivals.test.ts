@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { RECOVERY_EPOCH_STEP } from '../../../../../election/history-origin.ts';
+import { RECOVERY_EPOCH_STEP } from '../../../../../election/lineage.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { eligibilityOf } from '../../../../../server/role/joining/eligibility.ts';
 import type { PeerReport } from '../../../../../server/role/joining/peer-report.ts';
@@ -12,9 +12,9 @@ function decided(own: PeerReport, ...others: PeerReport[]): string {
 }
 
 /** A history that has the first epoch in common with the others, and then one of its own. */
-function branch(id: string, epoch = 2): Pick<PeerReport, 'origin'> {
-  const epochIds = new Map([...data(0).origin!.epochIds, [epoch, id]]);
-  return { origin: { hasZnodes: true, epochIds } };
+function branch(id: string, epoch = 2): Pick<PeerReport, 'lineage'> {
+  const epochIds = new Map([...data(0).lineage!.epochIds, [epoch, id]]);
+  return { lineage: { hasZnodes: true, epochIds } };
 }
 
 const BY_TWO = { leader: toServerId(2) };
@@ -51,11 +51,11 @@ test('an ensemble that was recovered outranks the larger one that it has left', 
 
 test('a damaged static member gives its data to servers that have formed an empty ensemble', () => {
   const damage = { needsQuorum: false, committed: { hi: 1, lo: 12 }, text: 'a log' };
-  const origin = { hasZnodes: false, epochIds: new Map([[1, '0000000b']]) };
-  const blank = (id: number) => serving(id, 3, { hasKey: false, origin, ...BY_TWO });
+  const lineage = { hasZnodes: false, epochIds: new Map([[1, '0000000b']]) };
+  const blank = (id: number) => serving(id, 3, { hasKey: false, lineage, ...BY_TWO });
   const own = looking(1, 3, { hasKey: false, damage });
   const it = eligibilityOf(probeRound(0, own, blank(2), blank(3)));
-  deepEqual(it.kind === 'catch up' && [it.leaders, it.stands], [[1], true]);
+  deepEqual(it.kind === 'catch up' && [it.leaders, it.isCandidate], [[1], true]);
 });
 
 test('a damaged member says so if only a witness is as far as it was', () => {
@@ -78,9 +78,11 @@ test('a member beside a leader gives the reason for which it stays out', () => {
       .reason.kind;
   equal(reasonBeside({}), 'synchronizing');
   equal(reasonBeside(branch('0000001a', RECOVERY_EPOCH_STEP)), 'fenced');
-  const { origin } = branch('0000001a');
+  const { lineage } = branch('0000001a');
   const bases = new Map([[2, { hi: 1, lo: 9 }]]);
-  const shorter = { origin: { ...origin!, epochIds: Object.assign(origin!.epochIds, { bases }) } };
+  const shorter = {
+    lineage: { ...lineage!, epochIds: Object.assign(lineage!.epochIds, { bases }) },
+  };
   const committed = { zxid: { hi: 1, lo: 10 }, byEpoch: 1 };
-  equal(reasonBeside(shorter, { origin: { ...data(10).origin!, committed } }), 'diverged');
+  equal(reasonBeside(shorter, { lineage: { ...data(10).lineage!, committed } }), 'diverged');
 });

@@ -19,7 +19,7 @@ const DATA = Buffer.alloc(10_000, 1);
 
 const nothing = (): void => {};
 const MASTER: LearnerMaster = {
-  onGreeting: nothing,
+  onLearnerInfo: nothing,
   onEpochAck: nothing,
   onNewLeaderAck: nothing,
   onAck: nothing,
@@ -49,7 +49,7 @@ class Scene implements LearnerHost, QuorumLink {
   constructor(maxSnapshotBytes: number) {
     for (let i = 0; i < NODES; i++) this.#apply(make.create(`/n${i}`, { data: DATA }));
     const { database, clock } = this;
-    const history = {
+    const replica = {
       database,
       findLogged: async () => null,
       readLogged: async function* () {},
@@ -58,7 +58,7 @@ class Scene implements LearnerHost, QuorumLink {
       host: this,
       epochs: { ids: new Map() },
       progress: { unlessStalled: (work) => work() },
-      history,
+      replica,
       clock,
       log: new NotedLog(),
       metrics: this.metrics,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { adviceOf } from '../../../../../../server/http/api/ensemble/ensemble-advice.ts';
-import type { EnsembleVisitor } from '../../../../../../server/http/api/ensemble/ensemble-port.ts';
+import type { EnsembleCaller } from '../../../../../../server/http/api/ensemble/ensemble-port.ts';
 import type { Round } from '../../../../../../server/http/api/ensemble/ensemble-watch.ts';
 
 const ROUND = {
@@ -18,11 +18,11 @@ const ROUND = {
 } as unknown as Round;
 
 async function adviceFor(words: readonly string[]): Promise<string[]> {
-  const visitor: Pick<EnsembleVisitor, 'allowsWord' | 'findings'> = {
+  const caller: Pick<EnsembleCaller, 'allowsWord' | 'findings'> = {
     allowsWord: (word) => words.includes(word),
     findings: async () => ({ findings: [], hidden: null }),
   };
-  const { findings } = await adviceOf(ROUND, visitor as EnsembleVisitor);
+  const { findings } = await adviceOf(ROUND, caller as EnsembleCaller);
   return findings.map(({ severity, what }) => `${severity}: ${what}`);
 }
 

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Address, addressText } from '../../../../../../health/address.ts';
+import type { EnsembleHints } from '../../../../../../health/learned-ensemble.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
 import { EnsembleApi } from '../../../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
-  MemberProof,
+  AdminRequests,
   MemberReply,
 } from '../../../../../../server/http/api/ensemble/ensemble-port.ts';
 import type {
@@ -12,8 +14,6 @@ import type {
   ApiSessions,
 } from '../../../../../../server/http/api/ensemble-types.ts';
 import { RecentTraffic } from '../../../../../../server/metrics/recent-traffic.ts';
-import { type Address, addressText } from '../../../../../../survey/address.ts';
-import type { EnsembleHints } from '../../../../../../survey/learned-ensemble.ts';
 import { ApiError } from '../../../../../../znodes/api/api-error.ts';
 import {
   addressesOf,
@@ -27,7 +27,7 @@ import { simRouter } from '../../sim-router.ts';
 /** A console on model servers. Its pauses end when nothing else is left to do. */
 function consoleOf(network: ModelNetwork, hints: EnsembleHints = { named: addressesOf('zk1') }) {
   network.nowMs = 1_000_000_000;
-  const state = { asked: [] as string[], hanging: '', proof: null as MemberProof | null };
+  const state = { asked: [] as string[], hanging: '', admin: null as AdminRequests | null };
   const askWord = (address: Address, word: string): ReturnType<ModelNetwork['askWord']> => {
     state.asked.push(`${addressText(address)} ${word}`);
     return address.host === state.hanging ? new Promise(() => {}) : network.askWord(address, word);
@@ -46,8 +46,8 @@ function consoleOf(network: ModelNetwork, hints: EnsembleHints = { named: addres
       pause: () => new Promise((resolve) => setImmediate(resolve)),
     },
     () => ({
-      proof: state.proof,
-      proofRemedy: 'log in',
+      admin: state.admin,
+      adminRemedy: 'log in',
       allowsWord: () => false,
       openTree: () => new MemoryTree(),
       chroot: '',
@@ -65,7 +65,7 @@ function consoleOf(network: ModelNetwork, hints: EnsembleHints = { named: addres
   return { state, get, api };
 }
 
-test('ten visitors in one second cost the members as much as one', async () => {
+test('ten callers in one second cost the members as much as one', async () => {
   const network = new ModelNetwork();
   network.add('apache', linesOf(1, 2, 3));
   const { state, get } = consoleOf(network);
@@ -98,7 +98,7 @@ test('the guard of a drain does not rely on earlier answers of the members', asy
   const network = new ModelNetwork();
   network.add('okapi', linesOf(1, 2));
   const { state, get, api } = consoleOf(network);
-  state.proof = { key: 'token', send: async () => ({ status: 200, text: '{"error":null}' }) };
+  state.admin = { key: 'token', send: async () => ({ status: 200, text: '{"error":null}' }) };
   const { members } = await get<ApiEnsemble>('ensemble');
   state.hanging = 'zk2';
   const drain = { query: new URLSearchParams(), body: { server: members[0]!.name } } as ApiRequest;
@@ -158,7 +158,7 @@ test('10,000 sessions are fetched once for all pages, and only for their proof',
   }));
   let count = 0;
   const send = async () => ({ status: 200, text: JSON.stringify({ sessions, count: ++count }) });
-  state.proof = { key: 'a', send };
+  state.admin = { key: 'a', send };
   const first = await get<ApiSessions>('sessions?sort=watches');
   assert.deepEqual(
     [first.sessions.length, first.matchCount, first.sessions[0]!.watchCount],
@@ -167,8 +167,8 @@ test('10,000 sessions are fetched once for all pages, and only for their proof',
   network.nowMs += 2000;
   assert.equal((await get<ApiSessions>('sessions?after=9990')).next, null);
   assert.equal(count, 1);
-  for (const proof of [null, { key: 'b', send: async () => ({ status: 401, text: '' }) }]) {
-    state.proof = proof;
+  for (const admin of [null, { key: 'b', send: async () => ({ status: 401, text: '' }) }]) {
+    state.admin = admin;
     assert.equal((await get<ApiSessions>('sessions')).matchCount, 0);
   }
 });
@@ -232,7 +232,7 @@ test('an action is sent only with a proof, and only to a server of Okapi that se
   const { state, api } = consoleOf(network);
   const undrain = (server: string) => act(api, 'undrain', { server });
   assert.match(await undrain('zk1:2181'), /^NOT_ADMINISTRATOR .*; log in$/);
-  state.proof = { key: 'token', send: () => assert.fail('the action was sent') };
+  state.admin = { key: 'token', send: () => assert.fail('the action was sent') };
   assert.match(await undrain('zk1:2181'), /^NOT_SUPPORTED zk1:2181 is not an Okapi server/);
   assert.match(await undrain('zk3:2181'), /^REFUSED zk3:2181 does not serve: /);
 });
@@ -247,7 +247,7 @@ test('an action whose reply is lost, or is not confirmed, has an unknown outcome
     [{ problem: 'no connection', isUnsent: true }, /^REFUSED no connection$/],
   ];
   for (const [reply, outcome] of cases) {
-    state.proof = { key: 'token', send: async () => reply };
+    state.admin = { key: 'token', send: async () => reply };
     assert.match(await act(api, 'handover', {}), outcome);
   }
 });
@@ -256,11 +256,11 @@ test('a local session, which the leader does not know, is ended by its member', 
   const network = new ModelNetwork();
   network.add('okapi', linesOf(1, 2, 3));
   const { state, api } = consoleOf(network);
-  const send: MemberProof['send'] = async (_method, _path, { host }) => ({
+  const send: AdminRequests['send'] = async (_method, _path, { host }) => ({
     status: host === 'zk3' ? 200 : 404,
     text: '{"error":null}',
   });
-  state.proof = { key: 'token', send };
+  state.admin = { key: 'token', send };
   assert.match(await act(api, 'end-session', { session: '0x300000000000001' }), /has ended\.$/);
   assert.match(await act(api, 'end-session', { session: '0x200000000000001' }), /^NO_SESSION/);
 });
@@ -276,7 +276,7 @@ test('a list of sessions says why a member has given none, and asks it again', a
     [{ status: 200, text: '{}' }, /^upgrade Okapi on zk1:2181/],
   ];
   const replies = cases.map(([reply]) => reply);
-  state.proof = { key: 'token', send: async () => replies.shift()! };
+  state.admin = { key: 'token', send: async () => replies.shift()! };
   for (const [, remedy] of cases) {
     network.nowMs += 1000;
     assert.match((await get<ApiSessions>('sessions')).hidden?.remedy ?? '', remedy);

@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../../../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../../../protocol/permission.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
-import { runnerApi } from '../../../../../../server/http/api/past/runner-api.ts';
+import { runnerApi } from '../../../../../../server/http/api/history/runner-api.ts';
 import { undoRoutes } from '../../../../../../server/http/api/undo/undo-routes.ts';
 import { ApiError } from '../../../../../../znodes/api/api-error.ts';
 import { toApiNode } from '../../../../../../znodes/api/api-json.ts';
 import type { ApiUndoPlan } from '../../../../../../znodes/api/undo-types.ts';
-import { NO_OTHERS } from '../../../../../../znodes/past/past.ts';
+import { NO_OTHERS } from '../../../../../../znodes/history/history.ts';
 import { MemoryTree } from '../../../../znodes/memory-tree.ts';
 
 const AT = { zxid: '0x1', wallMs: 0 };
@@ -46,13 +46,13 @@ async function undo(
     for (const line of lines) yield Buffer.from(JSON.stringify(line));
   });
   const routes = undoRoutes({
-    pastOf: async () => ({ name: 'zk1', api, isFiles: false, others: async () => NO_OTHERS }),
+    historyOf: async () => ({ name: 'zk1', api, isFiles: false, others: async () => NO_OTHERS }),
     treeOf: () => tree,
     clock: tree.request.clock,
   });
   const post = (name: string, body: object) =>
     routes[`POST ${name}`]!({
-      visitor: { address: '127.0.0.1' },
+      caller: { address: '127.0.0.1' },
       signal: tree.request.signal,
       body,
     } as ApiRequest);

@@ -1,0 +1,42 @@
+import type { SrvrAnswer } from '../../../../health/srvr-answer.ts';
+import type { ClientEndpoint } from '../../../command/disk-ports.ts';
+import { PLAIN_ACCESS, type ServerAccess } from '../../tls/io/server-access.ts';
+import { ask, askServer } from './status-client.ts';
+
+const LOCAL_HOST = 'localhost';
+
+/** Sends `srvr` to a server as its configuration says. Never rejects. */
+export async function askServerAt(place: ClientEndpoint, timeoutMs: number): Promise<SrvrAnswer> {
+  const { sockets } = await accessTo(place);
+  return askServer(addressOf(place), { timeoutMs, sockets });
+}
+
+/** Sends a four-letter word there. Resolves with null if there is no reply. */
+export async function askWordAt(
+  place: ClientEndpoint,
+  word: string,
+  timeoutMs: number,
+): Promise<string | null> {
+  const { sockets } = await accessTo(place);
+  const reply = await ask(addressOf(place), word, { timeoutMs, sockets });
+  return typeof reply === 'string' ? reply : null;
+}
+
+function addressOf({ host, port }: ClientEndpoint): {
+  readonly host: string;
+  readonly port: number;
+} {
+  return { host: host ?? LOCAL_HOST, port };
+}
+
+/**
+ * Connects with the key and certificate of the server itself, which it trusts if one authority has
+ * signed all. Its certificate is not checked, because it may not be for the loopback address, and
+ * the questions contain no secrets.
+ */
+async function accessTo({ tls }: ClientEndpoint): Promise<ServerAccess> {
+  if (tls === null) return PLAIN_ACCESS;
+  const { secureAccess } = await import('../../tls/io/secure-access.ts');
+  // Without the files, it can still be seen whether the port is in use.
+  return secureAccess(tls, { rejectUnauthorized: false }).catch(() => PLAIN_ACCESS);
+}

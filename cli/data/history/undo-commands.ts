@@ -1,0 +1,48 @@
+/** Commands to paste, which mean the same later, on the same servers and files. */
+import { countOf } from '../../../lib/text/repeats.ts';
+import { momentOptions } from '../../../lib/text/undo-words.ts';
+import type { ApiWhole } from '../../../znodes/api/api-types.ts';
+import type { ApiMissingSince } from '../../../znodes/api/undo-types.ts';
+import { addToHex } from '../../../znodes/history/history.ts';
+import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { repeatedCommand } from '../write/repeated-command.ts';
+
+/** Options that a repetition needs again, besides the servers and the login. */
+const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const;
+const REPEATED_FLAGS = ['partial', 'overwrite', 'without-counters'] as const;
+
+export function rowCommand(row: FoundRow, args: Arguments): string {
+  const { scope, firstZxid, lastZxid, session } = row;
+  // Single deletes can later become a part of a recursive delete, which `--row` would then mean.
+  if (row.action === null && row.cause === 'client' && row.counts.delete === countOf(row)) {
+    return wholeCommand(
+      { path: scope.path, to: addToHex(firstZxid, -1), until: lastZxid, deletedBy: session },
+      args,
+    );
+  }
+  return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
+}
+
+export function wholeCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
+  return undoCommand([whole.path, ...momentOptions(whole)], args);
+}
+
+/** For more znodes than the user has named, and so more than `--overwrite` was meant for. */
+export function widerCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
+  const flags = REPEATED_FLAGS.filter((it) => it !== 'overwrite');
+  return undoCommand([whole.path, ...momentOptions(whole)], args, flags);
+}
+
+function undoCommand(
+  words: readonly string[],
+  args: Arguments,
+  repeated: readonly string[] = REPEATED_FLAGS,
+): string {
+  const flags = repeated.filter((name) => args.flag(name)).map((name) => `--${name}`);
+  const options = REPEATED_OPTIONS.flatMap((name) => {
+    const value = args.text(name);
+    return value === null ? [] : [`--${name}`, value];
+  });
+  return repeatedCommand(['undo', ...words, ...flags, ...options], args);
+}

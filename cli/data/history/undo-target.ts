@@ -1,0 +1,96 @@
+/** The options of `okapi undo` that say what to revert. */
+
+import { isBelow } from '../../../lib/text/znode-path.ts';
+import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
+import type { Target } from '../../../znodes/undo/checked-undo.ts';
+import { REASONS } from '../../../znodes/undo/plan-words.ts';
+import { type Arguments, parseId } from '../../command/arguments.ts';
+import type { CommandOption } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { InvocationError } from '../../command/exit.ts';
+import { MOMENT_FORM } from '../../command/moment.ts';
+import { resolvePath } from '../../command/znode-path.ts';
+import { hexText, pathText } from '../../output/value-text.ts';
+import { momentOption } from '../history-source/history-options.ts';
+
+export const TARGET_OPTIONS: readonly CommandOption[] = [
+  {
+    name: 'missing-since',
+    value: 'time',
+    conflicts: 'to',
+    describe: `restore what existed at this time and is missing now, ${MOMENT_FORM}`,
+  },
+  {
+    name: 'except',
+    value: 'what',
+    isRepeatable: true,
+    implies: 'missing-since',
+    describe: 'with --missing-since: exclude deletes by a session (0x…) or in a subtree (/…)',
+  },
+  {
+    name: 'fill',
+    value: null,
+    implies: 'missing-since',
+    describe: 'with --missing-since: restore the old state of znodes that were recreated empty',
+  },
+  {
+    name: 'to',
+    value: 'time',
+    conflicts: 'row',
+    describe: 'revert all changes in the subtree since this time; deletes newer znodes',
+  },
+  { name: 'recursive', short: 'rR', value: null, describe: 'revert the last row of history -r' },
+  {
+    name: 'row',
+    value: 'zxid',
+    describe: 'revert the row with this zxid instead of the last one',
+  },
+  {
+    name: 'deleted-by',
+    value: 'session',
+    implies: 'to',
+    describe: 'with --to: restore only what this session has deleted since',
+  },
+  {
+    name: 'until',
+    value: 'zxid',
+    describe:
+      'with --deleted-by: the last delete to include; with --missing-since: the last create',
+  },
+];
+
+/** @throws InvocationError */
+export function targetOf(args: Arguments, context: Context): Target {
+  const path = resolvePath(args.operand(0), context);
+  if (isBelow(path, ZOOKEEPER_PATH)) {
+    throw new InvocationError(`cannot undo ${pathText(path)}: ${REASONS.system}`);
+  }
+  const missingSince = momentOption(args, 'missing-since', context.time);
+  const to = momentOption(args, 'to', context.time);
+  const [row, last, by] = [args.zxid('row'), args.zxid('until'), args.text('deleted-by')];
+  const until = last && { until: hexText(last) };
+  if (missingSince !== null) {
+    if (row !== null) throw new InvocationError('--missing-since excludes --row; give one');
+    // Names of znodes can have commas, as those of HBase's servers do.
+    const except = (args.text('except')?.split(/,(?=\/|0x)/) ?? []).map((it) => {
+      if (it.startsWith('/')) return resolvePath(it, context);
+      if (it.startsWith('0x')) return hexText(parseId(it, `--except ${it}`, 'session id'));
+      throw new InvocationError(
+        `--except ${it}: expected a session as in 0x100a3f20000, or a whole path as in /app/queue`,
+      );
+    });
+    return { path, missingSince, ...until, except, fill: args.flag('fill') };
+  }
+  if (until !== null && by === null)
+    throw new InvocationError('--until needs --deleted-by or --missing-since');
+  // The root is never deleted, so its own rows lack the delete of its children.
+  if (to === null)
+    return { path, recursive: args.flag('recursive') || path === '/', row: row && hexText(row) };
+  if (by === null) return { path, to };
+  return {
+    path,
+    to,
+    ...until,
+    deletedBy: hexText(parseId(by, `--deleted-by ${by}`, 'session id')),
+  };
+}

@@ -1,0 +1,301 @@
+import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { addToHex } from '../../../znodes/history/history.ts';
+import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
+import type { Finding } from '../../../znodes/tree/findings.ts';
+import { type Missing, planChecked } from '../../../znodes/undo/checked-undo.ts';
+import {
+  differenceTexts,
+  missingTexts,
+  REASONS,
+  WAS_SPLIT,
+} from '../../../znodes/undo/plan-words.ts';
+import { UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
+import type { Planned, UndoPorts } from '../../../znodes/undo/undo-goals.ts';
+import { countsOf } from '../../../znodes/undo/undo-plan.ts';
+import { AmbiguousUndoError } from '../../../znodes/undo/undo-row.ts';
+import type { ObstacleReason } from '../../../znodes/undo/verdict.ts';
+import { isConflict } from '../../../znodes/write/write-refusal.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { DEFAULT_SERVER } from '../../command/context.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { requireConsent, YES_OPTION } from '../../command/question.ts';
+import { PATH_OPERAND } from '../../command/znode-operands.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { hexText, pathText } from '../../output/value-text.ts';
+import { FROM_OPTIONS, TOKEN_OPTION } from '../history-source/history-options.ts';
+import { openHistory, serversHistory } from '../history-source/open-history.ts';
+import { requestOn } from '../node/read-tree.ts';
+import {
+  COUNTERS_REMEDY,
+  isExplained,
+  MAX_BYTES_OPTION,
+  WITHOUT_COUNTERS_OPTION,
+} from '../write/copy-command.ts';
+import { hasHistory } from '../write/repeated-command.ts';
+import { countsText } from './plan-text.ts';
+import type { Proposal } from './print-plan.ts';
+import {
+  lacksZnodes,
+  missingCommand,
+  missingJson,
+  printPlan,
+  printPlanJson,
+  repetition,
+  rowText,
+} from './print-plan.ts';
+import { rowCommand } from './undo-commands.ts';
+import { TARGET_OPTIONS, targetOf } from './undo-target.ts';
+
+const PART = '; the row may be only a part, see above';
+
+export const undo: Command = {
+  text: {
+    name: 'undo',
+    description:
+      'With --missing-since, restores the znodes that existed at that time and are missing now. ' +
+      'With --to, rolls the subtree back to that time. Otherwise, reverts the last row of okapi ' +
+      'history. Data, ACLs and counters are restored. The command first shows its plan and what ' +
+      'will still be missing, and asks for confirmation. Stop the application first: if it sees ' +
+      'only part of its tree, it may delete its own data.\n\n' +
+      'An undo is a new write with your permissions, in a single multi if possible. Undoing a ' +
+      'delete keeps the new value of a znode that a client has recreated, unless --overwrite is ' +
+      'given. Undo stops rather than overwrite a change made after the plan. The one exception, ' +
+      'with --to or --overwrite, is a znode that a client keeps writing to; the plan lists ' +
+      'these. An interrupted undo can be run again. With --from, it also works on Apache ' +
+      'ZooKeeper.',
+    operands: [PATH_OPERAND],
+    options: [
+      ...TARGET_OPTIONS,
+      {
+        name: 'overwrite',
+        value: null,
+        describe: 'replace the newer values of znodes that clients have recreated',
+      },
+      WITHOUT_COUNTERS_OPTION,
+      YES_OPTION,
+      { name: 'dry-run', value: null, describe: 'show the full plan without changing anything' },
+      {
+        name: 'partial',
+        value: null,
+        describe: 'skip znodes that were changed later, or whose values are unknown',
+      },
+      MAX_BYTES_OPTION,
+      ...FROM_OPTIONS,
+      TOKEN_OPTION,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['undo /app --missing-since 14:05', 'restore what has been deleted since'],
+      ['undo /app/config', 'revert its last change or deletion'],
+      ['undo /app --to 1h', 'the subtree as it was an hour ago'],
+      ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { time } = context;
+  const asked = targetOf(args, context);
+  const { path } = asked;
+  const target = await context.openTarget(args);
+  const client = await target.connect();
+  // The plan must know all writes that were complete when the command began.
+  await client.sync(path);
+  const startZxid = hexText(client.lastZxidSeen);
+  const history = await openHistory(args, context, { session: { target, client } });
+  const ports: UndoPorts = {
+    ...{ history, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
+    tree: requestOn(ClientTree.of(client, target)),
+    maxBytes: args.count('max-bytes') ?? undefined,
+    presentZxid: startZxid,
+    overwrites: args.flag('overwrite'),
+    openServers: async () =>
+      (await hasHistory(client, target))
+        ? serversHistory({ target, client }).catch((error: unknown) => {
+            if (isExplained(error)) return null;
+            throw error;
+          })
+        : null,
+  };
+  const checked = await planChecked(asked, ports).catch(async (error: unknown) => {
+    if (!(error instanceof AmbiguousUndoError)) throw error;
+    const offer = async (it: FoundRow): Promise<string> =>
+      `${await rowText(it, history, context)}\n  ${rowCommand(it, args)}`;
+    throw new CommandError(
+      `nothing was changed: the last row recreated znodes after a delete; choose what to revert.\nTo restore what was deleted:\n${await offer(error.deletion)}\nTo delete what was made since:\n${await offer(error.last)}`,
+    );
+  });
+  try {
+    return await carryOut(
+      {
+        ...checked,
+        path,
+        history,
+        args,
+        servers: target.connectString ?? DEFAULT_SERVER,
+        startZxid,
+      },
+      context,
+    );
+  } finally {
+    await checked.close();
+  }
+}
+
+async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
+  const { out, progress } = context;
+  const { args } = proposal;
+  const { plan } = proposal.planned;
+  const { forbidden, behind, tally } = plan;
+  const { isPart } = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
+  out.flush();
+  if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
+  if (forbidden !== null) {
+    throw new CommandError(
+      `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; ${ACL_COMMAND_REMEDY}`,
+    );
+  }
+  if (behind.count > 0 && !args.flag('without-counters')) {
+    throw new CommandError(
+      `nothing was changed: ${firstOf(behind)} cannot keep its counters: ${REASONS[behind.all[0]!.reason]}; ${COUNTERS_REMEDY}`,
+    );
+  }
+  if (tally.steps === 0) return endWithoutWrites(proposal, { isPart }, context);
+  if (args.flag('dry-run')) return Exit.FINE;
+  const what = lacksZnodes(proposal.missing) ? 'Undo only a part' : 'Undo';
+  await requireConsent(`${what}: ${countsText(countsOf(plan), 'plan')}?`, args, context);
+  progress.begin('undoing', tally.steps, 'steps');
+  const result = await proposal
+    .send(({ steps }) => progress.advance(steps))
+    .catch((error: unknown) => {
+      throw error instanceof UndoStoppedError ? stopError(error, repetition(proposal)) : error;
+    });
+  progress.end();
+  const { counts, differences, missing, wasSplit } = result;
+  if (wasSplit) out.error(`warning: ${WAS_SPLIT}`);
+  const summary = [
+    countsText(counts, 'done'),
+    ...differenceTexts(differences.all, pathText),
+    ...missingTexts(missing, pathText),
+  ].join('; ');
+  if (differences.of('behind').count > 0 && !args.flag('without-counters')) {
+    throw new CommandError(
+      `the undo is incomplete: ${summary}; pause their clients, and run: ${repetition(proposal)}`,
+    );
+  }
+  const changed = counts.create + counts.change + counts.delete;
+  const ending = { changed, differences: differences.all, missing, isPart };
+  return printEnd(`Done: ${summary}`, ending, args, context);
+}
+
+function endWithoutWrites(
+  { path, planned, missing, args }: Proposal,
+  { isPart }: { readonly isPart: boolean },
+  context: Context,
+): Exit {
+  const { obstacles, limits, live, behind } = planned.plan;
+  const remade = [live.of('kept'), live.of('unfilled'), limits.of('otherKind')];
+  // Where other znodes are back, the ephemerals among them are no failure.
+  const lost =
+    planned.kind === 'moment' || live.count > 0
+      ? remade
+      : limits.all.filter(({ reason }) => reason !== 'gone');
+  const isOfMissing = planned.kind === 'missing';
+  const first = [...obstacles.all, ...(isOfMissing ? [] : lost), ...behind.all].find(
+    ({ count }) => count > 0,
+  );
+  const notes = missingTexts(missing, pathText);
+  if (first !== undefined) {
+    const why = `${pathText(first.named[0]!)} cannot return: ${REASONS[first.reason]}`;
+    throw new CommandError(`nothing was changed: ${[why, ...notes].join('; ')}`);
+  }
+  const differences = [...remade, limits.of('countersUnknown')].filter(({ count }) => count > 0);
+  const state =
+    isOfMissing || notes.length > 0
+      ? `this undo has nothing to restore in ${pathText(path)}`
+      : `${pathText(path)} is as it was then`;
+  const summary = [state, ...differenceTexts(differences, pathText), ...notes].join('; ');
+  const ending = { changed: 0, differences, missing, isPart };
+  return printEnd(`Nothing to do: ${summary}`, ending, args, context);
+}
+
+type Ending = {
+  readonly changed: number;
+  readonly differences: readonly Finding<string>[];
+  readonly missing: Missing;
+  readonly isPart: boolean;
+};
+
+function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Context): Exit {
+  const { changed, differences, missing, isPart } = ending;
+  const whole = missingCommand(missing, args);
+  if (args.flag('json')) {
+    const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));
+    const part = (isPart || lacksZnodes(missing)) && { isPart: true };
+    out.json({
+      kind: 'done',
+      changed,
+      leftOut: 0,
+      ...rest,
+      ...part,
+      missing: missingJson(missing, args),
+    });
+  } else
+    out.line(
+      `${summary}${isPart && !whole ? PART : ''}.${whole ? ` For the whole: ${whole}` : ''}`,
+    );
+  return Exit.FINE;
+}
+
+/** Returns the first path, and the number of the others. */
+function firstOf({ all, count }: { all: readonly Finding<unknown>[]; count: number }): string {
+  return (
+    pathText(all[0]!.named[0]!) + (count === 1 ? '' : ` (and ${toPlural(count - 1, 'other')})`)
+  );
+}
+
+function obstacleError({ planned }: Proposal): CommandError {
+  const { obstacles } = planned.plan;
+  // The target of a move stays because of another znode, which is the one to name.
+  const all = obstacles.all.toSorted(
+    (a, b) => Number(a.reason === 'onlyCopy') - Number(b.reason === 'onlyCopy'),
+  );
+  const { reason } = all[0]!;
+  const remedy = remedyFor(reason, planned);
+  return new CommandError(
+    `nothing was changed: ${firstOf({ all, count: obstacles.count })} cannot be reverted: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
+  );
+}
+
+function remedyFor(reason: ObstacleReason, planned: Planned): string {
+  if (['unknownValue', 'maskedAcl', 'hidden'].includes(reason))
+    return `log in with more rights, or read files with --from; ${LOCKED_OUT}`;
+  if (reason === 'onlyCopy') return '--overwrite replaces newer values at the source of the move';
+  if (planned.kind !== 'row') return 'try again';
+  if (planned.undo.rules.move !== undefined) return 'okapi mv moves the subtree back as it is now';
+  return `--to ${addToHex(planned.row.firstZxid, -1)} reverts the later changes, too`;
+}
+
+function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): CommandError {
+  const { UNIMPLEMENTED, MARSHALLINGERROR } = ErrorCode;
+  const hints: Readonly<Record<number, string>> = {
+    [UNIMPLEMENTED]: ' (the leader has changed, or a TTL node needs extendedTypesEnabled=true)',
+    [ErrorCode.NOAUTH]: `; ${ACL_COMMAND_REMEDY}`,
+    [MARSHALLINGERROR]: ' (the request is too long)',
+    [ErrorCode.CONNECTIONLOSS]: ' (if this recurs, set --max-bytes below jute.maxbuffer)',
+  };
+  const why = isConflict(failure.code)
+    ? `${pathText(failure.path)} has changed since the plan`
+    : failure.message + (hints[failure.code] ?? '');
+  return new CommandError(
+    isUnchanged
+      ? `nothing was changed: ${why}; for a new plan, run: ${repeat}`
+      : `the undo is incomplete: ${why}; to continue, run: ${repeat}`,
+  );
+}

@@ -1,0 +1,76 @@
+import { parseConnectString } from '../../../client/connect-string.ts';
+import {
+  type Member,
+  MemberSampler,
+  type Members,
+  type NoReport,
+} from '../../../health/activity/member-sampler.ts';
+import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
+import { readRefusal } from '../../../server/http/refusal-header.ts';
+import type { HttpAnswer } from '../../command/context.ts';
+import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
+import { CommandError, InvocationError } from '../../command/exit.ts';
+
+type SampledTarget = Pick<Target, 'connectString' | 'auth' | 'http' | 'servers'>;
+
+/** Describes what the commands that use a survey need. */
+export const NEEDS_ADMIN: string =
+  'The full report requires Okapi servers, and either --token-file with the token from their ' +
+  'http.tokenFile or --auth as the super user. Otherwise, the command shows what the four-letter ' +
+  'words in 4lw.commands.whitelist provide, and notes what is missing.';
+
+const GIVE_CREDENTIALS = 'pass --token-file, or --auth digest:super';
+
+/** A survey of the servers that a command names, with the credentials of that command. */
+export class TargetSampler extends MemberSampler {
+  readonly #hints: EnsembleHints;
+
+  constructor(target: SampledTarget) {
+    super({
+      servers: target.servers,
+      askReport: (member, path) => askReport(target, member, path),
+    });
+    this.#hints = { named: parseConnectString(target.connectString ?? DEFAULT_SERVER).endpoints };
+  }
+
+  override findMembers(): Promise<Members> {
+    return super.findMembers(this.#hints);
+  }
+
+  /** Like {@link findMembers}. @throws CommandError if no member serves */
+  async findServing(): Promise<Members> {
+    const members = await this.findMembers();
+    if (members.serving.length > 0) return members;
+    const problems = members.absent.map(({ name, problem }) => `${name}: ${problem}`);
+    throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
+  }
+}
+
+/** @throws InvocationError if the credentials cannot be read */
+async function askReport(
+  target: SampledTarget,
+  { name }: Member,
+  path: string,
+): Promise<string | NoReport> {
+  try {
+    const answer = await target.http('GET', path, name);
+    const { status, text } = answer;
+    if (status === 200) return text;
+    if (status === 401 || status === 403) return { remedy: remedyOf(answer), isFinal: true };
+    return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
+  } catch (error) {
+    if (error instanceof CommandError) return { remedy: error.message, isFinal: false };
+    // Such a login is for sessions only.
+    const isSasl = /^(sasl|kerberos)\b/.test(target.auth ?? '');
+    if (error instanceof InvocationError && isSasl)
+      return { remedy: GIVE_CREDENTIALS, isFinal: true };
+    throw error;
+  }
+}
+
+/** Turns the refusal of a server, which is written for any HTTP client, into options. */
+function remedyOf(answer: HttpAnswer): string {
+  const { code, reason } = readRefusal(answer);
+  if (code === 'NO_ADMINISTRATOR') return 'set http.tokenFile in zoo.cfg, and pass --token-file';
+  return code === 'NO_CREDENTIALS' ? GIVE_CREDENTIALS : `${reason}; ${GIVE_CREDENTIALS}`;
+}

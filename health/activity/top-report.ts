@@ -1,0 +1,197 @@
+import type { MemberFacts } from '../../protocol/word-replies.ts';
+import type { CountersReport, TrafficReport, TrafficSlice } from './blame-report.ts';
+import type { AbsentMember, Member } from './member-sampler.ts';
+import { perSecond, plainAddress, requestRates } from './member-sessions.ts';
+import type { Connection } from './word-replies.ts';
+
+/** The counters of one member at one moment. */
+export type Reading = {
+  readonly member: Member;
+  /** Wall-clock time of the command in ms. */
+  readonly atMs: number;
+  readonly facts: MemberFacts;
+  /** Number of four-letter words that the command has sent to it, with this `srvr`. */
+  readonly wordCount: number;
+  /** Null without a proof. */
+  readonly counters: CountersReport | null;
+  /** The reply to `cons`, if there are no `counters`; null if that is refused, too. */
+  readonly connections: readonly Connection[] | null;
+};
+
+/** The readings of all members. */
+export type Sample = {
+  readonly readings: readonly Reading[];
+  readonly absent: readonly AbsentMember[];
+};
+
+/** Traffic between two samples. A field is null if it is unknown. */
+export type Rates = {
+  readonly requestsPerSecond: number | null;
+  readonly writesPerSecond: number | null;
+  /** Of requests and replies. */
+  readonly bytesPerSecond: number | null;
+  readonly requestsInLastMinute: number | null;
+};
+
+export type MemberRow = Rates & {
+  readonly server: string;
+  readonly id: number | null;
+  readonly role: string | null;
+  readonly clients: number | null;
+};
+
+export type ClientRow = Rates & {
+  readonly session: string;
+  readonly address: string | null;
+  readonly users: readonly string[] | null;
+  readonly server: string;
+  readonly serverId: number | null;
+};
+
+/** What `okapi top` shows. Paths and clients are sorted, the busiest first. */
+export type TopView = {
+  readonly members: readonly MemberRow[];
+  readonly absent: readonly AbsentMember[];
+  /** Of the whole ensemble, with those of sessions; null if unknown, as after an election. */
+  readonly transactionsPerSecond: number | null;
+  /** Null if no member tells them. */
+  readonly paths: readonly (Rates & { readonly path: string })[] | null;
+  readonly clients: readonly ClientRow[] | null;
+};
+
+const UNKNOWN: Rates = {
+  requestsPerSecond: null,
+  writesPerSecond: null,
+  bytesPerSecond: null,
+  requestsInLastMinute: null,
+};
+
+/** Computes the rates between two samples, and joins those of all members. */
+export function topView(before: Sample, after: Sample): TopView {
+  const members: MemberRow[] = [];
+  const paths = new Map<string, Rates & { readonly path: string }>();
+  const clients = new Map<string, ClientRow>();
+  let transactionsPerSecond: number | null = null;
+  for (const now of after.readings) {
+    const { member, facts, counters, connections } = now;
+    const then = before.readings.find((it) => it.member.name === member.name) ?? null;
+    const seconds = then === null ? 0 : (now.atMs - then.atMs) / 1000;
+    const row = { server: member.name, id: member.id, role: facts.role };
+    const place = { server: member.name, serverId: member.id };
+    const [from, to] = [then?.facts.zxid ?? null, facts.zxid];
+    if (from !== null && from.hi === to?.hi) {
+      transactionsPerSecond ??= perSecond((to.lo - from.lo) | 0, seconds);
+    }
+    if (counters === null) {
+      const requestsPerSecond = then === null ? null : packetRate(then, now);
+      members.push({ ...row, clients: facts.clientCount, ...UNKNOWN, requestsPerSecond });
+      const earlier = then?.connections ?? null;
+      const rates = earlier === null ? null : requestRates(earlier, connections ?? [], seconds);
+      for (const { session, address } of connections ?? []) {
+        const rate = { ...UNKNOWN, requestsPerSecond: rates?.get(session) ?? null };
+        clients.set(session, {
+          session,
+          address: plainAddress(address),
+          users: null,
+          ...place,
+          ...rate,
+        });
+      }
+      continue;
+    }
+    const ratesBy = (entriesOf: EntriesOf): ReadonlyMap<string, Rates> =>
+      sliceRates(then?.counters ?? null, counters, entriesOf);
+    const total = ratesBy((slice) => [['', slice]]).get('') ?? ratesOf(NONE, 0, 1);
+    members.push({ ...row, clients: counters.sessionCount, ...total });
+    for (const [path, rates] of ratesBy((slice) => slice.paths.map((it) => [it.path, it]))) {
+      paths.set(path, { path, ...sumOf([paths.get(path) ?? UNKNOWN, rates]) });
+    }
+    const known = new Map(counters.clients.map((it) => [it.session, it]));
+    for (const [session, rates] of ratesBy((slice) =>
+      slice.clients.map((it) => [it.session, it]),
+    )) {
+      const { address = null, users = null } = known.get(session) ?? {};
+      const other = clients.get(session);
+      const own = { session, address: address && plainAddress(address), users, ...place, ...rates };
+      // A session that has moved is shown where it is busier.
+      const busier = other !== undefined && byTraffic(other, own) < 0 ? other : own;
+      clients.set(session, { ...busier, ...sumOf([other ?? UNKNOWN, rates]) });
+    }
+  }
+  const hasPaths = after.readings.some(({ counters }) => counters !== null);
+  const hasClients = hasPaths || after.readings.some(({ connections }) => connections !== null);
+  return {
+    members,
+    absent: after.absent,
+    transactionsPerSecond,
+    paths: hasPaths ? [...paths.values()].sort(byTraffic) : null,
+    clients: hasClients ? [...clients.values()].sort(byTraffic) : null,
+  };
+}
+
+/** Returns the sums of the known rates. */
+export function sumOf(list: readonly Rates[]): Rates {
+  const sum = (field: keyof Rates): number | null => {
+    const known = list.flatMap((it) => it[field] ?? []);
+    return known.length === 0 ? null : Math.round(known.reduce((a, b) => a + b) * 10) / 10;
+  };
+  return {
+    requestsPerSecond: sum('requestsPerSecond'),
+    writesPerSecond: sum('writesPerSecond'),
+    bytesPerSecond: sum('bytesPerSecond'),
+    requestsInLastMinute: sum('requestsInLastMinute'),
+  };
+}
+
+type EntriesOf = (slice: TrafficSlice) => readonly (readonly [key: string, TrafficReport])[];
+
+const NONE: TrafficReport = { reads: 0, writes: 0, bytes: 0 };
+
+/** Returns how much each entry has grown, slice by slice, since old slices are dropped. */
+function sliceRates(
+  before: CountersReport | null,
+  after: CountersReport,
+  entriesOf: EntriesOf,
+): ReadonlyMap<string, Rates> {
+  const sums = new Map<string, { grown: TrafficReport; count: number }>();
+  for (const slice of after.slices) {
+    const same = before?.slices.find(({ startMs }) => startMs === slice.startMs);
+    const earlier = new Map(same === undefined ? [] : entriesOf(same));
+    for (const [key, now] of entriesOf(slice)) {
+      const then = earlier.get(key) ?? NONE;
+      const { grown, count } = sums.get(key) ?? { grown: NONE, count: 0 };
+      // An entry that was evicted in between has begun again at 0.
+      const add = (field: keyof TrafficReport): number =>
+        grown[field] + Math.max(0, now[field] - then[field]);
+      sums.set(key, {
+        grown: { reads: add('reads'), writes: add('writes'), bytes: add('bytes') },
+        count: count + now.reads + now.writes,
+      });
+    }
+  }
+  const seconds = before === null ? 0 : (after.nowMs - before.nowMs) / 1000;
+  return new Map([...sums].map(([key, { grown, count }]) => [key, ratesOf(grown, count, seconds)]));
+}
+
+/** @param seconds not positive for the first reading of a member, or after its restart */
+function ratesOf({ reads, writes, bytes }: TrafficReport, count: number, seconds: number): Rates {
+  if (seconds <= 0) return { ...UNKNOWN, requestsInLastMinute: count };
+  return {
+    requestsPerSecond: perSecond(reads + writes, seconds),
+    writesPerSecond: perSecond(writes, seconds),
+    bytesPerSecond: perSecond(bytes, seconds),
+    requestsInLastMinute: count,
+  };
+}
+
+/** Returns the rate of `Received` of `srvr`, without the command's own words. */
+function packetRate(then: Reading, now: Reading): number | null {
+  const [from, to] = [then.facts.receivedCount, now.facts.receivedCount];
+  if (from === null || to === null) return null;
+  return perSecond(to - from - (now.wordCount - then.wordCount), (now.atMs - then.atMs) / 1000);
+}
+
+function byTraffic(a: Rates, b: Rates): number {
+  const less = (field: keyof Rates): number => (b[field] ?? 0) - (a[field] ?? 0);
+  return less('requestsPerSecond') || less('requestsInLastMinute');
+}

@@ -1,0 +1,98 @@
+import { LOADING, NOT_SERVING } from '../protocol/admin-words.ts';
+import { parseRefusal, parseSrvr, type SrvrReply } from '../protocol/word-replies.ts';
+
+/** Result of asking a server for `srvr`. */
+export type SrvrAnswer =
+  | Exclude<SrvrReply, { kind: 'notServing' }>
+  /** `obstacle` is the result of `obstacleIn`, if the caller has added it. */
+  | { readonly kind: 'notServing'; readonly obstacle?: string }
+  /** The server is starting; `what` describes the progress. */
+  | { readonly kind: 'loading'; readonly what: string }
+  | NoReply;
+
+/** Sends a four-letter word to a server. Never rejects. */
+export type Ask = (word: string) => Promise<string | NoReply>;
+
+/** Reason why a server has not replied to a four-letter word. */
+export type NoReply =
+  | { readonly kind: 'refused' }
+  /** `isUnanswered` if DNS is slow or fails, and has not said that there is no such name. */
+  | { readonly kind: 'unknownHost'; readonly isUnanswered?: true }
+  | { readonly kind: 'timeout'; readonly afterMs: number }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+export const NO_DNS_ANSWER: NoReply = { kind: 'unknownHost', isUnanswered: true };
+
+/** Asks a server what it does. Only one that does not serve gets a second word. */
+export async function askSrvr(ask: Ask): Promise<SrvrAnswer> {
+  const text = await ask('srvr');
+  const reply = typeof text === 'string' ? parseSrvr(text) : text;
+  if (reply.kind !== 'notServing') return reply;
+  // Apache's server has no such word, and closes the connection.
+  const what = await ask(LOADING);
+  const isLoading = typeof what === 'string' && what !== '' && parseRefusal(what) === null;
+  return isLoading ? { kind: 'loading', what } : reply;
+}
+
+/** Returns whether some server has taken the question, and neither serves nor loads its data. */
+export function runsWithoutServing({ kind }: SrvrAnswer): boolean {
+  return (
+    kind === 'notServing' ||
+    kind === 'notWhitelisted' ||
+    kind === 'closed' ||
+    kind === 'unrecognized'
+  );
+}
+
+/** The message of zkServer.sh, for scripts that search for it. */
+export const NOT_RUNNING = 'Error contacting service. It is probably not running.';
+
+/**
+ * Returns the output of `okapi status` and its exit code: 0 if the server serves clients, otherwise
+ * 1.
+ *
+ * The line `Mode: …` is that of `zkServer.sh status`, for scripts that read it.
+ */
+export function statusReport(
+  answer: SrvrAnswer,
+  address: string,
+): { readonly text: string; readonly exitCode: 0 | 1 } {
+  const failure = (text: string) => ({ text, exitCode: 1 }) as const;
+  const notServing = (why: string) =>
+    failure(`The server at ${address} runs, but does not serve clients: ${why}`);
+  switch (answer.kind) {
+    case 'serving': {
+      const { role, stall } = answer.facts;
+      if (stall === undefined) return { text: `Mode: ${role}`, exitCode: 0 };
+      return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
+    }
+    case 'notServing':
+      return notServing(answer.obstacle === undefined ? NOT_SERVING : `it ${answer.obstacle}`);
+    case 'unrecognized':
+      return notServing(answer.firstLine);
+    case 'notWhitelisted':
+      return failure(
+        `The server at ${address} does not answer srvr; add it to 4lw.commands.whitelist.`,
+      );
+    case 'closed':
+      return failure(
+        `${address} closed the connection without an answer. It may be another kind of server, or expect TLS.`,
+      );
+    case 'loading':
+      return failure(
+        `The server at ${address} is loading its data: ${answer.what}. It does not serve clients yet.`,
+      );
+    case 'refused':
+      return failure(
+        `No server listens at ${address}. It is probably not running, or on another port.`,
+      );
+    case 'unknownHost':
+      return failure(
+        `The host of ${address} is not known.${answer.isUnanswered ? ' DNS does not answer.' : ''}`,
+      );
+    case 'timeout':
+      return failure(`The server at ${address} did not answer within ${answer.afterMs} ms.`);
+    case 'failed':
+      return failure(`The server at ${address} cannot be asked: ${answer.reason}`);
+  }
+}

@@ -1,0 +1,120 @@
+import { type EpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/lineage.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
+import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { EpochFileError, startEpochs } from '../../storage/metadata/epoch-files.ts';
+import type { ReplicaMetadata } from '../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../storage/metadata/stored.ts';
+import type { FoundData } from '../../storage/recovery/recovery.ts';
+
+/** What a member knows it has lost. It counts towards no quorum until it has caught up. */
+export type Damage = {
+  /**
+   * Whether only a quorum of intact members can repair it, because its files do not show how far
+   * its history reached. Otherwise its data loads, and the end may be missing.
+   */
+  readonly needsQuorum: boolean;
+  /** A write that it has committed and lost; null if it knows none. */
+  readonly committed: Zxid | null;
+  /** The place and the problem, and the remedy without a quorum. Neither is sent to others. */
+  readonly text: string;
+  readonly remedy?: string;
+};
+
+/** What a start finds in the directories of a member. */
+export type Inspection = {
+  readonly found: FoundData;
+  readonly metadata: ReplicaMetadata;
+  /** What this member writes: a witness its position, and an observer possibly no log. */
+  readonly writes: 'log' | 'position' | 'epochs';
+  /** Whether `version-2` has a directory that only a server with data creates. */
+  readonly hasRemains: boolean;
+};
+
+/** Returns the error with which a member does not start unless a quorum repairs it; else null. */
+export function refusalOf({ found, metadata, writes }: Inspection): Error | null {
+  if (found.error !== null) return found.error;
+  const { acceptedEpoch, currentEpoch, witness } = metadata;
+  for (const it of [acceptedEpoch, currentEpoch, ...(writes === 'position' ? [witness] : [])]) {
+    if (it.kind === 'invalid') return it.error;
+  }
+  try {
+    startEpochs(
+      { accepted: validValue(acceptedEpoch), current: validValue(currentEpoch) },
+      found.zxid,
+    );
+    return null;
+  } catch (error) {
+    if (error instanceof EpochFileError) return error;
+    throw error;
+  }
+}
+
+/** Returns what shows that files which load are not all that the member had; null if nothing. */
+export function lossOf(inspection: Inspection): string | null {
+  const { found, metadata, writes, hasRemains } = inspection;
+  const [accepted, current] = [
+    validValue(metadata.acceptedEpoch),
+    validValue(metadata.currentEpoch),
+  ];
+  const record = validValue(metadata.committed);
+  const lost = lostCommitOf(inspection);
+  if (lost !== null) {
+    return `the log ends at zxid ${zxidToString(found.zxid)}, but this server has committed ${zxidToString(lost)}`;
+  }
+  if (record !== null && record.epoch > (current ?? -1)) {
+    return `currentEpoch is ${current ?? 'missing'}, but this server has committed in epoch ${record.epoch}`;
+  }
+  if (accepted === null && (current ?? 0) > 0) return 'the file acceptedEpoch is missing';
+  if (metadata.repairs.kind === 'invalid') return 'the file repairs is damaged';
+  const hasRun = (current ?? 0) > 0 || (accepted === null && hasRemains);
+  if (!hasRun || writes === 'epochs') return null;
+  if (writes === 'position') {
+    const isLost = metadata.witness.kind === 'absent' && !found.hasFiles;
+    return isLost ? 'the files of this witness are missing' : null;
+  }
+  return found.hasFiles ? null : 'the logs and snapshots are missing';
+}
+
+/** Returns the zxid of the commit record if the log ends before it; else null. */
+export function lostCommitOf({ found, metadata, writes }: Inspection): Zxid | null {
+  const record = validValue(metadata.committed);
+  if (record === null || writes !== 'log' || compareInt64(found.zxid, record.zxid) >= 0)
+    return null;
+  const ids = parseEpochIds(validValue(metadata.epochIds) ?? '') ?? NO_EPOCH_IDS;
+  const current = validValue(metadata.currentEpoch) ?? record.epoch;
+  // The record is outdated if the member has since taken a history that continues without it.
+  const isReplaced = (ids.get(record.epoch) ?? record.id) !== record.id;
+  const base = current > record.epoch ? ids.bases?.get(current) : undefined;
+  return isReplaced || (base && compareInt64(base, record.zxid) < 0) ? null : record.zxid;
+}
+
+/** Returns the metadata of a damaged member with epochs that its files still support. */
+export function salvaged(inspection: Inspection): ReplicaMetadata {
+  const { found, metadata, writes } = inspection;
+  const ids = parseEpochIds(validValue(metadata.epochIds) ?? '') ?? NO_EPOCH_IDS;
+  const logged = Math.max(0, epochOf(found.zxid));
+  const [accepted, stored] = [
+    validValue(metadata.acceptedEpoch),
+    validValue(metadata.currentEpoch),
+  ];
+  const isPlausible = stored !== null && stored <= (accepted ?? stored);
+  const known = Math.max(isPlausible ? stored : logged, validValue(metadata.committed)?.epoch ?? 0);
+  const isCompared = found.error === null && writes === 'log';
+  const current = isCompared ? epochReached(known, found.zxid, ids) : known;
+  return {
+    ...metadata,
+    acceptedEpoch: { kind: 'valid', value: Math.max(accepted ?? 0, known, logged, ...ids.keys()) },
+    currentEpoch: { kind: 'valid', value: current },
+    ...(metadata.witness.kind === 'invalid' && { witness: { kind: 'absent' } }),
+  };
+}
+
+/**
+ * Returns the epoch with which a history that may have lost its end takes part in elections. By the
+ * recorded one, an old snapshot would win against the whole log of a server that was down.
+ */
+export function epochReached(recorded: number, lastZxid: Zxid, { bases }: EpochIds): number {
+  const base = bases?.get(recorded);
+  if (base !== undefined && compareInt64(lastZxid, base) >= 0) return recorded;
+  return Math.min(recorded, Math.max(0, epochOf(lastZxid)));
+}

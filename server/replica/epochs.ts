@@ -1,0 +1,197 @@
+import assert from 'node:assert';
+import {
+  type EpochIds,
+  epochIdsUpTo,
+  formatEpochIds,
+  NO_EPOCH_IDS,
+  parseEpochIds,
+} from '../../election/lineage.ts';
+import type { Log } from '../../lib/log.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import { temporaryCause } from '../../storage/disk/disk-full.ts';
+import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
+import {
+  type EpochFile,
+  type StartEpochs,
+  writeEpoch,
+  writeEpochIds,
+  writeSpareEpoch,
+} from '../../storage/metadata/epoch-files.ts';
+import type { Disk } from '../../storage/ports.ts';
+import type { Clock } from '../ports.ts';
+import { CommitRecorder, type CommitRecorderPorts } from './commit-recorder.ts';
+
+export type EpochsPorts = {
+  readonly disk: Disk;
+  readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
+  readonly log: Log;
+  readonly onFatal: (error: Error) => void;
+};
+
+export type OpenedEpochs = StartEpochs & {
+  /** See `Epochs.skipped`. */
+  readonly skipped?: number;
+  /** See `Epochs.standalone`. */
+  readonly standalone?: number | undefined;
+  /** The last write that is known to be committed; see `CommitRecorder`. */
+  readonly committed?: Zxid | null;
+  /** Whether the epochs are derived from other files, so that `acceptedEpoch` must be written. */
+  readonly isSalvaged?: boolean;
+};
+
+/**
+ * Accepted and current epoch of a member of an ensemble. All values that can be read here are on
+ * disk.
+ */
+export class Epochs {
+  /** Highest epoch that an earlier restore of the same backup may have used; else 0. */
+  readonly skipped: number;
+  /** The last epoch that this server has begun as a standalone server, if there is one. */
+  readonly standalone: number | undefined;
+  readonly commitRecorder: CommitRecorder;
+  readonly #snapDir: string;
+  readonly #ports: EpochsPorts;
+  #accepted: number;
+  #isAcceptedStored: boolean;
+  #current: number;
+  #ids: EpochIds;
+  /** Content of the file with the ids once all pending writes are complete. */
+  #idsText: string;
+  #written: Promise<void> = Promise.resolve();
+  /**
+   * Current epoch in the spare file, which Apache's server reads if the history has later epochs;
+   * null if it is unknown.
+   */
+  #spare: number | null = null;
+
+  /** @param snapDir the `version-2` directory of the snapshots */
+  constructor(
+    snapDir: string,
+    start: OpenedEpochs,
+    ports: EpochsPorts & Pick<CommitRecorderPorts, 'logged'>,
+  ) {
+    this.standalone = start.standalone;
+    this.skipped = start.skipped ?? 0;
+    this.commitRecorder = new CommitRecorder(
+      { snapDir, zxid: start.committed ?? null },
+      this,
+      ports,
+    );
+    this.#snapDir = snapDir;
+    this.#ports = ports;
+    this.#accepted = start.accepted;
+    this.#isAcceptedStored = start.isSalvaged !== true;
+    this.#current = start.current;
+    this.#idsText = start.ids ?? '';
+    // The ids are incomplete if Apache's server has run on this directory since, and may have
+    // replaced the history.
+    this.#ids = epochIdsUpTo(parseEpochIds(this.#idsText) ?? NO_EPOCH_IDS, start.current);
+  }
+
+  /** Highest epoch that this server has promised to follow (`acceptedEpoch`). */
+  get accepted(): number {
+    return this.#accepted;
+  }
+
+  /** Epoch of the last leader whose history this server has (`currentEpoch`). */
+  get current(): number {
+    return this.#current;
+  }
+
+  /** Ids of the epochs in this history, as far as they are known. */
+  get ids(): EpochIds {
+    return this.#ids;
+  }
+
+  /**
+   * Promises to follow no leader of an earlier epoch; the promise of a later epoch remains. All
+   * writes are executed one after the other, in the order of the calls; `done` is called when they
+   * are durable.
+   *
+   * @param ids as for `enter`; written now because that takes no additional time, and valid from
+   *   `enter` on
+   */
+  accept(epoch: number, ids: EpochIds, done: () => void): void {
+    this.#then(async () => {
+      const accepted = Math.max(epoch, this.#accepted);
+      // The leader of the epoch may send transactions of epochs after the current one.
+      await Promise.all([
+        this.#writeSpare(),
+        this.#write('acceptedEpoch', accepted),
+        this.#writeIds(ids),
+      ]);
+      this.#accepted = accepted;
+    }, done);
+  }
+
+  /**
+   * Records that this server has the history of the leader of `epoch`.
+   *
+   * @param ids of the epochs in this history; none if the leader does not send them
+   */
+  enter(epoch: number, ids: EpochIds, done: () => void): void {
+    this.#then(async () => {
+      assert(epoch <= this.#accepted, 'an epoch must be accepted before its history');
+      if (!this.#isAcceptedStored) await this.#write('acceptedEpoch', this.#accepted);
+      this.#isAcceptedStored = true;
+      await this.#writeIds(ids);
+      await this.#write('currentEpoch', epoch);
+      this.#current = epoch;
+      this.#ids = ids;
+    }, done);
+  }
+
+  /** Resolves when all pending writes are complete. */
+  settled(): Promise<void> {
+    return this.#written;
+  }
+
+  #then(write: () => Promise<void>, done: () => void): void {
+    this.#written = this.#written
+      .then(write)
+      .then(done, (error: Error) => this.#ports.onFatal(error))
+      // Written now, when nothing waits for it, and not when the next leader does.
+      .then(() => this.#writeSpare());
+  }
+
+  async #writeIds(ids: EpochIds): Promise<void> {
+    const text = formatEpochIds(ids);
+    if (text === this.#idsText) return;
+    await this.#retryWhileDiskFull('epochIds', (disk) => writeEpochIds(this.#snapDir, text, disk));
+    this.#idsText = text;
+  }
+
+  async #writeSpare(): Promise<void> {
+    const epoch = this.#current;
+    if (this.#spare === epoch) return;
+    const { disk, log } = this.#ports;
+    try {
+      await writeSpareEpoch(this.#snapDir, epoch, disk);
+      this.#spare = epoch;
+    } catch (error) {
+      // This server does not need the file.
+      log.warn({ error: String(error) }, 'cannot write currentEpoch.tmp');
+    }
+  }
+
+  #write(file: EpochFile, epoch: number): Promise<void> {
+    return this.#retryWhileDiskFull(file, (disk) => writeEpoch(this.#snapDir, file, epoch, disk));
+  }
+
+  /**
+   * Writes a file. If the disk is full, waits and retries, as the transaction log does; until then,
+   * the file keeps its previous content.
+   */
+  #retryWhileDiskFull(file: string, write: (disk: Disk) => Promise<void>): Promise<void> {
+    const { disk, clock, log } = this.#ports;
+    return retryWhileDiskFull(
+      () => write(disk),
+      clock,
+      (error) =>
+        log.error(
+          { file, error: error.message },
+          `cannot write an epoch yet: ${temporaryCause(error)}`,
+        ),
+    );
+  }
+}

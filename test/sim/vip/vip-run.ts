@@ -1,0 +1,204 @@
+import { UNCONFIRMED_FAULT_MS } from '../../../vip/kernel/kernel-health.ts';
+import { Random } from '../../support/random.ts';
+import { Violation } from '../checkers/violation.ts';
+import { SimClock } from '../clock.ts';
+import { Narrative } from '../storage/narrative.ts';
+import { latencyOf, progressLimitMs } from './progress.ts';
+import type { Sabotage } from './sabotage.ts';
+import { SimEnsemble } from './sim-ensemble.ts';
+import { SimMachine } from './sim-machine.ts';
+import { SimPeers } from './sim-peers.ts';
+import { VipFaults } from './vip-faults.ts';
+import { drawNamedProfile, drawProfile, type VipProfile } from './vip-profile.ts';
+
+/** Time after the last fault for which somebody must answer without interruption, in ms. */
+const STABLE_MS = 10_000;
+
+const MAX_PREEMPT_DELAY_MS = 2000;
+
+export type FailoverRunOptions = {
+  readonly seed: number;
+  /** Whether the instances have no address, see `drawNamedProfile`. */
+  readonly isNamed?: boolean;
+  readonly sabotage?: Sabotage;
+  readonly profile?: Partial<VipProfile>;
+};
+
+/** Failure of a run that found a bug. */
+export class VipRunFailure extends Error {
+  override readonly name: string = 'VipRunFailure';
+  readonly violation: Violation | null;
+
+  constructor(
+    { seed, isNamed }: FailoverRunOptions,
+    profile: VipProfile,
+    narrative: Narrative,
+    cause: unknown,
+  ) {
+    const why = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
+    super(
+      [
+        `failover, seed ${seed}: ${cause instanceof Error ? cause.message : why}`,
+        `  again: npm run sim -- --seed ${seed} --filter ${isNamed ? 'named-lease' : 'failover'}`,
+        `  settings: ${JSON.stringify(profile)}`,
+        '  what happened last (seconds of virtual time):',
+        ...narrative.lines,
+        why,
+      ].join('\n'),
+    );
+    this.violation = cause instanceof Violation ? cause : null;
+  }
+}
+
+/**
+ * Simulates machines that share addresses through leases, determined by one seed. Agents,
+ * ensemble and kernels fail at random; at no time may two machines answer. When the faults are
+ * over, and one machine is healthy, a machine must answer within `progressLimitMs`, and go on to.
+ */
+export class VipRun {
+  readonly #options: FailoverRunOptions;
+  readonly #profile: VipProfile;
+  readonly #clock: SimClock = new SimClock();
+  readonly #narrative: Narrative = new Narrative(() => this.#clock.monotonicMs());
+  readonly #machines: readonly SimMachine[];
+  readonly #ensemble: SimEnsemble;
+  readonly #faults: VipFaults;
+  readonly #counts = new Map<string, number>();
+
+  constructor(options: FailoverRunOptions) {
+    const clock = this.#clock;
+    const random = new Random(options.seed);
+    this.#options = options;
+    const drawn = options.isNamed
+      ? drawNamedProfile(random, [51, 52, 53].slice(0, random.between(1, 3)))
+      : drawProfile(random);
+    this.#profile = { ...drawn, ...options.profile };
+    const ensemble = new SimEnsemble(clock, random.fork());
+    this.#ensemble = ensemble;
+    const peers = new SimPeers(clock, random.fork());
+    const tell = (what: string): void => this.#narrative.add(what);
+    const { leaseMs } = this.#profile;
+    this.#machines = this.#profile.machines.map((settings) => {
+      // The guard allows for clocks that differ by 1 %.
+      const rate = 1 + random.between(-5, 5) / 1000;
+      return new SimMachine({ ...settings, leaseMs }, rate, {
+        clock,
+        random: random.fork(),
+        ensemble,
+        sendTo: (_from, to, deliver) =>
+          peers.send(() => {
+            const machine = this.#machines.find(({ name }) => name === to);
+            if (machine !== undefined) deliver(machine);
+          }),
+        sabotage: options.sabotage ?? null,
+        tell,
+        onOpen: (machine) => this.#onOpen(machine),
+        onState: (machine, { state, why }) => {
+          this.#count(`${state}: ${why.replace(/ [a-f]\b/, ' x')}`);
+          // One that was still stopping when the faults ended starts again.
+          if (state === 'stopped' && this.#faults.isOver) clock.setTimer(0, () => machine.start());
+        },
+      });
+    });
+    this.#machines.forEach((machine, index) => {
+      machine.latencyMs = this.#profile.latenciesMs[index] ?? machine.latencyMs;
+      machine.isEarlierRelease = machine.settings.routerId !== undefined && random.chance(70);
+    });
+    const world = { clock, random: random.fork(), ensemble, peers, machines: this.#machines };
+    this.#faults = new VipFaults(world, this.#profile, tell);
+  }
+
+  /**
+   * Returns the number of occurrences of each event.
+   *
+   * @throws VipRunFailure
+   */
+  run(): ReadonlyMap<string, number> {
+    try {
+      for (const machine of this.#machines) machine.start();
+      this.#faults.begin();
+      this.#pass(this.#profile.faultyMs, () => false);
+      this.#faults.heal();
+      this.#narrative.add('the faults are over');
+      const routerIds = new Set(this.#machines.map(({ settings }) => settings.routerId));
+      // One pair must hold the common node before the others get their own.
+      const { leaseMs, slowness } = this.#profile;
+      if (routerIds.size > 1)
+        this.#pass(progressLimitMs(leaseMs, latencyOf(slowness)), () => false);
+      for (const routerId of routerIds) this.#converge(routerId);
+      return this.#counts;
+    } catch (error) {
+      throw new VipRunFailure(this.#options, this.#profile, this.#narrative, error);
+    }
+  }
+
+  #onOpen(machine: SimMachine): void {
+    this.#count('refresh');
+    const silentMs = this.#clock.monotonicMs() - machine.lastWrittenMs;
+    if (silentMs > this.#profile.leaseMs) this.#count('refresh by grants');
+    const open = this.#machines.filter((each) => each !== machine && each.kernel.isOpen);
+    if (open.length > 0) this.#count('refresh beside another pair');
+    if (machine.isEarlierRelease) this.#count('refresh by an earlier release');
+    const other = open.find(({ settings }) => settings.routerId === machine.settings.routerId);
+    if (other === undefined) return;
+    throw new Violation('OneHolder', `${machine.name} answers, and so does ${other.name}`);
+  }
+
+  /** Checks progress: no gap is longer than the stated time, and the gaps come to an end. */
+  #converge(routerId: number | undefined): void {
+    const holderNow = (): SimMachine | undefined =>
+      this.#machines.find((it) => it.settings.routerId === routerId && it.kernel.isServing);
+    const { leaseMs, slowness } = this.#profile;
+    const limitMs = progressLimitMs(leaseMs, latencyOf(slowness));
+    // The last faults: an agent is still frozen, or the disk is still in a long flush.
+    let isFlushed = false;
+    this.#ensemble.sync(() => {
+      isFlushed = true;
+    });
+    const isFrozen = (): boolean => this.#machines.some(({ process }) => process?.isFrozen);
+    this.#pass(Number.POSITIVE_INFINITY, () => isFlushed && !isFrozen());
+    // A healthy machine may still be in FAULT for what its kernel has refused before.
+    const { defects } = this.#profile;
+    const isRecovering = (it: SimMachine, index: number): boolean =>
+      (defects[index] ?? null) === null && it.state === 'fault';
+    this.#pass(UNCONFIRMED_FAULT_MS, () => !this.#machines.some(isRecovering));
+    // A lease from before may still end, and a higher priority may wait before it asks.
+    const settledMs = this.#clock.monotonicMs() + 2 * limitMs + MAX_PREEMPT_DELAY_MS;
+    do {
+      const startMs = this.#clock.monotonicMs();
+      if (!this.#pass(limitMs, () => holderNow() !== undefined)) {
+        throw new Violation('Progress', `no machine answers for ${limitMs} ms`);
+      }
+      if (this.#clock.monotonicMs() - startMs > limitMs / 4)
+        this.#count('gap above a quarter of the limit');
+    } while (this.#pass(settledMs - this.#clock.monotonicMs(), () => holderNow() === undefined));
+    const holder = holderNow();
+    if (this.#pass(STABLE_MS, () => holderNow() !== holder)) {
+      const sinceMs = this.#clock.monotonicMs() - limitMs - MAX_PREEMPT_DELAY_MS;
+      if (!this.#machines.some(({ probationEndMs }) => probationEndMs > sinceMs)) {
+        throw new Violation('Stability', `${holder?.name} stops answering without a fault`);
+      }
+      // A machine preempts after its probation, which grows each time.
+      this.#converge(routerId);
+      return;
+    }
+    if (slowness.flushMs > 0) this.#count('stable on a slow disk');
+  }
+
+  /** Advances virtual time until `is` returns true. Returns false if it does not within `ms`. */
+  #pass(ms: number, is: () => boolean): boolean {
+    const endMs = this.#clock.monotonicMs() + ms;
+    for (;;) {
+      if (is()) return true;
+      const nowMs = this.#clock.monotonicMs();
+      if (nowMs >= endMs) return false;
+      const nextMs = Math.min(endMs, this.#clock.nextTimerMs ?? endMs);
+      this.#clock.pass(Math.max(0, nextMs - nowMs));
+      this.#clock.fireTimers();
+    }
+  }
+
+  #count(what: string): void {
+    this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
+  }
+}

@@ -1,0 +1,51 @@
+import { ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import { VipRun } from './vip-run.ts';
+
+const SEEDS = 60;
+
+/**
+ * Minimum number of occurrences of each event. Cases that the seeds do not reach are not tested.
+ */
+const MUST_REACH: Readonly<Record<string, number>> = {
+  refresh: 3000,
+  'refresh by grants': 8,
+  'stable on a slow disk': 15,
+  'gap above a quarter of the limit': 5,
+  'master: the lease of x has ended': 40,
+  'master: the addresses were free': 20,
+  'master: handed over by x': 20,
+  'master: continues the lease of this machine': 30,
+  'backup: the ensemble has not confirmed the lease in time': 20,
+  'fault: the kernel does not keep the fence': 10,
+  'fault: the kernel does not keep the address': 10,
+  'fault: a check has failed': 30,
+  'stopped: stopped by command': 50,
+};
+
+test(`never do two machines answer, and somebody does when faults are over (${SEEDS} seeds)`, (t) => {
+  const total = new Map<string, number>();
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const [what, count] of new VipRun({ seed }).run()) {
+      total.set(what, (total.get(what) ?? 0) + count);
+    }
+  }
+  t.diagnostic(JSON.stringify(Object.fromEntries(total)));
+  for (const [what, least] of Object.entries(MUST_REACH)) {
+    const count = total.get(what) ?? 0;
+    ok(count >= least, `'${what}' happens ${count} times, less than ${least}`);
+  }
+});
+
+test('on a slow disk, a machine on probation does not starve a healthy one', () => {
+  ok(new VipRun({ seed: 504, isNamed: true }).run().has('stable on a slow disk'));
+});
+
+test(`pairs of one name have one holder each, through upgrades and rollbacks (${SEEDS} seeds)`, () => {
+  const runs = Array.from({ length: SEEDS }, (_, at) =>
+    new VipRun({ seed: at + 1, isNamed: true }).run(),
+  );
+  for (const what of ['refresh beside another pair', 'refresh by an earlier release']) {
+    ok(runs.filter((counts) => counts.has(what)).length >= SEEDS / 3, `'${what}' is too rare`);
+  }
+});

@@ -1,0 +1,117 @@
+import type { Diagnostics } from '../config/diagnostics.ts';
+import type { Command } from '../config/model.ts';
+import { findKeepalivedUses, type KeepalivedUse } from './keepalived-uses.ts';
+import { findProgram, type ProgramSearch } from './script-problem.ts';
+
+/** Files that are read for one command: its scripts, and the scripts that these name. */
+const MAX_FILES = 32;
+const PID_FILE = '/run/keepalived.pid';
+/** `okapi vip install` writes it, so that keepalived's unit stands for the agent. */
+const DROP_IN = '/etc/systemd/system/keepalived.service.d/zz-okapi-vip.conf';
+const VERBS = { stop: 'stops', control: 'starts or signals', query: 'looks for' } as const;
+const REPORT_FAILURE =
+  'write exit 1 in its place, in a vrrp_script without a weight: a failure then moves the address';
+
+/** A use of keepalived, and where it stands, as in `/etc/check.sh:3`. */
+export type LocatedUse = KeepalivedUse & { readonly where: string };
+
+/** Names each line of a command, and of the scripts that it names, that addresses keepalived. */
+export async function checkKeepalivedUses(
+  command: Command,
+  search: ProgramSearch,
+  diagnostics: Diagnostics,
+): Promise<void> {
+  for (const use of await findUsesOf(command, search)) {
+    const what = `${use.where} ${VERBS[use.action]} keepalived by its ${use.by}: ${printable(use.text)}`;
+    if (!diagnostics.isNew(what)) continue;
+    if (use.by === 'unit' && (await search.facts.file(DROP_IN)) !== null) {
+      diagnostics.note(command.place, { what, instead: 'that acts on okapi vip on this machine' });
+      continue;
+    }
+    const { works, instead, remedy } = effectOf(use);
+    if (use.action === 'stop') {
+      diagnostics.warn(command.place, {
+        what,
+        instead,
+        keepalived: 'stops, and the address moves',
+        remedy: REPORT_FAILURE,
+      });
+    } else if (works) diagnostics.note(command.place, { what, instead });
+    else diagnostics.warn(command.place, { what, instead, remedy });
+  }
+}
+
+/** Returns the uses of keepalived in a command, and in the scripts that it names. */
+export async function findUsesOf(
+  { argv, text, place }: Command,
+  search: ProgramSearch,
+): Promise<readonly LocatedUse[]> {
+  const uses: LocatedUse[] = [];
+  const report = (source: string, where: (line: number) => string): void => {
+    uses.push(...findKeepalivedUses(source).map((use) => ({ ...use, where: where(use.line) })));
+  };
+  report(text, () => `the command in line ${place.line}`);
+  const paths = new Set([argv[0] ?? '', ...pathsIn(text)]);
+  const read = new Set<string>();
+  for (const path of paths) {
+    if (read.size >= MAX_FILES) break;
+    const found = await findProgram(path, search);
+    const file = found === null || read.has(found) ? null : await search.facts.file(found);
+    // A log or a configuration that a script names is no script.
+    const isScript = path === argv[0] || file?.start.startsWith('#!') || path.endsWith('.sh');
+    if (found === null || file === null || !isScript || file.start.includes('\0')) continue;
+    read.add(found);
+    report(Buffer.from(file.start, 'latin1').toString(), (line) => `${found}:${line}`);
+    for (const named of pathsIn(file.start.replace(/^\s*#.*/gm, ''))) paths.add(named);
+  }
+  return uses;
+}
+
+/** Returns the absolute paths in a text, without those of the system's own scripts. */
+function pathsIn(text: string): readonly string[] {
+  const paths = text.match(/(?<![\w./:}-])\/[\w./-]+/g) ?? [];
+  return paths.filter(
+    (path) => !/^(?:\/usr)?\/s?bin\/[^.]*$|\/init\.d\/|^\/(?:proc|sys|dev)\//.test(path),
+  );
+}
+
+/** Returns whether a line reaches the agent, what it does here, and what to write. */
+function effectOf({ by, text }: KeepalivedUse): {
+  readonly works: boolean;
+  readonly instead: string;
+  readonly remedy: string;
+} {
+  const remedy = `use the unit okapi-vip, or the process in ${PID_FILE}`;
+  switch (by) {
+    case 'unit':
+      return {
+        works: false,
+        instead: 'that reaches okapi vip only after okapi vip install',
+        remedy: 'name the unit okapi-vip',
+      };
+    case 'init script':
+      return {
+        works: false,
+        instead: 'that does not reach okapi vip, unless it calls systemctl after okapi vip install',
+        remedy,
+      };
+    case 'process name':
+      return {
+        works: !/\b(?:pidof|killproc|grep|awk|start-stop-daemon)\b|\s-\w*f\b|bin\/keepalived/.test(
+          text,
+        ),
+        instead: `it takes this name while it has ${PID_FILE}: killall, pkill, pgrep and ps -C find it, but not pidof or a search for a path or command line`,
+        remedy,
+      };
+    case 'pid file':
+      return {
+        works: /\/run\/keepalived\.pid/.test(text),
+        instead: `it writes only ${PID_FILE}, or the file of --pid, and not while keepalived has it`,
+        remedy,
+      };
+  }
+}
+
+function printable(text: string): string {
+  return text.replace(/\p{Cc}/gu, ' ');
+}

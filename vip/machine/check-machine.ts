@@ -1,0 +1,157 @@
+import type { Diagnostic } from '../config/diagnostic.ts';
+import { Diagnostics } from '../config/diagnostics.ts';
+import type { Command, VipConfig } from '../config/model.ts';
+import { checkAddresses } from './check-addresses.ts';
+import { checkBalancer } from './check-balancer.ts';
+import { checkKeepalivedUses, findUsesOf } from './check-keepalived-uses.ts';
+import type { MachineFacts } from './machine-facts.ts';
+import {
+  DEFAULT_USER,
+  findInterpreterProblem,
+  findScriptProblem,
+  type ProgramSearch,
+} from './script-problem.ts';
+
+/** Programs that listen on a virtual address before their machine holds it. */
+const PROXY = /\b(?:haproxy|nginx|envoy|traefik)\b/;
+
+/** Returns what a configuration needs that this machine lacks. */
+export async function checkMachine(
+  config: VipConfig,
+  options: { readonly facts: MachineFacts; readonly searchPath: string },
+): Promise<readonly Diagnostic[]> {
+  const diagnostics = new Diagnostics();
+  await checkInterfaces(config, options.facts, diagnostics);
+  checkAddresses(config, await options.facts.addresses(), diagnostics);
+  for (const command of commandsOf(config)) {
+    const { enableScriptSecurity } = config.global;
+    const problem = await findScriptProblem(command, { ...options, enableScriptSecurity });
+    if (problem !== null) {
+      diagnostics.warn(command.place, {
+        ...problem,
+        instead: 'it is not run until that is mended and the configuration is reloaded',
+      });
+    } else {
+      const flaw = await findInterpreterProblem(command, options);
+      if (flaw !== null) diagnostics.warn(command.place, flaw);
+    }
+    await checkKeepalivedUses(command, options, diagnostics);
+  }
+  for (const check of config.checks) {
+    if (check.kind !== 'process' || !/(?:^|\/)keepalived$/.test(check.process)) continue;
+    diagnostics.warn(check.place, {
+      what: `${check.name} looks for the process keepalived`,
+      instead: 'okapi vip is another program, so the check can fail',
+      remedy: 'remove the check',
+    });
+  }
+  await checkDefaultUser(config, options.facts, diagnostics);
+  await checkNonlocalBind(config, options.facts, diagnostics);
+  await checkForwarding(config, options.facts, diagnostics);
+  await checkBalancer(config, options, diagnostics);
+  return diagnostics.sorted([]);
+}
+
+/** Whether a script of a configuration looks for a process with the name keepalived. */
+export async function needsProcessName(config: VipConfig, search: ProgramSearch): Promise<boolean> {
+  const uses = await Promise.all(commandsOf(config).map((command) => findUsesOf(command, search)));
+  return uses.flat().some(({ by }) => by === 'process name');
+}
+
+async function checkInterfaces(
+  { instances }: VipConfig,
+  facts: MachineFacts,
+  diagnostics: Diagnostics,
+): Promise<void> {
+  const existing = await facts.interfaces();
+  const missing = new Set<string>();
+  for (const { name, trackers } of instances) {
+    for (const { kind, name: device, place } of trackers) {
+      if (kind !== 'interface' || existing.includes(device) || missing.has(device)) continue;
+      missing.add(device);
+      diagnostics.warn(place, {
+        what: `this machine has no interface ${device}`,
+        instead: `${name} waits until it appears`,
+        keepalived: 'does not start',
+        remedy: `choose one of ${existing.filter((it) => it !== 'lo').join(', ')}`,
+      });
+    }
+  }
+}
+
+function commandsOf({
+  global,
+  checks,
+  instances,
+  syncGroups,
+  virtualServers,
+}: VipConfig): readonly Command[] {
+  const servers = virtualServers.flatMap(({ realServers }) => realServers);
+  return [
+    ...checks.flatMap((check) => (check.kind === 'script' ? [check.command] : [])),
+    ...[...instances, ...syncGroups].flatMap(({ notify }) => Object.values(notify)),
+    ...global.fifos.map(({ script }) => script),
+    ...virtualServers.flatMap(({ quorumUp, quorumDown }) => [quorumUp, quorumDown]),
+    ...servers.flatMap(({ notifyUp, notifyDown }) => [notifyUp, notifyDown]),
+    ...servers.flatMap(({ checks: all }) =>
+      all.flatMap((check) => (check.kind === 'misc' ? [check.command] : [])),
+    ),
+  ].filter((command) => command !== null);
+}
+
+async function checkDefaultUser(
+  config: VipConfig,
+  facts: MachineFacts,
+  diagnostics: Diagnostics,
+): Promise<void> {
+  const command = commandsOf(config).find(({ user }) => user === null);
+  const { enableScriptSecurity } = config.global;
+  if (command === undefined || !enableScriptSecurity || (await facts.hasUser(DEFAULT_USER))) return;
+  diagnostics.warn(command.place, {
+    what: `no script_user is named, and there is no user ${DEFAULT_USER}`,
+    instead: 'scripts run as root',
+    keepalived: 'drops all scripts and checks, because enable_script_security is on',
+    remedy: `run useradd --system ${DEFAULT_USER}, or write script_user root in global_defs`,
+  });
+}
+
+async function checkNonlocalBind(
+  { checks, instances }: VipConfig,
+  facts: MachineFacts,
+  diagnostics: Diagnostics,
+): Promise<void> {
+  const proxy = checks.find((check) =>
+    PROXY.test(check.kind === 'script' ? check.command.text : check.name),
+  );
+  if (proxy === undefined) return;
+  const families = new Set(instances.flatMap(({ addresses }) => addresses.map((it) => it.family)));
+  for (const family of families) {
+    const name = `net.ipv${family}.ip_nonlocal_bind`;
+    if ((await facts.sysctl(name)) !== '0') continue;
+    diagnostics.warn(proxy.place, {
+      what: `${name} is 0`,
+      instead: 'a proxy cannot listen on an address that another machine holds, and does not start',
+      remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
+    });
+  }
+}
+
+/** Answers of real servers pass through this machine with NAT, which has to be a router then. */
+async function checkForwarding(
+  { virtualServers }: VipConfig,
+  facts: MachineFacts,
+  diagnostics: Diagnostics,
+): Promise<void> {
+  for (const [name, isAbout] of [
+    ['net.ipv4.ip_forward', (ip: string) => !ip.includes(':')],
+    ['net.ipv6.conf.all.forwarding', (ip: string) => ip.includes(':')],
+  ] as const) {
+    const server = virtualServers.find((it) => it.forwarding === 'NAT' && isAbout(it.ip));
+    if (server === undefined || (await facts.sysctl(name)) !== '0') continue;
+    diagnostics.warn(server.place, {
+      what: `${name} is 0`,
+      instead: 'clients get no answers from virtual servers with lb_kind NAT',
+      remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
+    });
+  }
+}

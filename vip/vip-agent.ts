@@ -1,0 +1,281 @@
+import { AgentServices, type ServicePorts } from './agent-services.ts';
+import type { VipConfig, VirtualServer } from './config/model.ts';
+import { ownServices } from './config/own-services.ts';
+import { settingsKey } from './config/settings-key.ts';
+import { unitFence } from './kernel/unit-fence.ts';
+import { freeRecords } from './lease/free-records.ts';
+import type { LeaseState } from './lease/lease-events.ts';
+import { requestPath } from './lease/lease-paths.ts';
+import type { LeaseSettings } from './lease/lease-settings.ts';
+import { NamedLease } from './lease/named-lease.ts';
+import { type LeaseUnit, leaseNodesOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
+import { reportPath } from './report/machine-report.ts';
+import { StaticNetwork } from './routing/static-network.ts';
+import type { UnitStart } from './start-report.ts';
+import { UnitAgent, type UnitPorts } from './unit-agent.ts';
+import { unitSettings } from './unit-settings.ts';
+import type { VipFacts } from './vip-facts.ts';
+
+export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers'> &
+  ServicePorts & {
+    readonly openPeers: (
+      unit: LeaseUnit,
+      settings: LeaseSettings,
+      events: Parameters<UnitPorts['openPeers']>[0],
+    ) => ReturnType<UnitPorts['openPeers']>;
+    /** Admits machines with another password to nodes, instead of those with the old one. */
+    readonly changePassword: (
+      config: VipConfig,
+      passwords: { readonly from: string | null; readonly to: string | null },
+      nodes: readonly string[],
+    ) => Promise<void>;
+  };
+
+type RunningUnit = {
+  readonly unit: LeaseUnit;
+  /** Everything that its agent depends on, to compare it after a reload. */
+  readonly key: string;
+  /** Nodes of its addresses. */
+  readonly paths: readonly string[];
+  /** Null unless a router id separates its lease, see `routerIdOf`. */
+  readonly named: NamedLease | null;
+  readonly agent: UnitAgent;
+  isHolder: boolean;
+};
+
+type NextUnit = {
+  readonly unit: LeaseUnit;
+  readonly settings: LeaseSettings;
+  readonly config: VipConfig;
+  readonly start: () => void;
+};
+
+/** keepalived's words for the states, for rules that match them in its log. */
+const LOG_TEXTS: Readonly<Record<LeaseState['state'], string>> = {
+  master: 'Entering MASTER STATE',
+  backup: 'Entering BACKUP STATE',
+  fault: 'Entering FAULT STATE',
+  stopped: 'Stopped',
+};
+
+/** Holds the addresses of a configuration, as far as this machine has their leases. */
+export class VipAgent {
+  readonly #self: Pick<LeaseSettings, 'machine' | 'name'>;
+  readonly #ports: VipAgentPorts;
+  readonly #services: AgentServices;
+  readonly #static: StaticNetwork;
+  readonly #running = new Map<string, RunningUnit>();
+  /** Units that start when a predecessor with other addresses has stopped. */
+  readonly #next = new Map<string, () => void>();
+  #onStopped: (() => void) | null = null;
+  /** Number of configurations so far. */
+  #configCount = 0;
+  /** Upper limit in ms of the startup delay. */
+  #delayMs = 0;
+
+  constructor(self: Pick<LeaseSettings, 'machine' | 'name'>, ports: VipAgentPorts) {
+    this.#self = self;
+    this.#ports = ports;
+    this.#static = new StaticNetwork(ports);
+    this.#services = new AgentServices(self.name, ports, (unit, health) =>
+      this.#running.get(unit)?.agent.setHealth(health),
+    );
+  }
+
+  /**
+   * Starts a configuration, or changes to it. What has not changed is left alone.
+   *
+   * @param diagnostics mistakes in the configuration, as text
+   */
+  apply(config: VipConfig, diagnostics: readonly string[]): void {
+    this.#configCount += 1;
+    this.#delayMs = Math.max(config.global.startupDelayMs, config.global.delayAfterBootMs);
+    this.#static.apply(config.static);
+    this.#services.apply(config, diagnostics);
+    const units = leaseUnitsOf(config);
+    const own = ownServices(config, this.#ports.localAddresses());
+    this.#next.clear();
+    for (const [name, { agent }] of this.#running) {
+      if (!units.some((unit) => unit.name === name)) agent.leave();
+    }
+    for (const unit of units) {
+      const settings = unitSettings(unit, config, this.#self);
+      const ips = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+      const served = own.filter(({ ip }) => ips.includes(ip));
+      const { global, okapi } = config;
+      const fence = unitFence(unit, config, served).install();
+      const key = settingsKey({ unit, settings, global, okapi, fence });
+      const before = this.#running.get(unit.name);
+      if (before?.key === key) continue;
+      const start = (): void => this.#start({ unit, key, settings, config, served });
+      if (before === undefined) start();
+      else if (before.paths.join() === settings.paths.join()) {
+        this.#replace(before, { unit, settings, config, start });
+      } else if (before.isHolder && before.paths.some((path) => settings.paths.includes(path))) {
+        void this.#changeAddresses(before, { unit, settings, config, start });
+      } else {
+        this.#next.set(unit.name, start);
+        before.agent.leave();
+      }
+    }
+  }
+
+  /** The units that run, also those that are stopping. */
+  get units(): readonly LeaseUnit[] {
+    return [...this.#running.values()].map(({ unit }) => unit);
+  }
+
+  get facts(): VipFacts {
+    return this.#services.facts;
+  }
+
+  /** What decides for each unit whether it has started. */
+  get starts(): readonly UnitStart[] {
+    const { units } = this.facts;
+    return [...this.#running.values()].map(({ unit, agent }) => {
+      const facts = units.find((it) => it.instances.includes(unit.instances[0]!.name));
+      return {
+        name: unit.name,
+        nodes: this.#services.reporterOf(unit.name)?.report.addresses ?? leaseNodesOf(unit),
+        leaseMs: Math.max(...unit.instances.map(({ leaseMs }) => leaseMs)),
+        delayMs: this.#delayMs,
+        state: facts?.state ?? null,
+        hasKernelFault: (facts?.kernelFault ?? null) !== null,
+        hasFailedCheck: this.#services.healthOf(unit.name)?.isFaulty === true,
+        hasConflict: agent.hasConflict,
+        problem: agent.problem,
+      };
+    });
+  }
+
+  /** Reports what is wrong with the ensemble, or null when that is solved. */
+  setEnsembleProblem(problem: string | null): void {
+    this.#ports.log(problem ?? 'the ensemble has a spare server');
+    this.#services.onEnsembleProblem(problem);
+  }
+
+  /** Hands everything over. Calls `onStopped` when nothing is left on this machine. */
+  stop(onStopped: () => void): void {
+    this.#next.clear();
+    this.#onStopped = () => this.#services.stop(() => this.#static.stop(onStopped));
+    for (const { agent } of this.#running.values()) agent.leave();
+    if (this.#running.size === 0) this.#onStopped();
+  }
+
+  /**
+   * Goes on with other settings. The holder takes its nodes along to another password, so that its
+   * lease continues; the other machines are admitted again when they have that password, too.
+   */
+  #replace(before: RunningUnit, { unit, settings, config, start }: NextUnit): void {
+    const replace = (): void => {
+      before.agent.abandon();
+      start();
+    };
+    const from = before.unit.instances[0]!.password;
+    const to = unit.instances[0]!.password;
+    if (from === to) {
+      replace();
+      return;
+    }
+    const report = reportPath(config.okapi.site, { machine: this.#self.name, unit: unit.name });
+    const leases = before.isHolder ? (before.named?.ownedPaths ?? settings.paths) : [];
+    const nodes = [report, ...leases.flatMap((path) => [path, requestPath(path)])];
+    const count = this.#configCount;
+    void this.#ports.changePassword(config, { from, to }, nodes).then(() => {
+      // A later configuration, or a stop, has taken care of it.
+      if (count === this.#configCount && this.#onStopped === null) replace();
+    });
+  }
+
+  /** Goes on with other addresses. Those that stay do not move. */
+  async #changeAddresses(before: RunningUnit, next: NextUnit): Promise<void> {
+    const { unit, settings, config } = next;
+    const { clock, openEnsemble } = this.#ports;
+    const count = this.#configCount;
+    const added = settings.paths.filter((path) => !before.paths.includes(path));
+    const ensemble = openEnsemble(config, unit.instances[0]!.password);
+    await freeRecords(added, settings.leaseMs, { ensemble, clock });
+    // A later configuration, or a stop, has taken care of it.
+    if (count !== this.#configCount || this.#onStopped !== null) return;
+    const kept = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    before.agent.keepOnly(kept, () => this.#replace(before, next));
+  }
+
+  #start(what: {
+    readonly unit: LeaseUnit;
+    readonly key: string;
+    readonly settings: LeaseSettings;
+    readonly config: VipConfig;
+    readonly served: readonly VirtualServer[];
+  }): void {
+    const { unit, key, settings, config, served } = what;
+    const { openEnsemble, openPeers, log, ...ports } = this.#ports;
+    const [first] = unit.instances;
+    const ensemble = openEnsemble(config, first!.password);
+    const { paths, leaseMs, machine } = settings;
+    const routerId = routerIdOf(unit);
+    const onPlace = (path: string): void => {
+      const node = path.slice(path.lastIndexOf('/') + 1);
+      if (path !== paths[0])
+        log(`(${unit.name}) another virtual_router_id uses this name: the lease is ${node}`);
+      this.#services.reporterOf(unit.name)?.setNode(node);
+    };
+    const named =
+      routerId === null
+        ? null
+        : new NamedLease({ path: paths[0]!, routerId, leaseMs, machine }, ensemble, onPlace);
+    const agent = new UnitAgent(
+      { unit, settings, config, served },
+      {
+        ...ports,
+        ensemble: named ?? ensemble,
+        openPeers: (events) => openPeers(unit, settings, events),
+      },
+      {
+        onState: (state) => this.#onState(unit, agent, state),
+        onProblem: (problem) => {
+          log(`(${unit.name}) ${problem ?? 'the problem is solved'}`);
+          this.#services.onProblem(unit.name, problem);
+        },
+        onKernelFault: (cause) => this.#services.onKernelFault(unit.name, cause),
+        onFenceRepaired: () =>
+          log(`(${unit.name}) another program has changed the fence: it is installed again`),
+        onNotice: (text) => log(`(${unit.name}) ${text}`),
+        onConflict: () => {
+          if (config.okapi.notify === 'once') return;
+          log(`(${unit.name}) conflict with another machine; running the notify scripts again`);
+          this.#services.noticesOf(unit.name)?.repeat();
+        },
+      },
+    );
+    this.#running.set(unit.name, { unit, key, paths, named, agent, isHolder: false });
+    agent.start();
+    const health = this.#services.healthOf(unit.name);
+    if (health !== null) agent.setHealth(health);
+  }
+
+  #onState(unit: LeaseUnit, agent: UnitAgent, change: LeaseState): void {
+    const { state, why, epoch } = change;
+    for (const { name } of unit.instances) {
+      this.#ports.log(`(${name}) ${LOG_TEXTS[state]}`);
+      this.#ports.log(`(${name}) reason: ${why}; epoch ${epoch}`);
+    }
+    if (unit.group !== null && state !== 'stopped') {
+      this.#ports.log(`VRRP_Group(${unit.name}) Syncing instances to ${state.toUpperCase()} state`);
+    }
+    const running = this.#running.get(unit.name);
+    if (running?.agent === agent) running.isHolder = state === 'master';
+    this.#services.onState(unit, change, { restarts: this.#next.has(unit.name) });
+    if (change.isLate) {
+      this.#services.noticesOf(unit.name)?.whenTold(() => agent.setToldLate());
+    }
+    if (state !== 'stopped') return;
+    agent.cleanUp(() => {
+      this.#running.delete(unit.name);
+      const next = this.#next.get(unit.name);
+      this.#next.delete(unit.name);
+      next?.();
+      if (this.#running.size === 0) this.#onStopped?.();
+    });
+  }
+}

@@ -114,7 +114,7 @@ test('vip lint --json prints an object for each diagnostic and service', async (
     remedy: 'write a number from 1 to 255',
   });
   assert.deepEqual(objects[1]!['addresses'], ['10.0.0.1']);
-  assert.deepEqual(objects[2], { total: true, starts: true, diagnostics: 1 });
+  assert.deepEqual(objects[2], { total: true, starts: true, remarks: 1 });
 });
 
 test('nameMachines returns short names that differ', () => {

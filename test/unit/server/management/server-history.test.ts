@@ -11,7 +11,7 @@ function historyOf(clock: SimClock, memory: { readonly isLow: boolean }): Server
   const current = { pipeline: { sync: () => new Promise(() => {}) } };
   const clients = { withQuorum: current };
   return new ServerHistory({
-    history: { isLogging: true },
+    replica: { isLogging: true },
     clients,
     memory,
     clock,

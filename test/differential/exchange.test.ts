@@ -54,9 +54,8 @@ function withExchanges(seed: number): Step[] {
 }
 
 /**
- * A write counts for the innermost quota only, but loading a snapshot recounts the whole subtree.
- * The usage of an outer quota thus depends on the file from which a server starts. `setquota`
- * refuses to nest quotas.
+ * The usage of an outer quota depends on the file from which a server starts.
+ * `nested-quotas.test.ts` asserts the values of both servers.
  */
 function setsOuterQuota(step: Step): boolean {
   if (step.kind !== 'request' || step.request.body.record !== 'Create') return false;

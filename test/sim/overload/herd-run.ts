@@ -57,7 +57,7 @@ export function herdRun(seed: number, settings: Partial<HerdProfile> = {}): Ense
  * The usual checkers judge the values, and the order of replies and events. This one adds:
  *
  * - HerdsComplete: each client that reads gets its replies in time, on its first connection unless
- *   a member is killed.
+ *   its own member is killed (docs/guarantees.md#failover).
  * - MemoryIsBounded: the budget of no server is exceeded by more than one reply.
  */
 class Herd implements Applications {
@@ -136,7 +136,7 @@ class Herd implements Applications {
     const unserved = new Set(readers);
     const asked = new Set<SimClient>();
     const ask = (client: SimClient): void => {
-      if (asked.has(client) && killed === 'none') {
+      if (asked.has(client) && killed !== 'follower') {
         world.fail(new Violation('HerdsComplete', `${client.name} was disconnected`));
       }
       asked.add(client);

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import type { Service } from '../../../../server/connection/service.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SentRequest } from '../sim-client.ts';
@@ -8,8 +9,9 @@ import type { SentRequest } from '../sim-client.ts';
  * Checks that the writes of a session take effect in the order in which the client has sent them,
  * also those whose connection was lost. A write that waits on a server that the client has left
  * must not follow those that it has sent to another server since. Nor may a write take effect after
- * its server has answered the session on a later connection, unless that server lost its leader,
- * or after any server has answered a later sync.
+ * a barrier on a later connection: any reply of a leader, a reply of its own server unless that has
+ * lost its leader, or a sync. Other reads can overtake it:
+ * docs/guarantees.md#indeterminate-results.
  */
 export class WriteOrder {
   /** Number of each write, by its data, which is unique. */
@@ -18,13 +20,16 @@ export class WriteOrder {
   readonly #last = new Map<string, number>();
   /** The service of the server to which each write was sent, by its data. */
   readonly #services = new Map<string, object | null>();
+  /** The service of the server to which each request was sent. */
+  readonly #asked = new WeakMap<SentRequest['operation'], Service | null>();
   /** Data of the writes without a reply, by session. */
   readonly #lost = new Map<string, string[]>();
   /** Data of the lost writes that can no longer take effect. */
   readonly #settled = new Set<string>();
 
   /** @param service null if the server has none at present */
-  onSent({ operation }: SentRequest, service: object | null): void {
+  onSent({ operation }: SentRequest, service: Service | null): void {
+    this.#asked.set(operation, service);
     if (operation.kind !== 'create' && operation.kind !== 'setData') return;
     this.#sent.set(operation.data, this.#sent.size);
     // Scripted scenarios repeat their data, which then identifies no write.
@@ -39,10 +44,12 @@ export class WriteOrder {
     this.#lost.set(session, [...(this.#lost.get(session) ?? []), operation.data]);
   }
 
-  onAnswer({ sessionId, operation }: SentRequest, service: object | null): void {
+  onAnswer({ sessionId, operation }: SentRequest, service: Service | null): void {
+    // A server can have become the leader while its reply was in transit.
+    const isOfLeader = service?.mode === 'leader' && this.#asked.get(operation) === service;
     for (const data of this.#lost.get(sessionOf(sessionId)) ?? []) {
       const sentTo = this.#services.get(data) ?? null;
-      const isBarrier = operation.kind === 'sync' || sentTo === service;
+      const isBarrier = operation.kind === 'sync' || isOfLeader || sentTo === service;
       if (sentTo !== null && isBarrier) this.#settled.add(data);
     }
   }

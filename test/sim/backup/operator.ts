@@ -156,7 +156,8 @@ export class Operator {
     const copy = this.#random.chance(40) ? member.copyVolume() : null;
     if (copy !== null) await this.#sufferFaults();
     site.stop([member]);
-    // The disk takes its acknowledgements along, so the others must have all that is committed.
+    // The disk takes its acknowledgements along, so the others must have all that is committed
+    // (docs/guarantees.md#operations).
     await site.sleep(1000);
     await site.untilServing(site.members.filter((it) => it !== member));
     if (copy === null) site.wipe(member, current);
@@ -168,7 +169,8 @@ export class Operator {
 
   async #loseAll(): Promise<void> {
     const site = this.#site;
-    // Only the clock makes the zxids of a second restore jump; see `epochsForAge`.
+    // Only the clock makes the zxids of a second restore jump; see `epochsForAge`, and
+    // docs/guarantees.md#operations.
     if (this.#random.chance(25) && !site.profile.faults.includes('wall clock')) {
       this.#jobs.isSuspended = true;
       this.#jobs.killAll();
@@ -198,7 +200,8 @@ export class Operator {
     const copies = site.members.map((member) => member.copyVolume());
     const stranger = current.fork();
     if (this.#random.chance(50)) await this.#sufferFaults();
-    // Once its logs are purged, only a write that lasts can show that a copy is older.
+    // Once its logs are purged, only a write that lasts can show that a copy is older
+    // (docs/guarantees.md#operations).
     await this.#backUpNewZnode();
     // With the second one, a job that reads a directory learns that the first was committed.
     await this.#backUpNewZnode();
@@ -316,7 +319,10 @@ export class Operator {
   }
 }
 
-/** Without a znode, nothing tells the data of one ensemble from that of another. */
+/**
+ * Without a znode, nothing tells the data of one ensemble from that of another
+ * (docs/guarantees.md#lost-and-damaged-files).
+ */
 function hasZnodes(point: Point): boolean {
   return modelAt(point).changesOf('/').length > 0;
 }

@@ -17,7 +17,10 @@ export class PodFaults {
   readonly #cluster: Cluster;
   readonly #profile: DeclaredProfile;
   readonly #random: Random;
-  /** A minority of the volumes of another ensemble. A majority would be that ensemble. */
+  /**
+   * A minority of the volumes of another ensemble. A majority would be that ensemble
+   * (docs/guarantees.md#lost-and-damaged-files).
+   */
   readonly #foreign = new Map<SimMember, Volume>();
   readonly #copies: Copy[] = [];
   #crashesInChange = false;
@@ -124,7 +127,8 @@ export class PodFaults {
         break;
       case 'foreign volume':
         for (const [each, volume] of this.#foreign) {
-          // Without data of its own, the ensemble would rightly take over that of the volume.
+          // Without data of its own, the ensemble would take over that of the volume
+          // (docs/guarantees.md#lost-and-damaged-files).
           if (this.#cluster.writer.records.length === 0) break;
           if (this.#lose(each, volume)) this.#foreign.delete(each);
         }

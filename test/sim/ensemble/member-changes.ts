@@ -60,7 +60,10 @@ export class MemberChanges {
     });
   }
 
-  /** Whether a server knows the present address of no voter, because they have moved meanwhile. */
+  /**
+   * Whether a server knows the present address of no voter, because they have moved meanwhile
+   * (docs/guarantees.md#failure-model).
+   */
   #isLost({ peer }: SimMember): boolean {
     const known = peer?.member?.membership.committed.servers;
     if (known === undefined) return false;

@@ -31,8 +31,8 @@ const PAUSE_MS = 2500;
 
 /**
  * Starts servers on wrong volumes. A disk that is replaced takes its acknowledgements along, so
- * that all others must have what is committed on theirs before, as the documentation tells
- * operators.
+ * that all others must have what is committed on theirs before, and the ensemble must have
+ * znodes (docs/guarantees.md#lost-and-damaged-files).
  */
 export class VolumeFaults {
   readonly #parts: VolumeFaultsParts;

@@ -40,7 +40,7 @@ export async function causeTrouble(
     case 'a slow follower becomes needed':
       machines.set([follower], slow);
       await intoBurst();
-      // The leader may have dropped it while it was not needed.
+      // The leader may have dropped it while it was not needed (docs/guarantees.md#failure-model).
       if (!leadership.isFollowedBy(follower)) leadership.allow(1);
       machines.set(spares, 'down');
       machines.caughtUpAtMs = world.nowMs + Math.ceil(burst.writtenBytes / profile.slowRate);

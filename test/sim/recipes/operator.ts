@@ -32,7 +32,7 @@ export class Operator {
     for (;;) {
       await this.process.sleep(random.below(PAUSE_MS));
       const site = random.pick(sites).path;
-      // Without its record, a delay never ends, as docs/reference/recipes.md says.
+      // Without its record, a delay never ends (docs/guarantees.md#locks-and-fencing).
       const paths = tree.subtree(site).filter((it) => !/\/delays(\/|$)/.test(it));
       if (paths.length === 0) continue;
       const victim = random.pick(paths);

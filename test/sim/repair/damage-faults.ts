@@ -5,7 +5,7 @@ import { drawDamage } from './damage.ts';
 import { hasForgottenMembers, mayForgetMembers } from './empty-log.ts';
 import type { Site } from './site.ts';
 
-/** One more would stop the member. */
+/** One more would stop the member (docs/guarantees.md#lost-and-damaged-files). */
 const MAX_DAMAGE_COUNT = 3;
 /** A repair has fewer disk operations. */
 export const MAX_REPAIR_STEPS = 120;
@@ -34,7 +34,8 @@ export class DamageFaults {
     const struck = voters.filter(
       (it) => it === member || damaged.all.includes(it) || mayForgetMembers(it),
     );
-    // A member that is down may be within the replacement of its history.
+    // A member that is down may be within the replacement of its history, where `lossOf` cannot
+    // judge a damage.
     const isEligible = this.#site.serves(member) && 2 * struck.length < voters.length;
     if (!isEligible || damaged.countOf(member) >= MAX_DAMAGE_COUNT) return;
     await this.stop(member);
@@ -45,7 +46,8 @@ export class DamageFaults {
 
   /**
    * Whether members that take their empty dataLogDir for a lost one have left the intact voters
-   * without a quorum, beside one that is unreadable. docs/guarantees.md states that limit.
+   * without a quorum, beside one that is unreadable
+   * (docs/guarantees.md#lost-and-damaged-files).
    */
   get hasReachedLimit(): boolean {
     const { damaged, voters } = this.#site;

@@ -1,4 +1,7 @@
-/** A declared member that restarts before its first log takes its dataLogDir for a lost one. */
+/**
+ * A declared member that restarts before its first log takes its dataLogDir for a lost one
+ * (docs/guarantees.md#lost-and-damaged-files).
+ */
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { dirsOf, filesIn, kindOfFile } from './damage.ts';
 

@@ -133,7 +133,10 @@ export class RepairRun {
     await site.converge();
   }
 
-  /** All voters stop, and a majority is damaged. One of the longest histories is spared. */
+  /**
+   * All voters stop, and a majority is damaged. One of the longest histories is spared, and the
+   * members may wait (docs/guarantees.md#lost-and-damaged-files).
+   */
   async #damageMajority(): Promise<void> {
     const { site } = this;
     const { voters, damaged, world } = site;

@@ -161,7 +161,10 @@ export class Site {
     return lines.join('');
   }
 
-  /** Whether a witness has acknowledged a write or an epoch that no other intact voter has. */
+  /**
+   * Whether a witness has acknowledged a write or an epoch that no other intact voter has. The
+   * member is then spared (docs/guarantees.md#settings).
+   */
   async #hasOnlyCopy(member: SimMember): Promise<boolean> {
     const witness = this.voters.find((it) => it.isWitness);
     if (witness === undefined || witness === member) return false;

@@ -9,8 +9,8 @@ import type { SimMember } from '../ensemble/sim-member.ts';
 
 /**
  * Checks that a running server closes the connection of a session only for a cause that
- * docs/guarantees.md lists. Causes are established from what the simulation knows, and not from the
- * reason that the server gives, which only has to agree.
+ * docs/guarantees.md#failover lists. Causes are established from what the simulation knows, and not
+ * from the reason that the server gives, which only has to agree.
  */
 export class DisconnectCauses {
   /** The member that is cut off for longer than its clients may wait; null if there is none. */

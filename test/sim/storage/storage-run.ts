@@ -188,6 +188,7 @@ export class StorageRun {
         rot.heal();
         return await this.#drive(recoverStack(this.profile, this.#ports()));
       }
+      // Sectors that were stored out of order look like damage (docs/guarantees.md#failure-model).
       if (this.profile.tearMode === 'sectors' && isLogDamage(error)) {
         this.counts.refusedForSectors++;
         this.#isRefused = true;
@@ -240,6 +241,7 @@ export class StorageRun {
     while (this.#random.chance(15)) await this.#dieInRecovery();
     const start = (): Promise<Recovery> => this.#drive(recoverStack(this.profile, this.#ports()));
     const recovery = await start().catch((error: Error) => {
+      // A newer checkpoint must be removed by hand (docs/guarantees.md#operations).
       if (!isRestored || !/remove the directory \S+checkpoint/.test(error.message)) throw error;
       this.counts.refusedForRestore++;
       this.#store = new SimCheckpointStore(this.#random.fork());

@@ -101,7 +101,8 @@ export class ReplyChecker {
     }
     if (isOnThread && this.#profile.requiresAuth) count(this.#counts, 'with required auth');
     if (node === undefined || mayRead([])) return;
-    // On the main thread, a read that waits for a write may be executed after a later `auth`.
+    // On the main thread, a read that waits for a write may be executed after a later `auth`
+    // (docs/guarantees.md#writes).
     if (!mayRead(isOnThread ? earlier : auths.filter(({ sentUs }) => sentUs < atUs))) {
       fail('AccessControl', `only ${node.readers} may read the node`);
     }

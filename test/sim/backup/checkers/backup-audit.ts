@@ -28,7 +28,8 @@ import {
  *
  * - RestoresAreRight: what the backup calls restorable is, and has the model's znodes and sessions.
  *   A damaged copy gives the same or an error, and no error if `--verify` passes it.
- * - OnlyCommitted: a lost write is restorable only at the end of a piece from a directory.
+ * - OnlyCommitted: a lost write is restorable only at the end of a piece from a directory
+ *   (docs/guarantees.md#operations).
  * - NothingIsLost: the newest committed state never goes back, and earlier ones stay as long as
  *   retention promises.
  * - VerifyPasses: no interruption or second writer leaves a backup that `--verify` rejects.

@@ -47,7 +47,8 @@ function applyRemedy(cluster: Cluster): string | null {
     set.delete(standalone);
     return 'restart';
   }
-  // Nothing tells a server that has split off of a majority that has no pods.
+  // Nothing tells a server that has split off of a majority that has no pods
+  // (docs/guarantees.md#lost-and-damaged-files).
   const hasSplit = set.present.some((member) => cluster.rollbacks.hasSplitOff(member));
   if (hasSplit && 2 * voters.ids.filter((id) => id <= set.size).length <= voters.ids.length) {
     throw new HistoryLost('the intact majority is outside the size');
@@ -72,6 +73,7 @@ function applyRemedy(cluster: Cluster): string | null {
   const last = checkers.proposals.committed.at(-1) ?? cluster.inherited;
   if (last !== null && reasons.includes('okapi recover')) {
     const isKept = ledger.holdersOf(last.zxid).some(({ sid }) => voters.ids.includes(sid));
+    // No voter has the last write (docs/guarantees.md#lost-and-damaged-files).
     if (!isKept) throw new HistoryLost('the voters wait for okapi recover');
   }
   return null;

@@ -8,6 +8,7 @@ import { HistoryLost } from './limits.ts';
  * Checks WritesAreKept: a new leader has each committed transaction that a volume still has.
  *
  * @throws HistoryLost if it lacks one whose last copy is lost
+ *   (docs/guarantees.md#lost-and-damaged-files)
  */
 export function checkKeptWrites(cluster: Cluster, leader: SimMember): void {
   const lacking = firstLacking(cluster, leader);

@@ -2,14 +2,17 @@ import type { SimMember } from '../../ensemble/sim-member.ts';
 import type { Cluster } from '../cluster.ts';
 import { idsOf } from './voters.ts';
 
-/** Ends a run whose faults exceed what an ensemble can survive. The model cannot follow it. */
+/**
+ * Ends a run whose faults exceed what an ensemble can survive. The model cannot follow it. Each use
+ * cites the limit that it has reached.
+ */
 export class HistoryLost extends Error {
   override readonly name: string = 'HistoryLost';
 }
 
 /**
  * Recognizes the known limits: a new leader and its voters include all declared servers, and
- * nothing on their volumes tells of the stopped ones.
+ * nothing on their volumes tells of the stopped ones (docs/guarantees.md#lost-and-damaged-files).
  *
  * @throws HistoryLost
  */
@@ -31,7 +34,8 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
 }
 
 /**
- * A leader can repeat an epoch if all volumes of that epoch's quorum are lost.
+ * A leader can repeat an epoch if all volumes of that epoch's quorum are lost
+ * (docs/guarantees.md#lost-and-damaged-files).
  *
  * @throws HistoryLost
  */

@@ -14,7 +14,8 @@ const LOOK_MS = 250;
 
 /**
  * Follows volumes that were rolled back. Such a volume looks like that of a member that was down,
- * so it can vote for a leader that lacks what it has acknowledged.
+ * so it can vote for a leader that lacks what it has acknowledged
+ * (docs/guarantees.md#lost-and-damaged-files).
  *
  * If that leader has the present members, the run ends. If it has superseded ones, it and its
  * followers have split off. The model then ignores them, keeps clients away, and checks:
@@ -23,6 +24,9 @@ const LOOK_MS = 250;
  *   connect to each other.
  * - MajorityGoesOn: no server that has stored the present members follows it. All other checkers
  *   still apply to the servers that have not split off.
+ *
+ * The run also ends if the model would have to follow two histories: when a server that has split
+ * off rejoins, or when the others are no majority.
  */
 export class Rollbacks {
   readonly #cluster: Cluster;

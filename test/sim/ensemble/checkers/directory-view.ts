@@ -52,7 +52,7 @@ export class DirectoryView {
 /**
  * Returns the data that Apache's server would load. Null if the member's history was being
  * replaced: the next start of the member completes that, but Apache's server would load a part of
- * the old history.
+ * the old history (docs/guarantees.md#operations).
  */
 async function viewOf({ name, disk, config }: SimMember): Promise<View | null> {
   const { dataDir, dataLogDir, digestEnabled, extendedTypesEnabled, emulate353TtlNodes } = config;

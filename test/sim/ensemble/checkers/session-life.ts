@@ -5,7 +5,7 @@ import { Violation } from '../../checkers/violation.ts';
 import type { SimClient } from '../sim-client.ts';
 import type { Proposal } from './proposals.ts';
 
-/** Factor for clocks that run too fast. */
+/** Factor for clocks that run too fast (docs/guarantees.md#failure-model). */
 const CLOCK_TOLERANCE = 0.98;
 
 type Life = {
@@ -23,7 +23,7 @@ type Life = {
  * Checks that sessions, and their ephemeral nodes, end only when the client closes them or when the
  * leader has received nothing for the session timeout. A follower forwards the activity of its
  * clients with the next PING, or never if it crashes. Therefore only activity that has surely
- * reached the leader counts.
+ * reached the leader counts (docs/guarantees.md#sessions).
  */
 export class SessionLife {
   readonly #lives = new Map<string, Life>();

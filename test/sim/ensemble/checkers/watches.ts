@@ -111,7 +111,7 @@ export class Watches {
       .changesOf(path)
       .find(({ kind, count }) => count > first.sinceCount && kind === told.change);
     // After a reconnect, the server compares the present state with the last seen one. Its events
-    // need not match single changes.
+    // need not match single changes (docs/guarantees.md#watches).
     if (watches.isCatchingUp) {
       if (type === EventType.NodeDeleted && fired.length > 1) watches.toldOnce.add(path);
       return;

@@ -25,7 +25,9 @@ type Probe = { readonly client: SimClient; dueAtMs: number };
 
 /**
  * Checks progress while a majority works. Only a justified election or a hung disk gives the
- * servers time to settle. The probes are clients with small writes, at first one on each member.
+ * servers time to settle, and only a slow member extends the bounds
+ * (docs/guarantees.md#failure-model). The probes are clients with small writes, at first one on
+ * each member.
  *
  * - WritesComplete: a small write succeeds in a time that does not depend on the size of a burst.
  * - BurstsComplete: a burst succeeds in a time that is proportional to its size.

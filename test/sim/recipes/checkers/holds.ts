@@ -24,6 +24,8 @@ export type Hold = {
  * - AbortBeforeLoss: a signal aborts before the deletion of its znode is committed.
  * - LossNoticed: if the operator deletes the znode, the signal aborts within a session timeout, and
  *   the other two do not apply.
+ *
+ * docs/guarantees.md#locks-and-fencing states both exceptions.
  */
 export class Holds {
   readonly #tree: ProgramTree;

@@ -29,7 +29,8 @@ type Case = {
  *
  * - DamagedDoNotVote: a member with a detectable loss accepts or enters an epoch only if that is
  *   established, or has a quorum of members without a loss. The exception is a member whose data
- *   loads, if each voter has been running since the damage and so can have replied.
+ *   loads, if each voter has been running since the damage and so can have replied
+ *   (docs/guarantees.md#lost-and-damaged-files).
  * - NoFalseAlarm: a member that was never damaged reports no damage, also after a power cut.
  * - DamagedFilesStay: before that, a member whose data does not load changes no log or snapshot,
  *   and no member discards a damaged one.
@@ -80,7 +81,8 @@ export class DamagedMembers {
   /** Observes a server that is about to start. */
   watch(member: SimMember, peer: QuorumPeer): void {
     const site = this.#site;
-    // A history that is set aside with such a file cannot be restored.
+    // A history that is set aside with such a file cannot be restored
+    // (docs/guarantees.md#lost-and-damaged-files).
     if (this.#latent.has(member)) site.checkers.replaced.ignore(peer.replica);
     const { damage } = peer.member!.repair;
     if (this.countOf(member) === 0 && damage !== null) {

@@ -24,7 +24,10 @@ export type Loss =
   | 'incomplete'
   /** The volume still has its whole history and all its promises. */
   | 'harmless'
-  /** It has lost something, and looks like the volume of a member that has lost nothing. */
+  /**
+   * It has lost something, and looks intact, or written by a later release. Runs inject no such
+   * damage (docs/guarantees.md#lost-and-damaged-files).
+   */
   | 'undetectable';
 
 /** What can be read from a volume. Null stands for what is missing or invalid. */

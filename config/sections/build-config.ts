@@ -3,7 +3,7 @@ import { nearestName } from '../../lib/nearest-name.ts';
 import { chooseMembers, type MemberSources } from '../choose-members.ts';
 import type { Findings, SourceLocation } from '../config-error.ts';
 import type { Config } from '../config-type.ts';
-import { FOUR_LETTER_WORDS } from '../four-letter-words.ts';
+import { FOUR_LETTER_WORDS, wordsAllowed } from '../four-letter-words.ts';
 import type { GivenSetting } from '../given-settings.ts';
 import { UNKNOWN_PORT } from '../myid.ts';
 import type { Members } from '../read-members.ts';
@@ -19,24 +19,6 @@ import { readLimits } from './build-limits.ts';
 import { readStorage } from './build-storage.ts';
 import { readClientTls, readStandbyTls } from './build-tls.ts';
 import { namesIn } from './names-in.ts';
-
-/**
- * Default of `4lw.commands.whitelist`: the read-only commands whose cost does not grow with the
- * data.
- *
- * deviates: the default of Apache ZooKeeper is `srvr` alone, with which the usual probes fail.
- */
-export const DEFAULT_FOUR_LETTER_WORDS: readonly string[] = [
-  'ruok',
-  'srvr',
-  'stat',
-  'mntr',
-  'conf',
-  'isro',
-  'cons',
-  'wchs',
-  'dirs',
-];
 
 /** Sources of a Config. */
 export type ConfigSources = MemberSources & {
@@ -190,12 +172,12 @@ function readListener(
   };
 }
 
-/** A server that requires authentication does not list its clients unless it is told to. */
 function defaultWords(settings: Settings): ReadonlySet<string> {
   const isRequired =
     settings.boolean('sessionRequireClientSASLAuth') || settings.boolean('enforce.auth.enabled');
-  const omitted = isRequired ? ['cons', 'stat'] : [];
-  return new Set(DEFAULT_FOUR_LETTER_WORDS.filter((word) => !omitted.includes(word)));
+  return new Set(
+    isRequired ? wordsAllowed('by default') : wordsAllowed('by default', 'by default if open'),
+  );
 }
 
 /**

@@ -1,5 +1,5 @@
-import { FOUR_LETTER_WORDS, type FourLetterWord } from '../../config/four-letter-words.ts';
-import { LOADING, MEMBERS, NOT_SERVING, POSITION } from '../../protocol/admin-words.ts';
+import { ALL_WORDS, type FourLetterWord } from '../../config/four-letter-words.ts';
+import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import { confWord, dirsWord } from './conf-word.ts';
@@ -16,21 +16,42 @@ import { wchcWord, wchpWord, wchsWord } from './watch-word.ts';
  */
 export const TELNET_CLOSE = 'telnet close';
 
-/** ClickHouse Keeper's command that lists the feature flags. Only with `clickhouse.enabled`. */
-export const FEATURE_FLAGS_WORD = 'ftfl';
+type Command = FourLetterWord | typeof TELNET_CLOSE;
 
-/** Commands that Apache ZooKeeper does not have. `whitelistEntryOf` says what allows them. */
-export type OwnWord = typeof LOADING | typeof POSITION | typeof MEMBERS;
+type Reply<Status> = (status: Status, names: ShownNames) => string;
 
-type Command = FourLetterWord | OwnWord | typeof FEATURE_FLAGS_WORD | typeof TELNET_CLOSE;
+/** The reply to each word of `config/four-letter-words.ts`. */
+const REPLIES: Readonly<Record<FourLetterWord, Reply<ServerStatus>>> = {
+  ruok: () => 'imok',
+  srvr: ifServing(srvrWord),
+  stat: ifServing(statWord),
+  mntr: ifServing(mntrWord),
+  conf: ifServing(({ conf }) => confWord(conf)),
+  isro: isroWord,
+  cons: ifServing(consWord),
+  wchs: ifServing(({ watches }) => wchsWord(watches)),
+  dirs: ifServing(({ conf }) => dirsWord(conf)),
+  envi: enviWord,
+  crst: ifServing(() => 'Connection stats reset.\n'),
+  srst: ifServing(() => 'Server stats reset.\n'),
+  dump: ifServing(dumpWord),
+  wchc: ifServing(({ watches }) => wchcWord(watches)),
+  wchp: ifServing(({ watches }) => wchpWord(watches)),
+  // As in Apache's server, this refusal has no newline.
+  hash: (status) => (status.serving ? hashWord(status) : NOT_SERVING),
+  gtmk: ({ traceMask }) => int64ToDecimal(traceMask),
+  stmk: ({ traceMask }) => int64ToDecimal(traceMask),
+  // `ClientService` answers it.
+  ftfl: () => '',
+  load: (status) => (status.serving ? '' : (status.loading ?? '')),
+  zxid: (status) => (status.serving ? '' : positionWord(status)),
+  // `ServerCommands` answers it on a member.
+  memb: () => '',
+};
 
 /** Commands by the first four bytes of a connection, as a signed big-endian integer. */
 const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
-  ...FOUR_LETTER_WORDS.map((word) => [codeOf(word), word] as const),
-  [codeOf(LOADING), LOADING],
-  [codeOf(POSITION), POSITION],
-  [codeOf(MEMBERS), MEMBERS],
-  [codeOf(FEATURE_FLAGS_WORD), FEATURE_FLAGS_WORD],
+  ...ALL_WORDS.map((word) => [codeOf(word), word] as const),
   [0xfff4_fffd | 0, TELNET_CLOSE],
 ]);
 
@@ -46,65 +67,30 @@ export function fourLetterWordOfCode(code: number): Command | undefined {
  * Returns the whole reply to a four-letter word, after which the server closes the connection.
  *
  * This function only reads `status`. The caller executes `srst`, `crst` and `stmk` (whose mask
- * follows in eight more bytes) before, and answers `memb` itself if the server is a member.
+ * follows in eight more bytes) before.
  *
  * @param names what `mntr` may name
  */
 export function fourLetterWord(
-  name: FourLetterWord | OwnWord,
+  name: FourLetterWord,
   status: ServerStatus,
   names: ShownNames = ALL_NAMES,
 ): string {
-  if (name === 'ruok') return 'imok';
-  if (name === LOADING) return status.serving ? '' : (status.loading ?? '');
-  if (name === POSITION) return status.serving ? '' : positionWord(status);
-  if (name === MEMBERS) return '';
-  if (name === 'envi') return enviWord(status);
-  if (name === 'gtmk' || name === 'stmk') return int64ToDecimal(status.traceMask);
-  if (status.serving) return servingWord(name, status, names);
-  if (name === 'isro') return 'null';
-  return name === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`;
+  return REPLIES[name](status, names);
+}
+
+function ifServing(reply: Reply<ServingStatus>): Reply<ServerStatus> {
+  return (status, names) => (status.serving ? reply(status, names) : `${NOT_SERVING}\n`);
+}
+
+function isroWord(status: ServerStatus): string {
+  if (!status.serving || status.mode === 'witness') return 'null';
+  return status.mode === 'read-only' ? 'ro' : 'rw';
 }
 
 function positionWord({ position }: NotServingStatus): string {
   if (position === null) return '';
   return `epoch=${position.epoch}\nzxid=0x${int64ToHex(position.zxid)}\n`;
-}
-
-type ServingWord = Exclude<FourLetterWord, 'ruok' | 'envi' | 'gtmk' | 'stmk'>;
-
-function servingWord(name: ServingWord, status: ServingStatus, names: ShownNames): string {
-  switch (name) {
-    case 'srvr':
-      return srvrWord(status);
-    case 'stat':
-      return statWord(status);
-    case 'mntr':
-      return mntrWord(status, names);
-    case 'conf':
-      return confWord(status.conf);
-    case 'isro':
-      if (status.mode === 'witness') return 'null';
-      return status.mode === 'read-only' ? 'ro' : 'rw';
-    case 'cons':
-      return consWord(status);
-    case 'wchs':
-      return wchsWord(status.watches);
-    case 'wchc':
-      return wchcWord(status.watches);
-    case 'wchp':
-      return wchpWord(status.watches);
-    case 'dirs':
-      return dirsWord(status.conf);
-    case 'crst':
-      return 'Connection stats reset.\n';
-    case 'srst':
-      return 'Server stats reset.\n';
-    case 'dump':
-      return dumpWord(status);
-    case 'hash':
-      return hashWord(status);
-  }
 }
 
 function enviWord(status: ServerStatus): string {

@@ -1,3 +1,4 @@
+import { argumentBytesOf } from '../../config/four-letter-words.ts';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../lib/connection-quota.ts';
 import { fourLetterWordOfCode } from '../admin/four-letter-word.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
@@ -127,8 +128,8 @@ export class ClientListener {
   }
 }
 
-/** Whether the first bytes are a four-letter word that is answered at once; `stmk` can wait. */
+/** Whether the first bytes are a four-letter word without an argument, which cannot wait. */
 function isProbe(code: number): boolean {
   const word = fourLetterWordOfCode(code);
-  return word !== undefined && word !== 'stmk';
+  return word !== undefined && argumentBytesOf(word) === 0;
 }

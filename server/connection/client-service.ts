@@ -1,6 +1,10 @@
 import assert from 'node:assert';
 import type { Config } from '../../config/config-type.ts';
-import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
+import {
+  allowsWord,
+  argumentBytesOf,
+  type FourLetterWord,
+} from '../../config/four-letter-words.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { readInt32 } from '../../lib/int32.ts';
 import type { Log } from '../../lib/log.ts';
@@ -15,12 +19,7 @@ import { OpCode } from '../../protocol/op-code.ts';
 import type { Database } from '../../storage/database.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
-import {
-  FEATURE_FLAGS_WORD,
-  fourLetterWordOfCode,
-  type OwnWord,
-  TELNET_CLOSE,
-} from '../admin/four-letter-word.ts';
+import { fourLetterWordOfCode, TELNET_CLOSE } from '../admin/four-letter-word.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { MemorySource } from '../memory/memory-levels.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
@@ -63,7 +62,7 @@ export type ClientServiceParts = {
   /** Null if the size of the memory is unknown. */
   readonly memory: Pick<MemorySource, 'totalBytes' | 'garbage'> | null;
   /** Returns the reply to a four-letter word that is allowed. */
-  readonly render: (word: FourLetterWord | OwnWord, argument: Buffer | undefined) => string;
+  readonly render: (word: FourLetterWord, argument: Buffer | undefined) => string;
   /** Called when a connection was closed. */
   readonly onConnectionClosed: (connection: ClientConnection) => void;
   /** Null while the server loads its data, and runs no service. */
@@ -467,16 +466,15 @@ export class ClientService implements ConnectionHost {
 
   fourLetterWordArgumentBytes(code: number): number | undefined {
     const word = fourLetterWordOfCode(code);
-    if (word === undefined || (word === FEATURE_FLAGS_WORD && this.keeper === null))
-      return undefined;
-    return word === 'stmk' && this.#allows(word) ? 8 : 0;
+    if (word === undefined || (word === 'ftfl' && this.keeper === null)) return undefined;
+    return this.#allows(word) ? argumentBytesOf(word) : 0;
   }
 
   fourLetterWord(code: number, argument: Buffer | undefined): string {
     const word = fourLetterWordOfCode(code);
     assert(word !== undefined, 'the server answers only four-letter words');
     if (word === TELNET_CLOSE || !this.#allows(word)) return notWhitelisted(word);
-    if (word === FEATURE_FLAGS_WORD) return this.keeper?.flagsWord() ?? '';
+    if (word === 'ftfl') return this.keeper?.flagsWord() ?? '';
     try {
       return this.#parts.render(word, argument);
     } catch (error) {

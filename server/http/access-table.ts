@@ -42,7 +42,7 @@ export type Route = {
   readonly method: 'GET' | 'POST';
   readonly access: Access;
   /** The four-letter word that shows or does the same; null if there is none. */
-  readonly word: FourLetterWord | 'memb' | null;
+  readonly word: FourLetterWord | null;
   /** Whether a reply can have names or data of znodes, which a URL alone must not get. */
   readonly hasZnodes: boolean;
 };

@@ -1,6 +1,5 @@
 import type { Config } from '../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
-import type { OwnWord } from '../admin/four-letter-word.ts';
 import {
   type RecentTraffic,
   TRAFFIC_SECONDS,
@@ -11,7 +10,7 @@ import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
 /** What the reply to `/vitals` is made of. Reading it changes no statistics. */
 export interface VitalsSource {
   /** Returns the reply to a four-letter word that changes nothing, regardless of the whitelist. */
-  word(word: FourLetterWord | OwnWord): string;
+  word(word: FourLetterWord): string;
   wallMs(): number;
   /** Null while the data is loaded. */
   readonly loaded: {

@@ -13,7 +13,7 @@ import type {
   Operator,
   SessionEnd,
 } from '../admin/command-host.ts';
-import { fourLetterWord, type OwnWord } from '../admin/four-letter-word.ts';
+import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { ServerStatus } from '../admin/server-status.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
 import type { ClientService } from '../connection/client-service.ts';
@@ -60,7 +60,7 @@ export class ServerCommands implements CommandHost {
    *
    * @param argument the eight bytes after `stmk`
    */
-  executeWord(word: FourLetterWord | OwnWord, argument: Buffer | undefined): string {
+  executeWord(word: FourLetterWord, argument: Buffer | undefined): string {
     const report = word === MEMBERS ? this.#parts.memberReport() : null;
     if (report !== null) return `${JSON.stringify(report)}\n`;
     if (word === 'srst') this.resetStats();

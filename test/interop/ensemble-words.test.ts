@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { JuteReader } from 'jute-ts';
-import { FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
 import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { readGetDataResponse, writeReconfigRequest } from '../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
@@ -225,9 +224,8 @@ describe('members of an ensemble report the same state as Apache’s', {
   it('in every four-letter word when there is no quorum', async () => {
     for (const ensemble of ensembles.values()) await ensemble.loseQuorum();
     const answers = async (kind: MemberKind): Promise<readonly string[]> => {
-      const words = FOUR_LETTER_WORDS.filter((word) => word !== 'envi' && word !== 'stmk');
       return Promise.all(
-        words.map(async (word) => `${word}: ${await ensembles.get(kind)!.say(1, word)}`),
+        WORDS.map(async (word) => `${word}: ${await ensembles.get(kind)!.say(1, word)}`),
       );
     };
     const okapi = await answers('okapi');

@@ -10,6 +10,7 @@ import {
   warningsOfMember,
   withMyid,
 } from '../../../config/config.ts';
+import { FOUR_LETTER_WORDS } from '../../../config/four-letter-words.ts';
 
 const SASL_LINE = 'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
 const MINIMAL = 'dataDir=/data\nclientPort=2181\n';
@@ -346,7 +347,7 @@ test('parseConfig converts each key to the unit of its field', () => {
 });
 
 test('parseConfig allows all four-letter words when the whitelist is *', () => {
-  assert.equal(config('4lw.commands.whitelist=*').fourLetterWords.size, 18);
+  assert.equal(config('4lw.commands.whitelist=*').fourLetterWords.size, FOUR_LETTER_WORDS.length);
 });
 
 test('parseConfig multiplies tokens by the weight of global sessions', () => {

@@ -42,7 +42,7 @@ export const PacketType = {
   /** Ld→O: an INFORM that changes the ensemble. */
   INFORMANDACTIVATE: 19,
 
-  // These are Okapi's own. They are sent only to servers that know them (`EpochAck`).
+  // These are Okapi's own. They are sent only to servers that know them (`LEARNER_BITS`).
 
   /**
    * Ld→L: without data, let the requests of clients wait; then, the next leader. L→Ld: they wait.

@@ -3,8 +3,16 @@
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
 import { INT64_ZERO } from './int64.ts';
-import type { KeeperCapabilities, KeeperSupport } from './keeper.ts';
+import type { KeeperCapabilities } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
+import {
+  fromCapabilityBits,
+  LEADER_BITS,
+  LEARNER_BITS,
+  type LeaderCapabilities,
+  type LearnerCapabilities,
+  toCapabilityBits,
+} from './peer-capabilities.ts';
 import { dataOfPacket, encodePacket } from './quorum-packet.ts';
 import { QuorumPacketError } from './quorum-packet-reader.ts';
 import type { Zxid } from './zxid.ts';
@@ -67,74 +75,10 @@ export function decodeInt(data: Buffer | null): number {
 }
 
 /** What a learner says of its history when it accepts the epoch of a leader. */
-export type EpochAck = {
+export type EpochAck = LearnerCapabilities & {
   /** Of the last leader whose history it has; −1: it had accepted this epoch before. */
   readonly currentEpoch: number;
-  /**
-   * Whether it has exactly the txns up to the zxid after TRUNC, or asks for a snapshot if it can't.
-   * Okapi's servers say so; Apache's do not, and can't.
-   */
-  readonly truncatesExactly: boolean;
-  /**
-   * Whether it leaves a silent leader after the time that the PINGs announce, and no client of it
-   * is told that a session is alive when the next leader may have expired the session.
-   */
-  readonly knowsSilenceLimit: boolean;
-  /** Whether it knows the packets with which a leader hands over to another server. */
-  readonly knowsHandOver: boolean;
-  /** Whether it votes without data, and `lastZxid` is only what it has acknowledged. */
-  readonly isWitness: boolean;
-  /**
-   * Whether it acknowledges a history only when that is on its disk. Followers always do; of the
-   * observers, those of Okapi that write a log.
-   */
-  readonly storesHistory: boolean;
-  /** Whether it knows the packet PROFILE. */
-  readonly knowsProfiles: boolean;
-  /** Whether it knows the packet PROGRESS. */
-  readonly knowsProgress: boolean;
-  /** Whether clients with pending requests may wait on it, whose outcome its history must show. */
-  readonly retainsClients: boolean;
-  /** What it has of the requests of ClickHouse Keeper, as of its last leader. */
-  readonly keeper: KeeperSupport;
-  readonly largeMultis: KeeperSupport;
 };
-
-const TRUNCATES_EXACTLY = 1;
-// Bit 2 is sent by servers that know the silence limit, but keep no leases. It is ignored.
-const KNOWS_SILENCE_LIMIT = 128;
-const KNOWS_HAND_OVER = 4;
-const IS_WITNESS = 8;
-const STORES_HISTORY = 16;
-const KNOWS_PROFILES = 32;
-const KNOWS_PROGRESS = 256;
-const RETAINS_CLIENTS = 2048;
-/** These two bits are the same in the capabilities of a learner and of a leader. */
-const HAS_KEEPER_REQUESTS = 512;
-const ANNOUNCES_KEEPER_FLAGS = 1024;
-/** The same two bits for large multis are so much higher: 65,536 and 131,072. */
-const LARGE_MULTIS_SHIFT = 7;
-
-function keeperBitsOf({ keeper, largeMultis }: KeeperCapabilities): number {
-  return supportBitsOf(keeper) | (supportBitsOf(largeMultis) << LARGE_MULTIS_SHIFT);
-}
-
-function keeperCapabilitiesOf(bits: number): KeeperCapabilities {
-  return {
-    keeper: keeperSupportOf(bits),
-    largeMultis: keeperSupportOf(bits >> LARGE_MULTIS_SHIFT),
-  };
-}
-
-function supportBitsOf(keeper: KeeperSupport): number {
-  if (keeper === 'announced') return HAS_KEEPER_REQUESTS | ANNOUNCES_KEEPER_FLAGS;
-  return keeper === 'withheld' ? HAS_KEEPER_REQUESTS : 0;
-}
-
-function keeperSupportOf(capabilities: number): KeeperSupport {
-  if ((capabilities & HAS_KEEPER_REQUESTS) === 0) return 'none';
-  return (capabilities & ANNOUNCES_KEEPER_FLAGS) === 0 ? 'withheld' : 'announced';
-}
 
 /**
  * ACKEPOCH:
@@ -144,16 +88,7 @@ function keeperSupportOf(capabilities: number): KeeperSupport {
  * Apache's servers send the first int, and read no more than that.
  */
 export function encodeEpochAck(ack: EpochAck): Buffer {
-  const capabilities =
-    (ack.truncatesExactly ? TRUNCATES_EXACTLY : 0) |
-    (ack.knowsSilenceLimit ? KNOWS_SILENCE_LIMIT : 0) |
-    (ack.knowsHandOver ? KNOWS_HAND_OVER : 0) |
-    (ack.isWitness ? IS_WITNESS : 0) |
-    (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
-    (ack.knowsProgress ? KNOWS_PROGRESS : 0) |
-    (ack.retainsClients ? RETAINS_CLIENTS : 0) |
-    (ack.storesHistory ? STORES_HISTORY : 0) |
-    keeperBitsOf(ack);
+  const capabilities = toCapabilityBits(LEARNER_BITS, ack);
   if (capabilities === 0) return encodeInt(ack.currentEpoch);
   return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(capabilities)]);
 }
@@ -162,52 +97,19 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
 export function decodeEpochAck(data: Buffer | null): EpochAck {
   const currentEpoch = decodeInt(data);
   const capabilities = data !== null && data.length >= 8 ? data.readInt32BE(4) : 0;
-  return {
-    currentEpoch,
-    truncatesExactly: (capabilities & TRUNCATES_EXACTLY) !== 0,
-    knowsSilenceLimit: (capabilities & KNOWS_SILENCE_LIMIT) !== 0,
-    knowsHandOver: (capabilities & KNOWS_HAND_OVER) !== 0,
-    isWitness: (capabilities & IS_WITNESS) !== 0,
-    storesHistory: (capabilities & STORES_HISTORY) !== 0,
-    knowsProfiles: (capabilities & KNOWS_PROFILES) !== 0,
-    knowsProgress: (capabilities & KNOWS_PROGRESS) !== 0,
-    retainsClients: (capabilities & RETAINS_CLIENTS) !== 0,
-    ...keeperCapabilitiesOf(capabilities),
-  };
+  return { currentEpoch, ...fromCapabilityBits(LEARNER_BITS, capabilities) };
 }
-
-/** What a leader supports beyond Apache ZooKeeper's requests and promises. */
-export type LeaderCapabilities = KeeperCapabilities & {
-  readonly canRaise: boolean;
-  /**
-   * Whether it commits a fence for each session that is resumed, and settles the earlier requests
-   * of a learner with `retainsClients` before UPTODATE.
-   */
-  readonly fencesSessions: boolean;
-};
-
-const CAN_RAISE = 1;
-const FENCES_SESSIONS = 2;
 
 /**
  * UPTODATE, CAPABILITIES: `data = capabilities:int?`. Apache's servers neither send nor read it.
  */
 export function encodeLeaderCapabilities(capabilities: LeaderCapabilities): Buffer {
-  const { canRaise, fencesSessions } = capabilities;
-  return encodeInt(
-    (canRaise ? CAN_RAISE : 0) |
-      (fencesSessions ? FENCES_SESSIONS : 0) |
-      keeperBitsOf(capabilities),
-  );
+  return encodeInt(toCapabilityBits(LEADER_BITS, capabilities));
 }
 
 export function decodeLeaderCapabilities(data: Buffer | null): LeaderCapabilities {
   const capabilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
-  return {
-    canRaise: (capabilities & CAN_RAISE) !== 0,
-    fencesSessions: (capabilities & FENCES_SESSIONS) !== 0,
-    ...keeperCapabilitiesOf(capabilities),
-  };
+  return fromCapabilityBits(LEADER_BITS, capabilities);
 }
 
 /** An observer that is connected to a follower, and so unknown to the leader. */
@@ -218,7 +120,7 @@ const RELAYED_OBSERVER_BYTES = 12;
 /** CAPABILITIES of a follower: `data = {sid:long capabilities:int}*`. */
 export function encodeRelayedObservers(observers: readonly RelayedObserver[]): Buffer {
   return Buffer.concat(
-    observers.flatMap((it) => [encodeLong(it.sid), encodeInt(keeperBitsOf(it))]),
+    observers.flatMap((it) => [encodeLong(it.sid), encodeInt(toCapabilityBits({}, it))]),
   );
 }
 
@@ -226,7 +128,7 @@ export function encodeRelayedObservers(observers: readonly RelayedObserver[]): B
 export function decodeRelayedObservers(data: Buffer | null): RelayedObserver[] {
   const observers: RelayedObserver[] = [];
   for (let at = 0; data !== null && at < data.length; at += RELAYED_OBSERVER_BYTES) {
-    const capabilities = keeperCapabilitiesOf(decodeInt(data.subarray(at + 8)));
+    const capabilities = fromCapabilityBits({}, decodeInt(data.subarray(at + 8)));
     observers.push({ sid: decodeLong(data.subarray(at, at + 8)), ...capabilities });
   }
   return observers;

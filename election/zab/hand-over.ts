@@ -83,7 +83,9 @@ export class HandOver {
     if (wanted === sid) return 'ALREADY_LEADER';
     if (this.#isPreparing || !isStable()) return 'CHANGING';
     const voters = learners.votersThat(({ state }) => state === 'active');
-    const capable = learners.votersThat((it) => it.state === 'active' && it.knowsHandOver);
+    const capable = learners.votersThat(
+      (it) => it.state === 'active' && it.capabilities.knowsHandOver,
+    );
     if (wanted !== null && !voters.has(wanted)) {
       return 'NOT_A_FOLLOWER';
     }
@@ -101,7 +103,7 @@ export class HandOver {
       if (learner.state !== 'active') this.#answers.delete(learner);
     }
     for (const learner of this.#parts.learners.all) {
-      if (learner.state !== 'active' || !learner.knowsHandOver) continue;
+      if (learner.state !== 'active' || !learner.capabilities.knowsHandOver) continue;
       if (this.#answers.has(learner)) continue;
       this.#answers.set(learner, null);
       learner.send(PREPARE);

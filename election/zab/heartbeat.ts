@@ -186,7 +186,7 @@ export class Heartbeat {
   get #isReplaceable(): boolean {
     const { learners } = this.#parts;
     for (const learner of learners.all) {
-      if (learner.isForwarding && !learner.knowsSilenceLimit) return false;
+      if (learner.isForwarding && !learner.capabilities.knowsSilenceLimit) return false;
     }
     return learners.containsQuorum(learners.votersThat(({ state }) => state === 'active'));
   }

@@ -81,7 +81,7 @@ export class HistorySync {
     }
     const plan = planSync({
       learnerZxid: learner.lastZxid,
-      truncatesExactly: learner.truncatesExactly,
+      truncatesExactly: learner.capabilities.truncatesExactly,
       lastCommittedZxid: source.lastCommittedZxid,
       lastProcessedZxid: source.lastProcessedZxid,
       epochStart: source.epochStart,

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
-import type { LeaderCapabilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
+import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds } from '../lineage.ts';
 import type { QuorumVerifier } from '../quorum-verifier.ts';

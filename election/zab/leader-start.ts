@@ -125,11 +125,11 @@ export class LeaderStart {
    */
   #voterOf(learner: LearnerHandler): ServerId | null {
     const { learners, options } = this.#parts;
-    const { sid, isObserver, state, storesHistory } = learner;
+    const { sid, isObserver, state, capabilities } = learner;
     const isJoining = isObserver && sid !== null && options.joining?.has(sid) === true;
     if (!isJoining || this.phase === 'broadcast') return learners.voterOf(learner);
     // Whether it stores the history is known when it accepts the epoch.
-    return state === 'identified' || storesHistory ? sid : null;
+    return state === 'identified' || capabilities.storesHistory ? sid : null;
   }
 
   onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void {

@@ -24,9 +24,9 @@ export type LearnerOptions = {
   readonly isLogging: boolean;
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
   readonly servesObservers?: boolean;
-  /** As in EpochAck. Absent if not. */
+  /** As in LearnerCapabilities. Absent if not. */
   readonly retainsClients?: boolean;
-  /** As in EpochAck. Default `NO_KEEPER`. */
+  /** As in LearnerCapabilities. Default `NO_KEEPER`. */
   readonly keeper?: KeeperCapabilities | undefined;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;

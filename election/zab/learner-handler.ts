@@ -6,6 +6,12 @@ import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
+  fromCapabilityBits,
+  LEARNER_BITS,
+  type LeaderCapabilities,
+  type LearnerCapabilities,
+} from '../../protocol/peer-capabilities.ts';
+import {
   decodeEpochAck,
   decodeLearnerInfo,
   decodeRequest,
@@ -15,7 +21,6 @@ import {
   encodeLeaseAnswer,
   encodeLong,
   encodeRevalidated,
-  type LeaderCapabilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
   type RelayedObserver,
@@ -119,14 +124,7 @@ export class LearnerHandler {
   #sid: ServerId | null = null;
   /** Zxid of the learner's last transaction, from ACKEPOCH. */
   #lastZxid: Zxid = INT64_MINUS_ONE;
-  #truncatesExactly = false;
-  #knowsSilenceLimit = false;
-  #knowsHandOver = false;
-  #isWitness = false;
-  #storesHistory = false;
-  #knowsProfiles = false;
-  #knowsProgress = false;
-  #retainsClients = false;
+  #capabilities: LearnerCapabilities = fromCapabilityBits(LEARNER_BITS, 0);
   #keeper: KeeperCapabilities | null = null;
   /** The observers that this follower serves, as it has last reported them. */
   relayed: readonly RelayedObserver[] = [];
@@ -170,24 +168,18 @@ export class LearnerHandler {
     return this.#lastZxid;
   }
 
-  /** See `EpochAck`. */
-  get truncatesExactly(): boolean {
-    return this.#truncatesExactly;
+  /** What the learner has announced in ACKEPOCH; none before that. */
+  get capabilities(): LearnerCapabilities {
+    return this.#capabilities;
   }
 
-  /** See `EpochAck`. */
-  get knowsSilenceLimit(): boolean {
-    return this.#knowsSilenceLimit;
+  /** As in `capabilities`, like the next one. */
+  get isWitness(): boolean {
+    return this.#capabilities.isWitness;
   }
 
-  /** See `EpochAck`. */
-  get knowsHandOver(): boolean {
-    return this.#knowsHandOver;
-  }
-
-  /** See `EpochAck`. */
   get retainsClients(): boolean {
-    return this.#retainsClients;
+    return this.#capabilities.retainsClients;
   }
 
   /** Whether the learner has acknowledged all proposals that it was sent. */
@@ -210,24 +202,9 @@ export class LearnerHandler {
     return this.#state === 'active' && silent <= 2 && this.#unansweredHalfTicks - silent >= 2;
   }
 
-  /** See `EpochAck`. */
-  get isWitness(): boolean {
-    return this.#isWitness;
-  }
-
-  /** See `EpochAck`. */
-  get storesHistory(): boolean {
-    return this.#storesHistory;
-  }
-
-  /** See `EpochAck`; null before that has arrived. */
+  /** The part of `capabilities` for ClickHouse; null before ACKEPOCH. */
   get keeper(): KeeperCapabilities | null {
     return this.#keeper;
-  }
-
-  /** Whether the learner knows the packet PROFILE. */
-  get knowsProfiles(): boolean {
-    return this.#knowsProfiles;
   }
 
   /** Whether the learner has read or reported a part of its history within the last two ticks. */
@@ -366,7 +343,7 @@ export class LearnerHandler {
   /** Starts synchronization. The history follows in the queue. */
   synchronize(): void {
     this.#state = 'synchronizing';
-    if (this.#knowsProgress) this.send(PROGRESS);
+    if (this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
 
   /**
@@ -376,7 +353,7 @@ export class LearnerHandler {
    */
   keepWaiting(): void {
     if (this.#state === 'synchronized') this.send(EMPTY_PING);
-    else if (this.#state === 'accepted' && this.#knowsProgress) this.send(PROGRESS);
+    else if (this.#state === 'accepted' && this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
@@ -409,7 +386,7 @@ export class LearnerHandler {
 
   /** Tells the learner that a client of its has connected to another server. */
   sessionMoved(sessionId: Int64): void {
-    if (this.#state !== 'active' || !this.#knowsHandOver) return;
+    if (this.#state !== 'active' || !this.#capabilities.knowsHandOver) return;
     this.send(encodePacket(PacketType.MOVED, INT64_MINUS_ONE, encodeLong(sessionId)));
   }
 
@@ -434,7 +411,7 @@ export class LearnerHandler {
   /** @param silenceLimit encoded time in ms after which the learner leaves a silent leader */
   ping(lastProposed: Zxid, ping: SentPing, silenceLimit: Buffer | null): void {
     this.#pings.push(ping);
-    const data = this.#knowsSilenceLimit ? silenceLimit : null;
+    const data = this.#capabilities.knowsSilenceLimit ? silenceLimit : null;
     this.send(encodePacket(PacketType.PING, lastProposed, data));
   }
 
@@ -508,14 +485,7 @@ export class LearnerHandler {
     }
     this.#lastZxid = packet.zxid;
     const ack = decodeEpochAck(asBuffer(packet.data));
-    this.#truncatesExactly = ack.truncatesExactly;
-    this.#knowsSilenceLimit = ack.knowsSilenceLimit;
-    this.#knowsHandOver = ack.knowsHandOver;
-    this.#isWitness = ack.isWitness;
-    this.#storesHistory = ack.storesHistory;
-    this.#knowsProfiles = ack.knowsProfiles;
-    this.#knowsProgress = ack.knowsProgress;
-    this.#retainsClients = ack.retainsClients;
+    this.#capabilities = ack;
     this.#keeper = { keeper: ack.keeper, largeMultis: ack.largeMultis };
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);

@@ -6,6 +6,7 @@ import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { NO_KEEPER } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
+import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
 import {
   decodeInt,
   decodeLeaderCapabilities,
@@ -20,7 +21,6 @@ import {
   encodeRevalidate,
   encodeTouched,
   LEASE_QUESTION,
-  type LeaderCapabilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';

@@ -3,9 +3,9 @@ import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
+import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
 import {
   informOfChange,
-  type LeaderCapabilities,
   type LearnerRequest,
   type RelayedObserver,
 } from '../../protocol/quorum-bodies.ts';

@@ -14,7 +14,7 @@ export const CANNOT_TRUNCATE: Zxid = { hi: 0x7fff_ffff, lo: 0 };
 export type SyncFacts = {
   /** Zxid of the learner's last transaction. */
   readonly learnerZxid: Zxid;
-  /** See `EpochAck`. */
+  /** See `LEARNER_BITS`. */
   readonly truncatesExactly: boolean;
   /**
    * Zxid of the leader's last committed transaction. If the leader received its history as a

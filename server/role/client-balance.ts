@@ -50,7 +50,7 @@ export class ClientBalance {
       if (this.#waiting.length > 1) return;
       this.#counts = new Map();
       for (const learner of this.#parts.learners()) {
-        if (learner.state !== 'active' || !learner.knowsHandOver) continue;
+        if (learner.state !== 'active' || !learner.capabilities.knowsHandOver) continue;
         this.#counts.set(learner, null);
         learner.send(ASK);
       }

@@ -130,7 +130,7 @@ export class MemberDirectory {
 
   /** Asks a learner that begins to serve for its profile. */
   onLearnerActive(learner: LearnerHandler): void {
-    if (learner.knowsProfiles) {
+    if (learner.capabilities.knowsProfiles) {
       const { instance: challenge, addresses } = this;
       send(learner, { challenge, offers: {}, addresses, differences: [] });
     } else if (learner.sid !== null) {
@@ -159,7 +159,8 @@ export class MemberDirectory {
     if (isDeepStrictEqual(this.#addresses.get(id), address)) return;
     this.#remember(address);
     for (const other of learners) {
-      if (other === learner || other.state !== 'active' || !other.knowsProfiles) continue;
+      if (other === learner || other.state !== 'active' || !other.capabilities.knowsProfiles)
+        continue;
       send(other, { challenge: null, addresses: [address], differences: [] });
     }
   }

@@ -22,11 +22,8 @@ import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts
 import { NO_KEEPER } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../protocol/packet-type.ts';
-import {
-  LEASE_QUESTION,
-  type LeaderCapabilities,
-  type LearnerRequest,
-} from '../../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities } from '../../../protocol/peer-capabilities.ts';
+import { LEASE_QUESTION, type LearnerRequest } from '../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../protocol/zxid.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';

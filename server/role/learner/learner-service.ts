@@ -1,4 +1,4 @@
-import type { LeaderCapabilities } from '../../../protocol/quorum-bodies.ts';
+import type { LeaderCapabilities } from '../../../protocol/peer-capabilities.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import {

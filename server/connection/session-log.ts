@@ -1,5 +1,6 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Clock } from '../ports.ts';
 import type { ClientConnection } from './client-connection.ts';
@@ -33,7 +34,7 @@ export class SessionLog {
   readonly #parts: SessionLogParts;
   /** Connections to log at the end of the interval, the oldest first. */
   #opened: Opened[] = [];
-  #lineCount = 0;
+  readonly #limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
   #skipped = { opened: 0, resumed: 0, ended: 0, disconnected: 0 };
   /** End of the interval; null if nothing has happened in it. */
   #timer: Timer | null = null;
@@ -75,19 +76,17 @@ export class SessionLog {
 
   /** Returns whether there may be another line in this interval. */
   #takeLine(): boolean {
+    const { clock } = this.#parts;
     if (this.#timer === null && !this.#isStopped) {
-      this.#timer = this.#parts.clock.setTimer(INTERVAL_MS, () => this.#endInterval());
+      this.#timer = clock.setTimer(INTERVAL_MS, () => this.#endInterval());
     }
-    if (this.#lineCount >= MAX_LINES) return false;
-    this.#lineCount += 1;
-    return true;
+    return this.#limit.passes('session', clock.monotonicMs());
   }
 
   #endInterval(): void {
     for (const opened of this.#opened.splice(0)) this.#logOpened(opened);
     const skipped = this.#skipped;
     this.#timer = null;
-    this.#lineCount = 0;
     this.#skipped = { opened: 0, resumed: 0, ended: 0, disconnected: 0 };
     if (Object.values(skipped).every((count) => count === 0)) return;
     this.#parts.log.info(

@@ -1,4 +1,5 @@
 import type { Log } from '../../lib/log.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
 import { opCodeName } from '../../protocol/op-code.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
@@ -39,9 +40,7 @@ export class SlowRequestLog {
   /** As in SlowRequestLogParts; infinite for null. */
   readonly thresholdMs: number;
   readonly #parts: SlowRequestLogParts;
-  #intervalStartMs = Number.NEGATIVE_INFINITY;
-  #lineCount = 0;
-  #skippedCount = 0;
+  readonly #limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
 
   constructor(parts: SlowRequestLogParts) {
     this.thresholdMs = parts.thresholdMs ?? Number.POSITIVE_INFINITY;
@@ -52,20 +51,11 @@ export class SlowRequestLog {
   add(request: SlowRequest): void {
     const { clock, log } = this.#parts;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#intervalStartMs >= INTERVAL_MS) {
-      this.#intervalStartMs = nowMs;
-      this.#lineCount = 0;
-    }
-    if (this.#lineCount >= MAX_LINES) {
-      this.#skippedCount += 1;
-      return;
-    }
-    this.#lineCount += 1;
+    const skipped = this.#limit.admit('slow request', nowMs);
+    if (skipped === null) return;
     const { connection, type, path, receivedMs, readMs, txn } = request;
     const stages = txn === null ? { waitedMs: nowMs - readMs } : this.#writeStages(request, nowMs);
     const times = { totalMs: nowMs - receivedMs, throttledMs: readMs - receivedMs, ...stages };
-    const skipped = this.#skippedCount;
-    this.#skippedCount = 0;
     log.warn(
       {
         operation: opCodeName(type),

@@ -32,37 +32,23 @@ import { OPERATIONS } from '../request/table.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
 import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
-import { ConnectionOutput, type OutputOwner } from './connection-output.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
-import { type Holder, type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
 import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
-import { LONG_OUTPUT_BYTES, type ReplyOutput } from './reply-output.ts';
+import { type LimitedConnection, type ReplyHost, ReplyLimiter } from './reply-limiter.ts';
+import type { ReplyOutput } from './reply-output.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
-import type { OutputMarks, TurnOutput } from './turn-output.ts';
+import type { OutputMarks } from './turn-output.ts';
 import { WIDE_XID_EXTRA_BYTES, WideXids } from './wide-xids.ts';
-
-/** Reasons that leave a request or a handshake of the client waiting. */
-const WAITING_REASONS =
-  PauseReason.SESSION |
-  PauseReason.OUTSTANDING |
-  PauseReason.THROTTLED |
-  PauseReason.DEFERRED |
-  PauseReason.SHARE |
-  PauseReason.LATE_REPLY |
-  PauseReason.BUDGET |
-  PauseReason.WINDOW;
 
 const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
 
 /** Time for which a request that is too long may take to show its operation and path, in ms. */
 const HEAD_WAIT_MS = 500;
-/** Time for which a closed connection goes on sending replies that take several turns, in ms. */
-const LINGER_MS = 3000;
 /** First bytes of a TLS connection: a record of the handshake, and the major version. */
 const TLS_START = 0x1603;
 
@@ -72,7 +58,7 @@ type State = 'new' | 'connecting' | 'open' | 'closed';
 export const LEASE_ENDED = 'this server cannot confirm that the session is alive';
 
 /** The methods of the server that a connection calls. */
-export interface ConnectionHost {
+export interface ConnectionHost extends ReplyHost<ClientConnection> {
   /**
    * Returns the length of the argument that follows a four-letter word, in bytes; undefined if
    * `code` is not a four-letter word.
@@ -103,16 +89,11 @@ export interface ConnectionHost {
    * later.
    */
   admit(connection: ClientConnection, frames: FrameReader): boolean;
-  readonly budget: MemoryBudget;
-  /** Estimates the length of the reply to the next request, which has arrived as a whole. */
-  replyBytesOf(connection: ClientConnection, frames: FrameReader): number;
   /**
    * Processes one request: `buffer[start, end)`, which starts with the header. The bytes do not
    * change until `releaseRequest`.
    */
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void;
-  /** Called when the requests of an open session wait unread, although its client is active. */
-  requestDeferred(connection: ClientConnection): void;
   /** Called when reads of an open session were answered by a socket thread. */
   readsAnswered(connection: ClientConnection, reads: AnsweredReads): void;
   /**
@@ -120,14 +101,6 @@ export interface ConnectionHost {
    * otherwise, or if no znode has this ACL.
    */
   sharedAcl(connection: ClientConnection, aclId: number): readonly ACL[] | null;
-  /** Learns of the output that was written, and calls `flush` later. */
-  readonly output: Pick<TurnOutput<ClientConnection>, 'onReply' | 'onEvent'>;
-  /**
-   * Called when bytes were received or sent, which shows that the connection is alive.
-   *
-   * @param nowMs monotonic time, if the caller has just read it
-   */
-  touch(connection: ClientConnection, nowMs?: number): void;
   /** Returns whether a handshake may confirm a session: no leader can have expired it. */
   mayConfirm(session: Session): boolean;
   /** Called when the client has opened or resumed its session. */
@@ -160,38 +133,27 @@ export type ConnectionContext = {
 };
 
 /**
- * Connection of one client. It receives frames, and sends replies and watch events. The socket
- * belongs to the transport.
+ * Connection of one client: its handshake, its frames and its end. RequestInput decides when it is
+ * read, and ReplyLimiter limits its output. The socket belongs to the transport.
  */
 export class ClientConnection
   implements
     TransportHandler,
     InputOwner,
-    OutputOwner,
+    LimitedConnection,
     Watcher,
     SessionConnection,
     Expiring,
-    OutputMarks,
-    Holder
+    OutputMarks
 {
   readonly transport: Transport;
   readonly stats: ConnectionStats;
   readonly #context: ConnectionContext;
   readonly #input: RequestInput;
-  readonly output: ConnectionOutput;
+  readonly replies: ReplyLimiter<ClientConnection>;
+  /** Where replies and events are written. `replies` must learn of each. */
   readonly #frames: ReplyOutput;
-  /** Runs while a closed connection still sends its streamed replies. */
-  #lingering: Timer | null = null;
   #state: State = 'new';
-  /** Whether the budget has destroyed the transport, and the connection is about to close. */
-  #isDropped = false;
-  /**
-   * What the connection has or awaits a reservation for: a long request, the reply to the next
-   * request, or a request whose streamed reply is being written.
-   */
-  #reservedFor: 'nothing' | 'request' | 'reply' | 'late reply' = 'nothing';
-  /** As in Holder. */
-  movedBytes = 0;
   /**
    * Whether the client's ConnectRequest contained the readOnly byte, so that the response must
    * contain it too.
@@ -252,8 +214,8 @@ export class ClientConnection
     this.transport = transport;
     this.#context = context;
     this.#input = new RequestInput(this, context.clock, context.shares, context.maxFrameBytes);
-    this.output = new ConnectionOutput(this, context.outputPool, context.host.budget);
-    this.#frames = this.output.frames;
+    this.replies = new ReplyLimiter<ClientConnection>(this, this.#input, context);
+    this.#frames = this.replies.output.frames;
     this.idleTimeoutMs = handshakeTimeoutMs;
     const { remoteAddress, tls } = transport;
     this.ids = transport.ids ?? context.access.initialIds(remoteAddress, tls?.certificate ?? null);
@@ -302,29 +264,14 @@ export class ClientConnection
 
   /** As in SessionConnection; false if the client does not read its replies. */
   get hasWaitingRequests(): boolean {
-    return this.isHeldBack || (!this.queue.isEmpty && this.#readsReplies);
-  }
-
-  /** As in Holder. */
-  get isHeldBack(): boolean {
-    return this.#readsReplies && this.#input.isPausedFor(WAITING_REASONS);
-  }
-
-  get #readsReplies(): boolean {
-    if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
-    return !this.output.hasStreamedReply || !this.output.isSending;
-  }
-
-  /** As in Holder. */
-  get owedBytes(): number {
-    return this.output.unsentBytes + this.output.expectedBytes + this.queue.replyBytes;
+    return this.replies.isHeldBack || (!this.queue.isEmpty && this.replies.readsReplies);
   }
 
   onData(chunk: Buffer): void {
     if (this.#state === 'closed') return;
     this.receivedMs = this.#context.clock.monotonicMs();
     this.heardMs = this.receivedMs;
-    this.movedBytes += chunk.length;
+    this.replies.onReceived(chunk.length);
     this.#context.metrics.bytesReceivedCount.add(chunk.length);
     this.#context.host.touch(this, this.receivedMs);
     this.#input.push(chunk, this.#context.requestBuffers);
@@ -352,20 +299,20 @@ export class ClientConnection
   }
 
   onClose(): void {
-    this.#lingering?.cancel();
+    this.replies.stopLingering();
     this.processRest();
     if (this.#state !== 'closed') {
       this.#context.metrics.connectionDropCount.add(1);
       this.endReason = 'closed by the client';
       this.#closeState();
     }
-    this.output.end();
+    this.replies.output.end();
     this.#context.listener.onReleased(this);
   }
 
   onHandedOver(): void {
     if (this.#state !== 'closed') this.#closeState();
-    this.output.end();
+    this.replies.output.end();
     this.#context.listener.onReleased(this);
   }
 
@@ -408,12 +355,12 @@ export class ClientConnection
 
   /** Completes the reply, which is sent at the end of the turn. */
   endReply(err: number): void {
-    this.#replied(this.#frames.end(err));
+    this.replies.onReply(this.#frames.end(err));
   }
 
   /** As `endReply`, for multiRead, whose reply has a body even with an error. */
   endReplyWithBody(err: number): void {
-    this.#replied(this.#frames.endWithBody(err));
+    this.replies.onReply(this.#frames.endWithBody(err));
   }
 
   /** Sends a reply without a body. */
@@ -424,44 +371,7 @@ export class ClientConnection
 
   /** As in Requester. */
   replyLater(xid: number, zxid: Int64, reply: StreamedReply): void {
-    this.pauseFor(PauseReason.LATE_REPLY);
-    this.output.addLate(xid, zxid, reply);
-    this.#context.host.output.onReply(this);
-  }
-
-  /** As in OutputOwner, like the next two. */
-  onStreamedReply(frameBytes: number): void {
-    this.#written(frameBytes);
-    if (this.#state === 'closed') {
-      this.output.flush();
-      if (!this.output.hasStreamedReply) this.#endTransport();
-      return;
-    }
-    this.#context.host.output.onReply(this);
-    if (this.output.hasStreamedReply) return;
-    if (this.#reservedFor === 'late reply') this.#release();
-    this.resumeFor(PauseReason.LATE_REPLY);
-  }
-
-  onSent(bytes: number): void {
-    if (!this.isPaused || this.#state !== 'open') return;
-    this.movedBytes += bytes;
-    if (!this.#input.isPausedFor(PauseReason.BACKLOG | PauseReason.LATE_REPLY)) return;
-    // The client's pings wait unread, but it is alive as long as it receives.
-    this.heardMs = this.#context.clock.monotonicMs();
-    this.#context.host.requestDeferred(this);
-    if (this.output.hasRoom) this.resumeFor(PauseReason.BACKLOG);
-  }
-
-  onDropped(unsentBytes: number): void {
-    this.#lingering?.cancel();
-    this.transport.destroy();
-    if (this.#state === 'closed') return;
-    this.#logSlowReader(unsentBytes);
-    this.#isDropped = true;
-    this.stopReading();
-    // Not now: a transaction may be half applied, and closing can resume other connections.
-    this.#context.clock.afterTurn(() => this.destroy());
+    this.replies.stream(xid, zxid, reply);
   }
 
   onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
@@ -471,8 +381,7 @@ export class ClientConnection
     this.#frames.writeEvent(frame);
     const bytes = frame.end - frame.start - 4;
     this.#context.metrics.watchBytes.add(bytes);
-    this.#context.host.output.onEvent(this);
-    this.#written(bytes);
+    this.replies.onEvent(bytes);
   }
 
   /** Replies to the handshake after the session was confirmed, and resumes reading. */
@@ -514,42 +423,28 @@ export class ClientConnection
 
   /** Sends the pending output and closes the connection. Nothing more is read. */
   closeAfterReplies(): void {
-    if (this.#isDropped) this.destroy();
+    if (this.replies.isDropped) this.destroy();
     if (this.#state === 'closed') return;
-    const { output } = this;
     const discardsEvents = this.session !== null && this.#context.host.defersEvents;
     // Sending must not resume it.
     if (this.isPaused) this.stopReading();
-    if (!discardsEvents) output.flush();
-    if (output.hasStreamedReply && !discardsEvents) {
-      this.#lingering = this.#context.clock.setTimer(LINGER_MS, () => {
-        output.discard();
-        this.transport.destroy();
-      });
-    } else this.#endTransport();
+    if (discardsEvents) this.replies.end();
+    else this.replies.flushAndEnd();
     this.#closeState();
-  }
-
-  #endTransport(): void {
-    this.#lingering?.cancel();
-    this.output.end();
-    this.transport.end(!this.hasClosedSession);
   }
 
   /** Closes the connection at once and discards unsent output. */
   destroy(): void {
     if (this.#state === 'closed') return;
-    this.output.discard();
-    this.transport.destroy();
+    this.replies.discard();
     this.#closeState();
   }
 
   closeForSession(): void {
     // If a client does not read its replies, the server does not read its requests either, so its
     // session expires first.
-    const isBacklogged = this.#input.isPausedFor(PauseReason.BACKLOG) && this.output.isSending;
-    if (isBacklogged && !this.hasClosedSession) {
-      this.disconnectSlowReader();
+    if (this.replies.isBacklogged && !this.hasClosedSession) {
+      this.replies.disconnectSlowReader();
       return;
     }
     this.endReason = null;
@@ -558,60 +453,23 @@ export class ClientConnection
     this.closeAfterReplies();
   }
 
-  /** Closes the connection because the client does not read its replies. */
-  disconnectSlowReader(): void {
-    if (!this.#isDropped) this.#logSlowReader(this.output.unsentBytes);
-    this.destroy();
-  }
-
-  #logSlowReader(unsentBytes: number): void {
-    const { metrics, log } = this.#context;
-    metrics.slowReaderDisconnectCount.add(1);
-    log.warn(
-      { client: this.remote, session: this.sessionHex, unsentBytes },
-      'client does not read its replies; disconnected',
-    );
-    this.endReason = 'the client does not read its replies';
-  }
-
-  /** As in Holder. */
+  /** Closes the connection because a long request holds memory, and does not advance. */
   disconnectStalled(requestBytes: number): void {
-    if (this.#state === 'closed') return;
-    if (this.#reservedFor === 'reply') {
-      this.disconnectSlowReader();
-      return;
-    }
     this.#context.metrics.stalledRequestCount.add(1);
     this.#warn('stalledRequest', { requestBytes });
     this.endReason = REFUSALS.stalledRequest.reason;
     this.destroy();
   }
 
-  /** Sends the output of this turn. */
-  flush(): void {
-    if (this.#state === 'closed' || !this.output.flush()) return;
-    if (this.isOpen) this.#context.host.touch(this);
-  }
-
-  #replied(frameBytes: number): void {
-    this.#context.host.output.onReply(this);
-    this.#written(frameBytes);
-  }
-
-  #written(frameBytes: number): void {
+  /** Counts a reply or an event in the statistics. */
+  countSent(frameBytes: number): void {
     const { stats, metrics } = this.#context;
-    const { output } = this;
     stats.packetsSent += 1;
     this.stats.packetsSent += 1;
     this.lastFrameBytes = frameBytes;
     stats.clientResponse.add(frameBytes);
     metrics.responseBytes.add(frameBytes);
     metrics.okapi.replyBytes.add(frameBytes);
-    output.onWritten(frameBytes);
-    // The next long reply can then use the same memory. Not while changes are applied: `flush` can
-    // resume the connection, which processes requests.
-    if (this.#input.isProcessing && this.#frames.bytes >= LONG_OUTPUT_BYTES) this.flush();
-    if (output.isFull && this.#state !== 'closed') this.pauseFor(PauseReason.BACKLOG);
   }
 
   processFrame(frames: FrameReader): boolean {
@@ -622,7 +480,7 @@ export class ClientConnection
     }
     if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
     if (frames.bufferedBytes >= 4 && !host.admit(this, frames)) return false;
-    if (host.budget.limitsReplies && !this.#reserveReply(frames)) return false;
+    if (!this.replies.reserveReply(frames)) return false;
     const extended = this.#state === 'new' ? takeExtendedHandshake(frames) : null;
     if (extended === 'more') return false;
     if (extended !== null) {
@@ -635,53 +493,16 @@ export class ClientConnection
     switch (found) {
       case 'more':
         // A mere length reserves nothing.
-        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.#onLongPart(frames);
+        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.replies.reserveRequest(frames);
         return false;
       case 'invalid':
         this.#onInvalidLength(frames, frames.peekInt() ?? 0);
         return false;
       case 'frame':
         this.#onFrame(frames);
-        if (this.#reservedFor !== 'nothing') this.#onReservedDone(frames);
+        this.replies.onProcessed(frames);
         return true;
     }
-  }
-
-  /** Called with each part of a long frame but the last. */
-  #onLongPart(frames: FrameReader): void {
-    const { host } = this.#context;
-    // The client cannot send a ping before the rest.
-    host.requestDeferred(this);
-    if (this.#reservedFor !== 'nothing') return;
-    this.#reservedFor = 'request';
-    // A paused socket holds about as much again.
-    host.budget.reserve(this, frames.peekInt() ?? 0, 2 * frames.bufferedBytes);
-  }
-
-  /** Returns false if the next request must wait, because its reply needs memory. */
-  #reserveReply(frames: FrameReader): boolean {
-    if (this.#state !== 'open' || this.#reservedFor === 'reply') return true;
-    const { host } = this.#context;
-    const replyBytes = host.replyBytesOf(this, frames);
-    if (replyBytes <= SHORT_REPLY_BYTES) return true;
-    const inputBytes = this.#reservedFor === 'request' ? 0 : frames.bufferedBytes;
-    this.#reservedFor = 'reply';
-    if (host.budget.reserve(this, replyBytes, inputBytes)) return true;
-    host.requestDeferred(this);
-    return false;
-  }
-
-  /** Called when a frame with a reservation was processed. Its reply counts by itself. */
-  #onReservedDone(frames: FrameReader): void {
-    const isLong = frames.end - frames.start >= POOLED_FRAME_BYTES;
-    frames.forgetFrame();
-    if (isLong && this.output.hasStreamedReply) this.#reservedFor = 'late reply';
-    else this.#release();
-  }
-
-  #release(): void {
-    this.#reservedFor = 'nothing';
-    this.#context.host.budget.release(this);
   }
 
   onDeferred(): void {
@@ -811,7 +632,7 @@ export class ClientConnection
       passwd,
       readOnly: this.#sendsReadOnly ? this.#context.host.readOnly : undefined,
     });
-    this.#replied(this.#frames.endPlain());
+    this.replies.onReply(this.#frames.endPlain());
   }
 
   /** Closes the connection for a routine reason, such as the silence of the client. */
@@ -850,7 +671,7 @@ export class ClientConnection
       this.#warn('longRequest', this.#longRequest.facts);
     }
     this.#state = 'closed';
-    if (this.#reservedFor !== 'nothing') this.#release();
+    this.replies.release();
     this.#context.host.closed(this);
   }
 }

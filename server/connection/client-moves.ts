@@ -157,7 +157,11 @@ export class ClientMoves implements BalancedClients {
    */
   onFlushed(connection: ClientConnection): void {
     if (!this.#moving.has(connection) && !this.#dismissed.has(connection)) return;
-    if (!connection.queue.isEmpty || connection.awaitsShare || connection.output.hasStreamedReply)
+    if (
+      !connection.queue.isEmpty ||
+      connection.awaitsShare ||
+      connection.replies.output.hasStreamedReply
+    )
       return;
     connection.endReason = this.isStopping
       ? 'this server is stopping'
@@ -227,6 +231,6 @@ function hasSession({ session }: ClientConnection): boolean {
 }
 
 /** Whether a client waits for nothing, and is probably not about to send a request. */
-function isQuiet({ queue, heardMs, isHeldBack }: ClientConnection, nowMs: number): boolean {
-  return queue.isEmpty && !isHeldBack && nowMs - heardMs >= QUIET_MS;
+function isQuiet({ queue, heardMs, replies }: ClientConnection, nowMs: number): boolean {
+  return queue.isEmpty && !replies.isHeldBack && nowMs - heardMs >= QUIET_MS;
 }

@@ -137,7 +137,7 @@ export class ClientService implements ConnectionHost {
       clock,
       isDeferred: () => this.defersEvents,
       send: (connection) => {
-        connection.flush();
+        connection.replies.flush();
         this.moves.onFlushed(connection);
       },
     });
@@ -624,7 +624,7 @@ export class ClientService implements ConnectionHost {
     if (!connection.isOpen || connection.expiresAtMs !== 0) return;
     // A handshake that was read has its own time limit. One that waits unread has only this one.
     const mayWait = connection.hasSession || connection.isConnecting;
-    if (mayWait && connection.hasWaitingRequests && connection.output.unsentBytes === 0) {
+    if (mayWait && connection.hasWaitingRequests && connection.replies.output.unsentBytes === 0) {
       this.touch(connection);
       return;
     }
@@ -636,7 +636,7 @@ export class ClientService implements ConnectionHost {
     }
     if (connection.session === null) metrics.sessionlessConnectionsExpired.add(1);
     else metrics.connectionDropCount.add(1);
-    if (connection.output.unsentBytes > 0) connection.disconnectSlowReader();
+    if (connection.replies.output.unsentBytes > 0) connection.replies.disconnectSlowReader();
     else if (connection.hasWaitingRequests) connection.refuse(HANDSHAKE_STUCK);
     else connection.refuse('nothing was received from the client within its timeout');
   }

@@ -4,17 +4,15 @@ import { writeInt32 } from '../../lib/int32.ts';
 import type { Transport } from '../ports.ts';
 import type { StreamedReply } from '../request/request.ts';
 import { ChunkQueue } from './chunk-queue.ts';
-import { type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 import { Block, type Chunk, type OutputPool } from './output-pool.ts';
 import { ReplyOutput } from './reply-output.ts';
 import type { Reader } from './slow-readers.ts';
 
 /** Longest write, and the unfinished writes from which on the transport gets no more. */
 const WRITE_BYTES = 256 << 10;
-/** Unsent output above which a client is not read, while the budget is not tight. */
-const HIGH_WATER_BYTES = 1 << 20;
 
-/** The connection whose output is sent. */
+/** The ReplyLimiter of the connection whose output is sent. */
 export interface OutputOwner {
   readonly transport: Transport;
   /** Called when the transport has sent these bytes. */
@@ -99,20 +97,6 @@ export class ConnectionOutput implements Reader {
   /** Whether the transport has not finished a write. */
   get isSending(): boolean {
     return this.#passed.bytes > 0;
-  }
-
-  /** Whether so much is unsent that the client must not be read. */
-  get isFull(): boolean {
-    return this.#isAbove(this.unsentBytes);
-  }
-
-  /** Whether less than half of that is unsent. */
-  get hasRoom(): boolean {
-    return !this.#isAbove(2 * this.unsentBytes);
-  }
-
-  #isAbove(bytes: number): boolean {
-    return bytes > SHORT_REPLY_BYTES && (bytes > HIGH_WATER_BYTES || this.#budget.isTight);
   }
 
   onWritten(frameBytes: number): void {

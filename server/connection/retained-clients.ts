@@ -91,7 +91,7 @@ export class RetainedClients {
     service.observer.onDecided?.('committed');
     return [...connections].filter((connection) => {
       if (connection.session === null) return false;
-      connection.flush();
+      connection.replies.flush();
       if (connection.hasClosedSession) connection.closeAfterReplies();
       // A request that is answered while the others are submitted again would resume the client.
       else connection.pauseFor(PauseReason.DEFERRED);

@@ -37,8 +37,8 @@ import type { EventEncoder } from './event-encoder.ts';
 import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
+import type { ReplyBuffer } from './reply-buffer.ts';
 import { type LimitedConnection, type ReplyHost, ReplyLimiter } from './reply-limiter.ts';
-import type { ReplyOutput } from './reply-output.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
@@ -152,7 +152,7 @@ export class ClientConnection
   readonly #input: RequestInput;
   readonly replies: ReplyLimiter<ClientConnection>;
   /** Where replies and events are written. `replies` must learn of each. */
-  readonly #frames: ReplyOutput;
+  readonly #frames: ReplyBuffer;
   #state: State = 'new';
   /**
    * Whether the client's ConnectRequest contained the readOnly byte, so that the response must
@@ -344,7 +344,7 @@ export class ClientConnection
   }
 
   /** Starts a reply and returns the writer for its body. `endReply` must follow. */
-  beginReply(xid: number, zxid: Int64): ReturnType<ReplyOutput['begin']> {
+  beginReply(xid: number, zxid: Int64): ReturnType<ReplyBuffer['begin']> {
     return this.#frames.begin(xid, zxid);
   }
 

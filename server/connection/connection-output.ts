@@ -6,7 +6,7 @@ import type { StreamedReply } from '../request/request.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 import { Block, type Chunk, type OutputPool } from './output-pool.ts';
-import { ReplyOutput } from './reply-output.ts';
+import { ReplyBuffer } from './reply-buffer.ts';
 import type { Reader } from './slow-readers.ts';
 
 /** Longest write, and the unfinished writes from which on the transport gets no more. */
@@ -32,8 +32,8 @@ type Gap = {
   isStarted: boolean;
 };
 
-/** Late replies in their order, and what is left of the last one that was written. */
-type Late = { readonly gaps: Fifo<Gap>; readonly body: ChunkQueue; expectedBytes: number };
+/** Streamed replies in their order, and what is left of the last one that was written. */
+type Streamed = { readonly gaps: Fifo<Gap>; readonly body: ChunkQueue; expectedBytes: number };
 
 /**
  * Passes the replies and watch events of one connection to its transport, as fast as the client
@@ -42,14 +42,14 @@ type Late = { readonly gaps: Fifo<Gap>; readonly body: ChunkQueue; expectedBytes
  */
 export class ConnectionOutput implements Reader {
   /** Where frames are written. `onWritten` must follow each. */
-  readonly frames: ReplyOutput;
+  readonly frames: ReplyBuffer;
   readonly #owner: OutputOwner;
   readonly #pool: OutputPool;
   readonly #budget: MemoryBudget;
   /** The writes that the transport has not finished. */
   readonly #passed: ChunkQueue;
   /** Null until the first streamed reply. */
-  #late: Late | null = null;
+  #streamed: Streamed | null = null;
   /** Number of bytes of `frames` that were taken, and that may be taken. */
   #takenBytes = 0;
   #flushedBytes = 0;
@@ -66,18 +66,18 @@ export class ConnectionOutput implements Reader {
     this.#owner = owner;
     this.#pool = pool;
     this.#budget = budget;
-    this.frames = new ReplyOutput(pool);
+    this.frames = new ReplyBuffer(pool);
     this.#passed = new ChunkQueue(pool);
     budget.readers.add(this);
   }
 
   /** Size of the output that was written and is not sent yet, in bytes. */
   get unsentBytes(): number {
-    return this.#passed.bytes + this.frames.bytes + this.#lateBytes;
+    return this.#passed.bytes + this.frames.bytes + this.#streamedBytes;
   }
 
-  get #lateBytes(): number {
-    return this.#late?.body.bytes ?? 0;
+  get #streamedBytes(): number {
+    return this.#streamed?.body.bytes ?? 0;
   }
 
   get backlogBytes(): number {
@@ -86,12 +86,12 @@ export class ConnectionOutput implements Reader {
 
   /** Expected size of the streamed replies that are not written yet. */
   get expectedBytes(): number {
-    return this.#late?.expectedBytes ?? 0;
+    return this.#streamed?.expectedBytes ?? 0;
   }
 
   /** Whether a reply takes further turns. All output after it waits. */
   get hasStreamedReply(): boolean {
-    return this.#late !== null && this.#late.gaps.count > 0;
+    return this.#streamed !== null && this.#streamed.gaps.count > 0;
   }
 
   /** Whether the transport has not finished a write. */
@@ -109,16 +109,16 @@ export class ConnectionOutput implements Reader {
   }
 
   /** Reserves the place of a reply. It is written when everything before it is sent. */
-  addLate(xid: number, zxid: Int64, reply: StreamedReply): void {
+  addStreamed(xid: number, zxid: Int64, reply: StreamedReply): void {
     if (this.#state !== 'open') {
       reply.cancel();
       return;
     }
     const header = this.frames.headerOf(xid, zxid);
-    this.#late ??= { gaps: new Fifo(), body: new ChunkQueue(this.#pool), expectedBytes: 0 };
+    this.#streamed ??= { gaps: new Fifo(), body: new ChunkQueue(this.#pool), expectedBytes: 0 };
     const position = this.#takenBytes + this.frames.bytes;
-    this.#late.gaps.push({ position, header, reply, isStarted: false });
-    this.#expect(this.#late, reply.expectedBytes);
+    this.#streamed.gaps.push({ position, header, reply, isStarted: false });
+    this.#expect(this.#streamed, reply.expectedBytes);
   }
 
   /** Sends what was written until now. Returns whether any of it is new. */
@@ -126,7 +126,7 @@ export class ConnectionOutput implements Reader {
     const before = this.#flushedBytes;
     this.#flushedBytes = this.#takenBytes + this.frames.bytes;
     const isNew = this.#flushedBytes > before;
-    if (isNew || this.#late !== null) this.#pass();
+    if (isNew || this.#streamed !== null) this.#pass();
     return isNew;
   }
 
@@ -160,12 +160,12 @@ export class ConnectionOutput implements Reader {
   #clear(): void {
     this.frames.clear();
     this.#flushedBytes = this.#takenBytes;
-    const late = this.#late;
-    if (late === null) return;
-    this.#late = null;
-    late.body.clear();
-    this.#expect(late, -late.expectedBytes);
-    for (const { reply } of late.gaps.drain()) reply.cancel();
+    const streamed = this.#streamed;
+    if (streamed === null) return;
+    this.#streamed = null;
+    streamed.body.clear();
+    this.#expect(streamed, -streamed.expectedBytes);
+    for (const { reply } of streamed.gaps.drain()) reply.cancel();
   }
 
   #pass(): void {
@@ -180,7 +180,7 @@ export class ConnectionOutput implements Reader {
     this.#isPassing = false;
     this.#owner.transport.setBehind?.(this.#flushedBytes > this.#takenBytes);
     this.#onPassed();
-    this.#startLate();
+    this.#startStreamed();
     if (this.sentBytes > sentBefore) this.#owner.onSent(this.sentBytes - sentBefore);
   }
 
@@ -189,14 +189,14 @@ export class ConnectionOutput implements Reader {
     // Its copies take memory even where the output itself is shared.
     if (this.#passed.bytes >= WRITE_BYTES || this.#budget.isTight) return false;
     // Each write keeps its whole block, so short output waits for more.
-    return !this.frames.isShort || this.#lateBytes > 0;
+    return !this.frames.isShort || this.#streamedBytes > 0;
   }
 
   /** Returns the next bytes that may be sent; null if there are none. */
   #takeNext(): Chunk | null {
-    const late = this.#late;
-    if (late !== null && late.body.bytes > 0) return late.body.take(WRITE_BYTES);
-    const end = Math.min(this.#flushedBytes, late?.gaps.first?.position ?? Infinity);
+    const streamed = this.#streamed;
+    if (streamed !== null && streamed.body.bytes > 0) return streamed.body.take(WRITE_BYTES);
+    const end = Math.min(this.#flushedBytes, streamed?.gaps.first?.position ?? Infinity);
     if (end === this.#takenBytes) return null;
     const chunk = this.frames.take(Math.min(end - this.#takenBytes, WRITE_BYTES));
     this.#takenBytes += chunk.end - chunk.start;
@@ -237,10 +237,10 @@ export class ConnectionOutput implements Reader {
   /**
    * Lets the first streamed reply be written if its turn has come, so that one is held at a time.
    */
-  #startLate(): void {
-    const late = this.#late;
-    const gap = late?.gaps.first;
-    if (late === null || gap === undefined || gap.isStarted) return;
+  #startStreamed(): void {
+    const streamed = this.#streamed;
+    const gap = streamed?.gaps.first;
+    if (streamed === null || gap === undefined || gap.isStarted) return;
     if (gap.position > this.#takenBytes || this.isSending) return;
     gap.isStarted = true;
     const { header, reply } = gap;
@@ -251,16 +251,16 @@ export class ConnectionOutput implements Reader {
       for (const buffer of [header, ...body]) {
         const block = new Block(buffer);
         this.#pool.retain(block);
-        late.body.push({ block, start: 0, end: buffer.length });
+        streamed.body.push({ block, start: 0, end: buffer.length });
       }
-      late.gaps.shift();
-      this.#expect(late, -reply.expectedBytes);
+      streamed.gaps.shift();
+      this.#expect(streamed, -reply.expectedBytes);
       this.#owner.onStreamedReply(frameBytes);
     });
   }
 
-  #expect(late: Late, bytes: number): void {
-    late.expectedBytes += bytes;
+  #expect(streamed: Streamed, bytes: number): void {
+    streamed.expectedBytes += bytes;
     this.#budget.expect(bytes);
   }
 }

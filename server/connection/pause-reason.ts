@@ -15,7 +15,7 @@ export const PauseReason = {
   /** The client has had its share of this turn. */
   SHARE: 64,
   /** A reply takes several turns. */
-  LATE_REPLY: 128,
+  STREAMED_REPLY: 128,
   /** A long request or reply waits for memory; see MemoryBudget. */
   BUDGET: 256,
   /** Too many bytes wait for their commit; see ByteWindow. */

@@ -9,7 +9,7 @@ import { ConnectionOutput, type OutputOwner } from './connection-output.ts';
 import { type Holder, type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
 import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
-import { LONG_OUTPUT_BYTES } from './reply-output.ts';
+import { LONG_OUTPUT_BYTES } from './reply-buffer.ts';
 import type { RequestInput } from './request-input.ts';
 
 /** Unsent output above which a client is not read, while the budget is not tight. */
@@ -24,7 +24,7 @@ const WAITING_REASONS =
   PauseReason.THROTTLED |
   PauseReason.DEFERRED |
   PauseReason.SHARE |
-  PauseReason.LATE_REPLY |
+  PauseReason.STREAMED_REPLY |
   PauseReason.BUDGET |
   PauseReason.WINDOW;
 
@@ -74,7 +74,7 @@ export type ReplyContext<C> = {
  * client is not read while
  *
  * - too much of its output is unsent (`PauseReason.BACKLOG`),
- * - one of its replies is streamed (`PauseReason.LATE_REPLY`), or
+ * - one of its replies is streamed (`PauseReason.STREAMED_REPLY`), or
  * - a long request or reply waits for its reservation in the MemoryBudget (`PauseReason.BUDGET`).
  *
  * A client that does not read its replies is disconnected. ConnectionOutput holds the bytes.
@@ -89,7 +89,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
    * What the connection has or awaits a reservation for: a long request, the reply to the next
    * request, or a request whose streamed reply is being written.
    */
-  #reservedFor: 'nothing' | 'request' | 'reply' | 'late reply' = 'nothing';
+  #reservedFor: 'nothing' | 'request' | 'reply' | 'streamed reply' = 'nothing';
   #movedBytes = 0;
   /** Runs while a closed connection still sends its streamed replies. */
   #lingering: Timer | null = null;
@@ -152,7 +152,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     const connection = this.#connection;
     if (!this.#input.isPaused || !connection.hasSession) return;
     this.#movedBytes += bytes;
-    if (!this.#input.isPausedFor(PauseReason.BACKLOG | PauseReason.LATE_REPLY)) return;
+    if (!this.#input.isPausedFor(PauseReason.BACKLOG | PauseReason.STREAMED_REPLY)) return;
     // The client's pings wait unread, but it is alive as long as it receives.
     connection.heardMs = this.#context.clock.monotonicMs();
     this.#context.host.requestDeferred(connection);
@@ -168,8 +168,8 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   /** Reserves the place of a reply. The client is not read until it is written. */
   stream(xid: number, zxid: Int64, reply: StreamedReply): void {
-    this.pauseFor(PauseReason.LATE_REPLY);
-    this.output.addLate(xid, zxid, reply);
+    this.pauseFor(PauseReason.STREAMED_REPLY);
+    this.output.addStreamed(xid, zxid, reply);
     this.#context.host.output.onReply(this.#connection);
   }
 
@@ -183,8 +183,8 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     }
     this.#context.host.output.onReply(this.#connection);
     if (this.output.hasStreamedReply) return;
-    if (this.#reservedFor === 'late reply') this.release();
-    this.resumeFor(PauseReason.LATE_REPLY);
+    if (this.#reservedFor === 'streamed reply') this.release();
+    this.resumeFor(PauseReason.STREAMED_REPLY);
   }
 
   // -- reservations -------------------------------------------------------------------------------
@@ -250,7 +250,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     if (this.#reservedFor === 'nothing') return;
     const isLong = frames.end - frames.start >= POOLED_FRAME_BYTES;
     frames.forgetFrame();
-    if (isLong && this.output.hasStreamedReply) this.#reservedFor = 'late reply';
+    if (isLong && this.output.hasStreamedReply) this.#reservedFor = 'streamed reply';
     else this.release();
   }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EventType } from '../../../../protocol/watch-event.ts';
 import { EventEncoder } from '../../../../server/connection/event-encoder.ts';
 import { OutputPool, SLAB_BYTES } from '../../../../server/connection/output-pool.ts';
-import { LONG_OUTPUT_BYTES, ReplyOutput } from '../../../../server/connection/reply-output.ts';
+import { LONG_OUTPUT_BYTES, ReplyBuffer } from '../../../../server/connection/reply-buffer.ts';
 import { Random } from '../../../support/random.ts';
 
 const ZXID = { hi: 1, lo: -2 };
@@ -22,14 +22,14 @@ class Scene {
       this.garbageBytes += bytes;
     },
   });
-  readonly out = new ReplyOutput(this.pool);
+  readonly out = new ReplyBuffer(this.pool);
 
-  outputs(count: number): ReplyOutput[] {
-    return Array.from({ length: count }, () => new ReplyOutput(this.pool));
+  outputs(count: number): ReplyBuffer[] {
+    return Array.from({ length: count }, () => new ReplyBuffer(this.pool));
   }
 
   /** Takes and releases all output, and returns a copy of it. */
-  send(out: ReplyOutput = this.out, maxBytes = Infinity): Buffer {
+  send(out: ReplyBuffer = this.out, maxBytes = Infinity): Buffer {
     const copies: Buffer[] = [];
     while (out.bytes > 0) {
       const { block, start, end } = out.take(maxBytes);
@@ -46,7 +46,7 @@ class Scene {
 
 /** Writes a reply with this body, and returns the bytes that the client must get. */
 function reply(
-  out: ReplyOutput,
+  out: ReplyBuffer,
   xid: number,
   body: Buffer = Buffer.alloc(0),
   key?: string,

@@ -18,7 +18,7 @@ export const LONG_OUTPUT_BYTES: number = 64 << 10;
  * after the other into a block. Long replies and runs of watch events share their bytes with other
  * connections. A connection without output has no block.
  */
-export class ReplyOutput {
+export class ReplyBuffer {
   readonly #pool: OutputPool;
   /** Output before that of `#writer` or `#run`. At most one of those two has any. */
   readonly #sealed: ChunkQueue;

@@ -43,18 +43,7 @@ export async function startServers(
       },
     },
   );
-  // Members find each other's client ports in their server lines.
-  const lines = sids.map((sid) => {
-    const { line, address } = ensemble.member(sid);
-    return [`server.${sid}`, `${line};${address}`];
-  });
-  await Promise.all(
-    sids.map((sid) => {
-      const member = ensemble.member(sid);
-      member.config = Object.fromEntries(lines);
-      return ensemble.start(sid);
-    }),
-  );
+  await ensemble.startAll();
   const clients: OkapiClient[] = [];
   const readers = new Map<number, OkapiClient>();
   const servers: ConsoleServers = {

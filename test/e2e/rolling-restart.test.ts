@@ -3,13 +3,13 @@
  * started.
  */
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
+import { layOut } from '../support/ensemble-base.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -21,19 +21,12 @@ const SIDS = [1, 2, 3];
 async function startThree(t: TestContext): Promise<{ servers: string[]; directory: string }> {
   const temp = await makeTempDir('rolling');
   const directory = temp.path;
-  const ports = await Promise.all(SIDS.map(() => freePort()));
-  const lines = await Promise.all(
-    SIDS.map(async (sid, i) => {
-      const quorum = `127.0.0.1:${await freePort()}:${await freePort()}`;
-      return `server.${sid}=${quorum};127.0.0.1:${ports[i]}\n`;
-    }),
-  );
+  const layouts = await Promise.all(SIDS.map((sid) => layOut(sid, path.join(directory, `${sid}`))));
+  const ports = layouts.map(({ ports }) => ports.client);
+  const lines = layouts.map(({ sid, line }, i) => `server.${sid}=${line};127.0.0.1:${ports[i]}\n`);
   const token = path.join(directory, 'token');
   await writeFile(token, 'secret');
-  for (const [i, sid] of SIDS.entries()) {
-    const dataDir = path.join(directory, `${sid}`);
-    await mkdir(dataDir);
-    await writeFile(path.join(dataDir, 'myid'), `${sid}`);
+  for (const [i, { sid, dataDir }] of layouts.entries()) {
     const own = `dataDir=${dataDir}\nclientPort=${ports[i]}\nhttp.tokenFile=${token}\n`;
     const limits = 'tickTime=500\ninitLimit=60\nsyncLimit=30\n';
     await writeFile(path.join(directory, `${sid}.cfg`), own + limits + lines.join(''));

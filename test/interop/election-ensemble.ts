@@ -1,4 +1,3 @@
-import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -9,18 +8,14 @@ import { ElectionService } from '../../election/vote/election-service.ts';
 import { int64FromHex, int64FromNumber } from '../../protocol/int64.ts';
 import { SystemClock } from '../../server/io/system-clock.ts';
 import { type ApacheInstallation, startApache } from '../support/apache-server.ts';
+import { type Layout, layOut, serverLines } from '../support/ensemble-base.ts';
 import { EventQueue } from '../support/event-queue.ts';
-import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 
 const PATIENCE_MS = 60_000;
 
-type Member = {
-  readonly role: 'participant' | 'observer';
-  readonly port: number;
-  readonly electionPort: number;
-};
+type Member = Layout & { readonly role: 'participant' | 'observer' };
 
 /**
  * An ensemble of servers of Apache ZooKeeper and of Okapi servers that only take part in elections.
@@ -47,25 +42,25 @@ export class ElectionEnsemble {
     readonly observers?: readonly number[];
     readonly installation?: ApacheInstallation;
   }): Promise<ElectionEnsemble> {
+    const temp = await makeTempDir('election');
     const members = new Map<number, Member>();
     const { participants, observers = [], installation } = sids;
     for (const sid of [...participants, ...observers]) {
       const role = participants.includes(sid) ? 'participant' : 'observer';
-      members.set(sid, { role, port: await freePort(), electionPort: await freePort() });
+      const layout = await layOut(sid, path.join(temp.path, String(sid)));
+      members.set(sid, { ...layout, role, line: `${layout.line}:${role}` });
     }
-    return new ElectionEnsemble(await makeTempDir('election'), members, installation);
+    return new ElectionEnsemble(temp, members, installation);
   }
 
   /** Returns the quorum port of a server. */
   portOf(sid: number): number {
-    return this.#members.get(sid)!.port;
+    return this.#members.get(sid)!.ports.quorum;
   }
 
   /** Starts an Apache ZooKeeper server with its earlier data. */
   async startApache(sid: number, ready: 'serving' | 'answering' = 'serving'): Promise<TestServer> {
-    const dataDir = path.join(this.#temp.path, String(sid));
-    await mkdir(dataDir, { recursive: true });
-    await writeFile(path.join(dataDir, 'myid'), `${sid}\n`);
+    const { dataDir } = this.#members.get(sid)!;
     const installation = this.#installation;
     const server = await startApache({
       dataDir,
@@ -81,9 +76,9 @@ export class ElectionEnsemble {
   /** Starts Okapi's election with the given history. */
   startOkapi(sid: number, history: { readonly zxid: string; readonly epoch: number }): OkapiVoter {
     const lines = Object.entries(this.#serverLines).map(([key, value]) => `${key}=${value}`);
-    const { role, electionPort } = this.#members.get(sid)!;
+    const { role, ports } = this.#members.get(sid)!;
     const config = QuorumConfig.parse(lines.join('\n'));
-    const voter = new OkapiVoter({ sid, role, electionPort, config }, () => {
+    const voter = new OkapiVoter({ sid, role, electionPort: ports.election, config }, () => {
       this.#voters.delete(voter);
     });
     this.#voters.add(voter);
@@ -98,12 +93,7 @@ export class ElectionEnsemble {
   }
 
   get #serverLines(): Record<string, string> {
-    return Object.fromEntries(
-      [...this.#members].map(([sid, { role, port, electionPort }]) => [
-        `server.${sid}`,
-        `127.0.0.1:${port}:${electionPort}:${role}`,
-      ]),
-    );
+    return serverLines([...this.#members.values()]);
   }
 }
 

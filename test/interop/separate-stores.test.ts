@@ -1,13 +1,14 @@
 /** The stores for each direction, and the TLS ports in server lines, of Apache ZooKeeper 3.10. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { connect } from '../../client/index.ts';
 import { apacheMemberCommand, skipWithoutApache } from '../support/apache-server.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { Ensemble } from '../support/ensemble.ts';
+import { layOut } from '../support/ensemble-base.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
@@ -127,22 +128,16 @@ for (const kinds of [
   }, async (t) => {
     const members: { id: number; peer: string; plain: number; tls: number; dir: string }[] = [];
     for (const id of [1, 2]) {
-      const peer = `server.${id}=127.0.0.1:${await freePort()}:${await freePort()}:participant`;
-      members.push({
-        id,
-        peer,
-        plain: await freePort(),
-        tls: await freePort(),
-        dir: makeFolder('member'),
-      });
+      const dir = makeFolder('member');
+      const { line, ports } = await layOut(id, `${dir}/data`);
+      const peer = `server.${id}=${line}:participant`;
+      members.push({ id, peer, plain: ports.client, tls: await freePort(), dir });
     }
     const lines = (...ports: ('plain' | 'tls' | null)[]) =>
       members.map((it) =>
         [it.peer, ...ports.map((port) => (port ? `127.0.0.1:${it[port]}` : ''))].join(';'),
       );
-    for (const { id, dir } of members) {
-      mkdirSync(`${dir}/data`);
-      writeFileSync(`${dir}/data/myid`, `${id}`);
+    for (const { dir } of members) {
       const keys = {
         dataDir: `${dir}/data`,
         initLimit: 10,

@@ -3,14 +3,14 @@
  * and a synchronization by snapshot.
  */
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { inspect } from 'node:util';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { layOut, serverLines } from '../support/ensemble-base.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { freePort } from '../support/free-port.ts';
 import { Random } from '../support/random.ts';
 import { until } from '../support/until.ts';
 import { Churn } from './takeover/churn.ts';
@@ -124,9 +124,7 @@ class Members {
     const servers: Record<string, string> = {};
     for (let id = 1; id <= MEMBER_COUNT; id++) {
       const site = sites.fresh(`member-${id}`, { logsApart: id === 2 });
-      await mkdir(site.dataDir, { recursive: true });
-      await writeFile(path.join(site.dataDir, 'myid'), `${id}\n`);
-      servers[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
+      Object.assign(servers, serverLines([await layOut(id, site.dataDir)]));
       made.push(site);
     }
     return new Members(t, made, servers);

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { rename, rm, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';
 import { type MemberReport, parseMemberReport } from '../../health/member-report.ts';
 import { withSlashes } from '../../lib/file-path.ts';
 import { ChildHandle } from './child-handle.ts';
+import { type Layout, layOut } from './ensemble-base.ts';
 import { fourLetterWord } from './four-letter-word.ts';
-import { freePort } from './free-port.ts';
 import { OKAPI_MAIN } from './okapi-server.ts';
 import { makeTempDir } from './temp-dir.ts';
 import { until } from './until.ts';
@@ -16,39 +16,35 @@ const IDS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 /** Nine possible servers whose `declaredSize` is in a file. None runs at first. */
 export class DeclaredServers {
   readonly directory: string;
-  readonly #ports: readonly number[];
+  readonly #layouts: readonly Layout[];
   readonly #children: Map<number, ChildHandle> = new Map();
 
-  private constructor(directory: string, ports: readonly number[]) {
+  private constructor(directory: string, layouts: readonly Layout[]) {
     this.directory = directory;
-    this.#ports = ports;
+    this.#layouts = layouts;
   }
 
   /** @param lines further lines of zoo.cfg, in which `%` is the folder of the server */
   static async make(t: TestContext, lines: readonly string[] = []): Promise<DeclaredServers> {
     const temp = await makeTempDir('declared');
     const directory = withSlashes(temp.path);
-    const servers = new DeclaredServers(directory, await Promise.all(IDS.map(() => freePort())));
+    const layouts = await Promise.all(IDS.map((id) => layOut(id, `${directory}/${id}`)));
+    const servers = new DeclaredServers(directory, layouts);
     t.after(async () => {
       for (const child of servers.#children.values()) await child.end();
       await temp.remove();
     });
     const all = ['dataDir=%', 'tickTime=500', 'initLimit=60', 'syncLimit=30', ...lines];
     all.push(`declaredSize=${directory}/size`);
-    for (const id of IDS) {
-      all.push(
-        `server.${id}=127.0.0.1:${await freePort()}:${await freePort()};${servers.address(id)}`,
-      );
-    }
-    for (const id of IDS) {
-      await servers.emptyVolume(id);
-      await writeFile(servers.configFile(id), all.join('\n').replaceAll('%', `${directory}/${id}`));
+    for (const { sid, line } of layouts) all.push(`server.${sid}=${line};${servers.address(sid)}`);
+    for (const { sid, dataDir } of layouts) {
+      await writeFile(servers.configFile(sid), all.join('\n').replaceAll('%', dataDir));
     }
     return servers;
   }
 
   address(id: number): string {
-    return `127.0.0.1:${this.#ports[id - 1]}`;
+    return `127.0.0.1:${this.#layouts[id - 1]!.ports.client}`;
   }
 
   configFile(id: number): string {
@@ -60,9 +56,9 @@ export class DeclaredServers {
   }
 
   async emptyVolume(id: number): Promise<void> {
-    await rm(`${this.directory}/${id}`, { recursive: true, force: true });
-    await mkdir(`${this.directory}/${id}`);
-    await writeFile(`${this.directory}/${id}/myid`, `${id}`);
+    const { dataDir, ports } = this.#layouts[id - 1]!;
+    await rm(dataDir, { recursive: true, force: true });
+    await layOut(id, dataDir, ports);
   }
 
   async declare(size: number | string): Promise<void> {
@@ -104,7 +100,7 @@ export class DeclaredServers {
     let text = '';
     await until(
       async () => {
-        text = await fourLetterWord(this.#ports[id - 1]!, 'memb').catch(String);
+        text = await fourLetterWord(this.#layouts[id - 1]!.ports.client, 'memb').catch(String);
         const report = parseMemberReport(text);
         return report !== null && isSo(report);
       },

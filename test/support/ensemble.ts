@@ -4,15 +4,15 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { findApache39 } from './apache-releases.ts';
 import { findApache, findDebianApache, startApache } from './apache-server.ts';
+import { BaseEnsemble, BaseMember, type Complain, type Layout, layOut } from './ensemble-base.ts';
 import { fourLetterWord } from './four-letter-word.ts';
-import { freePort } from './free-port.ts';
 import { OKAPI_MAIN, type OkapiOptions, startOkapi } from './okapi-server.ts';
 import { makeTempDir, type TempDir } from './temp-dir.ts';
-import type { ServerOptions, TestServer } from './test-server.ts';
+import type { Config, ServerOptions, TestServer } from './test-server.ts';
 import { until } from './until.ts';
 
 /** `apache` is the newest installed version. */
@@ -61,8 +61,6 @@ export type StartOptions = {
   readonly servers?: readonly number[];
 };
 
-type Ports = { readonly client: number; readonly quorum: number; readonly election: number };
-
 /** Time limit for expected events, in ms. It allows for a busy machine. */
 const PATIENCE_MS = 60_000;
 
@@ -79,32 +77,20 @@ const CONFIG = {
   standaloneEnabled: 'false',
 } as const;
 
-/** A server of an ensemble. It keeps its ports and its data over restarts. */
-export class EnsembleMember {
-  readonly sid: number;
+export class EnsembleMember extends BaseMember {
   readonly role: 'participant' | 'observer';
-  readonly dataDir: string;
-  readonly ports: Ports;
   kind: MemberKind;
   /** Main file of the version that the kind `okapi` starts. */
   main: string = OKAPI_MAIN;
-  config: Readonly<Record<string, string>> = {};
   properties: Readonly<Record<string, string>> = {};
   env: Readonly<Record<string, string>> = {};
   hosts: readonly string[] = ['127.0.0.1'];
   #server: TestServer | null = null;
 
-  constructor(sid: number, plan: MemberPlan, dataDir: string, ports: Ports) {
-    this.sid = sid;
+  constructor(layout: Layout, plan: MemberPlan) {
+    super(layout);
     this.kind = plan.kind;
     this.role = plan.role ?? 'participant';
-    this.dataDir = dataDir;
-    this.ports = ports;
-  }
-
-  /** Client address, as `host:port`. */
-  get address(): string {
-    return `127.0.0.1:${this.ports.client}`;
   }
 
   get isRunning(): boolean {
@@ -117,18 +103,14 @@ export class EnsembleMember {
     return this.#server;
   }
 
-  /** The member's server line in zoo.cfg. */
-  get line(): string {
+  override get line(): string {
     const { quorum, election } = this.ports;
     const addresses = this.hosts.map((host) => `${host}:${quorum}:${election}`);
     return `${addresses.join('|')}:${this.role}`;
   }
 
   /** @param config all settings of the zoo.cfg */
-  async start(
-    config: Readonly<Record<string, string>>,
-    ready: ServerOptions['ready'] = 'serving',
-  ): Promise<TestServer> {
+  async start(config: Config, ready: ServerOptions['ready'] = 'serving'): Promise<TestServer> {
     assert(this.#server === null, `server ${this.sid} runs already`);
     const options: OkapiOptions = {
       main: this.main,
@@ -150,6 +132,14 @@ export class EnsembleMember {
     await server.kill(signal);
     this.#server = null;
     await server.stop();
+  }
+
+  stop(): Promise<void> {
+    return this.end('SIGTERM');
+  }
+
+  kill(): Promise<void> {
+    return this.end('SIGKILL');
   }
 
   /** Returns a value of `mntr`; undefined if it is missing. */
@@ -209,19 +199,14 @@ function startKind(
   });
 }
 
-export class Ensemble {
+export class Ensemble extends BaseEnsemble<EnsembleMember> {
   readonly members: ReadonlyMap<number, EnsembleMember>;
   readonly #temp: TempDir;
-  readonly #config: Readonly<Record<string, string>>;
 
-  private constructor(
-    temp: TempDir,
-    members: ReadonlyMap<number, EnsembleMember>,
-    config: Readonly<Record<string, string>>,
-  ) {
+  private constructor(temp: TempDir, all: readonly EnsembleMember[], config: Config) {
+    super(all, config);
     this.#temp = temp;
-    this.members = members;
-    this.#config = config;
+    this.members = new Map(all.map((member) => [member.sid, member]));
   }
 
   /**
@@ -233,39 +218,15 @@ export class Ensemble {
     options: EnsembleOptions = {},
   ): Promise<Ensemble> {
     const temp = await makeTempDir('ensemble');
-    const members = new Map<number, EnsembleMember>();
+    const members: EnsembleMember[] = [];
     for (const [key, plan] of Object.entries(plans)) {
-      const dataDir = path.join(temp.path, key);
-      await mkdir(dataDir);
-      await writeFile(path.join(dataDir, 'myid'), `${key}\n`);
-      const ports = {
-        client: await freePort(),
-        quorum: await freePort(),
-        election: await freePort(),
-      };
-      const sid = Number(key);
-      const member = new EnsembleMember(sid, plan, dataDir, ports);
+      const member = new EnsembleMember(await layOut(Number(key), path.join(temp.path, key)), plan);
       member.env = options.env ?? {};
       member.properties = options.properties ?? {};
       if (options.hosts !== undefined) member.hosts = options.hosts;
-      members.set(sid, member);
+      members.push(member);
     }
     return new Ensemble(temp, members, { ...CONFIG, ...options.config });
-  }
-
-  member(sid: number): EnsembleMember {
-    const member = this.members.get(sid);
-    assert(member !== undefined, `there is no server ${sid}`);
-    return member;
-  }
-
-  get running(): readonly EnsembleMember[] {
-    return [...this.members.values()].filter(({ isRunning }) => isRunning);
-  }
-
-  /** Connect string with all servers. */
-  get connectString(): string {
-    return [...this.members.values()].map(({ address }) => address).join();
   }
 
   /** Starts a member on its existing data, and resolves when it is ready. */
@@ -277,44 +238,20 @@ export class Ensemble {
     return member;
   }
 
-  /** Returns the settings of a member, without those that every test server has. */
-  configOf(
-    sid: number,
-    servers: readonly number[] = [...this.members.keys()],
-  ): Readonly<Record<string, string>> {
-    const member = this.member(sid);
-    const lines = servers.map((each) => [`server.${each}`, this.member(each).line]);
-    const own = member.role === 'observer' ? { peerType: 'observer' } : {};
-    return { ...this.#config, ...member.config, ...own, ...Object.fromEntries(lines) };
+  override configOf(sid: number, servers?: readonly number[]): Config {
+    const isObserver = this.member(sid).role === 'observer';
+    return { ...super.configOf(sid, servers), ...(isObserver && { peerType: 'observer' }) };
   }
 
-  /**
-   * Starts members concurrently. Among voters with the same history, the one with the largest sid
-   * becomes leader if it runs when a quorum is reached. To choose the leader, first start it with
-   * only enough other voters for a quorum, and start the rest later.
-   */
-  async startAll(sids: readonly number[] = [...this.members.keys()]): Promise<void> {
-    await Promise.all(sids.map((sid) => this.start(sid)));
-  }
-
-  /** Stops all running members. */
-  async endAll(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
-    await Promise.all(this.running.map((member) => member.end(signal)));
-  }
-
-  /** Resolves with the leader when there is one. */
-  async leader(): Promise<EnsembleMember> {
-    let leader: EnsembleMember | undefined;
+  protected async wait(complain: Complain): Promise<void> {
+    let complaint: string | null = null;
     await until(
       async () => {
-        for (const member of this.running) {
-          if ((await member.figure('zk_server_state')) === 'leader') leader = member;
-        }
-        return leader !== undefined;
+        complaint = await complain();
+        return complaint === null;
       },
-      () => 'nobody leads',
+      () => `${complaint}`,
     );
-    return leader ?? assert.fail();
   }
 
   /** Stops all members and removes their data. */

@@ -11,6 +11,9 @@ import { freePort } from './free-port.ts';
 import { pauseBetweenProbes } from './probe-pause.ts';
 import { makeTempDir } from './temp-dir.ts';
 
+/** Lines of zoo.cfg: values by key. */
+export type Config = Readonly<Record<string, string>>;
+
 /** A running server. The test must call `stop`. The server also ends with the test process. */
 export interface TestServer {
   readonly host: '127.0.0.1';
@@ -162,7 +165,12 @@ function configText(facts: {
     ...(facts.hasDefaultWords !== true && { '4lw.commands.whitelist': '*' }),
     ...facts.config,
   };
-  return Object.entries(lines)
+  return zooCfgOf(lines);
+}
+
+/** Returns the text of a zoo.cfg. */
+export function zooCfgOf(config: Config): string {
+  return Object.entries(config)
     .map(([key, value]) => `${key}=${value}\n`)
     .join('');
 }

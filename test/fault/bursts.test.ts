@@ -44,7 +44,7 @@ async function start(
   });
   const { all } = members;
   t.after(async () => {
-    await Promise.all(all.map((member) => member.kill()));
+    await members.endAll('SIGKILL');
     await temp.remove();
   });
   const groups: MemoryCgroup[] = all.map(({ sid }) => MemoryCgroup.make(t, `${sid}`, MEMORY_MIB));

@@ -1,6 +1,6 @@
 /** What the members hold without clients. It must be the same before and after the load. */
 import { Violation } from './checks/violation.ts';
-import type { Member, OpenFiles } from './member.ts';
+import type { OpenFiles } from './member.ts';
 import type { Members } from './members.ts';
 
 /** Values of `mntr` when its own connection is the only one. */
@@ -37,15 +37,11 @@ export function untilAtRest(members: Members): Promise<void> {
   });
 }
 
-export function openFilesOf(members: Members, member: Member): OpenFiles {
-  return member.openFiles(members.all.flatMap(({ ports }) => [ports.quorum, ports.election]));
-}
-
 /** Resolves when no member has more files than at the start. */
 export function untilFilesAreFreed(members: Members, start: readonly OpenFiles[]): Promise<void> {
   return members.until('OpenFiles', () => {
     for (const [index, member] of members.all.entries()) {
-      const [before, now] = [start[index]!, openFilesOf(members, member)];
+      const [before, now] = [start[index]!, member.openFiles(members.peerPorts)];
       if (now.sockets <= before.sockets && now.all <= before.all + FURTHER_FILES) continue;
       const show = ({ all, sockets }: OpenFiles): string =>
         `${all} files, ${sockets} of them sockets that lead to no member`;

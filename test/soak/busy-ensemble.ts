@@ -19,7 +19,7 @@ import { type OkapiClient, openClient } from '../../client/index.ts';
 import { Random } from '../support/random.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
-import { countThreadReads, openFilesOf, untilAtRest, untilFilesAreFreed } from './at-rest.ts';
+import { countThreadReads, untilAtRest, untilFilesAreFreed } from './at-rest.ts';
 import { drawCatalog } from './catalog.ts';
 import { judgeMemory, type MemoryVerdict } from './checks/memory-trend.ts';
 import { type Check, Violation, violationAt } from './checks/violation.ts';
@@ -140,7 +140,7 @@ export class BusyEnsemble {
   }
 
   get connectString(): string {
-    return this.members.map(({ ports }) => `${HOST}:${ports.client}`).join();
+    return this.#members.connectString;
   }
 
   /** The ports with TLS, which need {@link tls}. */
@@ -230,7 +230,7 @@ export class BusyEnsemble {
         await untilAtRest(members);
         await untilFilesAreFreed(members, this.#filesAtStart);
       }
-      await Promise.all(members.all.map((member) => member.stop()));
+      await members.endAll();
       this.#failure.signal.throwIfAborted();
       await this.#temp.remove();
       return { ...this.counts, threadReads, passes, memory };
@@ -242,7 +242,7 @@ export class BusyEnsemble {
     const { load = 1 } = this.#options;
     await members.startAll();
     await untilAtRest(members);
-    this.#filesAtStart = members.all.map((member) => openFilesOf(members, member));
+    this.#filesAtStart = members.all.map((member) => member.openFiles(members.peerPorts));
     const catalog = drawCatalog(this.seed, load);
     const first = this.#openClient('the catalog');
     await createCatalog(first, catalog);

@@ -6,22 +6,21 @@ import {
   readFileSync,
   readlinkSync,
   statSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildHandle } from '../support/child-handle.ts';
+import { BaseMember, type Layout } from '../support/ensemble-base.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { type Config, zooCfgOf } from '../support/test-server.ts';
 import { Violation } from './checks/violation.ts';
 import { PASSES_FILE } from './programs.ts';
 
-export type MemberPorts = {
-  readonly client: number;
-  readonly secure: number;
-  readonly quorum: number;
-  readonly election: number;
-};
+/** The parent of the data directory gets zoo.cfg and `server.log`. */
+export type SecureLayout = Layout & { readonly ports: { readonly secure: number } };
 
 export type Wrap = (
   sid: number,
@@ -30,10 +29,6 @@ export type Wrap = (
 ) => readonly [program: string, args: readonly string[]];
 
 export type MemberOptions = {
-  readonly sid: number;
-  readonly ports: MemberPorts;
-  /** It has zoo.cfg and `data/`, and gets `server.log`. */
-  readonly folder: string;
   /** Arguments of Node.js, up to the main file. */
   readonly program: readonly string[];
   /** Returns the command that starts a member, for instance in a cgroup. */
@@ -58,22 +53,21 @@ const SAMPLE_MS = 2000;
  * A server of the busy ensemble. Unlike other servers of tests, it is watched all the time: each
  * line of its log, its memory, and its end.
  */
-export class Member {
-  readonly sid: number;
-  readonly ports: MemberPorts;
-  readonly dataDir: string;
+export class Member extends BaseMember<SecureLayout> {
   readonly logFile: string;
   /** The least resident memory in each minute of the present process, in bytes. */
   memoryByMinute: number[] = [];
   readonly #options: MemberOptions;
+  readonly #folder: string;
   #child: ChildHandle | null = null;
 
-  constructor(options: MemberOptions) {
+  constructor(layout: SecureLayout, options: MemberOptions) {
+    super(layout);
+    const { dataDir, ports } = layout;
+    this.config = { dataDir, clientPort: `${ports.client}`, secureClientPort: `${ports.secure}` };
     this.#options = options;
-    this.sid = options.sid;
-    this.ports = options.ports;
-    this.dataDir = path.join(options.folder, 'data');
-    this.logFile = path.join(options.folder, 'server.log');
+    this.#folder = path.dirname(dataDir);
+    this.logFile = path.join(this.#folder, 'server.log');
   }
 
   get isRunning(): boolean {
@@ -93,20 +87,18 @@ export class Member {
 
   /** Passes of constant compaction, in all its processes. */
   get passCount(): number {
-    const file = path.join(this.#options.folder, PASSES_FILE);
+    const file = path.join(this.#folder, PASSES_FILE);
     return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   }
 
   /** Starts the process, unless it runs. */
-  start(): void {
+  async start(config: Config): Promise<void> {
     if (this.#child !== null) return;
-    const { folder, program, wrap } = this.#options;
+    writeFileSync(path.join(this.#folder, 'zoo.cfg'), zooCfgOf(config));
+    const { program, wrap } = this.#options;
     const plain = [process.execPath, [...program, 'server', 'zoo.cfg']] as const;
     const [command, args] = wrap?.(this.sid, ...plain) ?? plain;
-    const spawned = spawn(command, args, {
-      cwd: folder,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
+    const spawned = spawn(command, args, { cwd: this.#folder, stdio: ['ignore', 'pipe', 'pipe'] });
     const child = new ChildHandle(spawned);
     this.#child = child;
     const log = openSync(this.logFile, 'a');
@@ -131,7 +123,6 @@ export class Member {
     });
   }
 
-  /** Ends the process by SIGKILL, if it runs. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = null;

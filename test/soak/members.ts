@@ -1,20 +1,19 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { BaseEnsemble, type Complain, layOut } from '../support/ensemble-base.ts';
 import { freePort } from '../support/free-port.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
+import type { Config } from '../support/test-server.ts';
 import { type Check, Violation } from './checks/violation.ts';
-import { Member, type MemberOptions, type MemberPorts } from './member.ts';
-import { HOST } from './raw-connection.ts';
+import { Member, type MemberOptions } from './member.ts';
+import { type ClientTls, HOST } from './raw-connection.ts';
 import type { Addresses } from './stage.ts';
 
-export type MembersOptions = Pick<
-  MemberOptions,
-  'program' | 'wrap' | 'expectedErrors' | 'onViolation'
-> & {
+export type MembersOptions = MemberOptions & {
   readonly folder: string;
   /** Further lines of each zoo.cfg. */
-  readonly config: Readonly<Record<string, string>>;
+  readonly config: Config;
   /** Ends all waits. */
   readonly signal: AbortSignal;
 };
@@ -42,23 +41,23 @@ const CONFIG = {
 } as const;
 
 /** The three servers of the busy ensemble. */
-export class Members {
-  readonly all: readonly Member[];
+export class Members extends BaseEnsemble<Member> {
   readonly addresses: Addresses;
   readonly #signal: AbortSignal;
 
-  private constructor(all: readonly Member[], addresses: Addresses, signal: AbortSignal) {
-    this.all = all;
-    this.addresses = addresses;
+  private constructor(all: readonly Member[], config: Config, tls: ClientTls, signal: AbortSignal) {
+    super(all, config);
+    this.addresses = { ports: all.map(({ ports }) => ports), tls };
     this.#signal = signal;
   }
 
-  /** Writes the files of the members, without starting them. */
+  /** Creates the directories and certificates of the members, without starting them. */
   static async make(options: MembersOptions): Promise<Members> {
-    const ports: MemberPorts[] = [];
-    while (ports.length < 3) {
-      const [client, secure] = [await freePort(), await freePort()];
-      ports.push({ client, secure, quorum: await freePort(), election: await freePort() });
+    const all: Member[] = [];
+    for (const sid of [1, 2, 3]) {
+      const layout = await layOut(sid, path.join(options.folder, String(sid), 'data'));
+      const ports = { ...layout.ports, secure: await freePort() };
+      all.push(new Member({ ...layout, ports }, options));
     }
     const authority = issue({ name: 'soak', isAuthority: true });
     const keyStore = path.join(options.folder, 'server.pem');
@@ -67,64 +66,21 @@ export class Members {
       mode: 0o600,
     });
     await writeFile(trustStore, authority.pem);
-    const lines = ports.map((it, at) => [
-      `server.${at + 1}`,
-      `${HOST}:${it.quorum}:${it.election}`,
-    ]);
-
-    const all: Member[] = [];
-    for (const own of ports) {
-      const sid = all.length + 1;
-      const folder = path.join(options.folder, String(sid));
-      const member = new Member({ ...options, sid, ports: own, folder });
-      const config = {
-        ...CONFIG,
-        ...Object.fromEntries(lines),
-        dataDir: member.dataDir,
-        clientPort: own.client,
-        secureClientPort: own.secure,
-        'ssl.keyStore.location': keyStore,
-        'ssl.trustStore.location': trustStore,
-        ...options.config,
-      };
-      await mkdir(member.dataDir, { recursive: true });
-      await writeFile(path.join(member.dataDir, 'myid'), `${sid}\n`);
-      const text = Object.entries(config).map(([key, value]) => `${key}=${value}\n`);
-      await writeFile(path.join(folder, 'zoo.cfg'), text.join(''));
-      all.push(member);
-    }
+    const stores = { 'ssl.keyStore.location': keyStore, 'ssl.trustStore.location': trustStore };
     const identity = keyStoreOf(issue({ name: 'client', by: authority }));
     const tls = { ca: authority.pem, cert: identity, key: identity, servername: 'localhost' };
-    return new Members(all, { ports, tls }, options.signal);
-  }
-
-  /** Resolves with the leader when there is one. */
-  async leader(): Promise<Member> {
-    let leader: Member | undefined;
-    await this.until('Progress', async () => {
-      const roles = await this.#roles();
-      leader = this.all[roles.indexOf('leader')];
-      return roles.filter((role) => role === 'leader').length === 1
-        ? null
-        : `the roles are ${roles}`;
-    });
-    return leader!;
+    return new Members(all, { ...CONFIG, ...stores, ...options.config }, tls, options.signal);
   }
 
   /** Starts the members that do not run, and resolves when all serve. */
-  async startAll(): Promise<void> {
+  override async startAll(): Promise<void> {
     this.#signal.throwIfAborted();
-    for (const member of this.all) member.start();
-    await this.until('Progress', async () => {
-      const roles = (await this.#roles()).join();
-      return roles.split(',').sort().join() === 'follower,follower,leader'
-        ? null
-        : `the roles are ${roles}`;
-    });
+    await super.startAll();
+    await this.whenWhole();
   }
 
   /** Waits until `complain` returns null. After a long time, its complaint is a violation. */
-  async until(check: Check, complain: () => Promise<string | null> | string | null): Promise<void> {
+  async until(check: Check, complain: Complain): Promise<void> {
     const deadlineMs = performance.now() + PATIENCE_MS;
     for (;;) {
       this.#signal.throwIfAborted();
@@ -136,9 +92,7 @@ export class Members {
     }
   }
 
-  #roles(): Promise<string[]> {
-    return Promise.all(
-      this.all.map(async (member) => (await member.figures()).get('zk_server_state') ?? 'none'),
-    );
+  protected wait(complain: Complain): Promise<void> {
+    return this.until('Progress', complain);
   }
 }

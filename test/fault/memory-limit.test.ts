@@ -1,5 +1,5 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
+import { cp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,6 +7,7 @@ import { openClient } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { layOut, serverLines } from '../support/ensemble-base.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
@@ -86,16 +87,12 @@ async function startTwo(
   places: readonly [Place, Place],
   keys: Readonly<Record<string, string>> = {},
 ): Promise<[Member, Member]> {
-  const config: Record<string, string> = { ...CONFIG, ...keys, initLimit: '30', syncLimit: '5' };
-  for (const id of [1, 2]) {
-    config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
-  }
-  const start = async (place: Place, id: number): Promise<Member> => {
-    await mkdir(place.dataDir, { recursive: true });
-    await writeFile(path.join(place.dataDir, 'myid'), String(id));
+  const layouts = await Promise.all(places.map(({ dataDir }, at) => layOut(at + 1, dataDir)));
+  const config = { ...CONFIG, ...keys, initLimit: '30', syncLimit: '5', ...serverLines(layouts) };
+  const start = async (place: Place): Promise<Member> => {
     return { run: await OkapiRun.start(t, { ...place, config }), port: place.port };
   };
-  const members = [await start(places[0], 1), await start(places[1], 2)] as const;
+  const members = [await start(places[0]), await start(places[1])] as const;
   for (const { run } of members) await run.whenServing();
   return [...members];
 }
@@ -268,12 +265,10 @@ test('a full member returns within its memory limit after many large values were
   const config: Record<string, string> = { ...CONFIG, snapshotSizeFactor: '0' };
   Object.assign(config, { initLimit: '30', syncLimit: '5' });
   const placeOf = async (id: number) => {
-    config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
-    const dataDir = path.join(temp.path, String(id));
-    await mkdir(dataDir);
-    await writeFile(path.join(dataDir, 'myid'), String(id));
+    const layout = await layOut(id, path.join(temp.path, String(id)));
+    Object.assign(config, serverLines([layout]));
     const cgroup = MemoryCgroup.make(t, `diff-${id}`, MEMORY_MIB);
-    return { dataDir, port: await freePort(), config, cgroup };
+    return { dataDir: layout.dataDir, port: layout.ports.client, config, cgroup };
   };
   const [first, second, third] = [await placeOf(1), await placeOf(2), await placeOf(3)];
   // The member that leaves starts last, so that it does not lead.

@@ -88,7 +88,7 @@ async function loseLeader(site: CuratorSite, fault: Fault): Promise<readonly Mem
 async function killTwoLeaders(site: CuratorSite): Promise<readonly Member[]> {
   const first = site.leader;
   await first.kill();
-  const second = await site.whenLed();
+  const second = await site.ensemble.leader();
   await loseLeader(site, killed([second]));
   await first.start();
   return [first, second];
@@ -112,7 +112,7 @@ async function handOver(site: CuratorSite): Promise<readonly Member[]> {
 
 /** The leader is last, as with `okapi restart --rolling`. */
 function rollingRestart({ ensemble, leader }: CuratorSite): readonly Step[] {
-  const followers = ensemble.members.filter((member) => member !== leader);
+  const followers = ensemble.all.filter((member) => member !== leader);
   return [...followers, leader].map((member) => () => restart(member));
 }
 
@@ -123,9 +123,9 @@ async function restart(member: Member): Promise<readonly Member[]> {
 }
 
 /** A removed server follows without a vote, as a new one does before it is added. */
-function removeAndAdd({ clients, ensemble }: CuratorSite, member: Member): readonly Step[] {
+function removeAndAdd({ clients }: CuratorSite, member: Member): readonly Step[] {
   return [
-    () => clients.removeMember(member.id).then(() => [member]),
-    () => clients.addMember(ensemble.serverLineOf(member)).then(() => []),
+    () => clients.removeMember(member.sid).then(() => [member]),
+    () => clients.addMember(`server.${member.sid}=${member.line}`).then(() => []),
   ];
 }

@@ -24,14 +24,14 @@ export type Impact = {
 export async function measureImpact(site: CuratorSite, event: SiteEvent): Promise<Impact> {
   const { clients, ensemble } = site;
   // At the higher rate, five JVMs saturate two cores, and a restart takes a minute.
-  const writeIntervalMs = ensemble.members.length > 3 ? 200 : 100;
+  const writeIntervalMs = ensemble.all.length > 3 ? 200 : 100;
   await clients.open({ count: CLIENT_COUNT, writeIntervalMs });
   await site.whenRecovered();
   const firstEpoch = await clients.epoch();
   const experiences: Experience[] = [];
   let before = await clients.count();
   for (const step of event.steps(site)) {
-    const lostServers = (await step()).map((member) => ensemble.clientAddressOf(member));
+    const lostServers = (await step()).map((member) => member.address);
     await site.whenRecovered();
     const after = await clients.count();
     for (const [client, count] of after.entries()) {

@@ -39,8 +39,8 @@ class SharedSite {
       if (this.#site === null) await this.end();
       else await body(this.#site);
     } catch (error) {
-      for (const { id, log } of this.#site?.ensemble.members ?? []) {
-        t.diagnostic(`server ${id}:\n${log.split('\n').slice(-LOG_LINES).join('\n')}`);
+      for (const { sid, log } of this.#site?.ensemble.all ?? []) {
+        t.diagnostic(`server ${sid}:\n${log.split('\n').slice(-LOG_LINES).join('\n')}`);
       }
       await this.end();
       throw error;

@@ -57,12 +57,13 @@ export class CuratorSite {
     const ensemble = await Ensemble.start(scope, network, {
       machines,
       apaches,
+      limitMs: LIMIT_MS,
       config: { ...CONFIG, 'http.tokenFile': tokenFileIn(temp.path) },
       env: { ...preload, SLOW_FILE: slowFileIn(temp.path) },
     });
     const site = new CuratorSite(network, ensemble, temp.path);
     scope.after(() => site.clients.end());
-    await ensemble.whenWhole(LIMIT_MS);
+    await ensemble.whenWhole();
     return site;
   }
 
@@ -76,29 +77,20 @@ export class CuratorSite {
   }
 
   get leader(): Member {
-    return this.ensemble.leader ?? assert.fail('there is no leader');
+    return this.ensemble.currentLeader ?? assert.fail('there is no leader');
   }
 
   /** The follower with the highest id. */
   get follower(): Member {
-    const followers = this.ensemble.members.filter(({ mode }) => mode === 'follower');
+    const followers = this.ensemble.all.filter(({ mode }) => mode === 'follower');
     return followers.at(-1) ?? assert.fail('there is no follower');
-  }
-
-  /** Resolves with the leader as soon as there is one. */
-  async whenLed(): Promise<Member> {
-    const signal = AbortSignal.timeout(LIMIT_MS);
-    while (this.ensemble.leader === undefined) {
-      await Promise.race(this.ensemble.members.map((member) => member.whenMode(signal)));
-    }
-    return this.leader;
   }
 
   /** Resolves when all members serve and all clients work. */
   async whenRecovered(): Promise<void> {
     // A member may not have noticed a fault yet. It has when its clients write again.
     await this.clients.settle();
-    await this.ensemble.whenWhole(LIMIT_MS);
+    await this.ensemble.whenWhole();
     await this.clients.settle();
   }
 
@@ -115,7 +107,7 @@ export class CuratorSite {
   /** Runs `okapi handover` on the machine of the clients. */
   async handOver(): Promise<void> {
     const [command = '', ...args] = this.network.commandOn(CLIENTS, process.execPath, [
-      ...[OKAPI_MAIN, 'handover', '--server', this.ensemble.clientAddressOf(this.leader)],
+      ...[OKAPI_MAIN, 'handover', '--server', this.leader.address],
       ...['--token-file', tokenFileIn(this.#folder)],
     ]);
     const { exitCode, stdout, stderr } = await runProgram({ command, args, timeoutMs: LIMIT_MS });

@@ -1,13 +1,13 @@
+import { EventEmitter, once } from 'node:events';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { BaseEnsemble, type Complain } from '../../support/ensemble-base.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import type { MachineNetwork } from './machine-network.ts';
 import { Member } from './member.ts';
 
-/** Each member has its own machine, so that all can use the same ports. */
-const CLIENT_PORT = 2181;
-const QUORUM_PORT = 2888;
-const ELECTION_PORT = 3888;
+/** Time limit for elections, also on a busy machine. */
+const LIMIT_MS = 60_000;
 
 export type EnsembleOptions = {
   /** Names of the machines of the members. The first member has the id 1. */
@@ -20,18 +20,16 @@ export type EnsembleOptions = {
   readonly apaches?: readonly number[];
   /** Additional environment variables of all members. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Time limit for each wait. Default: a minute. */
+  readonly limitMs?: number;
 };
 
 /** Servers that are members of one ensemble, each on its own machine. */
-export class Ensemble {
-  readonly members: readonly Member[];
-  /** Client addresses of the members that are Apache ZooKeeper's. */
-  readonly apacheServers: readonly string[];
-  readonly #machines: readonly string[];
-  /** Id of the member without data; undefined if there is none. */
-  readonly #witness: string | undefined;
-  readonly #isReconfigurable: boolean;
-  readonly #network: MachineNetwork;
+export class Ensemble extends BaseEnsemble<Member> {
+  /** Connect string with all members that have data. */
+  readonly servers: string;
+  readonly #limitMs: number;
+  readonly #events = new EventEmitter<{ mode: [] }>();
 
   /** Starts all members, and stops them at the end of the test. */
   static async start(
@@ -39,97 +37,47 @@ export class Ensemble {
     network: MachineNetwork,
     options: EnsembleOptions,
   ): Promise<Ensemble> {
+    const { machines, config, dataDirs, apaches = [], env } = options;
     const temp = await makeTempDir('ensemble');
-    const ensemble = new Ensemble(network, options, temp.path);
+    const common = { network, env, isReconfigurable: config['reconfigEnabled'] === 'true' };
+    const members = machines.map((machine, at) => {
+      const dataDir = dataDirs?.[machine] ?? path.join(temp.path, machine);
+      return Member.make(at + 1, dataDir, {
+        ...common,
+        machine,
+        isApache: apaches.includes(at + 1),
+      });
+    });
+    const ensemble = new Ensemble(await Promise.all(members), options);
     t.after(async () => {
-      await Promise.all(ensemble.members.map((member) => member.stop()));
+      await ensemble.endAll();
       await temp.remove();
     });
-    await Promise.all(ensemble.members.map((member) => member.start()));
+    await ensemble.startAll();
     return ensemble;
   }
 
-  private constructor(network: MachineNetwork, options: EnsembleOptions, folder: string) {
-    const { machines, config, dataDirs, apaches = [], env = {} } = options;
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    this.#machines = machines;
-    this.#witness = config['witness'];
-    this.#isReconfigurable = config['reconfigEnabled'] === 'true';
-    this.#network = network;
-    this.apacheServers = apaches.map(
-      (id) => `${network.addressOf(machines[id - 1]!)}:${CLIENT_PORT}`,
-    );
-    const servers = machines.map((machine, index) => [
-      `server.${index + 1}`,
-      this.#addressesOf(machine),
-    ]);
-    this.members = machines.map(
-      (machine, index) =>
-        new Member({
-          id: index + 1,
-          dataDir: dataDirs?.[machine] ?? path.join(folder, machine),
-          isApache: apaches.includes(index + 1),
-          config: {
-            clientPort: String(CLIENT_PORT),
-            'admin.enableServer': 'false',
-            ...config,
-            ...Object.fromEntries(servers),
-          },
-          commandFor: (program, args) =>
-            network.commandOn(machine, 'env', [...variables, program, ...args]),
-        }),
-    );
+  private constructor(all: readonly Member[], { config, limitMs = LIMIT_MS }: EnsembleOptions) {
+    super(all, { clientPort: `${all[0]!.ports.client}`, 'admin.enableServer': 'false', ...config });
+    const withData = all.filter(({ sid }) => String(sid) !== config['witness']);
+    this.servers = withData.map(({ address }) => address).join();
+    this.#limitMs = limitMs;
+    for (const { events } of all) events.on('mode', () => this.#events.emit('mode'));
   }
 
-  /** Connect string with all members that have data. */
-  get servers(): string {
-    const machines = this.#machines.filter((_, index) => String(index + 1) !== this.#witness);
-    return machines.map((it) => `${this.#network.addressOf(it)}:${CLIENT_PORT}`).join(',');
-  }
-
-  /**
-   * The leader. Undefined if there is none, or while a former leader still considers itself the
-   * leader.
-   */
-  get leader(): Member | undefined {
-    const leaders = this.members.filter(({ mode }) => mode === 'leader');
+  /** Undefined if there is no leader, or while a former one still considers itself the leader. */
+  get currentLeader(): Member | undefined {
+    const leaders = this.all.filter(({ mode }) => mode === 'leader');
     return leaders.length === 1 ? leaders[0] : undefined;
   }
 
-  machineOf(member: Member): string {
-    return this.#machines[member.id - 1]!;
-  }
-
-  /** Returns the address at which clients reach a member. */
-  clientAddressOf(member: Member): string {
-    return `${this.#network.addressOf(this.machineOf(member))}:${CLIENT_PORT}`;
-  }
-
-  /** Returns the line of a member in zoo.cfg. */
-  serverLineOf(member: Member): string {
-    return `server.${member.id}=${this.#addressesOf(this.machineOf(member))}`;
-  }
-
-  /** Resolves when one member leads and all others follow it. Rejects after `timeoutMs`. */
-  async whenWhole(timeoutMs: number): Promise<void> {
-    const signal = AbortSignal.timeout(timeoutMs);
-    try {
-      while (this.leader === undefined || this.members.some(({ mode }) => mode === null)) {
-        // A member that serves now may start another election before the last one serves.
-        await Promise.all(this.members.map((member) => member.whenServing(signal)));
-        if (this.leader === undefined)
-          await Promise.race(this.members.map((it) => it.whenMode(signal)));
-      }
-    } catch (error) {
-      if (!signal.aborted) throw error;
-      const modes = this.members.map(({ id, state }) => `${id}: ${state}`);
-      throw new Error(`the ensemble is not whole after ${timeoutMs} ms: ${modes.join(', ')}`);
+  /** Repeats `complain` after each change of a mode. It must do no I/O, or it could miss one. */
+  async wait(complain: Complain): Promise<void> {
+    const signal = AbortSignal.timeout(this.#limitMs);
+    for (let complaint = await complain(); complaint !== null; complaint = await complain()) {
+      await once(this.#events, 'mode', { signal }).catch(() => {
+        throw new Error(`after ${this.#limitMs} ms, ${complaint}`);
+      });
     }
-  }
-
-  #addressesOf(machine: string): string {
-    // `reconfig` accepts only lines with a client port.
-    const client = this.#isReconfigurable ? `;${CLIENT_PORT}` : '';
-    return `${this.#network.addressOf(machine)}:${QUORUM_PORT}:${ELECTION_PORT}${client}`;
   }
 }

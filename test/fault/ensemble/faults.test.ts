@@ -40,11 +40,6 @@ const CONFIG = {
 /** No fault with the election after it takes this long, so every session must exist at the end. */
 const SESSION_TIMEOUT_MS = 30_000;
 const FAULT_MS = { from: 100, to: 4000 };
-/**
- * Time limit from the end of a fault until all servers serve again. A busy machine starts processes
- * slowly.
- */
-const WHOLE_LIMIT_MS = 60_000;
 const CLIENTS = 'clients';
 /** Enough for the logs and checkpoints of a few minutes. */
 const SMALL_DISK_MIB = 128;
@@ -82,8 +77,8 @@ for (const [i, { what, servers: serverCount, witness, apaches = [] }] of ENSEMBL
       t.diagnostic(story.join('\n'));
       checkReport(t, report);
     } catch (error) {
-      const logs = ensemble.members.map(
-        ({ id, state, log }) => `server ${id} (${state}):\n${excerpt(log)}`,
+      const logs = ensemble.all.map(
+        ({ sid, state, log }) => `server ${sid} (${state}):\n${excerpt(log)}`,
       );
       const cause = error instanceof Error ? error.message : String(error);
       const failure = `OKAPI_ENSEMBLE_SEED=${FIRST_SEED}, ${what}: ${cause}`;
@@ -98,13 +93,13 @@ async function sufferAll(
   { seed, story }: { readonly seed: number; readonly story: string[] },
 ): Promise<ClientReport> {
   const { ensemble, network } = place;
-  await ensemble.whenWhole(WHOLE_LIMIT_MS);
+  await ensemble.whenWhole();
   const random = new Random(seed);
   const clients = new ClientRun(
     {
       name: 'client',
       servers: ensemble.servers,
-      apacheServers: ensemble.apacheServers,
+      apacheServers: ensemble.all.filter((it) => it.isApache).map((it) => it.address),
       seed: random.next(),
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       registerClients: 8,
@@ -121,7 +116,7 @@ async function sufferAll(
     story.push(`${new Date().toISOString()} ${fault.name}, ${durationMs} ms`);
     await suffer(fault, durationMs);
     const healedMs = performance.now();
-    await ensemble.whenWhole(WHOLE_LIMIT_MS);
+    await ensemble.whenWhole();
     story.push(`  whole after ${Math.round(performance.now() - healedMs)} ms`);
   }
   return clients.finish(SESSION_TIMEOUT_MS);

@@ -25,16 +25,16 @@ export type FaultPlace = {
 /** Returns a random fault. It affects the leader as often as all other members together. */
 export function drawFault(random: Random, place: FaultPlace): Fault {
   const { ensemble } = place;
-  const victim = random.chance(50) ? ensemble.leader : undefined;
-  const member = victim ?? random.pick(ensemble.members);
-  const other = random.pick(ensemble.members.filter((it) => it !== member));
+  const victim = random.chance(50) ? ensemble.currentLeader : undefined;
+  const member = victim ?? random.pick(ensemble.all);
+  const other = random.pick(ensemble.all.filter((it) => it !== member));
   const kind: CutKind = random.chance(70) ? 'blackhole' : 'unreachable';
   return random.weighted([
     [25, () => killed([member])],
-    [10, () => killed(ensemble.members)],
+    [10, () => killed(ensemble.all)],
     [20, () => paused(member)],
     [15, () => partitioned(place, member, kind)],
-    [10, () => cutOneWay(place, { from: member, to: ensemble.members, kind })],
+    [10, () => cutOneWay(place, { from: member, to: ensemble.all, kind })],
     [10, () => cutOneWay(place, { from: other, to: [member], kind })],
     [10, () => unplugged(place, member)],
     [5, () => withoutClients(place, member, kind)],
@@ -50,7 +50,7 @@ export async function suffer(fault: Fault, durationMs: number): Promise<void> {
 }
 
 function named(members: readonly Member[]): string {
-  return members.map(({ id, mode }) => `${id} (${mode ?? 'no leader'})`).join(', ');
+  return members.map(({ sid, mode }) => `${sid} (${mode ?? 'no leader'})`).join(', ');
 }
 
 /** Kills members, and starts them again. */
@@ -102,16 +102,15 @@ export function partitioned(
   member: Member,
   kind: CutKind,
 ): Fault {
-  const { ensemble } = place;
-  const machine = ensemble.machineOf(member);
-  const others = ensemble.members.filter((it) => it !== member).map((it) => ensemble.machineOf(it));
+  const { machine } = member;
+  const others = place.ensemble.all.filter((it) => it !== member).map((it) => it.machine);
   const ways = others.flatMap((other) => [[machine, other] as const, [other, machine] as const]);
   return cut(place, { name: `partition of ${named([member])}`, kind, ways });
 }
 
 /** Separates each member from all others. Clients reach all members. */
 export function allLinksCut(place: Pick<FaultPlace, 'ensemble' | 'network'>, kind: CutKind): Fault {
-  const machines = place.ensemble.members.map((it) => place.ensemble.machineOf(it));
+  const machines = place.ensemble.all.map((it) => it.machine);
   const ways = machines.flatMap((from) =>
     machines.filter((to) => to !== from).map((to) => [from, to] as const),
   );
@@ -122,16 +121,15 @@ function cutOneWay(
   place: FaultPlace,
   facts: { readonly from: Member; readonly to: readonly Member[]; readonly kind: CutKind },
 ): Fault {
-  const { ensemble } = place;
   const { from, kind } = facts;
   const to = facts.to.filter((it) => it !== from);
-  const machine = ensemble.machineOf(from);
-  const ways = to.map((it) => [machine, ensemble.machineOf(it)] as const);
+  const { machine } = from;
+  const ways = to.map((it) => [machine, it.machine] as const);
   return cut(place, { name: `nothing from ${named([from])} to ${named(to)}`, kind, ways });
 }
 
 function withoutClients(place: FaultPlace, member: Member, kind: CutKind): Fault {
-  const machine = place.ensemble.machineOf(member);
+  const { machine } = member;
   const ways = [
     [machine, place.clients],
     [place.clients, machine],
@@ -151,8 +149,8 @@ function fullDisk({ smallDisk }: FaultPlace): Fault {
   };
 }
 
-function unplugged({ ensemble, network }: FaultPlace, member: Member): Fault {
-  const machine = ensemble.machineOf(member);
+function unplugged({ network }: FaultPlace, member: Member): Fault {
+  const { machine } = member;
   return {
     name: `cable out of ${named([member])}`,
     begin: async () => network.setCable(machine, 'down'),

@@ -18,14 +18,12 @@ import type { Member } from './member.ts';
 const CONFIG = { tickTime: '2000', initLimit: '10', syncLimit: '5', preAllocSize: '1024' };
 const SERVERS = ['server1', 'server2', 'server3'];
 const CLIENTS = fileURLToPath(new URL('./lock-holders-process.js', import.meta.url));
-/** Time limit for elections, also on a busy machine. */
-const LIMIT_MS = 60_000;
 
 type Site = { readonly ensemble: Ensemble; readonly network: MachineNetwork };
 
 /** Loses the packets from a member to the others, while theirs reach it. */
-function unheard({ ensemble, network }: Site, member: Member): Pick<Fault, 'begin' | 'end'> {
-  const here = ensemble.machineOf(member);
+function unheard({ network }: Site, member: Member): Pick<Fault, 'begin' | 'end'> {
+  const here = member.machine;
   const others = SERVERS.filter((machine) => machine !== here);
   return {
     begin: async () => {
@@ -43,7 +41,7 @@ async function check(
   member: Member,
   fault: Pick<Fault, 'begin' | 'end'>,
 ): Promise<void> {
-  const host = network.addressOf(ensemble.machineOf(member));
+  const host = network.addressOf(member.machine);
   const others = ensemble.servers.split(',').filter((server) => !server.startsWith(`${host}:`));
   const args = [CLIENTS, host, others.join()];
   const [program = '', ...rest] = network.commandOn('clients', process.execPath, args);
@@ -57,7 +55,7 @@ async function check(
   const marginMs = Number((await lines.next()).value);
   t.diagnostic(`the last confirmation was ${marginMs} ms before the other client had the lock`);
   assert.ok(marginMs > 0, `two holders for ${-marginMs} ms`);
-  await ensemble.whenWhole(LIMIT_MS);
+  await ensemble.whenWhole();
 }
 
 async function start(t: TestContext, config: object, apaches: number[]): Promise<Site | null> {
@@ -65,21 +63,21 @@ async function start(t: TestContext, config: object, apaches: number[]): Promise
   if (network === null) return null;
   const options = { machines: SERVERS, config: { ...CONFIG, ...config }, apaches };
   const ensemble = await Ensemble.start(t, network, options);
-  await ensemble.whenWhole(LIMIT_MS);
+  await ensemble.whenWhole();
   return { ensemble, network };
 }
 
-const followerOf = ({ members }: Ensemble): Member => members.find((it) => it.mode === 'follower')!;
+const followerOf = ({ all }: Ensemble): Member => all.find((it) => it.mode === 'follower')!;
 
 test('a lock never has two holders', { skip: skipWithoutOkapi() }, async (t) => {
   const site = await start(t, {}, []);
   if (site === null) return;
   const { ensemble } = site;
   await t.test('the packets of the leader are lost', (t) =>
-    check(t, site, ensemble.leader!, unheard(site, ensemble.leader!)),
+    check(t, site, ensemble.currentLeader!, unheard(site, ensemble.currentLeader!)),
   );
   await t.test('the leader is cut off while a follower restarts', (t) => {
-    const [leader, follower] = [ensemble.leader!, followerOf(ensemble)];
+    const [leader, follower] = [ensemble.currentLeader!, followerOf(ensemble)];
     const cut = unheard(site, leader);
     const begin = async (): Promise<void> => {
       await cut.begin();
@@ -100,12 +98,12 @@ test('a lock never has two holders if the leader is Apache’s, and does not hea
   if (site === null) return;
   const { ensemble } = site;
   // Okapi's servers start sooner. With equal histories, server 3 wins the next election.
-  const [leader, apache] = [ensemble.leader!, ensemble.members[2]!];
+  const [leader, apache] = [ensemble.currentLeader!, ensemble.all[2]!];
   if (leader !== apache) {
     await leader.kill();
-    while (apache.mode !== 'leader') await apache.whenMode(AbortSignal.timeout(LIMIT_MS));
+    await ensemble.wait(() => (apache.mode === 'leader' ? null : 'server 3 does not lead'));
     await leader.start();
-    await ensemble.whenWhole(LIMIT_MS);
+    await ensemble.whenWhole();
   }
   await check(t, site, followerOf(ensemble), unheard(site, followerOf(ensemble)));
 });

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { serverLines } from '../../support/ensemble-base.ts';
 import { contradictionText, findContradiction } from '../../support/linearizability.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { runProgram } from '../../support/program.ts';
@@ -46,10 +47,9 @@ class Site {
   }
 
   async startFirst(): Promise<void> {
-    const lines = FIRST.map((id) => [`server.${id}`, `${this.hostOf(id)}:2888:3888;2181`] as const);
+    const first = await Promise.all(FIRST.map((id) => this.#make(id)));
     const limits = { tickTime: '200', initLimit: '25', syncLimit: '8', reconfigEnabled: 'true' };
-    const config = { ...limits, ...Object.fromEntries(lines) };
-    await Promise.all(FIRST.map((id) => this.#start(id, config)));
+    await Promise.all(first.map((it) => this.#start(it, { ...limits, ...serverLines(first) })));
   }
 
   /**
@@ -63,7 +63,8 @@ class Site {
     await this.member(...words, '--write', file, '--data-dir', prepared);
     const lines = (await readFile(file, 'utf8')).split('\n').filter((line) => /^[a-z]/.test(line));
     const settings = lines.map((line) => line.split(/=(.*)/s) as [string, string]);
-    await this.#start(id, Object.fromEntries(settings.filter(([key]) => key !== 'dataDir')));
+    const config = Object.fromEntries(settings.filter(([key]) => key !== 'dataDir'));
+    await this.#start(await this.#make(id), config);
     await this.member(...words);
   }
 
@@ -88,16 +89,18 @@ class Site {
     return [...this.members.values()].find(({ mode }) => mode === 'leader') ?? assert.fail('none');
   }
 
-  async #start(id: number, config: Readonly<Record<string, string>>): Promise<void> {
-    const member = new Member({
-      id,
-      dataDir: path.join(this.#folder, `${id}`),
-      config: { ...config, ...COMMON },
+  #make(id: number): Promise<Member> {
+    return Member.make(id, path.join(this.#folder, `${id}`), {
+      network: this.#network,
+      machine: machineOf(id),
+      isReconfigurable: true,
       keepsConfigFile: true,
-      commandFor: (program, args) => this.#network.commandOn(machineOf(id), program, args),
     });
-    this.members.set(id, member);
-    await member.start();
+  }
+
+  async #start(member: Member, config: Readonly<Record<string, string>>): Promise<void> {
+    this.members.set(member.sid, member);
+    await member.start({ ...config, ...COMMON });
     await member.whenServing(AbortSignal.timeout(SERVE_LIMIT_MS));
   }
 }
@@ -136,7 +139,7 @@ test('no acknowledged write is lost while every member is replaced', {
   const startMs = sharedClockMs();
   await site.join(4, 'add');
   await site.join(5, 'add');
-  const leaving = [site.leader.id, site.leader.id === 1 ? 2 : 1];
+  const leaving = [site.leader.sid, site.leader.sid === 1 ? 2 : 1];
   await site.member('remove', ...leaving.map(String));
   for (const id of leaving) await site.stop(id);
   for (const id of [6, 7, 8]) {

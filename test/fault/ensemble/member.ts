@@ -1,54 +1,68 @@
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { apacheMemberCommand } from '../../support/apache-server.ts';
 import { ChildHandle } from '../../support/child-handle.ts';
+import { BaseMember, type Layout, layOut } from '../../support/ensemble-base.ts';
 import { OKAPI_MAIN } from '../../support/okapi-server.ts';
+import { type Config, zooCfgOf } from '../../support/test-server.ts';
+import type { MachineNetwork } from './machine-network.ts';
 
-export type MemberPlace = {
-  readonly id: number;
-  readonly dataDir: string;
-  /** Lines of zoo.cfg, including the ensemble. */
-  readonly config: Readonly<Record<string, string>>;
+/** Each member has its own machine, so that all can use the same ports. */
+const PORTS = { client: 2181, quorum: 2888, election: 3888 };
+
+export type MemberOptions = {
+  readonly network: MachineNetwork;
+  readonly machine: string;
+  /** Whether its server line has the client port, which `reconfig` requires. */
+  readonly isReconfigurable: boolean;
   /** Whether later starts use the zoo.cfg that the server has changed. Default false. */
   readonly keepsConfigFile?: boolean;
   /** Whether this is a server of Apache ZooKeeper. Default false. */
   readonly isApache?: boolean;
-  /** The command that runs a program on the member's machine. */
-  readonly commandFor: (program: string, args: readonly string[]) => readonly string[];
+  /** Additional environment variables. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
 };
 
 /** Mode of a member according to its log. Null while it has no quorum or does not run. */
 export type MemberMode = 'leader' | 'follower' | 'observer' | 'witness' | null;
 
-type MemberEvents = { mode: [] };
-
 /**
  * A server of an ensemble, as a process on its own machine. It can be killed and started
  * repeatedly.
  */
-export class Member extends EventEmitter<MemberEvents> {
-  readonly #place: MemberPlace;
+export class Member extends BaseMember {
+  /** `mode` is emitted when the mode changes, also because the process ends. */
+  readonly events: EventEmitter<{ mode: [] }> = new EventEmitter();
+  readonly #options: MemberOptions;
   #child: ChildHandle | null = null;
   #mode: MemberMode = null;
-  #isPaused = false;
-  #hasStarted = false;
+  #lastConfig: Config | undefined;
   /** Logs of earlier processes. */
   readonly #logs: string[] = [];
 
-  constructor(place: MemberPlace) {
-    super();
-    this.#place = place;
+  static async make(sid: number, dataDir: string, options: MemberOptions): Promise<Member> {
+    const host = options.network.addressOf(options.machine);
+    return new Member(await layOut(sid, dataDir, { host, ...PORTS }), options);
   }
 
-  get id(): number {
-    return this.#place.id;
+  private constructor(layout: Layout, options: MemberOptions) {
+    super(layout);
+    this.#options = options;
+  }
+
+  get machine(): string {
+    return this.#options.machine;
+  }
+
+  override get line(): string {
+    return this.#options.isReconfigurable ? `${super.line};${PORTS.client}` : super.line;
   }
 
   get isApache(): boolean {
-    return this.#place.isApache === true;
+    return this.#options.isApache === true;
   }
 
   get mode(): MemberMode {
@@ -59,14 +73,14 @@ export class Member extends EventEmitter<MemberEvents> {
     return this.#child !== null && !this.#child.ended;
   }
 
-  /** State as text, for the output of a test. */
-  get state(): string {
+  override get state(): string {
     if (this.isRunning) return this.#mode ?? 'looks for a leader';
     return this.#child?.exitText ?? 'killed';
   }
 
-  get isPaused(): boolean {
-    return this.#isPaused;
+  /** The test cannot reach the machine, so the log tells. Observers and witnesses follow, too. */
+  override async probeMode(): Promise<string | null> {
+    return this.#mode === null || this.#mode === 'leader' ? this.#mode : 'follower';
   }
 
   /** The log of all its processes. */
@@ -74,27 +88,22 @@ export class Member extends EventEmitter<MemberEvents> {
     return [...this.#logs, this.#child?.log ?? ''].join('\n--- started again ---\n');
   }
 
-  /** Starts the process. `mode` changes later. */
-  async start(): Promise<void> {
-    const { dataDir, config, id, commandFor } = this.#place;
-    await mkdir(dataDir, { recursive: true });
-    await writeFile(path.join(dataDir, 'myid'), `${id}\n`);
-    const configFile = path.join(dataDir, 'zoo.cfg');
-    if (!(this.#place.keepsConfigFile === true && this.#hasStarted)) {
-      const lines = Object.entries({ dataDir, ...config }).map(
-        ([key, value]) => `${key}=${value}\n`,
-      );
-      await writeFile(configFile, lines.join(''));
+  /** Starts the process, by default with its previous settings. `mode` changes later. */
+  async start(config: Config | undefined = this.#lastConfig): Promise<void> {
+    const { network, machine, keepsConfigFile = false, env = {} } = this.#options;
+    const configFile = path.join(this.dataDir, 'zoo.cfg');
+    if (!keepsConfigFile || this.#lastConfig === undefined) {
+      await writeFile(configFile, zooCfgOf({ dataDir: this.dataDir, ...config }));
     }
-    this.#hasStarted = true;
-    const [command = '', ...options] = this.isApache
+    this.#lastConfig = config;
+    const command = this.isApache
       ? apacheMemberCommand(configFile)
       : [process.execPath, OKAPI_MAIN, 'server', configFile];
-    const [program = '', ...args] = commandFor(command, options);
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const [program = '', ...args] = network.commandOn(machine, 'env', [...variables, ...command]);
     const spawned = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const child = new ChildHandle(spawned);
     this.#child = child;
-    this.#isPaused = false;
     createInterface({ input: spawned.stdout }).on('line', (line) => {
       if (this.#child === child && !child.ended) this.#onLine(line);
     });
@@ -103,7 +112,6 @@ export class Member extends EventEmitter<MemberEvents> {
     });
   }
 
-  /** Resolves when the process has ended. */
   async kill(): Promise<void> {
     const child = this.#child;
     if (child === null) return;
@@ -114,12 +122,10 @@ export class Member extends EventEmitter<MemberEvents> {
 
   /** Pauses the process. All its connections stay open. */
   async pause(): Promise<void> {
-    this.#isPaused = true;
     await this.#child?.kill('SIGSTOP');
   }
 
   async resume(): Promise<void> {
-    this.#isPaused = false;
     await this.#child?.kill('SIGCONT');
   }
 
@@ -133,14 +139,9 @@ export class Member extends EventEmitter<MemberEvents> {
    */
   async whenServing(signal: AbortSignal): Promise<void> {
     while (this.#mode === null) {
-      if (!this.isRunning) throw new Error(`server ${this.id} has ended: ${this.state}`);
-      await this.whenMode(signal);
+      if (!this.isRunning) throw new Error(`server ${this.sid} has ended: ${this.state}`);
+      await once(this.events, 'mode', { signal });
     }
-  }
-
-  /** Resolves when `mode` changes, also because the process ends. */
-  async whenMode(signal: AbortSignal): Promise<void> {
-    await once(this, 'mode', { signal });
   }
 
   #onLine(line: string): void {
@@ -162,6 +163,6 @@ export class Member extends EventEmitter<MemberEvents> {
 
   #setMode(mode: MemberMode): void {
     this.#mode = mode;
-    this.emit('mode');
+    this.events.emit('mode');
   }
 }

@@ -25,7 +25,7 @@ test('only the session of a killed client expires when the leader was killed bef
   const network = MachineNetwork.make(t, [...machines, 'dying', 'living']);
   if (network === null) return;
   const ensemble = await Ensemble.start(t, network, { machines, config: CONFIG });
-  await ensemble.whenWhole(PATIENCE_MS);
+  await ensemble.whenWhole();
   const startClients = (name: string, sessionTimeoutMs: number): ClientRun => {
     const facts = { servers: ensemble.servers, seed: 1, registerClients: 2, lockClients: 1 };
     const options = { name, sessionTimeoutMs, maxRestMs: 20, ...facts };
@@ -40,7 +40,7 @@ test('only the session of a killed client expires when the leader was killed bef
   const dying = startClients('dying', SESSION_TIMEOUT_MS);
   await dying.whenReady();
 
-  const { leader } = ensemble;
+  const leader = ensemble.currentLeader;
   assert.ok(leader !== undefined);
   await leader.kill();
   // The client may not know yet that the leader has ended.
@@ -52,7 +52,7 @@ test('only the session of a killed client expires when the leader was killed bef
   assert.ok(afterMs > SESSION_TIMEOUT_MS / 4, `the sessions ended after ${afterMs} ms`);
   // At the end the clients read the data of each server.
   await leader.start();
-  await ensemble.whenWhole(PATIENCE_MS);
+  await ensemble.whenWhole();
   const { lost, operations } = await living.finish(PATIENCE_MS);
   assert.deepEqual(lost, []);
   assert.ok(operations.length > 100);

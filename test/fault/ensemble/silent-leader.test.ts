@@ -9,7 +9,6 @@ import { skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { Ensemble } from './ensemble.ts';
 import { partitioned, paused } from './faults.ts';
 import { MachineNetwork } from './machine-network.ts';
-import type { Member } from './member.ts';
 
 /** Timings of Apache ZooKeeper's zoo_sample.cfg. */
 const TICK_MS = 2000;
@@ -21,14 +20,11 @@ const CONFIG = {
   preAllocSize: '1024',
 };
 const MACHINES = ['server1', 'server2', 'server3'];
-/** Time limit for elections, also on a busy machine. */
-const LIMIT_MS = 60_000;
 
 /** Resolves with the time until `isSo` returns true after a change of a member's mode, in ms. */
-async function timeUntil(members: readonly Member[], isSo: () => boolean): Promise<number> {
+async function timeUntil(ensemble: Ensemble, isSo: () => boolean): Promise<number> {
   const startMs = performance.now();
-  const signal = AbortSignal.timeout(LIMIT_MS);
-  while (!isSo()) await Promise.race(members.map((member) => member.whenMode(signal)));
+  await ensemble.wait(() => (isSo() ? null : `still expecting ${isSo}`));
   return Math.round(performance.now() - startMs);
 }
 
@@ -38,28 +34,23 @@ test('a leader is replaced before syncLimit when it is frozen or cut off', {
   const network = MachineNetwork.make(t, MACHINES);
   if (network === null) return;
   const ensemble = await Ensemble.start(t, network, { machines: MACHINES, config: CONFIG });
-  const { members } = ensemble;
   const syncLimitMs = TICK_MS * SYNC_LIMIT_TICKS;
   for (const kind of ['frozen', 'cut off'] as const) {
-    await ensemble.whenWhole(LIMIT_MS);
-    const { leader } = ensemble;
-    assert(leader !== undefined);
+    const { leader, others } = await ensemble.whenWhole();
     const fault =
       kind === 'frozen' ? paused(leader) : partitioned({ ensemble, network }, leader, 'blackhole');
     // In the first tick, a new follower may not know the silence limit.
     await delay(TICK_MS);
     await fault.begin();
-    const ms = await timeUntil(members, () =>
-      members.some((member) => member !== leader && member.mode === 'leader'),
-    );
+    const ms = await timeUntil(ensemble, () => others.some(({ mode }) => mode === 'leader'));
     t.diagnostic(`${kind}: another leader after ${ms} ms`);
     assert.ok(ms < syncLimitMs, `${ms} ms`);
     if (kind === 'cut off') {
-      const resignedMs = ms + (await timeUntil(members, () => leader.mode !== 'leader'));
+      const resignedMs = ms + (await timeUntil(ensemble, () => leader.mode !== 'leader'));
       t.diagnostic(`it has stepped down after ${resignedMs} ms`);
       assert.ok(resignedMs < syncLimitMs, `it still leads after ${resignedMs} ms`);
     }
     await fault.end();
   }
-  await ensemble.whenWhole(LIMIT_MS);
+  await ensemble.whenWhole();
 });

@@ -1,6 +1,6 @@
-import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { layOut } from '../../support/ensemble-base.ts';
 import { freePort } from '../../support/free-port.ts';
 import { startOkapi } from '../../support/okapi-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -23,9 +23,7 @@ export async function startMember(
   config: Readonly<Record<string, string>> = {},
 ): Promise<TestServer> {
   const temp = await makeTempDir('member');
-  const dataDir = path.join(temp.path, 'data');
-  await mkdir(dataDir);
-  await writeFile(path.join(dataDir, 'myid'), String(peers.length));
+  const { dataDir } = await layOut(peers.length, path.join(temp.path, 'data'), peers.at(-1));
   const lines = peers.map(
     ({ quorum, election }, i) => [`server.${i + 1}`, `127.0.0.1:${quorum}:${election}`] as const,
   );

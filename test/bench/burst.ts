@@ -95,7 +95,7 @@ async function runRound(kind: ServerKind, name: string): Promise<readonly Figure
   } finally {
     if (values.logs) process.stdout.write(ensemble.log);
     endLimit();
-    await ensemble.stop();
+    await ensemble.endAll();
     rmSync(home, { recursive: true });
   }
 }

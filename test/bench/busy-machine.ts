@@ -65,7 +65,7 @@ async function measure(kind: ServerKind): Promise<Figures> {
     return { pause, elections, restart, failover };
   } finally {
     endLoops();
-    await ensemble.stop();
+    await ensemble.endAll();
   }
 }
 

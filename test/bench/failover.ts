@@ -64,7 +64,7 @@ async function measure(fault: Fault, nodes: number): Promise<void> {
       comparison.add(ensemble.kind, await fault.measure(ensemble, lastNodeOf(nodes)));
     }
   }
-  await Promise.all(ensembles.map((ensemble) => ensemble.stop()));
+  await Promise.all(ensembles.map((ensemble) => ensemble.endAll()));
   comparison.print(`${fault.title}; ${nodes} znodes`);
 }
 

@@ -21,7 +21,7 @@ import { median } from '../../cli/bench/figures.ts';
 import { connect } from '../../client/io/connect.ts';
 import { until } from '../support/until.ts';
 import { changeNodes, fillTree } from './at-size/fill.ts';
-import { type Joiner, newPlace, startAt } from './at-size/joining.ts';
+import { type Joiner, layOutIn, startAt } from './at-size/joining.ts';
 import { cpuMs, processMemory } from './at-size/process-facts.ts';
 import { type Row, table } from './at-size/report.ts';
 import {
@@ -128,14 +128,14 @@ async function catchUp(leader: BenchServer, joiner: Joiner, note: Note): Promise
   });
   await member.kill('SIGKILL');
   keepLog(member);
-  rmSync(path.join(joiner.home, `${joiner.place.id}`), { recursive: true });
+  rmSync(path.dirname(joiner.layout.dataDir), { recursive: true });
 }
 
 async function measureServer(kind: ServerKind, nodes: number, note: Note): Promise<void> {
   const home = mkdtempSync(path.join(directory, 'ensemble-'));
-  const [place, probe] = [await newPlace(1), lastNodeOf(nodes)];
+  const [layout, probe] = [await layOutIn(home, 1), lastNodeOf(nodes)];
   const settings = kind === OKAPI ? OKAPI_SETTINGS : {};
-  let leader = await startAt(kind, { home, place, others: [], probe: '/zookeeper', settings });
+  let leader = await startAt(kind, { layout, others: [], probe: '/zookeeper', settings });
   await fill(leader, nodes, note);
   for (let round = 1; round <= Number(values.rounds); round++) {
     const beginSeconds = process.uptime();
@@ -144,12 +144,12 @@ async function measureServer(kind: ServerKind, nodes: number, note: Note): Promi
     await leader.stop();
     note('stop', 's', (performance.now() - stopMs) / 1000);
     keepLog(leader);
-    leader = await startAt(kind, { home, place, others: [], probe, settings });
+    leader = await startAt(kind, { layout, others: [], probe, settings });
     note('start', 's', leader.firstReadMs / 1000);
     note('start, CPU', 's', cpuMs(leader.pid) / 1000);
     await delay(SETTLE_MS);
     note('memory', 'MB', processMemory(leader.pid).anonBytes / 1e6);
-    await catchUp(leader, { home, place: await newPlace(2), others: [place], probe }, note);
+    await catchUp(leader, { layout: await layOutIn(home, 2), others: [layout], probe }, note);
     if (2 * process.uptime() - beginSeconds > Number(values['max-seconds'])) break;
   }
   await leader.kill('SIGKILL');

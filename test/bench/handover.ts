@@ -118,7 +118,7 @@ for (let round = 1; round <= Number(values.rounds); round++) {
     }
   }
 }
-await Promise.all(ensembles.map((ensemble) => ensemble.stop()));
+await Promise.all(ensembles.map((ensemble) => ensemble.endAll()));
 for (const { what } of CHANGES) {
   const rows = FIGURES.map(([figure, unit, of]): Row => {
     const valuesOf = (name: string): number[] => (found.get(`${name} ${what}`) ?? []).map(of);

@@ -90,7 +90,7 @@ for (const name of names) {
         hasTls: values.tls,
         before: warmUp,
         // Node.js writes a profile only at a clean exit.
-        ...(profile && { after: (ensemble) => ensemble.stop() }),
+        ...(profile && { after: (ensemble) => ensemble.endAll() }),
       });
       if (values.logs) process.stdout.write(outcome.log);
       if (outcome.failure)

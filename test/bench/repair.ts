@@ -15,7 +15,7 @@ import { connect } from '../../client/io/connect.ts';
 import { flipByte, newestFile } from '../support/damage.ts';
 import { fillTree } from './at-size/fill.ts';
 import { table } from './at-size/report.ts';
-import { BenchServer, lastNodeOf, OKAPI } from './at-size/servers.ts';
+import { lastNodeOf, OKAPI } from './at-size/servers.ts';
 import { PacedWriter } from './backup/paced-writer.ts';
 import { BenchEnsemble, type BenchMember } from './failover/bench-ensemble.ts';
 import { record } from './samples.ts';
@@ -54,16 +54,11 @@ async function measure(member: BenchMember, name: Case): Promise<number> {
   // A graceful stop leaves a checkpoint, as a member has after some time.
   if (name === 'repair') await ensemble.restart(member);
   await delay(RUN_MS);
-  await member.server.kill('SIGKILL');
-  const folder = path.join(member.directory, 'data/version-2');
+  await member.kill();
+  const folder = path.join(member.dataDir, 'version-2');
   if (name === 'repair') damageLog(folder);
   else rmSync(folder, { recursive: true });
-  member.server = await BenchServer.start(
-    OKAPI,
-    member.directory,
-    member.config,
-    lastNodeOf(nodes),
-  );
+  await member.start(ensemble.configOf(member.sid), lastNodeOf(nodes));
   const { log, firstReadMs } = member.server;
   if (log.includes('the checksum of the entry is') !== (name === 'repair')) {
     throw new Error(`the case '${name}' has not happened:\n${log}`);
@@ -111,5 +106,5 @@ for (const writer of writers) writer.stop();
 const row = { what: 'start to first read', unit: 'ms', okapi: times.repair, other: times.empty };
 say(table(`${nodes} znodes`, ['repair', 'empty member'], [{ ...row, atMost: TARGET_RATIO }]));
 say(`disconnects of the ${clients.length} clients of the other members: ${disconnectCount}`);
-await Promise.all(ensemble.servers.map((server) => server.kill('SIGKILL')));
+await ensemble.endAll('SIGKILL');
 process.exit(0);

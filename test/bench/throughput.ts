@@ -251,11 +251,8 @@ async function startEnsemble(
   home: string,
   config: Config,
 ): Promise<readonly BenchServer[]> {
-  const lines: Record<string, string> = { ...config };
-  for (const id of MEMBER_IDS) {
-    lines[`server.${id}`] = `127.0.0.1:${quorumPorts.pop()}:${await freePort()}`;
-  }
-  const ensemble = await BenchEnsemble.start(kind, home, lines);
+  const ports = MEMBER_IDS.map(() => quorumPorts.pop()!);
+  const ensemble = await BenchEnsemble.start(kind, home, config, [], ports);
   await ensemble.whenWhole();
   return ensemble.servers;
 }

@@ -8,6 +8,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { findApache } from '../../support/apache-server.ts';
 import { freePort } from '../../support/free-port.ts';
 import { OKAPI_MAIN } from '../../support/okapi-server.ts';
+import { zooCfgOf } from '../../support/test-server.ts';
 import { RawConnection } from './raw-connection.ts';
 import { nodePath, RequestEncoder } from './tree.ts';
 
@@ -235,7 +236,7 @@ function configText(
   port: number,
   config: Readonly<Record<string, string>>,
 ): string {
-  const lines: Readonly<Record<string, string>> = {
+  return zooCfgOf({
     dataDir: path.join(directory, 'data'),
     clientPort: String(port),
     clientPortAddress: '127.0.0.1',
@@ -244,10 +245,7 @@ function configText(
     '4lw.commands.whitelist': '*',
     'autopurge.purgeInterval': '0',
     ...config,
-  };
-  return Object.entries(lines)
-    .map(([key, value]) => `${key}=${value}\n`)
-    .join('');
+  });
 }
 
 /** The path that tells whether the whole tree is there. */

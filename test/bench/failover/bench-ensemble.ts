@@ -1,8 +1,14 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fourLetterWord } from '../../support/four-letter-word.ts';
-import { freePort } from '../../support/free-port.ts';
+import {
+  BaseEnsemble,
+  BaseMember,
+  type Complain,
+  type Layout,
+  layOut,
+} from '../../support/ensemble-base.ts';
+import type { Config } from '../../support/test-server.ts';
 import { BenchServer, type ServerKind } from '../at-size/servers.ts';
 
 /**
@@ -17,88 +23,89 @@ const REST_MS = 2000;
 /** What happens to the leader: SIGKILL closes its connections, SIGSTOP keeps them open. */
 export type LeaderFault = 'kill' | 'freeze';
 
-export type BenchMember = {
-  readonly id: number;
-  readonly directory: string;
-  /** Its lines of zoo.cfg. */
-  readonly config: Readonly<Record<string, string>>;
-  server: BenchServer;
-};
+export class BenchMember extends BaseMember {
+  readonly kind: ServerKind;
+  /** Its latest process, also after that has ended. */
+  server!: BenchServer;
+
+  constructor(layout: Layout, kind: ServerKind, config: Config = {}) {
+    super(layout);
+    this.kind = kind;
+    this.config = { clientPort: `${layout.ports.client}`, ...config };
+  }
+
+  get isRunning(): boolean {
+    return !this.server.hasEnded;
+  }
+
+  override get state(): string {
+    return this.isRunning ? super.state : this.server.exitText;
+  }
+
+  /** Resolves when it has answered a read of `probe`. */
+  async start(config: Config, probe?: string): Promise<void> {
+    this.server = await BenchServer.start(this.kind, path.dirname(this.dataDir), config, probe);
+  }
+
+  stop(): Promise<void> {
+    return this.server.stop();
+  }
+
+  kill(): Promise<void> {
+    return this.server.kill('SIGKILL');
+  }
+}
 
 /** Three servers of one kind on this machine. */
-export class BenchEnsemble {
-  readonly kind: ServerKind;
-  readonly #config: Readonly<Record<string, string>>;
-  readonly #members: readonly BenchMember[];
-
+export class BenchEnsemble extends BaseEnsemble<BenchMember> {
   /**
    * Starts an ensemble in `directory` and resolves when all of its members answer reads.
    *
    * @param ownSettings further lines of zoo.cfg for the first, second and third member
+   * @param quorumPorts theirs, if they must be known in advance
    */
   static async start(
     kind: ServerKind,
     directory: string,
-    settings: Readonly<Record<string, string>> = {},
-    ownSettings: readonly Readonly<Record<string, string>>[] = [],
+    settings: Config = {},
+    ownSettings: readonly Config[] = [],
+    quorumPorts: readonly number[] = [],
   ): Promise<BenchEnsemble> {
-    const config: Record<string, string> = { ...CONFIG, ...settings };
-    for (const id of MEMBERS) {
-      config[`server.${id}`] ??= `127.0.0.1:${await freePort()}:${await freePort()}`;
-    }
-    const members = await Promise.all(
-      MEMBERS.map(async (id) => {
-        const home = path.join(directory, String(id));
-        await mkdir(path.join(home, 'data'), { recursive: true });
-        await writeFile(path.join(home, 'data', 'myid'), `${id}\n`);
-        const own = { ...config, ...ownSettings[id - 1] };
-        return {
-          id,
-          directory: home,
-          config: own,
-          server: await BenchServer.start(kind, home, own),
-        };
-      }),
-    );
-    return new BenchEnsemble(kind, config, members);
+    const members = MEMBERS.map(async (sid, at) => {
+      const quorum = quorumPorts[at];
+      const layout = await layOut(
+        sid,
+        path.join(directory, `${sid}`, 'data'),
+        quorum ? { quorum } : {},
+      );
+      return new BenchMember(layout, kind, ownSettings[at]);
+    });
+    const ensemble = new BenchEnsemble(await Promise.all(members), { ...CONFIG, ...settings });
+    await ensemble.startAll();
+    return ensemble;
   }
 
-  private constructor(
-    kind: ServerKind,
-    config: Readonly<Record<string, string>>,
-    members: readonly BenchMember[],
-  ) {
-    this.kind = kind;
-    this.#config = config;
-    this.#members = members;
-  }
-
-  get members(): readonly BenchMember[] {
-    return this.#members;
+  get kind(): ServerKind {
+    return this.all[0]!.kind;
   }
 
   get servers(): readonly BenchServer[] {
-    return this.#members.map(({ server }) => server);
+    return this.all.map(({ server }) => server);
   }
 
   get ports(): readonly number[] {
-    return this.#members.map(({ server }) => server.port);
-  }
-
-  /** The ports on which the members listen for each other. */
-  get peerPorts(): readonly number[] {
-    return MEMBERS.flatMap((id) => this.#config[`server.${id}`]!.split(':').slice(1).map(Number));
+    return this.all.map(({ ports }) => ports.client);
   }
 
   /** Returns the epoch of the leader, when both others follow it. Each election increases it. */
   async epoch(): Promise<number> {
-    const { directory } = await this.#whenWhole();
-    return Number(await readFile(path.join(directory, 'data/version-2/currentEpoch'), 'utf8'));
+    const { leader } = await this.whenWhole();
+    return Number(await readFile(path.join(leader.dataDir, 'version-2/currentEpoch'), 'utf8'));
   }
 
   /** What all members have written, for a failure. */
   get log(): string {
-    return this.#members.map(({ id, server }) => `server ${id}:\n${server.log}`).join('\n');
+    return this.all.map(({ sid, server }) => `server ${sid}:\n${server.log}`).join('\n');
   }
 
   /**
@@ -111,10 +118,10 @@ export class BenchEnsemble {
     /** Time of the signal, on the clock of `performance`. */
     readonly lostMs: number;
   }> {
-    const leader = await this.#whenWhole();
+    const { leader, others } = await this.whenWhole();
     // Leaders are rarely lost while members are joining.
     await delay(REST_MS);
-    const survivors = this.ports.filter((port) => port !== leader.server.port);
+    const survivors = others.map(({ ports }) => ports.client);
     const lostMs = performance.now();
     if (fault === 'freeze') {
       process.kill(leader.server.pid, 'SIGSTOP');
@@ -123,49 +130,18 @@ export class BenchEnsemble {
       };
       return { survivors, restart, lostMs };
     }
-    await leader.server.kill('SIGKILL');
-    const restart = async (): Promise<void> => {
-      leader.server = await BenchServer.start(this.kind, leader.directory, leader.config);
-    };
-    return { survivors, restart, lostMs };
+    await leader.kill();
+    return { survivors, restart: () => this.startAll([leader.sid]), lostMs };
   }
 
-  /** Returns the leader and the others when there is a leader that both others follow. */
-  async whenWhole(): Promise<{
-    readonly leader: BenchMember;
-    readonly others: readonly BenchMember[];
-  }> {
-    const leader = await this.#whenWhole();
-    return { leader, others: this.#members.filter((member) => member !== leader) };
-  }
-
-  /** Stops a member as a service manager does, and starts it again at the same port. */
+  /** Stops a member as a service manager does, and starts it again. */
   async restart(member: BenchMember): Promise<void> {
-    const { port } = member.server;
-    await member.server.stop();
-    const config = { ...member.config, clientPort: `${port}` };
-    member.server = await BenchServer.start(this.kind, member.directory, config);
+    await member.stop();
+    await this.startAll([member.sid]);
   }
 
-  async stop(): Promise<void> {
-    await Promise.all(this.#members.map(({ server }) => server.stop()));
+  /** Has no time limit, because a large tree takes long to load. */
+  protected async wait(complain: Complain): Promise<void> {
+    while ((await complain()) !== null) await delay(100);
   }
-
-  async #whenWhole(): Promise<BenchMember> {
-    for (;;) {
-      const ended = this.#members.find(({ server }) => server.hasEnded);
-      if (ended) throw new Error(`server ${ended.id} exited with ${ended.server.exitText}`);
-      const modes = await Promise.all(this.#members.map(modeOf));
-      const leader = this.#members[modes.indexOf('leader')];
-      if (leader !== undefined && modes.filter((mode) => mode === 'follower').length === 2) {
-        return leader;
-      }
-      await delay(100);
-    }
-  }
-}
-
-async function modeOf({ server }: BenchMember): Promise<string> {
-  const answer = await fourLetterWord(server.port, 'srvr').catch(() => '');
-  return /^Mode: (\w+)$/m.exec(answer)?.[1] ?? '';
 }

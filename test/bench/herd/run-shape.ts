@@ -81,7 +81,7 @@ export async function runShape(shape: Shape, options: RunOptions): Promise<Outco
     const seen = await observe(shape, { ...options, ensemble, tls });
     const oomKillCount = groups.reduce((sum, group) => sum + group.killedCount, 0);
     await options.after?.(ensemble);
-    await Promise.all(ensemble.servers.map((server) => server.kill('SIGKILL')));
+    await ensemble.endAll('SIGKILL');
     return { ...seen, oomKillCount, log: ensemble.log };
   } finally {
     for (const cleanup of cleanups) await cleanup();
@@ -145,8 +145,8 @@ function confined(kind: ServerKind, groups: readonly MemoryCgroup[]): ServerKind
 }
 
 /** Reads the files, because `BenchEnsemble.epoch` needs all members alive. */
-function newestEpoch({ members }: BenchEnsemble): number {
-  const files = members.map(({ directory }) => path.join(directory, 'data/version-2/currentEpoch'));
+function newestEpoch({ all }: BenchEnsemble): number {
+  const files = all.map(({ dataDir }) => path.join(dataDir, 'version-2/currentEpoch'));
   return Math.max(...files.filter(existsSync).map((file) => Number(readFileSync(file, 'utf8'))));
 }
 

@@ -61,7 +61,7 @@ export class Stage {
 
   /** Returns a size of the shape at the scale of this run; at least one for each member. */
   scaled(fullSize: number): number {
-    return Math.max(Math.round(fullSize * this.#options.scale), this.ensemble.members.length);
+    return Math.max(Math.round(fullSize * this.#options.scale), this.ensemble.all.length);
   }
 
   /** Counts the bystanders that expired, got an error, or were disconnected unexpectedly. */
@@ -79,7 +79,7 @@ export class Stage {
    */
   async measure(
     work: () => Promise<unknown>,
-    members: readonly number[] = [...this.ensemble.members.keys()],
+    members: readonly number[] = [...this.ensemble.all.keys()],
   ): Promise<void> {
     await this.#startBystanders(members);
     const endSamples = this.#sampleMembers();
@@ -148,7 +148,7 @@ export class Stage {
 
   /** Returns a function that ends the sampling. A restarted member keeps its baseline. */
   #sampleMembers(): () => void {
-    const { members } = this.ensemble;
+    const members = this.ensemble.all;
     const baselines = members.map(({ server }) => processMemory(server.pid).anonBytes);
     const usedMs = new Map(members.map(({ server }) => [server.pid, cpuMs(server.pid)]));
     const sample = (): void => {
@@ -170,9 +170,9 @@ export class Stage {
   }
 
   #checkProcesses(): void {
-    for (const { id, server } of this.ensemble.members) {
+    for (const { sid, server } of this.ensemble.all) {
       if (!server.hasEnded || this.#killedPids.has(server.pid)) continue;
-      this.#options.abort.abort(new Error(`server ${id} exited with ${server.exitText}`));
+      this.#options.abort.abort(new Error(`server ${sid} exited with ${server.exitText}`));
     }
   }
 

@@ -23,8 +23,8 @@ export async function join(stage: Stage): Promise<void> {
   const value = randomBytes(VALUE_BYTES);
   await stage.fill(DATA, valueCount, (index) => create(`${DATA}/${index}`, value));
   const joiner = (await ensemble.whenWhole()).others[0]!;
-  const joinerIndex = ensemble.members.indexOf(joiner);
-  const members = [...ensemble.members.keys()].filter((index) => index !== joinerIndex);
+  const joinerIndex = ensemble.all.indexOf(joiner);
+  const members = [...ensemble.all.keys()].filter((index) => index !== joinerIndex);
   const creators = await crowd.open(members.length, { members });
   await creators[0]!.call(create(LOCKS));
 
@@ -44,9 +44,8 @@ export async function join(stage: Stage): Promise<void> {
   const keepJoining = async (): Promise<void> => {
     for (; joinCount < JOIN_COUNT; joinCount++) {
       await stage.kill(joiner);
-      const data = path.join(joiner.directory, 'data');
-      for (const name of await readdir(data)) {
-        if (name !== 'myid') await rm(path.join(data, name), { recursive: true });
+      for (const name of await readdir(joiner.dataDir)) {
+        if (name !== 'myid') await rm(path.join(joiner.dataDir, name), { recursive: true });
       }
       await ensemble.restart(joiner);
       joiningMs += joiner.server.firstReadMs;

@@ -15,7 +15,7 @@ export async function listHerd(stage: Stage): Promise<void> {
   const childCount = stage.scaled(CHILD_COUNT);
   await stage.fill(PARENT, childCount, (index) => create(`${PARENT}/${nameOf(index)}`));
   const { leader } = await stage.ensemble.whenWhole();
-  const members = [stage.ensemble.members.indexOf(leader)];
+  const members = [stage.ensemble.all.indexOf(leader)];
   const clients = await stage.crowd.open(CLIENT_COUNT, { members });
   const list = read('getChildren', PARENT);
   let replies: Reply[] = [];

@@ -33,7 +33,7 @@ export async function reconnectStorm(stage: Stage): Promise<void> {
   });
 
   const { leader, others } = await stage.ensemble.whenWhole();
-  const members = [stage.ensemble.members.indexOf(leader)];
+  const members = [stage.ensemble.all.indexOf(leader)];
   const writer = (await stage.crowd.open(1, { members }))[0]!;
   const lostPort = writer.port;
   const isBack = (client: LoadClient): boolean => client.isRestored && client.port !== lostPort;

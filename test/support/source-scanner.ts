@@ -23,6 +23,9 @@ export type ScannedImport = {
 const BEFORE_REGEXP =
   /(?:^|[([{,;:=!&|?+\-*%~^<>]|\b(?:return|typeof|case|in|of|do|else|void))\s*$/;
 
+/** Code that neither begins nor ends a comment or a literal. */
+const PLAIN_CODE = /[^/'"`{}]*/y;
+
 export function scanSource(text: string): ScannedSource {
   const literals: string[] = [];
   let code = '';
@@ -77,8 +80,10 @@ export function scanSource(text: string): ScannedSource {
       if (depth !== undefined) {
         templateDepths.push(depth + (char === '{' ? 1 : char === '}' ? -1 : 0));
       }
-      code += char;
-      at += 1;
+      PLAIN_CODE.lastIndex = at + 1;
+      PLAIN_CODE.test(text);
+      code += text.slice(at, PLAIN_CODE.lastIndex);
+      at = PLAIN_CODE.lastIndex;
     }
   }
   return { code, literals };

@@ -47,20 +47,21 @@ async function readSources(): Promise<readonly SourceFile[]> {
   return files;
 }
 
-test('every source file keeps the rules of the house', async () => {
-  const files = await readSources();
+const SOURCES = await readSources();
+
+test('every source file keeps the rules of the house', () => {
   // A check that reads nothing would pass, too.
   for (const part of PARTS) {
     assert(
-      files.some((file) => file.path.startsWith(`${part}/`)),
+      SOURCES.some((file) => file.path.startsWith(`${part}/`)),
       `${part}/ has source files`,
     );
   }
-  assert.deepEqual(findViolations(files), []);
+  assert.deepEqual(findViolations(SOURCES), []);
 });
 
-test('no files or folders import each other, and cli/, server/ and znodes/ keep their order', async () => {
-  const graph = importGraph((await readSources()).filter((it) => !it.path.startsWith('test/')));
+test('no files or folders import each other, and cli/, server/ and znodes/ keep their order', () => {
+  const graph = importGraph(SOURCES.filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
   // Scripts still start the command by its former entry file.
   assert.deepEqual(findMutualFolders(graph), ['server/main.ts imports cli/main.ts']);
@@ -102,9 +103,9 @@ test('an import against the order of server/ is found, and so is a folder withou
   ]);
 });
 
-test('comments wrap at 100 columns, except for formats and commands', async () => {
+test('comments wrap at 100 columns, except for formats and commands', () => {
   const long: string[] = [];
-  for (const { path: file, text } of await readSources()) {
+  for (const { path: file, text } of SOURCES) {
     if (file.includes('/generated/')) continue;
     for (const [index, line] of text.split('\n').entries()) {
       const isText = /^ *(\*|\/\/|\/\*\*) {0,2}\S/.test(line) && !/biome-ignore|https?:/.test(line);
@@ -114,8 +115,8 @@ test('comments wrap at 100 columns, except for formats and commands', async () =
   assert.deepEqual(long, []);
 });
 
-test('only mayFollow knows the counter with which an epoch begins', async () => {
-  const copies = (await readSources()).filter(
+test('only mayFollow knows the counter with which an epoch begins', () => {
+  const copies = SOURCES.filter(
     ({ path: file, text }) => !file.startsWith('test/') && /\blo [!=]== 1\b/.test(text),
   );
   assert.deepEqual(
@@ -124,10 +125,10 @@ test('only mayFollow knows the counter with which an epoch begins', async () => 
   );
 });
 
-test('no look-up bypasses isolateLookups', async () => {
+test('no look-up bypasses isolateLookups', () => {
   const bypass =
     /\b(lookup|lookupService)\b[^;]*from 'node:dns|node:dns\/promises|dns\.promises\.look/;
-  const found = (await readSources()).filter(
+  const found = SOURCES.filter(
     ({ path: file, text }) => !file.startsWith('test/') && bypass.test(text),
   );
   assert.deepEqual(

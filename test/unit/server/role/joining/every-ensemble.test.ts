@@ -7,7 +7,7 @@ import {
   eligibilityOf,
   type VoteEligibility,
 } from '../../../../../server/role/joining/eligibility.ts';
-import type { PeerReport } from '../../../../../server/role/joining/peer-report.ts';
+import type { KnownMembers, PeerReport } from '../../../../../server/role/joining/peer-report.ts';
 import { data, empty, membersOf, probeRound, upTo } from './reports.ts';
 
 const STATES = [
@@ -33,10 +33,19 @@ const isKept = (state: State): boolean => state === 'intact' || state === 'laggi
 const isDamaged = (state: State): boolean => state === 'incomplete' || state === 'unreadable';
 const isQuorum = (count: number, { states }: World): boolean => count > states.length / 2;
 
+const KNOWN_MEMBERS = new Map<string, KnownMembers>();
+
+/** Parsing the members again in each world would take most of the time of these tests. */
+function membersKnownTo(id: number, size: number): KnownMembers {
+  const key = `${id} of ${size}`;
+  if (!KNOWN_MEMBERS.has(key)) KNOWN_MEMBERS.set(key, membersOf(size));
+  return KNOWN_MEMBERS.get(key)!;
+}
+
 function reportOf(id: number, { states, hasKey, hasLeader }: World): PeerReport {
   const state = states[id - 1]!;
   const leader = hasLeader && isKept(state) ? toServerId(states.indexOf('intact') + 1) : null;
-  const members = hasKey && state === 'empty' ? null : membersOf(states.length);
+  const members = hasKey && state === 'empty' ? null : membersKnownTo(id, states.length);
   const common = { hasKey, members, leader, wanted: hasKey ? upTo(states.length) : [] };
   const lost = { needsQuorum: false, committed: LAST.position!.zxid, text: 'a file' };
   const own: Record<State, Partial<PeerReport>> = {

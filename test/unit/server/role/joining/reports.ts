@@ -56,13 +56,15 @@ export function serving(id: number, size: number, more: Partial<PeerReport> = {}
   return looking(id, size, { leader: toServerId(1), wanted: upTo(size), ...more });
 }
 
+const LINES = configOf(9, '0');
+
 export function probeRound(size: number, own: PeerReport, ...others: PeerReport[]): ProbeRound {
   return {
     own: { ...own, position: own.position! },
     hasForgotten: false,
     others,
     holders: [],
-    lines: configOf(9, '0'),
+    lines: LINES,
     declared: upTo(size),
     witnesses: new Set(),
     bootstrap: null,

@@ -20,3 +20,5 @@ jobs:
       # As on a laptop, a test that needs a program of Linux is skipped.
       - run: npm test
         env: { CI: 'false' }
+      - run: node dist/test/run.js --only heavy --brief unit
+        env: { CI: 'false' }

@@ -48,7 +48,12 @@ const ALONE: LayerFacts = { concurrency: 1, timeoutMs: 3_600_000, socketThreads:
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // One more than the cores, because some tests wait for sockets, threads and files.
   unit: { concurrency: availableParallelism() + 1, timeoutMs: 180_000, socketThreads: 0 },
-  jute: { ...ALONE, timeoutMs: 180_000, folder: `${JUTE}/src/test` },
+  jute: {
+    ...ALONE,
+    concurrency: availableParallelism(),
+    timeoutMs: 180_000,
+    folder: `${JUTE}/src/test`,
+  },
   slow: { ...SERVERS, concurrency: availableParallelism(), socketThreads: 0, folder: 'test/unit' },
   sim: { ...ALONE, concurrency: availableParallelism() },
   e2e: SERVERS,
@@ -87,6 +92,12 @@ const SEED_COUNT_FILE = 'support/seed-count.ts';
 
 export function isLayer(name: string): name is Layer {
   return Object.hasOwn(LAYERS, name);
+}
+
+/** Returns the sources that `npm test` leaves out. They still belong to the layer `unit`. */
+export function heavySources(): string[] {
+  const list = readFileSync(path.join(REPOSITORY, 'test/runner/heavy-files.txt'), 'utf8');
+  return (list.match(/^[^#\s]+/gm) ?? []).map((name) => `test/unit/${name}`);
 }
 
 /** Returns the file that runs for a source: that source itself, if the runner is not compiled. */

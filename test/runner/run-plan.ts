@@ -6,11 +6,32 @@ import { ALL_SEEDS } from '../support/seed-count.ts';
 import { variablesForThreads } from '../support/socket-threads.ts';
 import { LAYERS, runnablePathOf, type TestFile } from './layers.ts';
 import type { Stage } from './plan.ts';
+import { ProgressLine } from './progress-line.ts';
 import { type ProcessResult, runProcess } from './run-process.ts';
-import { type FileTime, failureOf, slowestOf, summaryOf, withoutSummary } from './summary.ts';
+import {
+  type FileTime,
+  failureOf,
+  slowestOf,
+  summaryOf,
+  wholeFailureOf,
+  withoutSummary,
+} from './summary.ts';
 
 /** Files of one layer that share a process. */
 type Job = readonly [TestFile, ...TestFile[]];
+
+/**
+ * `lines` appear at once, if no other process writes. `reports` appear when their process has
+ * ended. `progress` names only the tests that fail.
+ */
+type Output = 'lines' | 'reports' | 'progress';
+
+/** The options of the same names in test/run.ts. */
+export type RunOptions = {
+  readonly resume: boolean;
+  readonly brief: boolean;
+  readonly verbose: boolean;
+};
 
 /** Each process loads the modules again, and V8 compiles them again. */
 const UNIT_FILES_PER_PROCESS = 250;
@@ -22,32 +43,38 @@ const FRESH_PAGES = { MALLOC_MMAP_THRESHOLD_: String(512 << 10) };
 const GRACE_MS = 60_000;
 /** Has a line for each file that has passed. */
 const PASSED_FILE = path.join(REPOSITORY, 'dist/.passed-tests');
-const CLEAR_LINE = '\r\u001b[K';
+/** Number of files in the list of the slowest. */
+const SLOWEST_COUNT = { usual: 20, brief: 3 };
 
 /** Returns whether all files have passed. With `resume`, those that have passed before count. */
-export async function runPlan(
-  plan: readonly Stage[],
-  { resume }: { resume: boolean },
-): Promise<boolean> {
+export async function runPlan(plan: readonly Stage[], options: RunOptions): Promise<boolean> {
+  const { resume, brief } = options;
   const startMs = performance.now();
   writeFileSync(PASSED_FILE, '', { flag: resume ? 'a' : 'w' });
   const passed = new Set(readFileSync(PASSED_FILE, 'utf8').split('\n').slice(0, -1));
   if (resume) say(`files that have passed before: ${passed.size}`);
-  const queueOf = ({ files, concurrency }: Stage): Job[] =>
-    jobsOf({ concurrency, files: files.filter((file) => !passed.has(nameOf([file]))) });
+  const stages = plan.map(({ files, concurrency }) => ({
+    concurrency,
+    files: files.filter((file) => !passed.has(nameOf([file]))),
+  }));
 
-  const run = new Run(plan);
-  for (const stage of plan) {
-    const queue = queueOf(stage);
+  const output = outputOf(plan, options, process.stdout.isTTY);
+  const run = new Run(output, stages.flatMap(({ files }) => files).length);
+  for (const stage of stages) {
+    const queue = jobsOf(stage);
     await Promise.all(Array.from({ length: stage.concurrency }, () => run.work(queue)));
   }
+  run.end();
 
   const times = [...run.results].flatMap(([job, result]) => timesOf(job, result));
-  if (times.length > 1) say('the slowest files', slowestOf(times));
+  const slowest = slowestOf(times, brief ? SLOWEST_COUNT.brief : SLOWEST_COUNT.usual);
+  if (times.length > 1) say('the slowest files', slowest);
   const failed = [...run.results].filter(([, { hasPassed }]) => !hasPassed);
-  // The only report of a run ends with its failures already.
-  if (run.results.size > 1 || resume) {
-    for (const [job, { report }] of failed) say(`failure of ${nameOf(job)}`, failureOf(report));
+  for (const [job, { report }] of failed) {
+    const heading = `failure of ${nameOf(job)}`;
+    if (output === 'progress') say(heading, wholeFailureOf(report));
+    // The only report of a run ends with its failures already.
+    else if (run.results.size > 1 || resume) say(heading, failureOf(report));
   }
   const names = failed.map(([job]) => nameOf(job)).join(', ');
   const summary = summaryOf([...run.results.values()], performance.now() - startMs);
@@ -55,21 +82,29 @@ export async function runPlan(
   return failed.length === 0;
 }
 
+/** Returns how a run shows its tests. */
+export function outputOf(
+  plan: readonly Stage[],
+  { brief, verbose }: Pick<RunOptions, 'brief' | 'verbose'>,
+  isTerminal: boolean,
+): Output {
+  const isSerial = plan.every(({ concurrency, files }) => concurrency === 1 || files.length === 1);
+  if (!verbose && (brief || (isTerminal && !isSerial))) return 'progress';
+  return isSerial ? 'lines' : 'reports';
+}
+
 class Run {
   readonly results = new Map<Job, ProcessResult>();
-  /**
-   * `lines` appear at once if no other process writes. Otherwise a terminal shows a `count` of
-   * passed tests, and a log gets the `reports` of processes that have ended.
-   */
-  readonly #output: 'lines' | 'count' | 'reports';
-  #passedCount = 0;
+  readonly #output: Output;
+  readonly #progress: ProgressLine | null;
 
-  constructor(plan: readonly Stage[]) {
-    const isSerial = plan.every(
-      ({ concurrency, files }) => concurrency === 1 || files.length === 1,
-    );
-    if (isSerial) this.#output = 'lines';
-    else this.#output = process.stdout.isTTY ? 'count' : 'reports';
+  constructor(output: Output, fileCount: number) {
+    this.#output = output;
+    this.#progress = output === 'progress' ? new ProgressLine(process.stdout, fileCount) : null;
+  }
+
+  end(): void {
+    this.#progress?.end();
   }
 
   /** Takes jobs from a queue, which other calls can share, and runs them one after the other. */
@@ -82,7 +117,7 @@ class Run {
       }
       const rest = job.filter(({ source }) => result.notBegun.includes(runnablePathOf(source)));
       if (isJob(rest)) queue.push(rest);
-      if (this.#output === 'count' && result.hasPassed) continue;
+      if (this.#output === 'progress') continue;
       const verdict = result.hasPassed ? 'passed' : 'FAILED';
       const heading = `${nameOf(job)}: ${verdict} in ${Math.round(result.durationMs / 1000)} s`;
       say(heading, this.#output === 'reports' ? withoutSummary(result.report) : '');
@@ -104,10 +139,7 @@ class Run {
 
   #show(line: string): void {
     if (this.#output === 'lines') process.stdout.write(withoutSummary(line));
-    else if (this.#output === 'count' && /^ *✔/.test(line)) {
-      this.#passedCount += 1;
-      process.stdout.write(`${CLEAR_LINE}${this.#passedCount} tests and suites passed`);
-    }
+    this.#progress?.read(line);
   }
 }
 

@@ -7,8 +7,8 @@ const COUNTS = ['tests', 'suites', 'pass', 'fail', 'cancelled', 'skipped', 'todo
 const SUMMARY_LINE = new RegExp(`^ℹ (?:${COUNTS.join('|')}|duration_ms) [\\d.]+\\n`, 'gm');
 /** Number of lines of a failure that are repeated at the end of a run. */
 const FAILURE_LINES = 200;
-/** Number of files in the list of the slowest. */
-const SLOWEST_COUNT = 20;
+/** A line about a test that has passed or was skipped, or about the start of a suite. */
+const NO_FAILURE_LINE = /^ *[✔▶﹣] /;
 
 export type FileTime = { readonly name: string; readonly durationMs: number };
 
@@ -25,11 +25,20 @@ export function failureOf(report: string): string {
   return `${shown.join('\n')}\n`;
 }
 
-/** Returns a line for each of the slowest files, the slowest first. */
-export function slowestOf(files: readonly FileTime[]): string {
+/** Returns all of a report but its summary and the tests that have not failed. */
+export function wholeFailureOf(report: string): string {
+  const lines = withoutSummary(report).trimEnd().split('\n');
+  // What follows is the text of errors, which can quote anything.
+  const start = lines.indexOf('✖ failing tests:');
+  const shown = lines.filter((line, i) => (start >= 0 && i > start) || !NO_FAILURE_LINE.test(line));
+  return `${shown.join('\n')}\n`;
+}
+
+/** Returns a line for each of the `count` slowest files, the slowest first. */
+export function slowestOf(files: readonly FileTime[], count: number): string {
   return files
     .toSorted((a, b) => b.durationMs - a.durationMs)
-    .slice(0, SLOWEST_COUNT)
+    .slice(0, count)
     .map(({ name, durationMs }) => `${(durationMs / 1000).toFixed(1).padStart(7)} s  ${name}\n`)
     .join('');
 }

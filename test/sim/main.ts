@@ -3,6 +3,7 @@
  * faults]`.
  *
  * Runs N seeds, starting with S (both default to 1). `--seed new` draws S, and prints it.
+ * `--brief` omits the counts of events at the end.
  *
  * The filter selects a kind of faults or a simulation: `ensemble` simulates whole ensembles, `zab`
  * those with wrong elections, `keeper` those with the requests of ClickHouse Keeper, `election-all`
@@ -36,6 +37,7 @@ const OPTIONS = {
   seed: { type: 'string', default: '1' },
   seeds: { type: 'string', default: '1' },
   filter: { type: 'string' },
+  brief: { type: 'boolean' },
 } as const;
 
 /** Runs one seed of a simulation of ensembles. Returns the number of occurrences of each event. */
@@ -119,7 +121,8 @@ async function main(): Promise<number> {
   progress.end();
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   const total = runEnsemble === undefined ? storage : Object.fromEntries(ensembles);
-  process.stdout.write(`${count} seeds in ${seconds} s: ${JSON.stringify(total)}\n`);
+  const result = values.brief ? 'the simulation has passed' : JSON.stringify(total);
+  process.stdout.write(`${count} seeds in ${seconds} s: ${result}\n`);
   return 0;
 }
 

@@ -29,7 +29,7 @@ export function runIsolated(
   return runProgram({ command: 'unshare', args: line, env, cwd, timeoutMs: TIMEOUT_MS });
 }
 
-/** Runs the tests of development use, and all that `npm test` runs after the build. */
+/** Runs the tests of development use, all that `npm test` runs, and the heavy unit tests. */
 export async function testDevelopment(t: TestContext, node: TestBed): Promise<void> {
   const runs = {
     'server, commands and libraries': ['dist/test/run.js', 'test/e2e/development.test.ts'],

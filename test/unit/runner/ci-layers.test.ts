@@ -18,3 +18,11 @@ test('the nightly jobs have each layer of .ci/full once', () => {
   const { layers } = parse(read('.github/workflows/nightly.yml')).jobs.full.strategy.matrix;
   assert.deepEqual(layers.join(' ').split(' ').sort(), all.toSorted());
 });
+
+test('each landing runs the unit tests that npm test leaves out', () => {
+  assert.match(read('.ci/run'), /^newcomer$/m);
+  assert.match(
+    read('.ci/newcomer'),
+    /^ +npm test\n(.*\n)? +npm run test:one -- --only heavy .*unit$/m,
+  );
+});

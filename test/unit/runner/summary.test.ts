@@ -1,6 +1,6 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowestOf, summaryOf, withoutSummary } from '../../runner/summary.ts';
+import { slowestOf, summaryOf, wholeFailureOf, withoutSummary } from '../../runner/summary.ts';
 
 const reportOf = (pass: number, fail: number): string =>
   `✔ a test\nℹ a remark\nℹ tests ${pass + fail}\nℹ pass ${pass}\nℹ fail ${fail}\nℹ duration_ms 1.5\n`;
@@ -20,10 +20,25 @@ test('summaryOf counts a failure when a file was killed before its summary', () 
 
 test('slowestOf lists twenty files, the slowest first', () => {
   const files = Array.from({ length: 30 }, (_, i) => ({ name: `f${i}`, durationMs: 500 * i }));
-  const lines = slowestOf(files).trimEnd().split('\n');
+  const lines = slowestOf(files, 20).trimEnd().split('\n');
   deepEqual([lines.length, lines[0], lines[19]], [20, '   14.5 s  f29', '    5.0 s  f10']);
 });
 
 test('withoutSummary keeps the tests and their remarks', () => {
   equal(withoutSummary(reportOf(1, 0)), '✔ a test\nℹ a remark\n');
+});
+
+test('summaryOf counts skipped tests', () => {
+  const result = { hasPassed: true, report: 'ℹ skipped 2\n' };
+  match(summaryOf([result, result], 7), /^ℹ skipped 4$/m);
+});
+
+test('wholeFailureOf keeps an error of any length, and what a test has printed', () => {
+  const failure = `printed\n  ✖ bad\n✖ failing tests:\n${'  ✔ quoted\n'.repeat(500)}`;
+  equal(wholeFailureOf(`▶ suite\n  ✔ good\n  ﹣ skipped\n${failure}ℹ fail 1\n`), failure);
+});
+
+test('wholeFailureOf keeps the last words of a process that was killed', () => {
+  const failure = 'out of memory\n✖ killed after 5 ms\n';
+  equal(wholeFailureOf(`✔ good\n${failure}`), failure);
 });

@@ -19,7 +19,7 @@ import { type EnsembleRecord, startStored, untilMode } from '../vectors/stored-e
 
 const SIDS = [1, 2, 3];
 
-/** Copies the files, and changes directory and ports in the configurations. */
+/** Copies the files, and changes directory and ports in the configurations and stored members. */
 async function install(from: string, root: string, record: EnsembleRecord) {
   await cp(from, root, { recursive: true });
   const ports = new Map<number, number>();
@@ -29,7 +29,7 @@ async function install(from: string, root: string, record: EnsembleRecord) {
       .replaceAll(record.root, root)
       .replace(/(?<=:)\d{5}\b/g, (port) => String(ports.get(Number(port)) ?? port));
   for (const name of await readdir(root, { recursive: true })) {
-    if (!name.includes('zoo.cfg')) continue;
+    if (!name.includes('zoo.cfg') && path.basename(name) !== 'members') continue;
     const file = path.join(root, name);
     await writeFile(file, adapt(await readFile(file, 'utf8')));
   }

@@ -2,13 +2,22 @@
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { cp, readFile } from 'node:fs/promises';
+import { cp, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import { connect } from '../../client/io/connect.ts';
+import { CONFIG_PATH } from '../../protocol/path.ts';
+import { requestPath, routerNode } from '../../vip/lease/lease-paths.ts';
+import { decodeRecord } from '../../vip/lease/lease-record.ts';
+import { decodeRequest } from '../../vip/lease/move-request.ts';
+import { DIGEST_USER } from '../../vip/lease/node-owner.ts';
+import { readServerState } from '../interop/takeover/server-state.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { toRecord } from '../vectors/fill-server.ts';
+import { holdLease, LEASE_PASSWORD, NAMED_LEASES } from '../vectors/lease-holder.ts';
 import { authorsIn, historyOf, versionsWith } from '../vectors/okapi-vectors.ts';
 import { continueDelays, continueRecipes } from '../vectors/stored-recipes.ts';
 
@@ -86,7 +95,9 @@ for (const { version, file: earlier } of versionsWith('secure')) {
     await cp(earlier, dir, { recursive: true });
     await okapiOutput(['secure', 'renew', '--dir', dir]);
     await okapiOutput(['secure', 'revoke', 'app', '--dir', dir]);
-    assert.doesNotMatch(await readFile(`${dir}/server-1/zoo.cfg`, 'utf8'), /admin\.snapshot/);
+    const allowsBackups = async (root: string) =>
+      (await readFile(`${root}/server-1/zoo.cfg`, 'utf8')).includes('admin.snapshot');
+    assert.equal(await allowsBackups(dir), await allowsBackups(earlier));
 
     const certificate = async (root: string, file: string) =>
       new X509Certificate(await readFile(path.join(root, file)));
@@ -104,5 +115,102 @@ for (const { version, file: earlier } of versionsWith('secure')) {
       const { serialNumber } = await certificate(earlier, `client-${name}/client.pem`);
       assert(Buffer.concat(lists).includes(Buffer.from(serialNumber, 'hex')), name);
     }
+  });
+}
+
+const AS_RECORDED = {
+  'zookeeper.extendedTypesEnabled': 'true',
+  'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
+};
+
+async function copyOf(version: string, file: string, name = path.basename(file)): Promise<string> {
+  const copy = path.join(temp.path, version, name);
+  await cp(file, copy, { recursive: true });
+  return copy;
+}
+
+/** Returns the epoch of a new write. */
+async function epochOfWrite(port: number): Promise<number> {
+  const client = await connect(`127.0.0.1:${port}`);
+  try {
+    await client.create('/later', null);
+    return (await client.getData('/later')).stat.czxid.hi;
+  } finally {
+    await client.close();
+  }
+}
+
+for (const { version, file } of versionsWith('alone')) {
+  test(`a standalone server continues the epoch that version ${version} began on a member's data`, async (t) => {
+    const server = await startOkapi({
+      dataDir: await copyOf(version, file),
+      properties: AS_RECORDED,
+    });
+    t.after(() => server.stop());
+    const { [CONFIG_PATH]: _recorded, ...expected } = (await readJson(`${file}.json`)).nodes;
+    const { [CONFIG_PATH]: _config, ...nodes } = toRecord(await readServerState(server), []).nodes;
+    assert.deepEqual(nodes, expected);
+    assert.equal(await epochOfWrite(server.port), 2);
+  });
+}
+
+for (const { version, file } of versionsWith('restored')) {
+  test(`data that version ${version} has restored starts a new history, unless it is pending`, async (t) => {
+    const dataDir = await copyOf(version, file);
+    const [done, pending] = ['done', 'pending'].map((it) => `${dataDir}/version-2/restore.${it}`);
+    const { history } = await readJson(done!);
+    // The rename is the last step of a restore.
+    await rename(done!, pending!);
+    await assert.rejects(startOkapi({ dataDir }), /okapi restore has not completed/);
+    await rename(pending!, done!);
+    const server = await startOkapi({ dataDir, properties: AS_RECORDED });
+    t.after(() => server.stop());
+    const login = ['--server', `127.0.0.1:${server.port}`, '--auth', 'digest:super:test'];
+    assert.equal(await okapiOutput(['get', '/more-15/ñ14', ...login]), '14');
+    assert((await epochOfWrite(server.port)) > history.epoch);
+  });
+}
+
+for (const { version, file } of versionsWith('long-backup')) {
+  test(`a backup whose job of version ${version} was killed is continued`, async (t) => {
+    const backup = await copyOf(version, file);
+    assert.notEqual(await readFile(`${backup}/okapi-backup.lock`, 'utf8'), '');
+    const [dataDir, again] = ['long-data', 'long-again'].map((it) =>
+      path.join(temp.path, version, it),
+    );
+    await okapiOutput(['restore', backup, dataDir!, '--exact']);
+    const server = await startOkapi({ dataDir: dataDir!, properties: AS_RECORDED });
+    t.after(() => server.stop());
+    await epochOfWrite(server.port);
+    const { newestZxid } = await readJson(`${backup}/okapi-backup.json`);
+    await okapiOutput(['backup', dataDir!, backup, '--take-over', `0x${newestZxid}`]);
+    await okapiOutput(['backup', '--verify', backup]);
+    await okapiOutput(['restore', backup, again!]);
+    assert.match(await okapiOutput(['snapshot', 'dump', again!]), /\/later\b/);
+  });
+}
+
+for (const { version, file } of versionsWith('leases')) {
+  test(`agents continue with the leases without an address of version ${version}`, async (t) => {
+    const server = await startOkapi({ dataDir: await copyOf(version, file) });
+    t.after(() => server.stop());
+    const servers = `127.0.0.1:${server.port}`;
+    const client = await connect(servers);
+    t.after(() => client.close());
+    await client.addAuth('digest', `${DIGEST_USER}:${LEASE_PASSWORD}`);
+    const read = async (node: string) => (await client.getData(node)).data!;
+    const request = decodeRequest(await read(requestPath(NAMED_LEASES[0]!.path)));
+    assert.deepEqual(request, { kind: 'move', to: 'new' });
+    const dist = path.resolve(import.meta.dirname, '../..');
+    const takeOver = async (named: (typeof NAMED_LEASES)[number], index: number) => {
+      const node = index === 0 ? named.path : routerNode(named.path, named.routerId);
+      const old = decodeRecord(await read(node), 0);
+      assert.equal(old.holder, `boot-of-old-${named.routerId}`);
+      await holdLease(dist, { name: 'new', servers, named });
+      const taken = decodeRecord(await read(node), 0);
+      assert.deepEqual([taken.holder, taken.epoch], ['boot-of-new', old.epoch + 1]);
+    };
+    await Promise.all(NAMED_LEASES.map(takeOver));
+    await client.close();
   });
 }

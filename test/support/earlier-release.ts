@@ -8,12 +8,12 @@ import { REPOSITORY } from './repository.ts';
 
 export type Release = { readonly version: string; readonly commit: string };
 
-export const LAST_RELEASE: Release = { version: '0.3.0', commit: '2522031c' };
+export const LAST_RELEASE: Release = { version: '0.4.0', commit: '2ff87794' };
 /** The releases from which a rolling upgrade is tested. */
 export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: 'e89c71f3' },
+  { version: '0.3.0', commit: '2522031c' },
   LAST_RELEASE,
-  { version: '0.4.0', commit: '2ff87794' },
 ];
 
 const run = promisify(execFile);

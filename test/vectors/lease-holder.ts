@@ -1,39 +1,71 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { leasePath } from '../../vip/lease/lease-paths.ts';
+import type { Ensemble } from '../../vip/lease/ports.ts';
+import { loadFrom } from './public-interface.ts';
 
 export const LEASE_PATH: string = leasePath('site', '10.0.0.5');
 export const LEASE_PASSWORD = 'secret';
 export const LEASE_MS = 3000;
+/** Instances without addresses: one with a single router id, and two that share a name. */
+export const NAMED_LEASES: readonly NonNullable<Holder['named']>[] = [
+  { path: leasePath('site', 'VI_1'), routerId: 51 },
+  { path: leasePath('site', 'VI_2'), routerId: 51 },
+  { path: leasePath('site', 'VI_2'), routerId: 52 },
+];
+
+type Holder = {
+  readonly name: string;
+  readonly servers: string;
+  /** An instance without addresses. */
+  readonly named?: { readonly path: string; readonly routerId: number };
+  /** Runs while the lease is held and renewed. */
+  readonly meanwhile?: () => Promise<void>;
+};
+
+/** Imports a module of `vip/` from the compiled files of a version. */
+export function loadVip<Module>(dist: string, file: string): Promise<Module> {
+  // Up to 0.4.0, that folder had another name.
+  return loadFrom(dist, `${existsSync(path.join(dist, 'vip')) ? 'vip' : 'failover'}/${file}`);
+}
 
 /**
  * Runs the lease logic of `okapi vip`, without addresses and packet filter, until it holds
- * `LEASE_PATH`. Then it ends without releasing the lease.
+ * `LEASE_PATH` or the named lease. Then it ends without releasing the lease.
  *
  * @param dist compiled files of the version to run
  */
-export async function holdLease(
-  dist: string,
-  { name, servers }: { readonly name: string; readonly servers: string },
-): Promise<void> {
-  const load = (file: string) => import(pathToFileURL(path.join(dist, file)).href);
-  const { nodePorts }: typeof import('../../client/io/node-ports.ts') =
-    await load('client/io/node-ports.js');
-  const { openEnsemble }: typeof import('../../vip/lease/io/open-ensemble.ts') = await load(
-    'vip/lease/io/open-ensemble.js',
+export async function holdLease(dist: string, { name, servers, named, meanwhile }: Holder): Promise<void> {
+  const { nodePorts } = await loadFrom<typeof import('../../client/io/node-ports.ts')>(
+    dist,
+    'client/io/node-ports',
   );
-  const { LeaseDriver }: typeof import('../../vip/lease/lease-driver.ts') = await load(
-    'vip/lease/lease-driver.js',
+  const { openEnsemble } = await loadVip<typeof import('../../vip/lease/io/open-ensemble.ts')>(
+    dist,
+    'lease/io/open-ensemble',
+  );
+  const { LeaseDriver } = await loadVip<typeof import('../../vip/lease/lease-driver.ts')>(
+    dist,
+    'lease/lease-driver',
   );
   const ensemble = openEnsemble({ servers, password: LEASE_PASSWORD });
+  const machine = `boot-of-${name}`;
+  let view: Ensemble = ensemble;
+  if (named !== undefined) {
+    const { NamedLease } = await loadVip<typeof import('../../vip/lease/named-lease.ts')>(
+      dist,
+      'lease/named-lease',
+    );
+    view = new NamedLease({ ...named, leaseMs: LEASE_MS, machine }, ensemble, () => {});
+  }
   const succeed = (onDone: (isDone: boolean) => void): void => void setImmediate(onDone, true);
   await new Promise<void>((resolve) => {
     const driver = new LeaseDriver(
       {
         settings: {
-          machine: `boot-of-${name}`,
+          machine,
           name,
-          paths: [LEASE_PATH],
+          paths: [named?.path ?? LEASE_PATH],
           leaseMs: LEASE_MS,
           startsAsMaster: false,
           nopreempt: false,
@@ -46,7 +78,7 @@ export async function holdLease(
       },
       {
         clock: nodePorts().clock,
-        ensemble,
+        ensemble: view,
         fence: {
           prepare: (onDone) => void setImmediate(onDone, false),
           permit: (_permit, onDone) => succeed(onDone),
@@ -59,7 +91,8 @@ export async function holdLease(
       {
         onState: ({ state }) => {
           if (state !== 'master') return;
-          setImmediate(() => {
+          setImmediate(async () => {
+            await meanwhile?.();
             driver.abandon();
             resolve();
           });

@@ -7,14 +7,17 @@
  * The name is that of the folder; by default, the number of the version.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
+import { execFile, spawn } from 'node:child_process';
+import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { CreateMode, connect } from '../../client/index.ts';
+import { requestPath } from '../../vip/lease/lease-paths.ts';
+import { DIGEST_USER } from '../../vip/lease/node-owner.ts';
 import { create, setData } from '../interop/takeover/requests.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
 import { openAsSuper, type WireSession } from '../interop/takeover/wire-session.ts';
+import { ChildHandle } from '../support/child-handle.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
@@ -23,7 +26,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { fillServer, toRecord } from './fill-server.ts';
-import { holdLease } from './lease-holder.ts';
+import { holdLease, LEASE_PASSWORD, loadVip, NAMED_LEASES } from './lease-holder.ts';
 import { authorsIn, historyOf, OKAPI_VECTORS } from './okapi-vectors.ts';
 import { type Facts, formatFacts, readInterface } from './public-interface.ts';
 import { readMetrics, useServer } from './server-metrics.ts';
@@ -40,17 +43,26 @@ const PROPERTIES = {
 const dist = path.resolve(OKAPI_MAIN, '../..');
 const run = promisify(execFile);
 const version = await okapi('version').then((text) => /okapi ([\d.]+)/.exec(text)?.[1] ?? '?');
-const target = path.join(OKAPI_VECTORS, process.argv[2] ?? version);
-await rm(target, { recursive: true, force: true });
+// Some files name the directory in which they were written.
+const work = await makeTempDir('vectors');
+const target = path.join(work.path, version);
 await recordStandalone('SIGTERM', 'stopped');
 await recordStandalone('SIGKILL', 'killed');
 await recordSaved();
 await recordMember();
 await recordEnsemble();
+await recordLongBackup();
+await okapi('restore', path.join(target, 'backup'), path.join(target, 'restored'));
+await recordAlone();
+await recordNamedLeases();
 await recordAuthors();
 await recordRecipes();
 await recordAuthority();
 await recordInterface();
+const destination = path.join(OKAPI_VECTORS, process.argv[2] ?? version);
+await rm(destination, { recursive: true, force: true });
+await cp(target, destination, { recursive: true });
+await work.remove();
 
 async function okapi(...args: string[]): Promise<string> {
   return (await run(process.execPath, [OKAPI_MAIN, ...args])).stdout;
@@ -195,6 +207,71 @@ async function recordEnsemble(): Promise<void> {
   }
 }
 
+/** A backup with index pages, whose continuous job was killed while it held the lock. */
+async function recordLongBackup(): Promise<void> {
+  const server = await startOkapi({
+    config: { ...CONFIG, snapCount: '4', 'admin.snapshot.enabled': 'true' },
+    properties: PROPERTIES,
+  });
+  const folder = path.join(target, 'long-backup');
+  try {
+    const sessions = await fillServer(server, { isNew: true });
+    const hasPages = async (): Promise<boolean> =>
+      (await readdir(folder, { recursive: true })).some((it) => it.includes('index.'));
+    let count = 0;
+    do {
+      await writeMore(server, 20, `/run-${count++}`);
+      await okapi('backup', server.dataDir, folder);
+    } while (!(await hasPages()));
+    await writeMore(server, 2);
+    await keep(server, sessions, 'long-backup');
+    // A job that reads a directory holds the lock only during its runs.
+    const source = ['--server', `127.0.0.1:${server.port}`, '--auth', 'digest:super:test'];
+    const args = [OKAPI_MAIN, 'backup', folder, ...source, '--every', '1', '--json'];
+    const job = new ChildHandle(spawn(process.execPath, args, { stdio: 'pipe' }));
+    await job.untilLog(/newestZxid/);
+    await job.kill('SIGKILL');
+  } finally {
+    await server.stop();
+  }
+}
+
+/** The data of `member/` after a standalone server has begun its own epoch there. */
+async function recordAlone(): Promise<void> {
+  const dataDir = path.join(target, 'alone');
+  await cp(path.join(target, 'member'), dataDir, { recursive: true });
+  const server = await startOkapi({ dataDir, config: CONFIG, properties: PROPERTIES });
+  await writeMore(server, 3);
+  await keep(server, [], 'alone');
+  await server.stop();
+}
+
+/** Leases of instances without addresses, and a request to move the first one. */
+async function recordNamedLeases(): Promise<void> {
+  const server = await startOkapi({ dataDir: path.join(target, 'leases'), config: CONFIG });
+  const servers = `127.0.0.1:${server.port}`;
+  const [single, first, second] = NAMED_LEASES.map((named) => ({
+    name: `old-${named.routerId}`,
+    servers,
+    named,
+  }));
+  await holdLease(dist, single!);
+  // Only a running holder gives each router id its own node.
+  await holdLease(dist, { ...first!, meanwhile: () => holdLease(dist, second!) });
+  const { encodeRequest } = await loadVip<typeof import('../../vip/lease/move-request.ts')>(
+    dist,
+    'lease/move-request',
+  );
+  const client = await connect(servers);
+  await client.addAuth('digest', `${DIGEST_USER}:${LEASE_PASSWORD}`);
+  await client.setData(
+    requestPath(NAMED_LEASES[0]!.path),
+    encodeRequest({ kind: 'move', to: 'new' }),
+  );
+  await client.close();
+  await server.stop();
+}
+
 async function recordAuthors(): Promise<void> {
   const temp = await makeTempDir('vectors');
   const authors: Record<string, unknown> = {};
@@ -258,9 +335,12 @@ async function recordInterface(): Promise<void> {
   await Promise.all([standalone.stop(), ensemble.remove()]);
 }
 
-async function writeMore(server: Pick<TestServer, 'host' | 'port'>, count: number): Promise<void> {
+async function writeMore(
+  server: Pick<TestServer, 'host' | 'port'>,
+  count: number,
+  parent = `/more-${count}`,
+): Promise<void> {
   const session = await openAsSuper(server);
-  const parent = `/more-${count}`;
   await session.get(create({ path: parent, data: null }));
   for (let i = 0; i < count; i++) {
     await session.get(create({ path: `${parent}/ñ${i}`, data: Buffer.from(`${i}`) }));

@@ -7,7 +7,9 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
+import { readBackupRecords } from '../../../../backup/backup-reports.ts';
 import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
+import { parseEpochIds } from '../../../../election/lineage.ts';
 import { int64FromHex } from '../../../../protocol/int64.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { recordFirstRun } from '../../../../storage/history/first-run.ts';
@@ -15,7 +17,7 @@ import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
 import { startEpochs } from '../../../../storage/metadata/epoch-files.ts';
-import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
+import { readEpochs, readMetadata } from '../../../../storage/metadata/replica-metadata.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
@@ -64,10 +66,12 @@ test('the vectors contain directories and a backup of each earlier version', () 
   const kinds = ['backup', 'killed', 'member', 'stopped'];
   assert.deepEqual(
     names.sort(),
-    ['0.1.0', '0.1.0-aab277fb', '0.2.0', '0.3.0']
+    ['0.1.0', '0.1.0-aab277fb', '0.2.0', '0.3.0', '0.4.0']
       .flatMap((version) => kinds.map((kind) => `${version} ${kind}`))
       .concat('0.1.0-aab277fb ensemble', '0.2.0 ensemble', '0.2.0 recipes', '0.2.0 secure')
       .concat('0.3.0 ensemble', '0.3.0 recipes', '0.3.0 secure', '0.3.0 saved')
+      .concat('0.4.0 ensemble', '0.4.0 recipes', '0.4.0 secure', '0.4.0 saved', '0.4.0 alone')
+      .concat('0.4.0 long-backup', '0.4.0 restored', '0.4.0 leases')
       .sort(),
   );
 });
@@ -200,5 +204,44 @@ for (const { version, file } of versionsWith('member/version-2/first-run')) {
       zxid: int64FromHex(hex),
       wallMs,
     });
+  });
+}
+
+for (const { version, file } of versionsWith('alone')) {
+  const snapDir = (name: string): string => path.join(file, '..', name, 'version-2');
+
+  test(`the commit record, epoch bases and backup time of version ${version} are read`, async () => {
+    const disk = new FileDisk();
+    const member = await readMetadata(snapDir('member'), disk);
+    assert(member.committed.kind === 'valid' && member.committed.value.zxid.hi === 1);
+    const alone = await readMetadata(snapDir('alone'), disk);
+    assert(alone.standaloneEpoch.kind === 'valid');
+    const { epoch, previous } = alone.standaloneEpoch.value;
+    assert.deepEqual([epoch, previous], [2, 1]);
+    assert.equal(parseEpochIds(alone.epochIds.text!)?.bases?.get(2)?.hi, 1);
+    const manifest = JSON.parse(
+      await readFile(path.join(file, '../backup/okapi-backup.json'), 'utf8'),
+    );
+    const [record, ...others] = await readBackupRecords(snapDir('stopped'), disk);
+    assert.deepEqual(others, []);
+    assert(Math.abs(record!.timeMs - Date.parse(manifest.finished)) < 60_000, `${record!.timeMs}`);
+  });
+}
+
+for (const vector of VECTORS.filter(({ name }) => name === 'long-backup')) {
+  const { version, directory } = vector;
+  test(`a backup of version ${version} with index pages is verified and restored`, async () => {
+    const manifest = JSON.parse(await readFile(path.join(directory, 'okapi-backup.json'), 'utf8'));
+    assert.equal(manifest.format, 2);
+    const target = path.join(temp.path, version, 'long-restored');
+    for (const args of [
+      ['backup', '--verify', directory],
+      ['restore', directory, `${target}-early`, '--to', '5', '--exact'],
+      ['restore', directory, target, '--exact'],
+    ]) {
+      const { exitCode, errors } = await runOkapiTool(args);
+      assert.deepEqual([exitCode, errors], [0, []]);
+    }
+    checkRecordedState((await start(target)).database, stateOf(vector));
   });
 }

@@ -12,7 +12,7 @@ export const handover: Command = {
       'Transfers leadership to another ensemble member. Clients stay connected, and their ' +
       'requests are delayed during the transfer, usually by less than 100 ms. Clients of ' +
       'observers behind observerMasterPort reconnect. If any voter is an Apache server, a leader ' +
-      'election is held instead, all clients reconnect, and --to is rejected.\n\n' +
+      'election is held instead, clients may have to reconnect, and --to is rejected.\n\n' +
       `${NEEDS_AUTHORIZATION}\n\n` +
       'During a graceful shutdown, a leader transfers leadership automatically if all voters are ' +
       'Okapi servers.',

@@ -7,7 +7,7 @@ export const containerStartText: CommandText = {
     'Starts a server in a container, configured by the environment variables of the official ' +
     'zookeeper image or the Bitnami or Confluent image. It writes zoo.cfg and myid unless they ' +
     'exist, and runs the server as an unprivileged user. The image calls this command; ' +
-    'docs/containers.md lists the variables.',
+    'docs/reference/image.md lists the variables.',
   operands: [
     {
       name: 'zoo.cfg',

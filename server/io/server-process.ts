@@ -26,7 +26,7 @@ import type { StateListener } from '../server-state.ts';
 import { StartError } from '../start-error.ts';
 import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
-import { openAccessText } from '../startup/open-access.ts';
+import { openAccessText, portsOpenToNetwork } from '../startup/open-access.ts';
 import { openCAllocator } from './c-allocator.ts';
 import { declaredSizeReader } from './declared-size.ts';
 import type { MemberLink } from './http/member-link.ts';
@@ -85,6 +85,8 @@ export type Preparation = (
 export type RunningServer = {
   /** Port for clients. */
   readonly port: number;
+  /** Ports on which other machines get an answer without credentials. */
+  readonly openPorts: readonly number[];
   /** Returns the present state, as fields of a line in the log. */
   readonly describe: () => Readonly<Record<string, string | number>>;
   /** Resolves when the server may stop; see `QuorumPeer.leave`. */
@@ -281,11 +283,12 @@ export async function startServer(
   if (prepare !== null) void peer.reserveFor(() => prepare(accept, log));
   auditSelf('serverStart', 'success');
   if (peer.mode === null) onState({ kind: 'looking' });
-  const open = openAccessText({ ...config, clientPort: facts.port }, peer.replica.database.tree);
-  log.info({ open }, 'open to everybody');
-  for (const addition of beyondApache({ ...config, clientPort: facts.port })) {
-    log.info(addition, 'more open than Apache ZooKeeper');
-  }
+  const bound = { ...config, clientPort: facts.port };
+  // A person at a terminal gets one warning instead, from `openPorts`.
+  const level = serverLog.format === 'text' ? 'debug' : 'info';
+  log[level]({ open: openAccessText(bound, peer.replica.database.tree) }, 'open to everybody');
+  for (const addition of beyondApache(bound))
+    log[level](addition, 'more open than Apache ZooKeeper');
   const url = consoleAddress(config, { port, securePort });
   if (url !== null) log.info({ url }, 'serving the console');
   log.info(
@@ -294,6 +297,7 @@ export async function startServer(
   );
   return {
     port: port ?? securePort ?? NO_PORT,
+    openPorts: portsOpenToNetwork(bound),
     describe: () => {
       const status = peer.http.commands.status();
       if (!status.serving) return { mode: 'looking' };

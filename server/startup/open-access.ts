@@ -16,6 +16,8 @@ export type AclSource = Pick<DataTree, 'find' | 'acl'>;
 /** What a port gives to a client without any secret. */
 type OpenPort = {
   readonly name: string;
+  /** Null if it depends on an unknown `myid`. */
+  readonly port: number | null;
   /** Null for all interfaces. */
   readonly host: string | null;
   readonly offers: readonly string[];
@@ -38,11 +40,7 @@ const MAX_NAMED_COMMANDS = 4;
  * @param tree null if the data is unknown; the line then says nothing about ACLs
  */
 export function openAccessText(config: Config, tree: AclSource | null): string {
-  const ports = [
-    ...clientPorts(config, tree),
-    ...httpPorts(config, tree),
-    ...peerPorts(config),
-  ].filter(({ offers }) => offers.length > 0);
+  const ports = openPorts(config, tree);
   const textOf = (isLocal: boolean): string => {
     const chosen = ports.filter(({ host }) => isLoopback(host) === isLocal);
     const texts = chosen.map(({ name, offers }) => `${name} (${offers.join(', ')})`);
@@ -50,6 +48,17 @@ export function openAccessText(config: Config, tree: AclSource | null): string {
   };
   const local = textOf(true);
   return `${textOf(false) || 'nothing'}${local && `; on this machine only: ${local}`}`;
+}
+
+/** Returns the ports of `openAccessText` that other machines can reach. */
+export function portsOpenToNetwork(config: Config): readonly number[] {
+  const reachable = openPorts(config, null).filter(({ host }) => !isLoopback(host));
+  return [...new Set(reachable.flatMap(({ port }) => port ?? []))];
+}
+
+function openPorts(config: Config, tree: AclSource | null): OpenPort[] {
+  const ports = [...clientPorts(config, tree), ...httpPorts(config, tree), ...peerPorts(config)];
+  return ports.filter(({ offers }) => offers.length > 0);
 }
 
 function clientPorts(config: Config, tree: AclSource | null): OpenPort[] {
@@ -64,11 +73,11 @@ function clientPorts(config: Config, tree: AclSource | null): OpenPort[] {
   const ports: OpenPort[] = [];
   if (clientPort >= 0) {
     const name = `client port ${clientPort} without TLS`;
-    ports.push({ name, host: clientPortAddress, offers: offers('client') });
+    ports.push({ name, port: clientPort, host: clientPortAddress, offers: offers('client') });
   }
   if (secureClient !== null && clientTls?.clientAuth !== 'need') {
-    const name = `TLS client port ${secureClient.port}`;
-    ports.push({ name, host: secureClient.address, offers: offers('secureClient') });
+    const { port, address: host } = secureClient;
+    ports.push({ name: `TLS client port ${port}`, port, host, offers: offers('secureClient') });
   }
   return ports;
 }
@@ -108,7 +117,8 @@ function httpPorts(config: Config, tree: AclSource | null): OpenPort[] {
     const address = config.http?.[listener] ?? null;
     if (address === null) return [];
     const offers = httpOffers(config, listener, tree);
-    return [{ name: `${names[listener]} ${address.port}`, host: address.host, offers }];
+    const { port, host } = address;
+    return [{ name: `${names[listener]} ${port}`, port, host, offers }];
   });
 }
 
@@ -138,7 +148,8 @@ function peerPorts(config: Config): OpenPort[] {
   const needsCertificate = tls?.clientAuth === 'need' && !tls.acceptsPlainText;
   if (config.ensemble === null || needsCertificate || sasl?.isRequired === true) return [];
   if (ownLineOf(config) === null) {
-    return [{ name: 'election and quorum ports', host: null, offers: ['no authentication'] }];
+    const name = 'election and quorum ports';
+    return [{ name, port: null, host: null, offers: ['no authentication'] }];
   }
   const kinds = {
     elections: ['election port', 'votes without authentication'],
@@ -148,7 +159,7 @@ function peerPorts(config: Config): OpenPort[] {
   return listeningEndpointsOf(config).flatMap(({ role, host, port }) =>
     role === 'clients'
       ? []
-      : [{ name: `${kinds[role][0]} ${port}`, host, offers: [kinds[role][1]] }],
+      : [{ name: `${kinds[role][0]} ${port}`, port, host, offers: [kinds[role][1]] }],
   );
 }
 

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { READ_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { startOkapi } from '../support/okapi-server.ts';
+import { ChildHandle } from '../support/child-handle.ts';
+import { freePort } from '../support/free-port.ts';
+import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -29,3 +32,31 @@ test('the start and the doctor list what is open, with the stored ACL of /', asy
   assert.equal(doctor.exitCode, 0, doctor.stdout);
   assert.match(doctor.stdout, /^open +to everybody: client port \d+ .*ACL of \/ grants read, /m);
 });
+
+for (const [address, warningCount] of [
+  ['0.0.0.0', 1],
+  ['127.0.0.1', 0],
+] as const) {
+  test(`a text log has ${warningCount} warnings about a client port on ${address}`, async (t) => {
+    const temp = await makeTempDir('open-access');
+    const [file, port] = [`${temp.path}/zoo.cfg`, await freePort()];
+    await writeFile(
+      file,
+      `dataDir=${temp.path}/d\nclientPort=${port}\nclientPortAddress=${address}`,
+    );
+    const server = new ChildHandle(
+      spawn(process.execPath, [OKAPI_MAIN, 'server', '--log=text', file], { stdio: 'pipe' }),
+    );
+    t.after(() => server.end().then(() => temp.remove()));
+    await until(
+      () => server.log.includes('Ctrl-C stops it'),
+      () => server.log,
+    );
+    assert.doesNotMatch(server.log, /open to everybody|more open than|\\"/);
+    const warnings = server.log.match(/ warn .* without credentials.*/g) ?? [];
+    assert.equal(warnings.length, warningCount, server.log);
+    for (const line of warnings) {
+      assert(line.includes(` port ${port} `) && line.endsWith(` doctor ${file}`), line);
+    }
+  });
+}

@@ -17,6 +17,7 @@ export type ServerLog = LogLevelControl & {
   /** Log of the logger `audit`, which does not depend on the level. */
   readonly audit: Log;
   readonly output: LogOutput;
+  readonly format: LogFormat;
 };
 
 /**
@@ -51,6 +52,7 @@ export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog 
     log,
     audit: log.child({ logger: 'audit' }, { level: 'info' }),
     output,
+    format,
     get level() {
       return toLogLevel(log.level);
     },

@@ -6,6 +6,7 @@ const OWN_FIELDS: ReadonlySet<string> = new Set(['time', 'level', 'msg']);
 /**
  * Converts a JSON log line to text for people: `06:18:46 warn  message  field=value`. Values with
  * spaces or control characters are quoted, so that text of clients cannot change the terminal.
+ * Lists and objects are shown as JSON.
  */
 export function textLogLine(json: string): string {
   const { time, level, msg, ...fields } = JSON.parse(json) as Record<string, unknown>;
@@ -17,7 +18,11 @@ export function textLogLine(json: string): string {
 }
 
 function valueText(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  const isPlain = /^[\x21-\x7e\u00a1-\uffff]+$/u.test(text) && !/["\s]/.test(text);
-  return isPlain ? text : escapeUnprintable(JSON.stringify(text));
+  if (typeof value !== 'string') return escapeUnprintable(JSON.stringify(value));
+  const isPlain = /^[\x21-\x7e\u00a1-\uffff]+$/u.test(value) && !/^'|["\s]/.test(value);
+  if (isPlain) return value;
+  const quoted = escapeUnprintable(JSON.stringify(value));
+  // Single quotes keep JSON readable. They are used only if nothing else needs an escape.
+  const hasOnlyQuotes = value.includes('"') && quoted === `"${value.replaceAll('"', '\\"')}"`;
+  return hasOnlyQuotes && !value.includes("'") ? `'${value}'` : quoted;
 }

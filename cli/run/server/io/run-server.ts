@@ -1,8 +1,6 @@
-import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { ConfigError } from '../../../../config/config.ts';
-import type { Config } from '../../../../config/config-type.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
@@ -30,6 +28,7 @@ import { printError } from '../../../output/io/print-error.ts';
 import type { ServerOptions } from '../server-arguments.ts';
 import { readServerConfig } from './server-config.ts';
 import { stateListener } from './state-listener.ts';
+import { welcome } from './welcome.ts';
 
 /** Limit for writing the last lines of the log after the server has stopped. */
 const LOG_FLUSH_MS = 500;
@@ -43,9 +42,6 @@ const EXIT_SECONDS = 4;
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Signals with which operators ask keepalived and the JVM for their state. */
 const DUMP_SIGNALS = ['SIGUSR1', 'SIGQUIT'] as const;
-
-/** Port that the commands on znodes use by default. */
-const DEFAULT_PORT = 2181;
 
 /** Whether the server was started from a terminal, whose end also ends the server. */
 function hasTerminal(): boolean {
@@ -140,7 +136,7 @@ async function serve(
       warnings.map(({ message }) => message),
     );
     describe = server.describe;
-    if (logFormat === 'text') output.write(welcomeText(config, server.port));
+    if (logFormat === 'text') welcome(server, { config, source }, serverLog);
     let isStopping = false;
     const stop = async (signal: NodeJS.Signals): Promise<void> => {
       if (isStopping) return;
@@ -187,22 +183,4 @@ function readLogLevel(): LogLevel | null {
     printError(`okapi: OKAPI_LOG_LEVEL: ${(error as Error).message}`);
     return null;
   }
-}
-
-/** Returns what a person who has started the server needs next. */
-function welcomeText({ dataDir, ensemble }: Config, port: number): string {
-  const state =
-    ensemble === null
-      ? `Okapi serves clients on port ${port}.`
-      : `Okapi is a member of an ensemble, and serves clients on port ${port} when there is a leader.`;
-  const main = process.argv[1] ?? 'okapi';
-  const program = basename(main) === 'okapi' ? 'okapi' : `node ${relative('', main)}`;
-  const server = port === DEFAULT_PORT ? '' : ` --server localhost:${port}`;
-  return `
-${state} Its data is in ${resolve(dataDir)}.
-In another terminal:  ${program} create /hello world${server}
-                      ${program} get /hello${server}
-Ctrl-C stops it.
-
-`;
 }

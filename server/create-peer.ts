@@ -15,7 +15,7 @@ import { openEpochs } from './replica/open-epochs.ts';
 import { openWitness } from './replica/open-witness.ts';
 import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
 import { Repair } from './replica/repair.ts';
-import { checkedForLostLog } from './role/declared/lost-log.ts';
+import { forgetMembersIfLogLost } from './role/declared/lost-log.ts';
 import { configIn } from './role/membership.ts';
 
 export type CreatePeerOptions = {
@@ -97,7 +97,9 @@ async function recoverPeer(
   );
   checkDamagedMembers(config, repair.damage === null ? configIn(recovery.database.tree) : null);
   const checked =
-    salvaged === null ? await checkedForLostLog(config, recovery.lastZxid, ports.disk) : config;
+    salvaged === null
+      ? await forgetMembersIfLogLost(config, recovery.lastZxid, ports.disk)
+      : config;
   const epochs = await openEpochs(config, recovery, ports, salvaged);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');

@@ -53,6 +53,9 @@ const REPEAT_MS = 60_000;
  * no better one is received for `finalizeWaitMs`. If the other servers have a leader already, a
  * server follows it when a quorum names it and the leader itself reports that it leads.
  *
+ * Whether this server may vote or be a candidate at all is an input, which
+ * `server/role/joining/vote-eligibility.ts` and `Member.mayBeCandidate` decide.
+ *
  * The result is a hint, as in ZAB. If messages are lost, two servers can reach different results.
  * ZAB's discovery phase then lets at most one of them lead.
  *

@@ -77,7 +77,8 @@ export type ReplyContext<C> = {
  * - one of its replies is streamed (`PauseReason.STREAMED_REPLY`), or
  * - a long request or reply waits for its reservation in the MemoryBudget (`PauseReason.BUDGET`).
  *
- * A client that does not read its replies is disconnected. ConnectionOutput holds the bytes.
+ * A client that does not read its replies is disconnected; SlowReaders chooses whom if the budget
+ * is short. ConnectionOutput holds the bytes.
  */
 export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, Holder {
   readonly transport: Transport;

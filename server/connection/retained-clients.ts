@@ -45,17 +45,17 @@ export const NOT_RETAINED = {
 /** Part of a session timeout that a released client has at least to resume elsewhere. */
 const RESERVE_PART = 1 / 4;
 /** Number of times that a write is submitted again, in case it makes each leader fail. */
-const MAX_REPEATS = 2;
+const MAX_RESUBMITS = 2;
 /** Number of checks in `briefMs`. */
 const BRIEF_STEPS = 5;
 
 /**
- * The clients that stay connected while their server has no leader; the argument is in
- * docs/internals/invariants.md, "Failover without disconnects".
+ * The clients that stay connected during a leader failover, and whose writes the server retries.
+ * The argument is in docs/internals/invariants.md, "Failover without disconnects".
  *
  * A pending write is answered if its transaction turns up in the history of the next leader. All
- * output is deferred until that leader is established. The next service then submits the remaining
- * requests again.
+ * output is deferred until that leader is established. The next service then retries the remaining
+ * requests, in `Service.adopt` and `RequestPipeline.resubmit`.
  */
 export class RetainedClients {
   readonly #parts: RetainedClientsParts;
@@ -134,7 +134,7 @@ export class RetainedClients {
     if (awaitsSession || session.awaitsFence) return NOT_RETAINED.handshake;
     // A leader drops the requests of a closing session, and its own lease does not cover it.
     if (session.closing && queue.last?.type !== OpCode.closeSession) return NOT_RETAINED.ending;
-    if ((queue.firstWrite?.repeatCount ?? 0) >= MAX_REPEATS) return NOT_RETAINED.repeated;
+    if ((queue.firstWrite?.repeatCount ?? 0) >= MAX_RESUBMITS) return NOT_RETAINED.repeated;
     return queue.isEmpty || this.#parts.keepsRequests ? null : NOT_RETAINED.unknownOutcome;
   }
 

@@ -45,7 +45,8 @@ const REMAINS = /^(checkpoint|authors)$/;
 
 /**
  * The damage that a member has found at its start, until it has caught up, and its recent repairs.
- * Both outlast a restart. `eligibilityOf` decides from whom the member catches up.
+ * Both outlast a restart. This is the record of `selfRepair`: the data itself returns in the
+ * synchronization with a leader, which `eligibilityOf` chooses. `Member` then calls `complete`.
  */
 export class Repair {
   readonly #config: Config;

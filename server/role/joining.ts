@@ -8,17 +8,17 @@ import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
 import type { Damage } from '../replica/damage.ts';
 import type { DeclaredMembers } from './declared/declared-members.ts';
 import type { Conflicts } from './joining/conflicts.ts';
-import {
-  ABOUT_TO_BOOTSTRAP,
-  eligibilityOf,
-  ONE_WAY,
-  type VoteEligibility,
-} from './joining/eligibility.ts';
 import { formatReport, type PeerReport, type Position, votersOf } from './joining/peer-report.ts';
 import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
 import { dataElsewhere } from './joining/static-bootstrap.ts';
+import {
+  ABOUT_TO_BOOTSTRAP,
+  eligibilityOf,
+  ONE_WAY,
+  type VoteEligibility,
+} from './joining/vote-eligibility.ts';
 import { VoterData, type VoterDataParts } from './joining/voter-data.ts';
 import type { RoleParts } from './role.ts';
 
@@ -123,7 +123,8 @@ export class Joining {
     const { member, membership, serverId, declared } = this.#parts;
     if (member.leader() === null) return this.waitsFor;
     // A rolling upgrade restarts the servers without the key only when this one is ready.
-    if (declared === null || this.#others?.some(({ hasKey }) => !hasKey)) return null;
+    if (declared === null || this.#others?.some(({ hasDeclaredSize }) => !hasDeclaredSize))
+      return null;
     return membership.committed.voters.has(serverId) ? null : 'this server has no vote';
   }
 
@@ -209,7 +210,7 @@ export class Joining {
     const { committed, proposed, isKnown, isStored, earlierVoters } = membership;
     return {
       id,
-      hasKey: declared !== null,
+      hasDeclaredSize: declared !== null,
       members: isKnown ? { committed, proposed } : null,
       damage: member.damage(),
       isSettled: declared === null || (isStored && !declared.isChanging),

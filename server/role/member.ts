@@ -42,7 +42,7 @@ import { PortChanges } from './port-changes.ts';
 import { ReadOnlyMode } from './read-only-mode.ts';
 import { reportOtherList } from './report-other-list.ts';
 import { ENSEMBLE_CHANGED, type RoleHost, type RoleParts } from './role.ts';
-import { RoleRetries } from './role-retries.ts';
+import { RoleBackoff } from './role-backoff.ts';
 
 /**
  * A leader that has lost its quorum sends no vote for this time, unless it receives one. If it can
@@ -106,7 +106,7 @@ export class Member implements RoleHost {
   #silentMs = 0;
   /** Epoch in which this server has last served. */
   #servedEpoch = 0;
-  readonly #retries: RoleRetries;
+  readonly #backoff: RoleBackoff;
   readonly #readOnly: ReadOnlyMode;
   /** False after this server was elected and could not listen for followers. */
   #canLead = true;
@@ -114,7 +114,7 @@ export class Member implements RoleHost {
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
-    this.#retries = new RoleRetries(parts.clock);
+    this.#backoff = new RoleBackoff(parts.clock);
     this.#readOnly = new ReadOnlyMode({
       ...parts,
       isEnabled: parts.config.readOnlyModeEnabled && parts.position === null,
@@ -338,7 +338,7 @@ export class Member implements RoleHost {
       return;
     } else if (state === 'electing') {
       this.#look();
-    } else if (role instanceof LeadingRole && !this.#retries.hasFailed) {
+    } else if (role instanceof LeadingRole && !this.#backoff.hasFailed) {
       // Only once, because no other disk may be faster.
       this.cannotLead();
       role.leader.end('its disk is stalled or full');
@@ -361,7 +361,7 @@ export class Member implements RoleHost {
     this.#election.establishEpoch(int64FromNumber(epoch));
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
-    this.#retries.onServing(epoch > this.#servedEpoch);
+    this.#backoff.onServing(epoch > this.#servedEpoch);
     this.repair.complete(this.epochs.ids);
     this.joining.onServing();
     this.#canLead = true;
@@ -425,7 +425,7 @@ export class Member implements RoleHost {
   rejected(why: Rejection): void {
     // A leader that has lost its quorum without noticing it can also have an earlier epoch, but not
     // twice in a row.
-    if (this.#retries.hasFailed) this.#conflicts.onRejected(this.#caller.masterId, why);
+    if (this.#backoff.hasFailed) this.#conflicts.onRejected(this.#caller.masterId, why);
   }
 
   get learnerType(): 'participant' | 'observer' {
@@ -469,7 +469,7 @@ export class Member implements RoleHost {
 
   ended(why: string, failure?: QuorumFailure): void {
     // The other servers may be unable to connect to this one, which wins each election.
-    if (failure === 'NOT_CONNECTED' && this.#retries.hasFailed) this.cannotLead();
+    if (failure === 'NOT_CONNECTED' && this.#backoff.hasFailed) this.cannotLead();
     const role = this.#caller;
     const isHandingOver = this.#state.kind === 'handing over';
     const delayMs = this.#designated === null ? this.#takeBackoff(role, failure) : 0;
@@ -523,7 +523,7 @@ export class Member implements RoleHost {
   /** Returns how long to wait after a role, in ms. */
   #takeBackoff(role: MemberRole, failure?: QuorumFailure): number {
     const isLeader = role instanceof LeadingRole;
-    const delayMs = this.#retries.onEnded(isLeader);
+    const delayMs = this.#backoff.onEnded(isLeader);
     if (failure === 'LOST' && isLeader && !role.hasHeardVoter) return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
@@ -634,8 +634,8 @@ export class Member implements RoleHost {
       currentEpoch,
       isCandidate: this.mayBeCandidate && limits.isCandidate !== false,
       // No other server may be able to lead, if this one has the longest history.
-      isCandidateByChange: this.#retries.hasFailedRepeatedly,
-      completesQuorum: !this.#retries.hasFailed,
+      isCandidateByChange: this.#backoff.hasFailedRepeatedly,
+      completesQuorum: !this.#backoff.hasFailed,
     };
     this.#election.look(look, this.#silentLeader);
     this.#expectCandidate();
@@ -664,12 +664,12 @@ export class Member implements RoleHost {
     metrics.electionTime.add(ms);
     log.info({ role, leader: vote.leader, zxid: zxidToString(vote.zxid), ms }, 'leader elected');
     this.#readOnly.end();
-    this.#retries.onStarted();
+    this.#backoff.onStarted();
     this.leaderId = vote.leader;
     // A leader with a shorter history fails again and again if its quorum needs this server.
     const { epoch, zxid } = this.position;
     const isAhead = (epoch - vote.peerEpoch.lo || compareInt64(zxid, vote.zxid)) > 0;
-    if (isAhead && this.#retries.hasFailedRepeatedly) this.#canLead = true;
+    if (isAhead && this.#backoff.hasFailedRepeatedly) this.#canLead = true;
     // Apache's leaders cannot be told which clients have stayed.
     const isApache = role !== 'LEADING' && !this.isOkapi(vote.leader);
     if (isApache) this.#parts.clients.disconnectClients(NOT_RETAINED.apache);
@@ -749,7 +749,7 @@ export class Member implements RoleHost {
       ...this.#parts,
       membership: this.membership,
       observerMasterPort: this.#masterPort,
-      hasFailed: this.#retries.hasFailedRepeatedly,
+      hasFailed: this.#backoff.hasFailedRepeatedly,
     });
   }
 

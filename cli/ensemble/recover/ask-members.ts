@@ -167,7 +167,7 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
     throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
   }
   const report = parseReport(id, body);
-  if ((report?.hasKey || report?.damage) && report.position !== null) {
+  if ((report?.hasDeclaredSize || report?.damage) && report.position !== null) {
     const { damage } = report;
     const reached = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
     const position = damage?.needsQuorum ? null : reached;

@@ -17,7 +17,7 @@ import { epochReached } from '../../replica/damage.ts';
  *
  * @throws the disk's errors
  */
-export async function checkedForLostLog(
+export async function forgetMembersIfLogLost(
   config: Config,
   lastZxid: Zxid,
   disk: Disk,

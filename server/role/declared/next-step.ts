@@ -31,14 +31,17 @@ export function nextStepOf(
   const surplus = [...committed.servers.keys()].filter((id) => !wanted.includes(id)).reverse();
   const missing = wanted.filter((id) => !hasLine(committed, lines, id));
   if (wanted.length === 0 || surplus.length + missing.length === 0) return { kind: 'none' };
-  const withoutKey = idsOf(others.filter((it) => !it.hasKey && committed.voters.has(it.id)));
-  if (withoutKey.length > 0) {
+  const withoutSize = idsOf(
+    others.filter((it) => !it.hasDeclaredSize && committed.voters.has(it.id)),
+  );
+  if (withoutSize.length > 0) {
     return wait(
-      `the members stay until ${namesOf(withoutKey)} has been restarted with declaredSize`,
+      `the members stay until ${namesOf(withoutSize)} has been restarted with declaredSize`,
     );
   }
   const followers = others.filter(
-    (it) => it.hasKey && it.leader === own.id && it.members !== null && it.intent !== 'stopping',
+    (it) =>
+      it.hasDeclaredSize && it.leader === own.id && it.members !== null && it.intent !== 'stopping',
   );
   // A voter that acknowledges writes is alive, even if it accepts no new connection.
   const unasked = silentOf(call, synced).filter((id) => committed.voters.has(id));

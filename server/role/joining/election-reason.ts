@@ -29,8 +29,8 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
   const seen = rejection ?? obstacles[0] ?? round.obstacle;
   const voters = votersOf(members);
   const damaged = others.flatMap((it) => (it.damage !== null ? it.id : []));
-  if (!own.hasKey && seen !== null) return seen;
-  if (!own.hasKey && (damaged.length === 0 || leader !== undefined)) {
+  if (!own.hasDeclaredSize && seen !== null) return seen;
+  if (!own.hasDeclaredSize && (damaged.length === 0 || leader !== undefined)) {
     const lines = voters.flatMap((id) => members.committed.servers.get(id) ?? []);
     const dns = dnsProblemOf(lines, network);
     const remedy = 'start the missing servers, and check DNS';
@@ -85,8 +85,8 @@ export function noReply(round: ProbeRound, silent: readonly ServerId[]): Reason 
   const { own } = round;
   const text = `no reply from ${namesOf(silent)}, which may have the latest data`;
   const otherwise = own.damage === null ? '' : '; if that is impossible, run okapi recover';
-  if (own.hasKey || silentOf(round, silent).length > 0) {
-    const absent = own.hasKey ? silent : silentOf(round, silent);
+  if (own.hasDeclaredSize || silentOf(round, silent).length > 0) {
+    const absent = own.hasDeclaredSize ? silent : silentOf(round, silent);
     return reason('no-reply', silent, `${text}; ${startRemedy(round, absent)}${otherwise}`);
   }
   const untold = `${namesOf(silent)} may have the latest data, and does not tell, as Apache ZooKeeper and earlier releases`;

@@ -27,7 +27,7 @@ export type KnownMembers = {
 export type PeerReport = {
   readonly id: ServerId;
   /** False for a server without `declaredSize`, which may ignore a change of the members. */
-  readonly hasKey: boolean;
+  readonly hasDeclaredSize: boolean;
   /** Null if it has stored none. It may then have lost what it has acknowledged. */
   readonly members: KnownMembers | null;
   readonly damage: Damage | null;
@@ -52,7 +52,7 @@ const STATIC = '\n# static ';
 
 /** Returns a comment for the configuration in a notification, with what that does not contain. */
 export function formatReport(report: PeerReport): string {
-  const { members, damage, position, lineage, hasKey, ...rest } = report;
+  const { members, damage, position, lineage, hasDeclaredSize, ...rest } = report;
   const texts = members && [members.committed.text, members.proposed.text];
   const committed = damage?.committed ? int64ToHex(damage.committed) : null;
   const fields = {
@@ -62,14 +62,14 @@ export function formatReport(report: PeerReport): string {
     position: position && [position.peerEpoch, position.zxid].map(int64ToHex),
     ...(damage && { damage: { needsQuorum: damage.needsQuorum, committed, members: texts } }),
   };
-  return (hasKey ? DECLARED : STATIC) + JSON.stringify(fields);
+  return (hasDeclaredSize ? DECLARED : STATIC) + JSON.stringify(fields);
 }
 
 /** Parses the reply of server `id`. Returns null if it is invalid, or from another server. */
 export function parseReport(id: ServerId, reply: Notification): PeerReport | null {
   const lineage = parseLineage(reply.lineage ?? '');
-  const hasKey = reply.config?.includes(DECLARED) === true;
-  const [text = '', json] = (reply.config ?? '').split(hasKey ? DECLARED : STATIC);
+  const hasDeclaredSize = reply.config?.includes(DECLARED) === true;
+  const [text = '', json] = (reply.config ?? '').split(hasDeclaredSize ? DECLARED : STATIC);
   if (json === undefined) return reportOfVote({ id, lineage }, reply, parseNotifiedConfig(text));
   let fields: Record<string, unknown>;
   try {
@@ -91,7 +91,7 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
   const replica = { position: { peerEpoch, zxid }, lineage };
   return {
     id,
-    hasKey,
+    hasDeclaredSize,
     members,
     damage,
     isSettled,
@@ -117,7 +117,7 @@ function reportOfVote(
   const named = serverIdFromInt64(leader) ?? null;
   return {
     ...server,
-    hasKey: false,
+    hasDeclaredSize: false,
     members: { committed, proposed: committed },
     damage: null,
     isSettled: true,

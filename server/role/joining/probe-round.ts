@@ -89,7 +89,9 @@ export function startRemedy(
     silent.flatMap((id) => lines.servers.get(id) ?? []),
     network,
   );
-  const start = own.hasKey ? `start or restart ${them} with declaredSize` : `start ${them}`;
+  const start = own.hasDeclaredSize
+    ? `start or restart ${them} with declaredSize`
+    : `start ${them}`;
   return dns === null
     ? `${start}, and check that the election port can be reached`
     : `${dns}; ${start}, and check DNS`;

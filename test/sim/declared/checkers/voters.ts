@@ -36,11 +36,11 @@ export class Voters {
   /** Must be called when the model has committed the history of a new leader. */
   onLeading(leader: SimMember): void {
     const own = idsOf(leader.peer!.member!.membership.committed);
-    const hasKey = leader.peer!.member!.declared !== null;
-    if (hasKey && !this.#isBootstrapped) this.#checkFirstVoters(own);
-    if (hasKey ? !this.#isBootstrapped : this.ids.length === 0) this.ids = own;
-    if (!hasKey) this.staticIds = own;
-    this.#isBootstrapped ||= hasKey;
+    const hasDeclaredSize = leader.peer!.member!.declared !== null;
+    if (hasDeclaredSize && !this.#isBootstrapped) this.#checkFirstVoters(own);
+    if (hasDeclaredSize ? !this.#isBootstrapped : this.ids.length === 0) this.ids = own;
+    if (!hasDeclaredSize) this.staticIds = own;
+    this.#isBootstrapped ||= hasDeclaredSize;
     if (`${own}` === `${this.ids}`) return;
     throw new Violation('OneQuorum', `${leader.name} leads [${own}], not [${this.ids}]`);
   }

@@ -47,7 +47,7 @@ test('a surplus leader hands over to a declared voter', () => {
 });
 
 test('no member changes while a voter runs without the key', () => {
-  const old = serving(3, 3, { hasKey: false });
+  const old = serving(3, 3, { hasDeclaredSize: false });
   match(step(4, serving(1, 3), serving(2, 3), old, serving(4, 3)), /server 3 .*declaredSize/);
 });
 

@@ -3,11 +3,11 @@ import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { compareHistories } from '../../../../../election/vote/vote.ts';
+import type { KnownMembers, PeerReport } from '../../../../../server/role/joining/peer-report.ts';
 import {
   eligibilityOf,
   type VoteEligibility,
-} from '../../../../../server/role/joining/eligibility.ts';
-import type { KnownMembers, PeerReport } from '../../../../../server/role/joining/peer-report.ts';
+} from '../../../../../server/role/joining/vote-eligibility.ts';
 import { data, empty, membersOf, probeRound, upTo } from './reports.ts';
 
 const STATES = [
@@ -22,7 +22,7 @@ const STATES = [
 type State = (typeof STATES)[number];
 type World = {
   readonly states: readonly State[];
-  readonly hasKey: boolean;
+  readonly hasDeclaredSize: boolean;
   /** Whether the members that have kept their data follow the first intact one. */
   readonly hasLeader: boolean;
 };
@@ -42,11 +42,16 @@ function membersKnownTo(id: number, size: number): KnownMembers {
   return KNOWN_MEMBERS.get(key)!;
 }
 
-function reportOf(id: number, { states, hasKey, hasLeader }: World): PeerReport {
+function reportOf(id: number, { states, hasDeclaredSize, hasLeader }: World): PeerReport {
   const state = states[id - 1]!;
   const leader = hasLeader && isKept(state) ? toServerId(states.indexOf('intact') + 1) : null;
-  const members = hasKey && state === 'empty' ? null : membersKnownTo(id, states.length);
-  const common = { hasKey, members, leader, wanted: hasKey ? upTo(states.length) : [] };
+  const members = hasDeclaredSize && state === 'empty' ? null : membersKnownTo(id, states.length);
+  const common = {
+    hasDeclaredSize,
+    members,
+    leader,
+    wanted: hasDeclaredSize ? upTo(states.length) : [],
+  };
   const lost = { needsQuorum: false, committed: LAST.position!.zxid, text: 'a file' };
   const own: Record<State, Partial<PeerReport>> = {
     intact: LAST,
@@ -61,11 +66,11 @@ function reportOf(id: number, { states, hasKey, hasLeader }: World): PeerReport 
 }
 
 function decide(id: number, world: World): VoteEligibility {
-  const { states, hasKey } = world;
+  const { states, hasDeclaredSize } = world;
   const ids = upTo(states.length).filter((it) => it !== id && states[it - 1] !== 'unreachable');
   const others = ids.map((it) => reportOf(it, world));
-  const round = probeRound(hasKey ? states.length : 0, reportOf(id, world), ...others);
-  if (hasKey) return eligibilityOf(round);
+  const round = probeRound(hasDeclaredSize ? states.length : 0, reportOf(id, world), ...others);
+  if (hasDeclaredSize) return eligibilityOf(round);
   const asked = states[id - 1] === 'empty' ? others : [];
   const reports = asked.map(({ id: other, lineage }) => {
     const kind = lineage!.hasZnodes ? 'znodes' : 'empty member';
@@ -75,12 +80,12 @@ function decide(id: number, world: World): VoteEligibility {
   return eligibilityOf({ ...round, bootstrap });
 }
 
-function* worlds(size: number, hasKey: boolean): Generator<World> {
+function* worlds(size: number, hasDeclaredSize: boolean): Generator<World> {
   for (let code = 0; code < STATES.length ** size; code++) {
     const states = upTo(size).map(
       (id) => STATES[Math.floor(code / STATES.length ** (id - 1)) % STATES.length]!,
     );
-    const world = { states, hasKey, hasLeader: false };
+    const world = { states, hasDeclaredSize, hasLeader: false };
     yield world;
     const canLead = states.includes('intact') && isQuorum(states.filter(isKept).length, world);
     if (canLead) yield { ...world, hasLeader: true };
@@ -88,9 +93,10 @@ function* worlds(size: number, hasKey: boolean): Generator<World> {
 }
 
 function checkSafety(id: number, world: World, it: VoteEligibility): void {
-  const { states, hasKey, hasLeader } = world;
+  const { states, hasDeclaredSize, hasLeader } = world;
   const state = states[id - 1]!;
-  if (isDamaged(state) || (hasKey && state === 'empty')) ok(it.kind !== 'vote', 'it has a vote');
+  if (isDamaged(state) || (hasDeclaredSize && state === 'empty'))
+    ok(it.kind !== 'vote', 'it has a vote');
   if (it.kind === 'bootstrap') ok(states.every((one) => one === 'empty') && id === 1);
   if (it.kind === 'vote' && state === 'empty' && it.isCandidate) {
     ok(states.every((one) => one === 'empty' || one === 'unreachable'));
@@ -138,13 +144,13 @@ function checkReason(id: number, { states, hasLeader }: World, { reason }: VoteE
   equal(reason.text.includes('a file'), isDamaged(own));
 }
 
-for (const hasKey of [false, true]) {
+for (const hasDeclaredSize of [false, true]) {
   for (const size of [1, 2, 3, 4, 5]) {
-    test(`every ensemble of ${size} ${hasKey ? 'declared' : 'static'} members`, () => {
+    test(`every ensemble of ${size} ${hasDeclaredSize ? 'declared' : 'static'} members`, () => {
       // The order of five members adds nothing to that of four, and much time.
       const isSorted = ({ states }: World): boolean =>
         states.every((it, at) => at === 0 || STATES.indexOf(states[at - 1]!) <= STATES.indexOf(it));
-      for (const world of worlds(size, hasKey)) {
+      for (const world of worlds(size, hasDeclaredSize)) {
         if (size === 5 && !isSorted(world)) continue;
         for (const id of upTo(size)) {
           if (world.states[id - 1] === 'unreachable') continue;

@@ -39,10 +39,10 @@ test('a report is read as it was written, and a cut or damaged one throws nothin
 });
 
 test('damage is reported without its text, and as unknown members to earlier releases', () => {
-  for (const hasKey of [true, false]) {
+  for (const hasDeclaredSize of [true, false]) {
     for (const committed of [null, { hi: 3, lo: 7 }]) {
       const damage = { needsQuorum: committed === null, committed, text: '/data/log.1' };
-      const report = serving(2, 3, { hasKey, damage });
+      const report = serving(2, 3, { hasDeclaredSize, damage });
       const read = parseReport(report.id, replyOf(report));
       deepEqual(read, { ...report, damage: { ...damage, text: '' } });
       const text = formatReport(report);
@@ -57,5 +57,8 @@ test('the reply of another server at the address does not count', () => {
 
 test('a server without the key reports its lines, and no history between elections', () => {
   const read = parseReport(toServerId(1), replyOf(serving(1, 3), ''));
-  deepEqual([read?.hasKey, read?.members?.committed.voters.size, read?.position], [false, 3, null]);
+  deepEqual(
+    [read?.hasDeclaredSize, read?.members?.committed.voters.size, read?.position],
+    [false, 3, null],
+  );
 });

@@ -21,7 +21,7 @@ export function membersOf(size: number, version?: string): KnownMembers {
 export function empty(id: number, more: Partial<PeerReport> = {}): PeerReport {
   return {
     id: toServerId(id),
-    hasKey: true,
+    hasDeclaredSize: true,
     members: null,
     damage: null,
     isSettled: true,

@@ -2,8 +2,8 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { RECOVERY_EPOCH_STEP } from '../../../../../election/lineage.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
-import { eligibilityOf } from '../../../../../server/role/joining/eligibility.ts';
 import type { PeerReport } from '../../../../../server/role/joining/peer-report.ts';
+import { eligibilityOf } from '../../../../../server/role/joining/vote-eligibility.ts';
 import { data, looking, membersOf, probeRound, serving } from './reports.ts';
 
 function decided(own: PeerReport, ...others: PeerReport[]): string {
@@ -52,8 +52,8 @@ test('an ensemble that was recovered outranks the larger one that it has left', 
 test('a damaged static member gives its data to servers that have formed an empty ensemble', () => {
   const damage = { needsQuorum: false, committed: { hi: 1, lo: 12 }, text: 'a log' };
   const lineage = { hasZnodes: false, epochIds: new Map([[1, '0000000b']]) };
-  const blank = (id: number) => serving(id, 3, { hasKey: false, lineage, ...BY_TWO });
-  const own = looking(1, 3, { hasKey: false, damage });
+  const blank = (id: number) => serving(id, 3, { hasDeclaredSize: false, lineage, ...BY_TWO });
+  const own = looking(1, 3, { hasDeclaredSize: false, damage });
   const it = eligibilityOf(probeRound(0, own, blank(2), blank(3)));
   deepEqual(it.kind === 'catch up' && [it.leaders, it.isCandidate], [[1], true]);
 });

@@ -1,6 +1,6 @@
 import { equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { eligibilityOf } from '../../../../../server/role/joining/eligibility.ts';
+import { eligibilityOf } from '../../../../../server/role/joining/vote-eligibility.ts';
 import { data, empty, looking, membersOf, probeRound, serving, upTo } from './reports.ts';
 
 function decided(...call: Parameters<typeof probeRound>): string {
@@ -73,7 +73,7 @@ test('a quorum of reused volumes stays out beside another ensemble, but not besi
 });
 
 test('in a rolling upgrade, only a server with data takes the static members at once', () => {
-  const old = serving(1, 3, { hasKey: false, members: membersOf(3, '0'), position: null });
+  const old = serving(1, 3, { hasDeclaredSize: false, members: membersOf(3, '0'), position: null });
   equal(decided(5, empty(3, data(9)), old), 'store 1,2,3');
   match(decided(5, empty(3), old), /^wait: no reply/);
   equal(

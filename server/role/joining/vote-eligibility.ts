@@ -18,7 +18,7 @@ import {
 } from './peer-report.ts';
 import { type ProbeRound, silentOf } from './probe-round.ts';
 import { ELECTING, namesOf, type Reason, reason } from './reason.ts';
-import { rivalOf } from './rivals.ts';
+import { rivalOf } from './split-brain.ts';
 import { dataElsewhere, firstVoteDelay } from './static-bootstrap.ts';
 
 /** How a member takes part in its ensemble, and why it does not serve until it has a leader. */
@@ -66,7 +66,10 @@ export function eligibilityOf(round: ProbeRound): VoteEligibility {
   const { kind } = decided;
   assert(kind !== 'vote' || isIntact(own), 'only an intact member may vote freely');
   assert(kind !== 'catch up' || !isIntact(own), 'an intact member must keep its vote');
-  assert(kind !== 'bootstrap' || (own.hasKey && own.damage === null), 'no bootstrap after damage');
+  assert(
+    kind !== 'bootstrap' || (own.hasDeclaredSize && own.damage === null),
+    'no bootstrap after damage',
+  );
   if (kind === 'catch up') {
     const { floor, isCandidate, leaders } = decided;
     assert(leaders.length > 0, 'a member must have a server to catch up from');
@@ -89,7 +92,7 @@ export function eligibilityOf(round: ProbeRound): VoteEligibility {
  * data, so they count as new servers.
  */
 function asSeenBy(own: PeerReport, other: PeerReport): PeerReport {
-  const mayLead = !own.hasKey && own.damage?.needsQuorum === false;
+  const mayLead = !own.hasDeclaredSize && own.damage?.needsQuorum === false;
   if (!mayLead || other.damage !== null || conflictOf(own, other) !== 'no data') return other;
   const lineage = { hasZnodes: false, epochIds: NO_EPOCH_IDS };
   return { ...other, position: NOTHING, lineage, leader: null };
@@ -113,7 +116,7 @@ function decide(round: ProbeRound): VoteEligibility {
   if (own.leader !== null && own.members !== null) {
     return { kind: 'vote', latest: own.members.committed, isCandidate: true, reason: ELECTING };
   }
-  if (own.hasKey && leader !== undefined && !isExpectedBy(leader, round)) {
+  if (own.hasDeclaredSize && leader !== undefined && !isExpectedBy(leader, round)) {
     const text = `server ${own.id} is outside the leader's declared size; raise the size, or stop it`;
     return waitFor('not-declared', [leader.id], text);
   }
@@ -151,7 +154,7 @@ function decide(round: ProbeRound): VoteEligibility {
     );
     if (unrelated.length > 0) return wait(foreignData(one, unrelated));
   }
-  return latest === null ? firstMembersOf(round) : recoveryOf(round, latest);
+  return latest === null ? firstMembersOf(round) : eligibilityAfterLoss(round, latest);
 }
 
 /** Whether a server leads a quorum of servers that have lost nothing. */
@@ -162,12 +165,13 @@ function isFollowed(
 ): boolean {
   const followers = all.filter((it) => it.leader === id && isIntact(it));
   // An oracle lets one of two static voters lead alone.
-  const isOnlyOther = !own.hasKey && votersOf(members).every((it) => it === id || it === own.id);
+  const isOnlyOther =
+    !own.hasDeclaredSize && votersOf(members).every((it) => it === id || it === own.id);
   return leader === id && (isOnlyOther || areQuorum(followers, members));
 }
 
 function isExpectedBy(leader: PeerReport, { own, declared }: ProbeRound): boolean {
-  const wanted = leader.hasKey ? leader.wanted : declared;
+  const wanted = leader.hasDeclaredSize ? leader.wanted : declared;
   return [...votersOf(leader.members), ...wanted].includes(own.id);
 }
 
@@ -181,7 +185,7 @@ function staticListFor(
   servers: readonly PeerReport[],
 ): QuorumConfig | null {
   if (own.damage !== null) return null;
-  const other = servers.find(({ hasKey }) => !hasKey);
+  const other = servers.find(({ hasDeclaredSize }) => !hasDeclaredSize);
   const list = other?.members?.committed;
   if (!list?.voters.has(own.id) || own.position.peerEpoch.lo === 0) return null;
   if (own.members === null) return hasForgotten ? null : list;
@@ -216,7 +220,7 @@ function firstMembersOf(round: ProbeRound): VoteEligibility {
   const members = new QuorumConfig({ version: INT64_ZERO, servers, hierarchy: null });
   // A damaged server stores no members before it has caught up, and the others wait for it.
   if (all.some(({ damage }) => damage !== null)) {
-    return recoveryOf(round, { committed: members, proposed: members });
+    return eligibilityAfterLoss(round, { committed: members, proposed: members });
   }
   if (own.id !== first || all.some(({ leader }) => leader !== null)) {
     const text = `server ${first} has yet to bootstrap the ensemble; its log says why`;
@@ -229,7 +233,7 @@ function firstMembersOf(round: ProbeRound): VoteEligibility {
 }
 
 /** The ensemble may need the vote of this server, which does not know what it has acknowledged. */
-function recoveryOf(round: ProbeRound, members: KnownMembers): VoteEligibility {
+function eligibilityAfterLoss(round: ProbeRound, members: KnownMembers): VoteEligibility {
   const { own, others, declared, witnesses } = round;
   if (!votersOf(members).includes(own.id)) return wait(electionReason(round, members));
   const all = [own, ...others].filter(({ position }) => position !== null);
@@ -245,7 +249,7 @@ function recoveryOf(round: ProbeRound, members: KnownMembers): VoteEligibility {
   const needed = [...votersOf(members), ...(isInDoubt ? declared : [])];
   const silent = silentOf({ ...round, others: all }, needed);
   if (silent.length > 0) return wait(noReply(round, silent));
-  if (isInDoubt && own.hasKey && declared.length === 0) {
+  if (isInDoubt && own.hasDeclaredSize && declared.length === 0) {
     return waitFor('size-unknown', [], 'servers without data need the size');
   }
   const floor = longestOf(isInDoubt ? all : voters);

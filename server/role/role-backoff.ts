@@ -11,7 +11,7 @@ const RETRY = { immediateCount: 2, firstMs: 100, maxMs: 10_000 } as const;
 const MAX_FAILED_ROLES = 2;
 
 /** Records how the roles of a member went, and how long it waits before the next one. */
-export class RoleRetries {
+export class RoleBackoff {
   readonly #clock: Clock;
   readonly #delay = new RetryDelay(RETRY);
   /** Monotonic time in ms since which the role serves; null if it does not yet. */

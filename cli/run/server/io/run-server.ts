@@ -136,7 +136,7 @@ async function serve(
       warnings.map(({ message }) => message),
     );
     describe = server.describe;
-    if (logFormat === 'text') welcome(server, { config, source }, serverLog);
+    if (logFormat === 'text') welcome(server, { config, options }, serverLog);
     let isStopping = false;
     const stop = async (signal: NodeJS.Signals): Promise<void> => {
       if (isStopping) return;

@@ -17,9 +17,8 @@ export const NO_PROPOSAL: Int64 = { hi: -0x8000_0000, lo: 0 };
  * Message on the election port: the vote of the sender, and its state.
  *
  *   notification = int state, long leader, long zxid, long electionEpoch      28 bytes: before 3.4
- *                  [long peerEpoch, int ignored                               40 bytes: version 0,
- *                  3.4 | long peerEpoch, int version, [int length, config]]       the config from
- *                  version 2 on
+ *                  [long peerEpoch, int ignored                               40 bytes: version 0, 3.4
+ *                  | long peerEpoch, int version, [int length, config]]       the config from version 2 on
  */
 export type Notification = {
   readonly state: PeerState;

@@ -17,10 +17,10 @@ COPY election ./election
 COPY znodes ./znodes
 COPY backup ./backup
 COPY config ./config
-COPY survey ./survey
+COPY health ./health
 COPY server ./server
 COPY client ./client
-COPY failover ./failover
+COPY vip ./vip
 COPY cli ./cli
 COPY console ./console
 COPY scripts ./scripts

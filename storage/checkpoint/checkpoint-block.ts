@@ -2,12 +2,10 @@
  * Format in which the LMDB store packs records, big-endian:
  *
  *     list  = change*                              changes of a transaction, in order
- *     change = what:byte hi:int lo:int [length:int bytes]     what: the table; with bit 7 set, a
- *     removal, without bytes;
- *                                                             in lists that are read, with bit 6
- *                                                             set, a whole block
- *     block = entry*                               small records whose keys differ in the last four
- *     bits only entry = key:byte length:int bytes            key: those four bits; ascending
+ *     change = what:byte hi:int lo:int [length:int bytes]     what: the table; with bit 7 set, a removal, without bytes;
+ *                                                             in lists that are read, with bit 6 set, a whole block
+ *     block = entry*                               small records whose keys differ in the last four bits only
+ *     entry = key:byte length:int bytes            key: those four bits; ascending
  */
 import { copyToShared } from '../../lib/copy-bytes.ts';
 import type { CheckpointTable, VisitRecord } from '../ports.ts';

@@ -171,7 +171,7 @@ for (const [kind, skip] of KINDS) {
 
     after(() => ensemble?.remove());
 
-    test('a streamed reply counts, and its connection stays open', async (t) => {
+    test('a late reply counts, and its connection stays open', async (t) => {
       const port = Number(/:(\d+)/.exec(servers)?.[1]);
       const proxy = await TcpProxy.start({ port });
       const sessions = openEnsemble({ servers: proxy.address, password: null, leaseMs: 30_000 });

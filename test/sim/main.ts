@@ -7,7 +7,7 @@
  *
  * The filter selects a kind of faults or a simulation: `ensemble` simulates whole ensembles, `zab`
  * those with wrong elections, `keeper` those with the requests of ClickHouse Keeper, `election-all`
- * and similar ones elections, `failover` leases of virtual addresses, `recipes` the client's
+ * and similar ones elections, `vip` leases of virtual addresses, `recipes` the client's
  * recipes, `backup` an operator with backups and accidents, `overload` bursts and sick disks,
  * `declared` changes of `declaredSize`, `repair` damaged volumes, `retention` clients that stay
  * connected in failovers, and `threads` a server with socket threads. Stops at the first failure,

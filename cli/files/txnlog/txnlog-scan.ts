@@ -7,7 +7,7 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { Output } from '../../output/output.ts';
 
 /**
- * A log entry with a correct checksum; `bytes` is a view that is valid until the caller returns.
+ * A log entry with a correct checksum; `bytes` is a view that is valid until the visitor returns.
  */
 export type ScannedEntry = {
   readonly zxid: Int64;
@@ -40,7 +40,7 @@ const MAX_ATTEMPTS = 100;
 /**
  * Reads all entries of a log file, which a server can be writing to. Damage is part of the result.
  *
- * @throws the disk's errors; errors of the caller; OutputClosedError
+ * @throws the disk's errors; errors of the visitor; OutputClosedError
  */
 export async function scanLog(
   path: string,

@@ -88,7 +88,7 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
   if (fields['id'] !== id || intent === undefined || typeof isSettled !== 'boolean') return null;
   if (!peerEpoch || !zxid || (members === null && fields['members'] !== null)) return null;
   if (!areIds(earlierVoters) || !areIds(wanted) || !(leader === null || isId(leader))) return null;
-  const replica = { position: { peerEpoch, zxid }, lineage };
+  const history = { position: { peerEpoch, zxid }, lineage };
   return {
     id,
     hasDeclaredSize,
@@ -96,7 +96,7 @@ export function parseReport(id: ServerId, reply: Notification): PeerReport | nul
     damage,
     isSettled,
     earlierVoters,
-    ...replica,
+    ...history,
     leader,
     wanted,
     intent,

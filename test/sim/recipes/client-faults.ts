@@ -40,7 +40,7 @@ export class ClientFaults {
   readonly #parts: ClientFaultsParts;
   readonly #random: Random;
   readonly #blocked = new Set<readonly Route[]>();
-  /** Processes of which a write will get a streamed reply. */
+  /** Processes of which a write will get a late reply. */
   readonly #toDelay = new Set<ClientProcess>();
   #repliesToLose = 0;
   #isOver = false;

@@ -38,8 +38,8 @@ export class VipRunFailure extends Error {
     const why = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
     super(
       [
-        `failover, seed ${seed}: ${cause instanceof Error ? cause.message : why}`,
-        `  again: npm run sim -- --seed ${seed} --filter ${isNamed ? 'named-lease' : 'failover'}`,
+        `vip, seed ${seed}: ${cause instanceof Error ? cause.message : why}`,
+        `  again: npm run sim -- --seed ${seed} --filter ${isNamed ? 'named-lease' : 'vip'}`,
         `  settings: ${JSON.stringify(profile)}`,
         '  what happened last (seconds of virtual time):',
         ...narrative.lines,

@@ -202,7 +202,7 @@ test('a standby connection replaces a silent one, and gets its request', () => {
   deepEqual(world.results, ['written']);
 });
 
-test('a streamed reply counts, and closes the standby connection', () => {
+test('a late reply counts, and closes the standby connection', () => {
   const world = new World();
   world.two.enter('disconnected');
   world.write();

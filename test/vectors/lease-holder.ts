@@ -35,7 +35,10 @@ export function loadVip<Module>(dist: string, file: string): Promise<Module> {
  *
  * @param dist compiled files of the version to run
  */
-export async function holdLease(dist: string, { name, servers, named, meanwhile }: Holder): Promise<void> {
+export async function holdLease(
+  dist: string,
+  { name, servers, named, meanwhile }: Holder,
+): Promise<void> {
   const { nodePorts } = await loadFrom<typeof import('../../client/io/node-ports.ts')>(
     dist,
     'client/io/node-ports',

@@ -33,30 +33,29 @@ test('the start and the doctor list what is open, with the stored ACL of /', asy
   assert.match(doctor.stdout, /^open +to everybody: client port \d+ .*ACL of \/ grants read, /m);
 });
 
-for (const [address, warningCount] of [
-  ['0.0.0.0', 1],
-  ['127.0.0.1', 0],
+for (const [title, address, options, hint] of [
+  ['points to the doctor', '0.0.0.0', [], / doctor \S+zoo\.cfg$/],
+  ['points to the debug log with -D', '0.0.0.0', ['-DskipACL=yes'], /OKAPI_LOG_LEVEL=debug/],
+  ['is absent on loopback', '127.0.0.1', [], null],
 ] as const) {
-  test(`a text log has ${warningCount} warnings about a client port on ${address}`, async (t) => {
+  test(`the one warning of a text log about open ports ${title}`, async (t) => {
     const temp = await makeTempDir('open-access');
     const [file, port] = [`${temp.path}/zoo.cfg`, await freePort()];
     await writeFile(
       file,
       `dataDir=${temp.path}/d\nclientPort=${port}\nclientPortAddress=${address}`,
     );
-    const server = new ChildHandle(
-      spawn(process.execPath, [OKAPI_MAIN, 'server', '--log=text', file], { stdio: 'pipe' }),
-    );
+    // The test runner sets socket threads by a -D option.
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    const args = [OKAPI_MAIN, 'server', '--log=text', ...options, file];
+    const server = new ChildHandle(spawn(process.execPath, args, { stdio: 'pipe', env }));
     t.after(() => server.end().then(() => temp.remove()));
-    await until(
-      () => server.log.includes('Ctrl-C stops it'),
-      () => server.log,
-    );
+    await server.untilLog(/Ctrl-C stops it/);
     assert.doesNotMatch(server.log, /open to everybody|more open than|\\"/);
     const warnings = server.log.match(/ warn .* without credentials.*/g) ?? [];
-    assert.equal(warnings.length, warningCount, server.log);
-    for (const line of warnings) {
-      assert(line.includes(` port ${port} `) && line.endsWith(` doctor ${file}`), line);
-    }
+    assert.equal(warnings.length, hint === null ? 0 : 1, server.log);
+    if (hint === null) return;
+    assert.match(warnings[0]!, new RegExp(` port ${port} `));
+    assert.match(warnings[0]!, hint);
   });
 }

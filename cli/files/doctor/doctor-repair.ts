@@ -38,6 +38,9 @@ export async function examineRepair(
   const damage = repair.damage?.text ?? pending;
   if (damage === null) return false;
   const state = pending === null ? 'the data is damaged' : 'a repair is pending';
-  diagnosis.warn({ topic: 'repair', what: `${state}: ${damage}`, remedy: REPAIRS });
+  const facts = { topic: 'repair', what: `${state}: ${damage}`, remedy: REPAIRS };
+  // Scripts detect damaged data by the exit code, although the member would start.
+  if (pending === null) diagnosis.error(facts);
+  else diagnosis.warn(facts);
   return true;
 }

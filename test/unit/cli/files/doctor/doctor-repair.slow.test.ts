@@ -29,7 +29,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'repairs files that do not load': {
     files: { 'snapshot.45': 'garbage', 'log.1': null },
     starts: true,
-    says: /^warning {2}repair: the data is damaged: .*snapshot\.45.*\n.*repaired itself.* quorum/m,
+    says: /^error +repair: the data is damaged: .*snapshot\.45.*\n.*repaired itself.* quorum/m,
   },
   'repairs missing files': { files: NO_FILES, starts: true, says: /repair: .* are missing/ },
   'repairs an epoch': { files: { currentEpoch: 'x' }, starts: true, says: /repair: .*currentEp/ },
@@ -78,5 +78,6 @@ for (const [name, { lines = MEMBER, files, starts, says }] of Object.entries(CAS
     assert.match(text, says);
     assert.doesNotMatch(text, /does not start with these values|starts with an empty tree/);
     assert.equal(found.total['starts'], starts, text);
+    assert.equal(found.exitCode, name === 'continues a repair' ? 0 : 1, text);
   });
 }

@@ -56,7 +56,10 @@ test('links between pages lead to files and headings that exist', async () => {
       const [file = '', anchor] = target.split('#');
       const full = file === '' ? name : path.posix.join(path.posix.dirname(name), file);
       const hasAnchor = anchor === undefined || headings.get(full)?.has(anchor);
-      if (!existsSync(path.join(REPOSITORY, full)) || !hasAnchor) broken.push(`${name}: ${target}`);
+      // The manual ships without the tests.
+      const isShipped = !(name.startsWith('docs/') && full.startsWith('test/'));
+      const exists = isShipped && existsSync(path.join(REPOSITORY, full));
+      if (!exists || !hasAnchor) broken.push(`${name}: ${target}`);
     }
   }
   assert.deepEqual(broken, []);

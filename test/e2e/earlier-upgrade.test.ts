@@ -41,7 +41,7 @@ async function upgradeAndDowngrade(
   const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, OPTIONS);
   t.after(() => ensemble.remove().then(() => temp.remove()));
   const dist = await buildRelease(commit, temp.path);
-  // Until the next release, today's program has the version of the last one.
+  // Between releases, today's program has the version of the last one.
   const label = `${version}-${commit}`;
   const manifest = path.join(temp.path, 'package.json');
   const fields = JSON.parse(await readFile(manifest, 'utf8'));

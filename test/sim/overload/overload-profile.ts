@@ -107,8 +107,9 @@ export function toEnsembleProfile(profile: OverloadProfile): Partial<Profile> {
       syncLimitTicks: SYNC_LIMIT_TICKS,
       settings: {
         observerMasterPort: profile.hasObserverMasters ? 2191 : 0,
-        // A burst that exceeds the default would take too long to simulate.
+        // A burst that exceeds the defaults would take too long to simulate.
         learnerQueueLimitInKb: profile.memoryBytes / 16 / 1024,
+        'observerMaster.sizeLimit': profile.memoryBytes / 16,
       },
       config: {},
       latencyMs: [0, profile.latencyMs],

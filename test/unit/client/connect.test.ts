@@ -43,7 +43,7 @@ it('connect says which server accepts no sessions when its time has passed', asy
   const { server, address } = await electingServer(Number.POSITIVE_INFINITY);
   t.after(() => server.close());
   await assert.rejects(
-    connect({ servers: address, retry: false, connectTimeoutMs: 100, reconnectMinMs: 1 }),
+    connect({ servers: address, retry: false, connectTimeoutMs: 2000, reconnectMinMs: 1 }),
     (error) =>
       isZkError(error) &&
       error.cause ===

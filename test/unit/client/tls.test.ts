@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { connect, isZkError, type TlsOptions, TlsOptionsError } from '../../../client/index.ts';
+import { connect, openClient, type TlsOptions, TlsOptionsError } from '../../../client/index.ts';
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import {
   type Certificates,
@@ -203,10 +203,14 @@ async function assertFails(
   options: { readonly servers: string; readonly tls?: TlsOptions | boolean },
   reason: RegExp,
 ): Promise<void> {
-  const limits = { retry: false, connectTimeoutMs: 300, reconnectMinMs: 1 };
-  await assert.rejects(connect({ ...options, ...limits }), (error) => {
-    assert.ok(isZkError(error));
-    assert.match(String(error.cause), reason);
-    return true;
-  });
+  const client = openClient(options);
+  try {
+    const failure = await new Promise<string>((resolve) => {
+      client.onConnectFailure(resolve);
+      client.onState((state) => state === 'connected' && resolve('the session was opened'));
+    });
+    assert.match(failure, reason);
+  } finally {
+    await client.close();
+  }
 }

@@ -40,6 +40,8 @@ export const PATIENCE_MS = 90_000;
 export const GRACE_MS = 60_000;
 /** Longest pause of writes that a change of the size may cause, in ms. */
 const MAX_PAUSE_MS = 2000;
+/** Time in which a write that was committed before a stop is acknowledged, in ms. */
+const LAST_REPLY_MS = 50;
 
 /** Nine machines under a StatefulSet that has no pods yet, with a writer and all checkers. */
 export class Cluster {
@@ -56,6 +58,8 @@ export class Cluster {
   inherited: Inherited | null = null;
   /** Whether the checkers observe the servers that start from now on. */
   isModelled = true;
+  /** When a voter last stopped that could not tell the leader that it was leaving. */
+  #unheardStopAtMs = -Infinity;
 
   constructor(options: ClusterOptions = {}) {
     const { seed = 1, prefix = '/record-', ensemble, pods, sabotage, narrativeLines } = options;
@@ -69,7 +73,7 @@ export class Cluster {
       {
         onRecovered: (member, peer) => this.#watch(member, peer),
         onTurn: (member) => checkers.onTurn(member),
-        onEnded: (member) => checkers.onEnded(member),
+        onEnded: (member) => this.#onEnded(member),
       },
     );
     const usual = { startMs: 500, graceMs: GRACE_MS, hidesNames: false, lookupMs: 0 };
@@ -170,8 +174,14 @@ export class Cluster {
   /** Checks WritesGoOn from now on: the writer pauses for less than 2 s. */
   forbidPauses(): void {
     const { pauseMs } = this.writer;
-    if (pauseMs < MAX_PAUSE_MS) this.world.in(MAX_PAUSE_MS - pauseMs, () => this.forbidPauses());
-    else this.world.fail(new Violation('WritesGoOn', `none for ${pauseMs} ms; ${this.describe()}`));
+    // The others may be no quorum without it (docs/guarantees.md#operations).
+    if (this.world.nowMs - pauseMs <= this.#unheardStopAtMs + LAST_REPLY_MS) {
+      this.world.in(MAX_PAUSE_MS, () => this.forbidPauses());
+    } else if (pauseMs < MAX_PAUSE_MS) {
+      this.world.in(MAX_PAUSE_MS - pauseMs, () => this.forbidPauses());
+    } else {
+      this.world.fail(new Violation('WritesGoOn', `none for ${pauseMs} ms; ${this.describe()}`));
+    }
   }
 
   /** Returns the state of all pods, for the report of a failure. */
@@ -184,6 +194,14 @@ export class Cluster {
       return `${it.name}: ${it.peer?.mode ?? member.state} in [${idsOf(committed)}], next [${idsOf(proposed)}]; ${waits}`;
     });
     return [`size ${this.set.size} has voters [${this.voters.ids}]`, ...pods.sort()].join('\n    ');
+  }
+
+  #onEnded(member: SimMember): void {
+    const { set, voters, world } = this;
+    this.checkers.onEnded(member);
+    if (set.options.hasSidecar && member.sid <= set.size && voters.ids.includes(member.sid)) {
+      this.#unheardStopAtMs = world.nowMs;
+    }
   }
 
   #watch(member: SimMember, peer: QuorumPeer): void {

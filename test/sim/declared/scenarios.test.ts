@@ -1,5 +1,5 @@
 /** The checkers of `Cluster` judge each step, so a scenario that settles has lost nothing. */
-import { deepEqual, doesNotMatch, equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
@@ -205,6 +205,27 @@ test('voters that accept no new connections are removed before their grace perio
   cluster.forbidPauses();
   await cluster.resize(1);
   equal(cluster.world.counts['killed after the grace period'], undefined);
+});
+
+test('voters that accept no new connections restart if the size returns before they are removed', async () => {
+  const cluster = await bootstrapped(1, { pods: { hasSidecar: true } });
+  await cluster.resize(3);
+  const { set, world, ensemble, voters } = cluster;
+  const leaving = [2, 3].map((sid) => ensemble.member(sid));
+  // Only the stopping servers read the lower size.
+  for (const member of leaving) {
+    const read = member.readDeclaredSize;
+    const untilMs = world.nowMs + 1000;
+    member.readDeclaredSize = () => (world.nowMs < untilMs ? Promise.resolve(1) : read());
+    set.delete(member);
+  }
+  await world.run(LONG_MS);
+  await cluster.write();
+  ok(leaving.every(({ isUp, isStopping }) => isUp && isStopping));
+  await cluster.until('a stop', () => leaving.some(({ isUp }) => !isUp));
+  deepEqual(voters.ids, [1, 2, 3]);
+  await cluster.settle();
+  equal(world.counts['killed after the grace period'], undefined);
 });
 
 test('new pods join although their name lookups lag', async () => {

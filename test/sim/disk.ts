@@ -420,15 +420,13 @@ export class SimDisk implements Disk {
     this.#locks.add(path);
   }
 
+  /** Cannot fail, like that of a real disk. */
   unlockDirectory(path: string, done: Done): void {
-    this.#pending.push({
-      complete: () => {
-        this.#locks.delete(path);
-        done(null);
-      },
-      fail: done,
-      tear: () => {},
-    });
+    const release = (): void => {
+      this.#locks.delete(path);
+      done(null);
+    };
+    this.#pending.push({ complete: release, fail: release, tear: () => {} });
   }
 
   async listDirectory(path: string): Promise<readonly DirectoryEntry[] | null> {

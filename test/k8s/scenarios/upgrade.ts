@@ -1,5 +1,6 @@
 /** Rolling updates, and upgrades in place from earlier charts with their own images. */
 import assert from 'node:assert/strict';
+import { OLD_CHARTS } from '../images/okapi-image.ts';
 import { NAME, type Version } from '../stage/release.ts';
 import type { Stage, StepOptions } from '../stage/stage.ts';
 import { resize } from './scale.ts';
@@ -25,6 +26,8 @@ export async function upgradeThree(stage: Stage, commit: string): Promise<void> 
   await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
   await resize(stage, 5);
   await resize(stage, 3);
+  // These images take their plaintext port from the stored members.
+  await publishAgain(stage);
   // The hook of chart 0.3.0 takes the nine possible servers for members.
   const rollBack = (): Promise<string> =>
     namespace.helm(['rollback', NAME, '1', '--wait', '--no-hooks']);
@@ -44,12 +47,18 @@ export async function unpublish(stage: Stage, commit: string): Promise<void> {
   await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
   await checkPublished(0);
   // A leader of 0.4.0 would publish the addresses one by one, so the image goes back last.
-  await roll(stage, 'return to the earlier chart', () =>
-    release.upgrade({ ...old, tag: current.tag }),
-  );
+  await publishAgain(stage);
   const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
   await roll(stage, 'roll back to the earlier image', rollBack, { to: old });
   await checkPublished(3);
+}
+
+/** The step before each rollback (docs/upgrading.md#downgrade). */
+async function publishAgain(stage: Stage): Promise<void> {
+  const { chart } = await stage.loadRelease(OLD_CHARTS.v4);
+  await roll(stage, 'return to chart 0.4.0', () =>
+    stage.release.upgrade({ chart, tag: stage.current.tag }),
+  );
 }
 
 export async function upgradeStandalone(stage: Stage, commit: string): Promise<void> {

@@ -40,6 +40,8 @@ export const PATIENCE_MS = 90_000;
 export const GRACE_MS = 60_000;
 /** Longest pause of writes that a change of the size may cause, in ms. */
 const MAX_PAUSE_MS = 2000;
+/** The same if the quorum needs a pod that is being replaced. */
+const MAX_RESTART_PAUSE_MS = 10_000;
 /** Time in which a write that was committed before a stop is acknowledged, in ms. */
 const LAST_REPLY_MS = 50;
 
@@ -58,8 +60,8 @@ export class Cluster {
   inherited: Inherited | null = null;
   /** Whether the checkers observe the servers that start from now on. */
   isModelled = true;
-  /** When a voter last stopped that could not tell the leader that it was leaving. */
-  #unheardStopAtMs = -Infinity;
+  /** When a declared voter behind a sidecar last stopped, and left the others without a quorum. */
+  #neededStopAtMs = -Infinity;
 
   constructor(options: ClusterOptions = {}) {
     const { seed = 1, prefix = '/record-', ensemble, pods, sabotage, narrativeLines } = options;
@@ -174,14 +176,11 @@ export class Cluster {
   /** Checks WritesGoOn from now on: the writer pauses for less than 2 s. */
   forbidPauses(): void {
     const { pauseMs } = this.writer;
-    // The others may be no quorum without it (docs/guarantees.md#operations).
-    if (this.world.nowMs - pauseMs <= this.#unheardStopAtMs + LAST_REPLY_MS) {
-      this.world.in(MAX_PAUSE_MS, () => this.forbidPauses());
-    } else if (pauseMs < MAX_PAUSE_MS) {
-      this.world.in(MAX_PAUSE_MS - pauseMs, () => this.forbidPauses());
-    } else {
-      this.world.fail(new Violation('WritesGoOn', `none for ${pauseMs} ms; ${this.describe()}`));
-    }
+    // A surplus server that is declared again can stop as a voter (docs/guarantees.md#operations).
+    const awaitsRestart = this.world.nowMs - pauseMs <= this.#neededStopAtMs + LAST_REPLY_MS;
+    const leftMs = (awaitsRestart ? MAX_RESTART_PAUSE_MS : MAX_PAUSE_MS) - pauseMs;
+    if (leftMs > 0) this.world.in(Math.min(leftMs, MAX_PAUSE_MS), () => this.forbidPauses());
+    else this.world.fail(new Violation('WritesGoOn', `none for ${pauseMs} ms; ${this.describe()}`));
   }
 
   /** Returns the state of all pods, for the report of a failure. */
@@ -197,11 +196,12 @@ export class Cluster {
   }
 
   #onEnded(member: SimMember): void {
-    const { set, voters, world } = this;
     this.checkers.onEnded(member);
-    if (set.options.hasSidecar && member.sid <= set.size && voters.ids.includes(member.sid)) {
-      this.#unheardStopAtMs = world.nowMs;
-    }
+    const { set, voters, ensemble, world } = this;
+    const { sid } = member;
+    if (!set.options.hasSidecar || sid > set.size || !voters.ids.includes(sid)) return;
+    const serving = voters.ids.filter((id) => id !== sid && ensemble.member(id).peer?.mode != null);
+    if (2 * serving.length <= voters.ids.length) this.#neededStopAtMs = world.nowMs;
   }
 
   #watch(member: SimMember, peer: QuorumPeer): void {

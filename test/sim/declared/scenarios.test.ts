@@ -212,6 +212,7 @@ test('voters that accept no new connections restart if the size returns before t
   await cluster.resize(3);
   const { set, world, ensemble, voters } = cluster;
   const leaving = [2, 3].map((sid) => ensemble.member(sid));
+  cluster.forbidPauses();
   // Only the stopping servers read the lower size.
   for (const member of leaving) {
     const read = member.readDeclaredSize;

@@ -1,6 +1,5 @@
 /** Rolling updates, and upgrades in place from earlier charts with their own images. */
 import assert from 'node:assert/strict';
-import { OLD_CHARTS } from '../images/okapi-image.ts';
 import { NAME, type Version } from '../stage/release.ts';
 import type { Stage, StepOptions } from '../stage/stage.ts';
 import { resize } from './scale.ts';
@@ -19,19 +18,33 @@ export async function changeSetting(stage: Stage): Promise<void> {
   }
 }
 
-export async function upgradeThree(stage: Stage, commit: string): Promise<void> {
-  const { namespace, release, current } = stage;
+/** Goes back as docs/upgrading.md#downgrade says, optionally after the mistake that it names. */
+export async function upgradeThree(
+  stage: Stage,
+  commit: string,
+  { settings = [], rollsBack = false }: { settings?: readonly string[]; rollsBack?: boolean },
+): Promise<void> {
+  const { release, current } = stage;
   const old = await stage.loadRelease(commit);
-  await stage.install(old);
+  await stage.install(old, { settings });
   await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
   await resize(stage, 5);
   await resize(stage, 3);
-  // These images take their plaintext port from the stored members.
-  await publishAgain(stage);
-  // The hook of chart 0.3.0 takes the nine possible servers for members.
-  const rollBack = (): Promise<string> =>
-    namespace.helm(['rollback', NAME, '1', '--wait', '--no-hooks']);
-  await roll(stage, 'roll back to the earlier chart', rollBack, { to: old });
+  const goBack = async (): Promise<void> => {
+    if (rollsBack) await rollBackUntilStuck(stage);
+    await release.upgrade({ ...current, tag: old.tag }, 'staticMembers=true');
+  };
+  await roll(stage, 'return to the earlier image', goBack, { to: old });
+}
+
+/** The stored members have no client addresses, and the earlier chart sets no `clientPort`. */
+async function rollBackUntilStuck({ namespace }: Stage): Promise<void> {
+  await namespace.helm(['rollback', NAME, '1']);
+  await namespace.until('the last pod has no client port', async () => {
+    // There is no log while the pod is replaced.
+    const log = await namespace.kubectl(['logs', `${NAME}-2`]).catch(() => '');
+    return log.includes('clientPort is missing');
+  });
 }
 
 /** Curator keeps the last client addresses that it has seen, so they must be all or none. */
@@ -47,18 +60,12 @@ export async function unpublish(stage: Stage, commit: string): Promise<void> {
   await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
   await checkPublished(0);
   // A leader of 0.4.0 would publish the addresses one by one, so the image goes back last.
-  await publishAgain(stage);
+  await roll(stage, 'return to the earlier chart', () =>
+    release.upgrade({ ...old, tag: current.tag }),
+  );
   const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
   await roll(stage, 'roll back to the earlier image', rollBack, { to: old });
   await checkPublished(3);
-}
-
-/** The step before each rollback (docs/upgrading.md#downgrade). */
-async function publishAgain(stage: Stage): Promise<void> {
-  const { chart } = await stage.loadRelease(OLD_CHARTS.v4);
-  await roll(stage, 'return to chart 0.4.0', () =>
-    stage.release.upgrade({ chart, tag: stage.current.tag }),
-  );
 }
 
 export async function upgradeStandalone(stage: Stage, commit: string): Promise<void> {

@@ -420,13 +420,13 @@ export class SimDisk implements Disk {
     this.#locks.add(path);
   }
 
-  /** Cannot fail, like that of a real disk. */
+  /** An injected error is reported, but no error keeps a real lock. */
   unlockDirectory(path: string, done: Done): void {
-    const release = (): void => {
+    const release: Done = (error) => {
       this.#locks.delete(path);
-      done(null);
+      done(error);
     };
-    this.#pending.push({ complete: release, fail: release, tear: () => {} });
+    this.#pending.push({ complete: () => release(null), fail: release, tear: () => {} });
   }
 
   async listDirectory(path: string): Promise<readonly DirectoryEntry[] | null> {

@@ -106,6 +106,11 @@ export class SimEnsemble {
     return this.#nodes.get(path)?.at(-1)?.version ?? null;
   }
 
+  /** Returns the present data of a node; null if it is missing. */
+  dataOf(path: string): Uint8Array | null {
+    return this.#nodes.get(path)?.at(-1)?.data ?? null;
+  }
+
   #flush(): void {
     const batch = this.#queued;
     this.#queued = [];

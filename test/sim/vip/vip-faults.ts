@@ -1,5 +1,5 @@
 import { requestPath, routerNode } from '../../../vip/lease/lease-paths.ts';
-import { decodeRecord } from '../../../vip/lease/lease-record.ts';
+import { decodeRecord, isRetired } from '../../../vip/lease/lease-record.ts';
 import { ownerOf } from '../../../vip/lease/node-owner.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimClock } from '../clock.ts';
@@ -96,6 +96,26 @@ export class VipFaults {
       });
       this.#causeDefect(machine, defects[index] ?? null);
     });
+  }
+
+  /**
+   * Repeats `okapi vip password` if a write with a wrong password was still on its way at `heal`,
+   * and has made a machine the holder of a common node that it cannot read. With `askPeers`, the
+   * other pairs wait for that pair (docs/reference/vip.md, "Instances without an address").
+   * Returns whether that was the case.
+   */
+  admitLateHolder(): boolean {
+    const { ensemble, machines } = this.#world;
+    const common = machines[0]!.settings.paths[0]!;
+    const data = ensemble.dataOf(common);
+    if (data === null) return false;
+    const record = decodeRecord(data, 0);
+    if (isRetired(record) || record.leaseMs === 0 || record.members === null) return false;
+    const holder = machines.find(({ name }) => name === record.name);
+    if (holder === undefined || ensemble.admits(common, holder.password)) return false;
+    this.#tell(`${holder.name} is admitted to the lease that its late write has taken`);
+    this.#correctPassword(holder);
+    return true;
   }
 
   #causeDefect(machine: SimMachine, defect: Defect | null): void {

@@ -123,8 +123,14 @@ export class VipRun {
       const routerIds = new Set(this.#machines.map(({ settings }) => settings.routerId));
       // One pair must hold the common node before the others get their own.
       const { leaseMs, slowness } = this.#profile;
-      if (routerIds.size > 1)
-        this.#pass(progressLimitMs(leaseMs, latencyOf(slowness)), () => false);
+      if (routerIds.size > 1) {
+        const limitMs = progressLimitMs(leaseMs, latencyOf(slowness));
+        this.#pass(limitMs, () => false);
+        if (this.#faults.admitLateHolder()) {
+          this.#count('password corrected after a late write');
+          this.#pass(limitMs, () => false);
+        }
+      }
       for (const routerId of routerIds) this.#converge(routerId);
       return this.#counts;
     } catch (error) {

@@ -41,6 +41,11 @@ test('on a slow disk, a machine on probation does not starve a healthy one', () 
   ok(new VipRun({ seed: 504, isNamed: true }).run().has('stable on a slow disk'));
 });
 
+test('both pairs recover if a write with a wrong password commits after its correction', () => {
+  const counts = new VipRun({ seed: 1243842748, isNamed: true }).run();
+  ok(counts.has('password corrected after a late write'));
+});
+
 test(`pairs of one name have one holder each, through upgrades and rollbacks (${SEEDS} seeds)`, () => {
   const runs = Array.from({ length: SEEDS }, (_, at) =>
     new VipRun({ seed: at + 1, isNamed: true }).run(),

@@ -105,8 +105,12 @@ export interface ConnectionHost extends ReplyHost<ClientConnection> {
   mayConfirm(session: Session): boolean;
   /** Called when the client has opened or resumed its session. */
   sessionOpened(connection: ClientConnection, isNew: boolean): void;
-  /** Called once, when the connection is closed. */
-  closed(connection: ClientConnection): void;
+  /**
+   * Called once, when the connection is closed.
+   *
+   * @param wasWaiting whether it had waiting requests until then
+   */
+  closed(connection: ClientConnection, wasWaiting: boolean): void;
 }
 
 /** Objects that all connections of a server share. */
@@ -670,8 +674,9 @@ export class ClientConnection
       this.#longRequest.timer.cancel();
       this.#warn('longRequest', this.#longRequest.facts);
     }
+    const wasWaiting = this.hasWaitingRequests;
     this.#state = 'closed';
     this.replies.release();
-    this.#context.host.closed(this);
+    this.#context.host.closed(this, wasWaiting);
   }
 }

@@ -434,8 +434,9 @@ export class ClientService implements ConnectionHost {
     this.touch(connection);
   }
 
-  closed(connection: ClientConnection): void {
-    this.output.sendIfLate(this.#parts.clock.monotonicMs());
+  closed(connection: ClientConnection, wasWaiting: boolean): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    this.output.sendIfLate(nowMs);
     this.#connections.delete(connection);
     this.#idle.remove(connection);
     const { service } = this.#state;
@@ -443,6 +444,14 @@ export class ClientService implements ConnectionHost {
       this.#parts.sessionLog.closed(connection, sessionEndOf(connection, service));
     }
     if (service !== null) {
+      const { session } = connection;
+      // The wait for this server was no silence, so the client has a full timeout to come back.
+      if (
+        wasWaiting &&
+        session !== null &&
+        service.sessions.connectionOf(session.id) === connection
+      )
+        service.sessions.touch(session, nowMs);
       service.sessions.detach(connection);
       service.pipeline.forget(connection);
       this.#watchRemovals.add([service.watches, connection]);

@@ -24,6 +24,12 @@ test(`ensembles slow down under overload, and report sick disks (${SEEDS} seeds)
   deepEqual([...missing], []);
 });
 
+test('clients that have waited for a slow follower keep their sessions after a disconnect', async () => {
+  for (const seed of [1599048000, 1599047987]) {
+    ok('a slow follower becomes needed' in (await overloadRun({ seed }).run()));
+  }
+});
+
 test('the same seed produces the same events', async () => {
   const tell = async (): Promise<readonly string[]> => {
     const profile = { ...PLAIN, trouble: "the leader's disk hangs", burst: SMALL_BURST } as const;

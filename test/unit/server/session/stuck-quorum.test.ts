@@ -71,6 +71,22 @@ for (const mode of ['leader', 'follower', 'observer']) {
     setDisks('working');
     await untilSessions(0);
   });
+
+  test(`${mode}: a client that has waited has a full timeout to resume its session`, async () => {
+    // The leader examines a waiting session about once in a timeout, so the phase matters.
+    for (let waitMs = 2 * TIMEOUT_MS; waitMs < 4 * TIMEOUT_MS; waitMs += TIMEOUT_MS / 4) {
+      const { script, sid, setDisks } = await start(mode);
+      const client = await script.session(sid, { timeOutMs: TIMEOUT_MS });
+      setDisks('hung');
+      client.send(create('/a'));
+      await script.run(waitMs);
+      client.disconnect();
+      setDisks('working');
+      await script.run(TIMEOUT_MS - 100);
+      const response = await script.client(sid).handshake(client.credentials);
+      assert.notEqual(response?.timeOut ?? 0, 0, `expired after a wait of ${waitMs} ms`);
+    }
+  });
 }
 
 for (const timeOutMs of [4000, 40_000]) {

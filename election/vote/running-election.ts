@@ -59,6 +59,11 @@ export class RunningElection {
     this.#decideAtMs = undefined;
   }
 
+  /** Returns to the shortest wait, from the next notification on. */
+  resetWait(): void {
+    this.#waitMs = this.#options.minNotificationIntervalMs;
+  }
+
   /** Records that a server can be reached. */
   onReached(id: ServerId): void {
     this.#absent.delete(id);

@@ -440,3 +440,18 @@ test('look throws when an election is running', () => {
   s.look(1, { zxid: '1.5' });
   throws(() => s.look(1, { zxid: '1.5' }), /only one election may run/);
 });
+
+test('after an outage, an observer that a voter has answered soon asks for the result', () => {
+  const scenario = new ElectionScenario(ensemble([1, 2, 3], { observers: [4] }));
+  for (const id of [1, 2, 3, 4]) scenario.look(id, { zxid: '1.5' });
+  scenario.pass(1400);
+  // The observer hears only of votes that are no quorum, and then the voters decide.
+  scenario.deliver((from, to) => from === 4 || to === 4);
+  scenario.input(3, { kind: 'lost', id: toServerId(1) });
+  scenario.input(3, { kind: 'lost', id: toServerId(2) });
+  scenario.deliver();
+  scenario.pass(200);
+  scenario.deliver();
+  equal(scenario.machine(3).peerState, 'LEADING');
+  equal(scenario.machine(4).peerState, 'OBSERVING');
+});

@@ -440,8 +440,10 @@ export class ClientConnection
   /** Closes the connection at once and discards unsent output. */
   destroy(): void {
     if (this.#state === 'closed') return;
+    // Without its output, a client that does not read would seem to wait.
+    const wasWaiting = this.hasWaitingRequests;
     this.replies.discard();
-    this.#closeState();
+    this.#closeState(wasWaiting);
   }
 
   closeForSession(): void {
@@ -668,13 +670,12 @@ export class ClientConnection
     });
   }
 
-  #closeState(): void {
+  #closeState(wasWaiting: boolean = this.hasWaitingRequests): void {
     this.#handshakeLimit?.cancel();
     if (this.#longRequest !== null) {
       this.#longRequest.timer.cancel();
       this.#warn('longRequest', this.#longRequest.facts);
     }
-    const wasWaiting = this.hasWaitingRequests;
     this.#state = 'closed';
     this.replies.release();
     this.#context.host.closed(this, wasWaiting);

@@ -108,7 +108,8 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   /** Whether the client takes its output, so that it is not the cause of a pause. */
   get readsReplies(): boolean {
-    if (!this.#connection.isOpen || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
+    if (!this.#connection.isOpen || this.#isDropped) return false;
+    if (this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
     return !this.output.hasStreamedReply || !this.output.isSending;
   }
 

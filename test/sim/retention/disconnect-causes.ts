@@ -51,9 +51,9 @@ export class DisconnectCauses {
       hasBeenElected = zxid === null;
       commit(zxid, listener);
     };
-    clients.closed = (connection) => {
+    clients.closed = (connection, wasWaiting) => {
       if (this.#opened.has(connection)) this.#check(member, connection, hasBeenElected);
-      closed.call(clients, connection);
+      closed.call(clients, connection, wasWaiting);
     };
   }
 

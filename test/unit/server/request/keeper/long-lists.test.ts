@@ -160,6 +160,19 @@ test('a client that does not read a long list delays nobody, and its session end
   assert.equal(reader.connection.isOver, true);
 });
 
+test('a client that is disconnected for not reading a long list gets no new timeout', async () => {
+  const { server } = await start();
+  const reader = server.session({ timeOutMs: 10_000 });
+  reader.request(create('/lock', { flags: 1 }));
+  reader.connection.stall();
+  reader.send(encodeRequest(DETAILS));
+  server.advance(8000);
+  const connection = [...server.peer.consoleParts.clients.connections].at(-1);
+  connection!.replies.disconnectSlowReader();
+  server.advance(5000);
+  assert.equal(server.session().request(read(OpCode.exists, '/lock')).err, ErrorCode.NONODE);
+});
+
 test('a close waits for the long lists before it', async () => {
   const { server, reader } = await start();
   const list = encodeRequest(DETAILS);

@@ -311,11 +311,11 @@ export class FastLeaderElection {
     if (body.state === 'LOOKING' && compareInt64(body.electionEpoch, this.#round) < 0) {
       this.#answerVoter(from, this.#round);
     }
+    const vote = this.#toVote(from, body);
     // deviates: Apache's server never shortens its wait. A server that does not vote gets only
     // replies, so after an outage it would ask for the result long after the voters have decided.
-    if (!this.#view.voters.has(this.#options.myId)) state.resetWait();
+    if (vote !== undefined && !this.#view.voters.has(this.#options.myId)) state.resetWait();
     state.onNotification(this.#now);
-    const vote = this.#toVote(from, body);
     if (vote !== undefined) {
       this.#onVote(state, from, vote);
     } else if (body.state === 'LOOKING' && this.#histories.conflictWith(from) === 'no data') {

@@ -1,4 +1,4 @@
-import { deepEqual, equal, throws } from 'node:assert/strict';
+import { deepEqual, equal, ok, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../election/server-id.ts';
 import { ElectionScenario, ensemble } from './election-scenario.ts';
@@ -439,6 +439,21 @@ test('look throws when an election is running', () => {
   const s = new ElectionScenario(THREE);
   s.look(1, { zxid: '1.5' });
   throws(() => s.look(1, { zxid: '1.5' }), /only one election may run/);
+});
+
+test('an observer that does not know the leader as a voter keeps backing off', () => {
+  const scenario = new ElectionScenario(ensemble([1, 2, 5], { observers: [4] }));
+  scenario.restart(4, ensemble([1, 2, 3], { observers: [4] }));
+  for (const id of [1, 2, 5]) scenario.look(id, { zxid: '1.5' });
+  scenario.deliver();
+  scenario.look(4, { zxid: '1.5' });
+  for (let ms = 0; ms < 60_000; ms += 100) {
+    scenario.deliver();
+    scenario.pass(100);
+  }
+  // Two voters answer each question, and each answer is a warning. Without a backoff there are 600.
+  const count = scenario.narrative().filter((line) => /> 4 +FOLLOWING 5/.test(line)).length;
+  ok(count > 0 && count <= 30, `${count} answers`);
 });
 
 test('after an outage, an observer that a voter has answered soon asks for the result', () => {

@@ -165,10 +165,13 @@ test('a client that is disconnected for not reading a long list gets no new time
   const reader = server.session({ timeOutMs: 10_000 });
   reader.request(create('/lock', { flags: 1 }));
   reader.connection.stall();
-  reader.send(encodeRequest(DETAILS));
+  // The second list is not written while the first is unsent.
+  const list = encodeRequest({ kind: 'listRecursive', path: '/p', limit: -1 });
+  reader.sendTogether([list, list]);
   server.advance(8000);
-  const connection = [...server.peer.consoleParts.clients.connections].at(-1);
-  connection!.replies.disconnectSlowReader();
+  const { replies } = [...server.peer.consoleParts.clients.connections].at(-1)!;
+  assert.ok(replies.output.hasStreamedReply);
+  replies.disconnectSlowReader();
   server.advance(5000);
   assert.equal(server.session().request(read(OpCode.exists, '/lock')).err, ErrorCode.NONODE);
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { test } from 'node:test';
 import { enterLoopbackOnly } from '../apps/loopback-only.ts';
 import { okapiOfImage, runShape } from '../bench/herd/run-shape.ts';
@@ -23,6 +24,10 @@ export function testShapes(
   for (const name of names) {
     const shape = SHAPES[name];
     test(`in 1 GiB${hasTls ? ', with TLS' : ''}, ${shape.title}`, { skip }, async (t) => {
+      // All clients run in this process. If it stalls, they time out whatever the servers do.
+      const stalls = monitorEventLoopDelay();
+      stalls.enable();
+      t.after(() => stalls.disable());
       const outcome = await runShape(shape, {
         kind: okapiOfImage(),
         config: CONFIG,
@@ -35,6 +40,7 @@ export function testShapes(
       t.diagnostic(
         `${Math.round(durationMs)} ms, ${addedBytes >> 20} MiB added, ${disconnectCount} disconnects`,
       );
+      t.diagnostic(`the clients' process stalled for up to ${Math.round(stalls.max / 1e6)} ms`);
       const harm = { oomKillCount, electionCount, failedBystanderCount };
       if (failure === null && Object.values(harm).every((count) => count === 0)) return;
       const lines = outcome.log.split('\n').filter((line) => !line.includes('"level":"info"'));

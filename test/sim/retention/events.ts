@@ -30,6 +30,8 @@ export type Event = (typeof EVENTS)[number];
 export const SESSION_TIMEOUT_MS = 20_000;
 /** Outages that exceed the silence limit, and end well within `syncLimit`. */
 const OUTAGE_MS = [1500, 3500] as const;
+/** A member counts at least this silence in the shortest outage, and less between two PINGs. */
+const SILENT_MS = 1000;
 const ISOLATION_MS = 7000;
 /** Time in which all members must serve after an event. */
 const RECOVERY_MS = 30_000;
@@ -55,6 +57,7 @@ export class Events {
     // Without the silence limit, which the next PINGs announce, an isolated leader is replaced so
     // late that the clients of all members are released.
     await world.run(event === 'isolate a member' ? 600 : this.#random.pick([0, 600, 600]));
+    await this.#endSilence();
     world.tell('world', event);
     world.count(event);
     await this.#burst();
@@ -64,6 +67,18 @@ export class Events {
     await this.#until('all members serve again', () => ensemble.members.every(this.#serves));
     for (const member of ensemble.members) member.diskMs = [0, 2];
     this.#causes.isolated = null;
+  }
+
+  /**
+   * A member can serve throughout an outage, which ends for it only when a packet arrives. The wait
+   * of its clients counts from its last contact with a quorum (docs/guarantees.md#failover), so an
+   * outage that began before then would add to the last one, and the two could exceed the limit.
+   */
+  async #endSilence(): Promise<void> {
+    const { members } = this.#run.ensemble;
+    if (!members.some(this.#servesInSilence)) return;
+    const hasContact = (it: SimMember): boolean => this.#serves(it) && !this.#servesInSilence(it);
+    await this.#until('all members have contact again', () => members.every(hasContact));
   }
 
   async #play(event: Event): Promise<void> {
@@ -205,6 +220,12 @@ export class Events {
 
   readonly #serves = (member: SimMember): boolean =>
     this.#run.checkers.probeOf(member)?.service != null;
+
+  readonly #servesInSilence = (member: SimMember): boolean => {
+    const role = member.peer?.member?.role;
+    if (role == null || !('silentMs' in role)) return false;
+    return this.#serves(member) && role.silentMs >= SILENT_MS;
+  };
 
   get #leads(): readonly SimMember[] {
     return this.#run.ensemble.members.filter((it) => it.peer?.mode === 'leader');

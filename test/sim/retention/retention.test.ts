@@ -18,3 +18,7 @@ test(`clients stay connected through failovers, and each write happens once (${S
     ok(total.has(what), `no seed has reached '${what}'`);
   }
 });
+
+test('two outages in a row do not merge into one that exceeds the wait of clients', async () => {
+  await retentionRun({ seed: 260084874 }).run();
+});

@@ -1,3 +1,4 @@
+import type { ServerId } from '../../../../election/server-id.ts';
 import { compareInt64 } from '../../../../protocol/int64.ts';
 import type { ReasonKind } from '../../../../server/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
@@ -86,7 +87,7 @@ function applyRemedy(cluster: Cluster): string | null {
 }
 
 /** Whether running servers have stored the change that adds this voter, but none its commit. */
-function isOnlyProposed({ set, ledger }: Cluster, sid: number): boolean {
+function isOnlyProposed({ set, ledger }: Cluster, sid: ServerId): boolean {
   const known = set.present
     .filter((it) => !ledger.isForeign(it))
     .flatMap(({ peer }) => (peer?.member?.membership.isKnown ? peer.member.membership : []));

@@ -33,6 +33,10 @@ test(`no client gets a wrong answer, whichever servers have the key (${SEEDS} se
   deepEqual(rare, [], JSON.stringify(total));
 });
 
+test('after a rollover, the flags may be announced before an observer without the key is back', async () => {
+  await new EnsembleRun({ seed: 184_804_296, profile: KEEPER }).run();
+});
+
 test('a client must connect again when a server without the key leads, and when it has the key', async () => {
   const scenario = await Scenario.start({ settings: { 'clickhouse.enabled': true } });
   const { leader, checkers } = scenario;

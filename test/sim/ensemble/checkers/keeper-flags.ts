@@ -168,7 +168,8 @@ export class KeeperFlags {
       .filter(([{ isWitness }, lives]) => !isWitness && !lives.at(-1)!.hasKey)
       .map(([member]) => member);
     const allHaveKey = lacking.length === 0;
-    const isWrong = err === ErrorCode.OK ? lacking.some(isSeenByLeader) : allHaveKey;
+    const isKnown = (it: SimMember): boolean => isSeenByLeader(it) && !this.#rejoins(it, answer);
+    const isWrong = err === ErrorCode.OK ? lacking.some(isKnown) : allHaveKey;
     if (operation.kind === 'flags' && isWrong) {
       const names = lacking.map(({ name }) => name);
       throw new Violation('FlagsAreTold', `${what}; the servers without the key are [${names}]`);
@@ -177,6 +178,19 @@ export class KeeperFlags {
     if (allHaveKey && hasGivenUp) {
       throw new Violation('FlagsAreTold', `${what} on a connection that was told of no flags`);
     }
+  }
+
+  /**
+   * Whether a leader has been elected without a fault, as when an epoch runs out of zxids, and the
+   * answering server may not have heard of this observer since. An observer counts only while it is
+   * connected (docs/reference/clickhouse.md#feature-flags).
+   */
+  #rejoins(member: SimMember, { zxid }: Answer): boolean {
+    const epoch = epochOf(zxid);
+    const electedAtMs = this.#leaders.get(epoch)?.servedAtMs.get(epoch) ?? 0;
+    if (this.#voters.includes(member) || electedAtMs < this.#wellAtMs!) return false;
+    const joinedAtMs = this.#lives.get(member)!.at(-1)!.servedAtMs.get(epoch) ?? Infinity;
+    return joinedAtMs >= (this.#proposals.committedAt(zxid)?.proposedAtMs ?? 0);
   }
 
   #onFlags(connection: Connection, path: string, answer: Answer, what: string): void {

@@ -192,6 +192,10 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.#check(client, () => this.watches.onWatchesSet(client, zxid));
   }
 
+  isOnKeeper(client: SimClient): boolean {
+    return this.flags.hasKey(client);
+  }
+
   #probeOfName(server: string): ServerProbe | null {
     for (const [member, probe] of this.#probes) if (member.name === server) return probe;
     return null;

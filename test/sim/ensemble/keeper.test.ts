@@ -37,6 +37,10 @@ test('after a rollover, the flags may be announced before an observer without th
   await new EnsembleRun({ seed: 184_804_296, profile: KEEPER }).run();
 });
 
+test('a multiRead sets no watch on a server without the key', async () => {
+  await new EnsembleRun({ seed: 184_804_305, profile: KEEPER }).run();
+});
+
 test('a client must connect again when a server without the key leads, and when it has the key', async () => {
   const scenario = await Scenario.start({ settings: { 'clickhouse.enabled': true } });
   const { leader, checkers } = scenario;

@@ -86,6 +86,8 @@ export interface ClientObserver {
    * before.
    */
   onWatchesSet(client: SimClient, zxid: Int64): void;
+  /** Whether its server has `clickhouse.enabled`, without which a multiRead sets no watch. */
+  isOnKeeper?(client: SimClient): boolean;
 }
 
 const MAX_RECONNECT_DELAY_MS = 100;
@@ -437,7 +439,8 @@ export class SimClient {
     const asked = keeperRequestOf(operation);
     const outcome = asked && decodeOutcome(asked, err, body);
     const read = isRead(operation) ? operation : asked;
-    const watches = read === null ? [] : watchesOf(read, outcome ?? { err });
+    const isIgnored = read?.kind === 'multiRead' && this.#observer.isOnKeeper?.(this) !== true;
+    const watches = read === null || isIgnored ? [] : watchesOf(read, outcome ?? { err });
     for (const { kind, path } of watches) this.#watches[kind].add(path);
     this.#tell(`${describeOperation(operation)}: ${errorCodeName(error)} ${int64ToHex(zxid)}`);
     const answer = { zxid, err: error, result, outcome };

@@ -121,6 +121,11 @@ export class KeeperFlags {
     return this.#connections.get(client)?.told ?? null;
   }
 
+  /** Whether the server of the client's connection has the key. */
+  hasKey(client: SimClient): boolean {
+    return this.#connections.get(client)!.life.hasKey;
+  }
+
   hasGivenUp(client: SimClient): boolean {
     return this.#connections.get(client)?.hasGivenUp === true;
   }

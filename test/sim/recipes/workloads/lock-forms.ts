@@ -14,6 +14,9 @@ import {
 import { Violation } from '../../checkers/violation.ts';
 import { isExpected, type Program } from '../program.ts';
 
+/** Number of terms after which a program stops `lead`, also if it has lost them. */
+const MAX_TERM_COUNT = 3;
+
 /** The work of a holder, without the release. */
 export type Hold = (holding: Omit<Holding, 'fence'>) => Promise<void>;
 
@@ -53,6 +56,7 @@ export async function elect(program: Program, election: Election, hold: Hold): P
   const enough = new Error('the program has led long enough');
   // `lead` drops the errors of a lost term, and so would drop a violation.
   const errors: unknown[] = [];
+  const giveUp = new AbortController();
   let termCount = 0;
   let isLeading = false;
   const work = async (holding: Holding): Promise<void> => {
@@ -61,11 +65,13 @@ export async function elect(program: Program, election: Election, hold: Hold): P
     isLeading = true;
     await hold(holding).catch((error) => errors.push(error));
     isLeading = false;
+    // An ensemble that is too slow to keep locks can lose every term.
+    if (termCount === MAX_TERM_COUNT) giveUp.abort(enough);
     if (termCount > 1 || program.isCalm) throw enough;
   };
   await election
-    .lead(work, program.waiting())
-    .catch((error) => error === enough || errors.push(error));
+    .lead(work, { signal: AbortSignal.any([program.waiting().signal, giveUp.signal]) })
+    .catch((error) => error === enough || error.cause === enough || errors.push(error));
   if (isLeading) throw new Violation('OneTerm', `lead ends during a term of ${program.name}`);
   if (errors.length > 0) throw errors[0];
 }

@@ -13,8 +13,9 @@ export class Ballots {
     return this.#votes.get(id);
   }
 
-  remove(from: ServerId): void {
-    this.#votes.delete(from);
+  /** Returns whether the voter had a vote. */
+  remove(from: ServerId): boolean {
+    return this.#votes.delete(from);
   }
 
   clear(): void {

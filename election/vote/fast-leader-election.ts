@@ -60,8 +60,9 @@ const REPEAT_MS = 60_000;
  * ZAB's discovery phase then lets at most one of them lead.
  *
  * deviates: an election continues if the elected server loses its votes before it leads. A voter
- * can change its vote until its own election is over, for a candidate that starts in that moment.
- * Apache's server then waits for followers for `initLimit`.
+ * can change its vote until its own election is over, for a candidate that starts in that moment,
+ * or return to a leader that is established. Apache's server then waits for followers for
+ * `initLimit`.
  */
 export class FastLeaderElection {
   readonly #options: ElectionOptions;
@@ -273,13 +274,14 @@ export class FastLeaderElection {
       this.#onElectionNotification(state, from, body);
       return;
     }
-    if (body.state !== 'LOOKING' || from === this.#options.myId) return;
+    if (body.state === 'OBSERVING' || from === this.#options.myId) return;
     const { election } = state;
     if (election !== null && this.#isRevoked(state, from, body)) {
       this.#resume(election);
       this.#onElectionNotification(election, from, body);
       return;
     }
+    if (body.state !== 'LOOKING') return;
     if (this.#configs.mustTell(this.#now, from, body, committed)) this.#answer(from, this.#round);
     else this.#answerVoter(from, state.vote.electionEpoch);
     if (state.role === 'LEADING') this.#out.push({ kind: 'voterLooks', from });
@@ -311,10 +313,15 @@ export class FastLeaderElection {
     if (body.state === 'LOOKING' && compareInt64(body.electionEpoch, this.#round) < 0) {
       this.#answerVoter(from, this.#round);
     }
+    // deviates: Apache's server still counts its vote of this round.
+    if (body.state !== 'LOOKING' && !equalInt64(body.electionEpoch, this.#round)) {
+      state.withdraw(from);
+    }
     const vote = this.#toVote(from, body);
     // deviates: Apache's server never shortens its wait. A server that does not vote gets only
     // replies, so after an outage it would ask for the result long after the voters have decided.
     if (vote !== undefined && !this.#view.voters.has(this.#options.myId)) state.resetWait();
+    if (body.state !== 'LOOKING') state.onLeaderReported(from);
     state.onNotification(this.#now);
     if (vote !== undefined) {
       this.#onVote(state, from, vote);
@@ -441,12 +448,26 @@ export class FastLeaderElection {
           break;
         }
         if (this.#look?.follows?.(vote) === false) break;
+        const { round } = tracker;
         this.#settleWith(state, tracker.onSettledVote(from, vote) ?? state.count(this.#now));
+        if (!equalInt64(round, tracker.round)) this.#withdrawVote(tracker, vote);
         break;
       }
       case 'OBSERVING':
         // Observers do not vote.
         break;
+    }
+  }
+
+  /**
+   * Tells those that may count its vote that this server has joined the leader of another round.
+   *
+   * deviates: Apache's server sends nothing, so the others can elect a candidate that it has left.
+   */
+  #withdrawVote({ proposal, counted }: VoteTracker, { leader, electionEpoch }: Vote): void {
+    if (proposal === null) return;
+    for (const to of new Set([proposal.leader, ...counted])) {
+      if (to !== this.#options.myId && to !== leader) this.#answerVoter(to, electionEpoch);
     }
   }
 
@@ -494,18 +515,21 @@ export class FastLeaderElection {
   }
 
   /**
-   * Returns whether the elected server cannot lead, now that a voter looks for a leader: it is that
-   * voter itself, or the votes that remain are no quorum. A vote in a later round is not taken from
-   * a leader: its sender has tried to follow, and the other voters may elect a leader that the
-   * sender can reach.
+   * Returns whether the elected server cannot lead, now that a voter looks for a leader or has
+   * joined that of another round: it is that voter itself, or the votes that remain are no quorum.
+   * A vote in a later round is not taken from a leader: its sender has tried to follow, and the
+   * other voters may elect a leader that the sender can reach.
    */
   #isRevoked({ role, vote, supporters }: Settled, from: ServerId, body: Notification): boolean {
     if (this.#options.isTentative?.() !== true) return false;
     const byRound = compareInt64(body.electionEpoch, vote.electionEpoch);
     const isForIt = equalInt64(body.leader, serverIdToInt64(vote.leader));
-    if (byRound === 0 && isForIt) return false;
+    const isLooking = body.state === 'LOOKING';
+    const hasLeft = isLooking ? byRound !== 0 || !isForIt : byRound !== 0 && !isForIt;
+    if (!hasLeft) return false;
     if (role !== 'LEADING') return from === vote.leader;
-    return byRound <= 0 && supporters.delete(from) && !this.#view.hasQuorum(supporters);
+    if (isLooking && byRound > 0) return false;
+    return supporters.delete(from) && !this.#view.hasQuorum(supporters);
   }
 
   /** Continues an election in its round, with the votes that were received. */

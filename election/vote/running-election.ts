@@ -33,6 +33,8 @@ export class RunningElection {
   readonly #notifiedAtMs = new Map<ServerId, Millis>();
   /** Voters that could not be connected to and have sent nothing since. */
   readonly #absent = new Set<ServerId>();
+  /** Voters that have reported a leader in this election. */
+  readonly #withLeader = new Set<ServerId>();
 
   constructor(tracker: VoteTracker, options: RunningElectionOptions, now: Millis) {
     this.tracker = tracker;
@@ -64,6 +66,15 @@ export class RunningElection {
     this.#waitMs = this.#options.minNotificationIntervalMs;
   }
 
+  /**
+   * Records that a voter has a leader. Its first such report shortens the wait: that leader may be
+   * about to lead, and says so only in a reply.
+   */
+  onLeaderReported(from: ServerId): void {
+    if (!this.#withLeader.has(from)) this.resetWait();
+    this.#withLeader.add(from);
+  }
+
   /** Records that a server can be reached. */
   onReached(id: ServerId): void {
     this.#absent.delete(id);
@@ -90,11 +101,16 @@ export class RunningElection {
     return isLater;
   }
 
-  /** As `Poll.onLookingVote`. */
+  /** As `VoteTracker.onLookingVote`. */
   onLookingVote(from: ServerId, vote: CastVote): boolean {
     const hasChanged = this.tracker.onLookingVote(from, vote);
     if (hasChanged) this.#decideAtMs = undefined;
     return hasChanged;
+  }
+
+  /** As `VoteTracker.withdraw`. A decision that was pending must be counted again. */
+  withdraw(from: ServerId): void {
+    if (this.tracker.withdraw(from)) this.#decideAtMs = undefined;
   }
 
   /**

@@ -80,6 +80,16 @@ export class VoteTracker {
     return this.#proposal;
   }
 
+  /** Voters that have voted in the round in which this server has. */
+  get counted(): readonly ServerId[] {
+    return [...this.#view.voters].filter((id) => this.#received.of(id) !== undefined);
+  }
+
+  /** Drops the vote of a voter that has left this round. Returns whether it had one. */
+  withdraw(from: ServerId): boolean {
+    return this.#received.remove(from);
+  }
+
   /** Lets this server count itself for a leader from now on; see `completesQuorum`. */
   completeQuorums(): void {
     this.#completesQuorum = true;

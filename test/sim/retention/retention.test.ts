@@ -22,3 +22,7 @@ test(`clients stay connected through failovers, and each write happens once (${S
 test('two outages in a row do not merge into one that exceeds the wait of clients', async () => {
   await retentionRun({ seed: 260084874 }).run();
 });
+
+test('after an outage, no voter leads alone or finds the leader too late for its clients', async () => {
+  for (const seed of [398096706, 398097220]) await retentionRun({ seed }).run();
+});

@@ -153,6 +153,12 @@ export class ElectionScenario {
     this.#nowMs = end;
   }
 
+  /** Lets the deadline of one server expire, as if its clock were ahead by `ms`. */
+  expire(id: number, ms: number): void {
+    const outputs = this.machine(id).step(this.#nowMs + ms, { kind: 'timeout', delivered: true });
+    for (const output of outputs) this.#do(toServerId(id), output);
+  }
+
   #do(id: ServerId, output: ElectionOutput): void {
     switch (output.kind) {
       case 'send':

@@ -133,6 +133,46 @@ test('a follower continues the election when the elected server votes for anothe
   for (const id of [1, 2, 3]) equal(s.machine(id).vote?.leader, 3);
 });
 
+/** Server 5 leads. 1 to 3 have lost it in a short outage, and vote for 3; 4 still follows it. */
+function afterOutage(): ElectionScenario {
+  let isTentative = false;
+  const s = new ElectionScenario(FIVE, { isTentative: () => isTentative });
+  for (const id of [1, 2, 3, 4, 5]) s.look(id, { zxid: '1.5' });
+  s.deliver();
+  for (const id of [4, 5]) s.input(id, { kind: 'epochEstablished', epoch: { hi: 0, lo: 1 } });
+  for (const id of [1, 2, 3]) s.look(id, { zxid: '1.5' });
+  s.deliver((from, to) => from <= 3 && to <= 3);
+  isTentative = true;
+  return s;
+}
+
+/** Lets a server ask the two that have a leader. Server 3 receives nothing from those. */
+function returnToLeader(s: ElectionScenario, id: number): void {
+  for (const to of [4, 5]) s.input(id, { kind: 'lost', id: toServerId(to) });
+  s.deliver((from, to) => to !== 3 || from <= 3);
+  equal(s.machine(id).vote?.leader, 5);
+}
+
+test('a candidate is not elected by a voter that has returned to the established leader', () => {
+  const s = afterOutage();
+  returnToLeader(s, 1);
+  s.pass(200);
+  for (const id of [2, 3]) equal(s.machine(id).peerState, 'LOOKING');
+  s.pass(200);
+  s.deliver();
+  for (const id of [2, 3]) equal(s.machine(id).vote?.leader, 5);
+});
+
+test('an elected server and its follower join the established leader to which a voter has returned', () => {
+  const s = afterOutage();
+  for (const to of [4, 5]) s.input(1, { kind: 'lost', id: toServerId(to) });
+  for (const id of [2, 3]) s.expire(id, 200);
+  equal(s.machine(3).peerState, 'LEADING');
+  equal(s.machine(2).vote?.leader, 3);
+  s.deliver();
+  for (const id of [1, 2, 3]) equal(s.machine(id).vote?.leader, 5);
+});
+
 test('a leader continues the election when its only voter has restarted', () => {
   const s = new ElectionScenario(THREE, { isTentative: () => true });
   for (const id of [1, 2]) s.look(id, { zxid: '1.5' });
@@ -454,6 +494,23 @@ test('an observer that does not know the leader as a voter keeps backing off', (
   // Two voters answer each question, and each answer is a warning. Without a backoff there are 600.
   const count = scenario.narrative().filter((line) => /> 4 +FOLLOWING 5/.test(line)).length;
   ok(count > 0 && count <= 30, `${count} answers`);
+});
+
+test('after an outage, a voter that hears of a leader soon asks again, but only once', () => {
+  const s = new ElectionScenario(THREE);
+  for (const id of [1, 2, 3]) s.look(id, { zxid: '1.5' });
+  s.pass(1400);
+  s.deliver((from, to) => from !== 1 && to !== 1);
+  s.expire(2, 200);
+  s.input(1, { kind: 'lost', id: toServerId(2) });
+  s.deliver();
+  equal(s.machine(1).deadline, 1600);
+  s.pass(200);
+  s.deliver((from) => from !== 3);
+  equal(s.machine(1).deadline, 2000);
+  s.pass(400);
+  s.deliver();
+  equal(s.machine(1).vote?.leader, 3);
 });
 
 test('after an outage, an observer that a voter has answered soon asks for the result', () => {

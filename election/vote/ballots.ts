@@ -13,9 +13,8 @@ export class Ballots {
     return this.#votes.get(id);
   }
 
-  /** Returns whether the voter had a vote. */
-  remove(from: ServerId): boolean {
-    return this.#votes.delete(from);
+  remove(from: ServerId): void {
+    this.#votes.delete(from);
   }
 
   clear(): void {

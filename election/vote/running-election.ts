@@ -108,9 +108,10 @@ export class RunningElection {
     return hasChanged;
   }
 
-  /** As `VoteTracker.withdraw`. A decision that was pending must be counted again. */
+  /** As `VoteTracker.withdraw`. A pending decision stands if it still has a quorum. */
   withdraw(from: ServerId): void {
-    if (this.tracker.withdraw(from)) this.#decideAtMs = undefined;
+    this.tracker.withdraw(from);
+    if (this.tracker.count(this.#absent)?.support === 'none') this.#decideAtMs = undefined;
   }
 
   /**

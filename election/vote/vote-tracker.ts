@@ -85,9 +85,9 @@ export class VoteTracker {
     return [...this.#view.voters].filter((id) => this.#received.of(id) !== undefined);
   }
 
-  /** Drops the vote of a voter that has left this round. Returns whether it had one. */
-  withdraw(from: ServerId): boolean {
-    return this.#received.remove(from);
+  /** Drops the vote of a voter that has left this round. */
+  withdraw(from: ServerId): void {
+    this.#received.remove(from);
   }
 
   /** Lets this server count itself for a leader from now on; see `completesQuorum`. */

@@ -1,6 +1,7 @@
 import { deepEqual, equal, ok, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../election/server-id.ts';
+import { decodeNotification, encodeNotification } from '../../../../protocol/notification.ts';
 import { ElectionScenario, ensemble } from './election-scenario.ts';
 
 const THREE = ensemble([1, 2, 3]);
@@ -161,6 +162,21 @@ test('a candidate is not elected by a voter that has returned to the established
   s.pass(200);
   s.deliver();
   for (const id of [2, 3]) equal(s.machine(id).vote?.leader, 5);
+});
+
+test('a withdrawn vote does not postpone a decision that has a quorum without it', () => {
+  const s = new ElectionScenario(FIVE);
+  for (const id of [1, 2, 3, 5]) s.look(id, { zxid: '1.5' });
+  s.deliver();
+  s.pass(50);
+  const joined = { leader: { hi: 0, lo: 4 }, electionEpoch: { hi: 0, lo: 7 } };
+  s.expire(1, 200);
+  const notification = decodeNotification(
+    encodeNotification({ ...s.machine(1).reply!, ...joined }),
+  )!;
+  s.input(5, { kind: 'notification', from: toServerId(1), notification });
+  s.pass(150);
+  equal(s.machine(5).peerState, 'LEADING');
 });
 
 test('an elected server and its follower join the established leader to which a voter has returned', () => {

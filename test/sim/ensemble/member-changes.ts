@@ -61,16 +61,27 @@ export class MemberChanges {
   }
 
   /**
-   * Whether a server knows the present address of no voter, because they have moved meanwhile
-   * (docs/guarantees.md#failure-model).
+   * Whether a server knows the present address of no voter, because they have moved meanwhile, or
+   * only that of voters that cannot find the others either (docs/guarantees.md#failure-model).
    */
-  #isLost({ peer }: SimMember): boolean {
+  #isLost(member: SimMember): boolean {
+    if (member.peer?.member == null) return false;
+    const { ensemble, checkers } = this.#parts;
+    const serves = (it: SimMember): boolean => checkers.probeOf(it)?.service != null;
+    const reached = new Set(this.#votersKnownTo(member));
+    for (const voter of reached) for (const next of this.#votersKnownTo(voter)) reached.add(next);
+    return reached.size === 0 || (![...reached].some(serves) && ensemble.members.some(serves));
+  }
+
+  /** Returns the voters whose present address a server knows. */
+  #votersKnownTo({ peer }: SimMember): readonly SimMember[] {
     const known = peer?.member?.membership.committed.servers;
-    if (known === undefined) return false;
-    return [...this.#members].every(
-      ([sid, { role, port }]) =>
-        role === 'observer' || known.get(toServerId(sid))?.addresses[0]?.port !== port,
-    );
+    const members = this.#members;
+    return this.#parts.ensemble.members.filter(({ sid }) => {
+      const place = members.get(sid);
+      const port = known?.get(toServerId(sid))?.addresses[0]?.port;
+      return place?.role === 'participant' && place.port === port;
+    });
   }
 
   #next(): void {

@@ -1,7 +1,7 @@
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
-import { comparePositions } from '../../../storage/metadata/witness-files.ts';
+import { comparePositions, type WitnessRecord } from '../../../storage/metadata/witness-files.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { Writer } from '../declared/writer.ts';
@@ -162,20 +162,21 @@ export class Site {
   }
 
   /**
-   * Whether a witness has acknowledged a write or an epoch that no other intact voter has. The
-   * member is then spared (docs/guarantees.md#settings).
+   * Whether a witness has acknowledged a write or an epoch that no other intact voter has, or may
+   * yet receive one that the member has sent. The member is then spared
+   * (docs/guarantees.md#settings).
    */
   async #hasOnlyCopy(member: SimMember): Promise<boolean> {
     const witness = this.voters.find((it) => it.isWitness);
     if (witness === undefined || witness === member) return false;
     const { metadata } = await contentOf(witness, witness.config);
-    const acknowledged = validValue(metadata.witness) ?? { epoch: 0, zxid: INT64_ZERO };
+    const needed = [validValue(metadata.witness) ?? { epoch: 0, zxid: INT64_ZERO }];
+    const follower = witness.peer?.member;
+    if (follower?.role && follower.leaderId === member.sid) needed.push(await positionOf(member));
     for (const other of this.voters) {
       if (other === member || other === witness || this.damaged.all.includes(other)) continue;
-      const content = await contentOf(other, other.config);
-      const epoch = validValue(content.metadata.currentEpoch) ?? 0;
-      const zxid = content.lastZxid ?? INT64_ZERO;
-      if (comparePositions({ epoch, zxid }, acknowledged) >= 0) return false;
+      const position = await positionOf(other);
+      if (needed.every((it) => comparePositions(position, it) >= 0)) return false;
     }
     return true;
   }
@@ -194,4 +195,9 @@ export class Site {
     // By then the server has asked for its next operation, which a power cut can tear.
     this.world.in(0, trap.spring);
   }
+}
+
+async function positionOf(member: SimMember): Promise<WitnessRecord> {
+  const { metadata, lastZxid } = await contentOf(member, member.config);
+  return { epoch: validValue(metadata.currentEpoch) ?? 0, zxid: lastZxid ?? INT64_ZERO };
 }

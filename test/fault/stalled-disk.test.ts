@@ -157,7 +157,8 @@ test('members whose separate dataDir hangs are reported, stay ready, and commit'
       ensemble.start(sid, { config: { dataLogDir: `${logs.path}/${sid}/log` } }),
     ),
   );
-  const { address, dataDir, ports } = await ensemble.leader();
+  // A follower cannot join without storing the epoch.
+  const { address, dataDir, ports } = (await ensemble.whenWhole()).leader;
 
   await disk.hang(path.dirname(dataDir));
   const verdict = /has a leader, but cannot elect another one.*3 of 3/;

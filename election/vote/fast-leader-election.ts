@@ -449,8 +449,9 @@ export class FastLeaderElection {
         }
         if (this.#look?.follows?.(vote) === false) break;
         const { round } = tracker;
-        this.#settleWith(state, tracker.onSettledVote(from, vote) ?? state.count(this.#now));
-        if (!equalInt64(round, tracker.round)) this.#withdrawVote(tracker, vote);
+        const joined = tracker.onSettledVote(from, vote);
+        this.#settleWith(state, joined ?? state.count(this.#now));
+        if (joined !== null) this.#withdrawVote(tracker, vote, round);
         break;
       }
       case 'OBSERVING':
@@ -460,12 +461,16 @@ export class FastLeaderElection {
   }
 
   /**
-   * Tells those that may count its vote that this server has joined the leader of another round.
+   * Tells those that may count its vote of `round` that this server has joined a leader, if it has
+   * thereby left that round or another server that it voted for.
    *
    * deviates: Apache's server sends nothing, so the others can elect a candidate that it has left.
    */
-  #withdrawVote({ proposal, counted }: VoteTracker, { leader, electionEpoch }: Vote): void {
+  #withdrawVote({ proposal, counted }: VoteTracker, joined: Vote, round: Int64): void {
+    const { leader, electionEpoch } = joined;
     if (proposal === null) return;
+    const isForOther = proposal.leader !== leader && proposal.leader !== this.#options.myId;
+    if (!isForOther && equalInt64(round, electionEpoch)) return;
     for (const to of new Set([proposal.leader, ...counted])) {
       if (to !== this.#options.myId && to !== leader) this.#answerVoter(to, electionEpoch);
     }
@@ -516,7 +521,7 @@ export class FastLeaderElection {
 
   /**
    * Returns whether the elected server cannot lead, now that a voter looks for a leader or has
-   * joined that of another round: it is that voter itself, or the votes that remain are no quorum.
+   * joined another one: it is that voter itself, or the votes that remain are no quorum.
    * A vote in a later round is not taken from a leader: its sender has tried to follow, and the
    * other voters may elect a leader that the sender can reach.
    */
@@ -525,9 +530,9 @@ export class FastLeaderElection {
     const byRound = compareInt64(body.electionEpoch, vote.electionEpoch);
     const isForIt = equalInt64(body.leader, serverIdToInt64(vote.leader));
     const isLooking = body.state === 'LOOKING';
-    const hasLeft = isLooking ? byRound !== 0 || !isForIt : byRound !== 0 && !isForIt;
-    if (!hasLeft) return false;
-    if (role !== 'LEADING') return from === vote.leader;
+    if (isForIt && (byRound === 0 || !isLooking)) return false;
+    // In this round, the elected server may have sent its reply before it had the votes.
+    if (role !== 'LEADING') return from === vote.leader && (isLooking || byRound !== 0);
     if (isLooking && byRound > 0) return false;
     return supporters.delete(from) && !this.#view.hasQuorum(supporters);
   }

@@ -24,5 +24,5 @@ test('two outages in a row do not merge into one that exceeds the wait of client
 });
 
 test('after an outage, no voter leads alone or finds the leader too late for its clients', async () => {
-  for (const seed of [398096706, 398097220]) await retentionRun({ seed }).run();
+  for (const seed of [398096706, 398097220, 1293486207]) await retentionRun({ seed }).run();
 });

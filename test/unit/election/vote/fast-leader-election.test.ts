@@ -164,6 +164,29 @@ test('a candidate is not elected by a voter that has returned to the established
   for (const id of [2, 3]) equal(s.machine(id).vote?.leader, 5);
 });
 
+test('a late candidate does not lead with voters that have joined the leader of its round', () => {
+  for (const isElected of [false, true]) {
+    const s = new ElectionScenario(FIVE, { isTentative: () => true });
+    for (const id of [1, 2, 3, 4]) s.look(id, { zxid: '1.5' });
+    s.deliver();
+    for (const id of [3, 4]) {
+      s.expire(id, 200);
+      s.input(id, { kind: 'epochEstablished', epoch: { hi: 0, lo: 2 } });
+    }
+    s.look(5, { zxid: '1.6' });
+    // 1 and 2 vote for 5, and the replies of 3 and 4 to them are lost.
+    s.deliver((from, to) => from !== 3 && from !== 4 && (from !== 5 || to <= 2));
+    for (const id of [1, 2]) {
+      for (const to of [3, 4]) s.input(id, { kind: 'lost', id: toServerId(to) });
+    }
+    if (isElected) s.expire(5, 200);
+    s.deliver((from, to) => to !== 5 || from <= 2);
+    for (const id of [1, 2]) equal(s.machine(id).vote?.leader, 4);
+    s.pass(200);
+    equal(s.machine(5).peerState, 'LOOKING');
+  }
+});
+
 test('a withdrawn vote does not postpone a decision that has a quorum without it', () => {
   const s = new ElectionScenario(FIVE);
   for (const id of [1, 2, 3, 5]) s.look(id, { zxid: '1.5' });

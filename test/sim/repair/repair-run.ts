@@ -1,5 +1,4 @@
-import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { validValue } from '../../../storage/metadata/stored.ts';
+import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import { Random } from '../../support/random.ts';
 import {
   type EnsembleCounts,
@@ -8,11 +7,10 @@ import {
 } from '../ensemble/ensemble-run.ts';
 import { Faults } from '../ensemble/faults.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
-import { contentOf } from './checkers/loss.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { DamageFaults, DETECTABLE } from './damage-faults.ts';
 import { drawRepairProfile, type RepairProfile } from './repair-profile.ts';
-import { Site } from './site.ts';
+import { positionOf, Site } from './site.ts';
 
 export type RepairRunOptions = {
   readonly seed: number;
@@ -156,11 +154,9 @@ export class RepairRun {
   async #longestOf(members: readonly SimMember[]): Promise<SimMember> {
     const histories = [];
     for (const member of members.filter((it) => !it.isWitness)) {
-      const { lastZxid, metadata } = await contentOf(member, member.config);
-      const epoch = validValue(metadata.currentEpoch) ?? 0;
-      histories.push({ member, epoch, zxid: lastZxid ?? INT64_ZERO });
+      histories.push({ member, ...(await positionOf(member)) });
     }
-    return histories.sort((a, b) => b.epoch - a.epoch || compareInt64(b.zxid, a.zxid))[0]!.member;
+    return histories.sort((a, b) => comparePositions(b, a))[0]!.member;
   }
 
   #stop(members: readonly SimMember[]): void {

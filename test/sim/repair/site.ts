@@ -197,7 +197,8 @@ export class Site {
   }
 }
 
-async function positionOf(member: SimMember): Promise<WitnessRecord> {
+/** Returns the epoch and the last zxid on the volume of a member. */
+export async function positionOf(member: SimMember): Promise<WitnessRecord> {
   const { metadata, lastZxid } = await contentOf(member, member.config);
   return { epoch: validValue(metadata.currentEpoch) ?? 0, zxid: lastZxid ?? INT64_ZERO };
 }

@@ -327,10 +327,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
    * proposal. Returns false if the epoch has no zxid left, or if another server has taken over;
    * this server then stops leading.
    *
-   * @param change for a transaction that changes the ensemble: there must be no other one that is
-   *   not committed. This and later proposals need quorums of the old and of the new ensemble
+   * @param recordChange called only if the proposal is accepted. It returns the change of the
+   *   ensemble in it, if any; there must be no other one that is not committed. This and later
+   *   proposals then need quorums of the old and of the new ensemble
    */
-  propose(proposal: P, change: EnsembleChange | null = null): boolean {
+  propose(proposal: P, recordChange?: (proposal: P) => EnsembleChange | null): boolean {
     assert(this.isEstablished, 'only an established leader may propose');
     if (this.handOver.isOver || this.#isOutOfZxids) return false;
     const { zxid } = proposal;
@@ -343,6 +344,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       compareInt64(zxid, incrementInt64(this.#lastProposed)) === 0,
       'zxids must be consecutive',
     );
+    const change = recordChange?.(proposal) ?? null;
     this.#lastProposed = zxid;
     if (change !== null) this.#quorum.propose(zxid, change);
     this.#broadcast.propose(proposal);

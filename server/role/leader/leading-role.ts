@@ -13,6 +13,7 @@ import {
   type QuorumFailure,
 } from '../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
+import type { EnsembleChange } from '../../../election/zab/quorum-in-force.ts';
 import { listenQuorum } from '../../../election/zab/quorum-link.ts';
 import { silenceLimitOf } from '../../../election/zab/silence.ts';
 import type { Timer } from '../../../lib/clock.ts';
@@ -555,11 +556,14 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.proposalSizes.add(txn.length);
     request.packet = encodePacket(PacketType.PROPOSAL, zxid, txn);
     this.#expectPauseFor(request);
-    if (this.#isOver || !this.#leader.propose(request, this.#members.propose(request))) return;
+    if (this.#isOver || !this.#leader.propose(request, this.#recordChange)) return;
     this.#pace.onProposed(request.packet.length);
     this.#parts.replica.append(zxid, txn);
     if (request.type === OpCode.reconfig) this.#updateCapabilities();
   }
+
+  readonly #recordChange = (request: Request): EnsembleChange | null =>
+    this.#members.propose(request);
 
   #expectPauseFor({ packet }: Request): void {
     if (packet.length > TurnBudget.STALLING_TXN_BYTES) this.expectPause();

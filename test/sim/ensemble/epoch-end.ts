@@ -12,8 +12,8 @@ export function endEpochsAfter(txnCount: number, { member }: QuorumPeer): void {
     if (role !== null && 'leader' in role) {
       const { leader } = role;
       const propose = leader.propose.bind(leader);
-      leader.propose = (proposal, change) => {
-        if (proposal.zxid.lo <= txnCount) return propose(proposal, change);
+      leader.propose = (proposal, recordChange) => {
+        if (proposal.zxid.lo <= txnCount) return propose(proposal, recordChange);
         leader.endEpoch();
         return false;
       };

@@ -101,10 +101,12 @@ function onPropose(
     const { role } = member!;
     if (role !== null && 'leader' in role) {
       const propose = role.leader.propose.bind(role.leader);
-      role.leader.propose = (proposal, change = null) => {
-        if (change !== null) meddle(change);
-        return propose(proposal, change);
-      };
+      role.leader.propose = (proposal, recordChange) =>
+        propose(proposal, () => {
+          const change = recordChange?.(proposal) ?? null;
+          if (change !== null) meddle(change);
+          return change;
+        });
     }
     serve(service, epoch);
   };

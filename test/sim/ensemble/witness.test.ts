@@ -119,8 +119,8 @@ test('a power failure leaves no witness with writes that no server has', async (
     if (role === null || !('leader' in role)) return;
     const { leader } = role;
     const propose = leader.propose.bind(leader);
-    leader.propose = (proposal, change) => {
-      const isProposed = propose(proposal, change);
+    leader.propose = (proposal, recordChange) => {
+      const isProposed = propose(proposal, recordChange);
       for (const learner of leader.learners) {
         const question = encodeEmptyPackets(PacketType.PROPOSAL, [proposal.zxid]);
         if (learner.isWitness) learner.propose(question, proposal.zxid);

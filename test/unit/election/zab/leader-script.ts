@@ -206,7 +206,7 @@ export class LeaderScript {
   }
 
   proposes(id: string, change: EnsembleChange | null = null): void {
-    this.leader.propose(proposal(id), change);
+    this.leader.propose(proposal(id), () => change);
   }
 
   halfTicks(count: number): void {

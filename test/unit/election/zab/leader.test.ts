@@ -300,7 +300,9 @@ test('the leader completes a commit in which it runs out of zxids, and then resi
   const script = new LeaderScript({ history: '1:1' });
   script.establish('1:1');
   const proposes = (hi: number, lo: number): boolean =>
-    script.leader.propose({ zxid: { hi, lo }, packet: Buffer.alloc(20) });
+    script.leader.propose({ zxid: { hi, lo }, packet: Buffer.alloc(20) }, () =>
+      assert.fail('the change of a rejected proposal was recorded'),
+    );
   const results: boolean[] = [];
   script.leader.confirm(() => results.push(proposes(2, -1), proposes(3, 0)));
   script.proposes('2:1');

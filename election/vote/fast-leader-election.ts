@@ -276,6 +276,8 @@ export class FastLeaderElection {
     }
     if (body.state === 'OBSERVING' || from === this.#options.myId) return;
     const { election } = state;
+    // Its earlier vote must not count if the election continues. It then sends its present one.
+    election?.tracker.forget(from);
     if (election !== null && this.#isRevoked(state, from, body)) {
       this.#resume(election);
       this.#onElectionNotification(election, from, body);

@@ -90,6 +90,12 @@ export class VoteTracker {
     this.#received.remove(from);
   }
 
+  /** Drops the vote of a voter, and its report of a leader. */
+  forget(from: ServerId): void {
+    this.#received.remove(from);
+    this.#settled.remove(from);
+  }
+
   /** Lets this server count itself for a leader from now on; see `completesQuorum`. */
   completeQuorums(): void {
     this.#completesQuorum = true;

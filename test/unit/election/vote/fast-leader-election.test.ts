@@ -187,6 +187,37 @@ test('a late candidate does not lead with voters that have joined the leader of 
   }
 });
 
+test('a server that continues its election does not join a leader that has since voted for it', () => {
+  const s = new ElectionScenario(THREE, { isTentative: () => true });
+  const receives = (from: number, state: 'LOOKING' | 'FOLLOWING' | 'LEADING', leader: number) => {
+    const notification = decodeNotification(
+      encodeNotification({
+        state,
+        leader: { hi: 0, lo: leader },
+        zxid: { hi: 1, lo: leader === 3 ? 6 : 5 },
+        electionEpoch: { hi: 0, lo: 1 },
+        peerEpoch: { hi: 0, lo: 1 },
+        config: THREE.text,
+        lineage: null,
+      }),
+    )!;
+    s.input(3, { kind: 'notification', from: toServerId(from), notification });
+  };
+  s.look(3, { zxid: '1.6' });
+  s.deliver();
+  receives(2, 'LEADING', 2);
+  receives(1, 'LOOKING', 3);
+  s.pass(200);
+  equal(s.machine(3).peerState, 'LEADING');
+  receives(2, 'LOOKING', 3);
+  // 1 has joined 2 on a late notification.
+  receives(1, 'FOLLOWING', 2);
+  equal(s.machine(3).peerState, 'LOOKING');
+  receives(2, 'FOLLOWING', 3);
+  s.pass(200);
+  equal(s.machine(3).peerState, 'LEADING');
+});
+
 test('a withdrawn vote does not postpone a decision that has a quorum without it', () => {
   const s = new ElectionScenario(FIVE);
   for (const id of [1, 2, 3, 5]) s.look(id, { zxid: '1.5' });

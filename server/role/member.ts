@@ -93,6 +93,8 @@ export class Member implements RoleHost {
   readonly declared: DeclaredMembers | null;
   /** Leader that the previous one has designated; null if an election decides. */
   #designated: ServerId | null = null;
+  /** Leader by a hand-over, until the next election. Only Okapi's servers take part in one. */
+  #successor: ServerId | null = null;
   readonly handOvers: PlannedHandOver;
   #state: MemberState = { kind: 'new' };
   /** Timer of the present state. */
@@ -419,7 +421,7 @@ export class Member implements RoleHost {
   }
 
   isOkapi(id: ServerId): boolean {
-    return this.#election.lineageOf(id) !== undefined;
+    return id === this.#successor || this.#election.lineageOf(id) !== undefined;
   }
 
   rejected(why: Rejection): void {
@@ -453,6 +455,8 @@ export class Member implements RoleHost {
 
   handedOver(leader: ServerId): void {
     this.designated(leader);
+    // An observer has had no notification from a voter that started after it.
+    this.#successor = leader;
     // Followers may serve this observer next. They cannot tell the leader which clients have
     // stayed.
     if (this.#designated === null || this.#masterPort !== null) return;
@@ -622,6 +626,7 @@ export class Member implements RoleHost {
     const currentEpoch = int64FromNumber(this.position.epoch);
     const designated = this.#designated;
     this.#designated = null;
+    if (designated !== this.#successor) this.#successor = null;
     this.#enter({ kind: 'electing' });
     if (designated !== null) {
       this.#election.follow(designated, zxid, currentEpoch);

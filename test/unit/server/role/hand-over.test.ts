@@ -74,6 +74,22 @@ for (const [name, options] of Object.entries({
   });
 }
 
+test('an observer keeps its clients if it has had no notification from the next leader', async () => {
+  const script = await EnsembleScript.start({ observerCount: 1 });
+  const sids = [script.inMode('observer'), script.inMode('follower')];
+  const [observer, next] = sids.map((sid) => script.ensemble.member(sid));
+  for (const member of [observer!, next!]) member.stop('kill');
+  for (const member of [observer!, next!]) {
+    await script.run(1000);
+    member.start();
+    await script.until(() => script.modeOf(member.sid) !== null);
+  }
+  assert.equal(observer!.peer!.member!.isOkapi(next!.sid), false);
+  const client = await script.session(observer!.sid);
+  assert('leader' in (await startHandOver(script, next!.sid)()));
+  assert.equal(await client.errorOf(create('/a')), ErrorCode.OK);
+});
+
 test('a client that has gone to another server is not given back to the one before', async () => {
   const script = await EnsembleScript.start();
   const leader = script.inMode('leader');

@@ -27,6 +27,12 @@ export const EVENTS = [
 
 export type Event = (typeof EVENTS)[number];
 
+const SILENCING_EVENTS: readonly Event[] = [
+  'pause the leader',
+  'cut all links',
+  'cut off the leader',
+];
+
 export const SESSION_TIMEOUT_MS = 20_000;
 /** Outages that exceed the silence limit, and end well within `syncLimit`. */
 const OUTAGE_MS = [1500, 3500] as const;
@@ -42,6 +48,8 @@ export class Events {
   readonly #causes: DisconnectCauses;
   readonly #random: Random;
   readonly #cuts: [from: string, to: string][] = [];
+  /** Role of the last leader that was silent. If it has outlasted that, its limit has grown. */
+  #silenced: unknown = null;
 
   constructor(run: EnsembleRun, causes: DisconnectCauses) {
     this.#run = run;
@@ -89,6 +97,8 @@ export class Events {
     if (leader === undefined) return;
     const learner = random.pick(members.filter((it) => it !== leader));
     const outageMs = random.between(...OUTAGE_MS);
+    const role = leader.peer?.member?.role;
+    if (SILENCING_EVENTS.includes(event)) this.#silenced = role;
     switch (event) {
       case 'kill the leader':
         return this.#replace(leader);
@@ -118,7 +128,8 @@ export class Events {
         network.reset(learner.name, leader.name);
         return this.#wait(300);
       case 'isolate a member':
-        return this.#isolate(random.pick([leader, learner]));
+        // A silence limit near `syncLimit` leaves no time to replace the leader.
+        return this.#isolate(role === this.#silenced ? learner : random.pick([leader, learner]));
       case 'hand over':
         leader.peer?.member?.handOvers.request(null).catch((error) => world.fail(error));
         return this.#wait(100);

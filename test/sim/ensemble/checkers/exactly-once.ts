@@ -2,6 +2,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { equalInt64, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
+import { FENCE } from '../../../../server/request/session-fence.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { showsState } from '../client-operation.ts';
@@ -17,6 +18,8 @@ type Ledger = { readonly sent: SentRequest['operation'][]; readonly committed: Z
  */
 export class ExactlyOnce {
   readonly #ledgers = new Map<string, Ledger>();
+  /** Sessions that have been resumed on another connection. */
+  readonly #fenced = new Set<string>();
 
   onSent({ operation, sessionId }: SentRequest): void {
     if (operation.kind === 'sync' || operation.kind === 'flags' || showsState(operation)) return;
@@ -28,9 +31,12 @@ export class ExactlyOnce {
 
   onCommitted(txn: Txn): void {
     const { clientId, cxid, zxid } = txn.header;
-    const ledger = this.#ledgers.get(int64Key(clientId));
+    const key = int64Key(clientId);
+    const ledger = this.#ledgers.get(key);
+    if (txn.type === FENCE.type && cxid === FENCE.xid) this.#fenced.add(key);
     // The leader's own transactions have no request id.
     if (ledger === undefined || cxid === 0 || isRefusedForSession(txn)) return;
+    if (this.#fenced.has(key) && isRefusedByObserverMaster(txn)) return;
     ledger.committed.push(zxid);
     if (ledger.committed.length <= ledger.sent.length) return;
     throw new Violation('ExactlyOnce', `no write is left for ${zxidToString(zxid)}`);
@@ -53,4 +59,9 @@ function isRefusedForSession(txn: Txn): boolean {
   const errors: number[] = [ErrorCode.SESSIONMOVED, ErrorCode.SESSIONEXPIRED];
   const ops = txn.type === OpCode.multi ? txn.body.ops : [txn];
   return ops.some((op) => op.type === OpCode.error && errors.includes(op.body.err));
+}
+
+/** An observer master replaces a write from a connection that the client has left by an error. */
+function isRefusedByObserverMaster(txn: Txn): boolean {
+  return txn.type === OpCode.error && txn.body.err === ErrorCode.BADARGUMENTS;
 }

@@ -84,8 +84,8 @@ export class Events {
    */
   async #endSilence(): Promise<void> {
     const { members } = this.#run.ensemble;
-    if (!members.some(this.#servesInSilence)) return;
     const hasContact = (it: SimMember): boolean => this.#serves(it) && !this.#servesInSilence(it);
+    if (members.every(hasContact)) return;
     await this.#until('all members have contact again', () => members.every(hasContact));
   }
 

@@ -37,7 +37,15 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'scale-reverse', play: reverseChange },
   { name: 'scale-down', play: scaleDown },
   { name: 'setting', play: changeSetting, hasTls: true },
-  { name: 'upgrade-v2', play: (stage) => upgradeThree(stage, v2, { rollsBack: true }) },
+  {
+    name: 'upgrade-v2',
+    play: (stage) =>
+      upgradeThree(stage, v2, {
+        rollsBack: true,
+        // 0.2.0 has no readyDelayMs, which holds the rollout until DNS has a pod's address.
+        returnSettings: ['readinessProbe.initialDelaySeconds=30'],
+      }),
+  },
   {
     name: 'upgrade-v3',
     play: (stage) => upgradeThree(stage, v3, { settings: ['tls.plainPort=true'] }),

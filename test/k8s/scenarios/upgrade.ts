@@ -18,11 +18,18 @@ export async function changeSetting(stage: Stage): Promise<void> {
   }
 }
 
+interface UpgradeOptions {
+  readonly settings?: readonly string[];
+  readonly rollsBack?: boolean;
+  /** What the earlier image needs from the current chart. */
+  readonly returnSettings?: readonly string[];
+}
+
 /** Goes back as docs/upgrading.md#downgrade says, optionally after the mistake that it names. */
 export async function upgradeThree(
   stage: Stage,
   commit: string,
-  { settings = [], rollsBack = false }: { settings?: readonly string[]; rollsBack?: boolean },
+  { settings = [], rollsBack = false, returnSettings = [] }: UpgradeOptions,
 ): Promise<void> {
   const { release, current } = stage;
   const old = await stage.loadRelease(commit);
@@ -32,7 +39,7 @@ export async function upgradeThree(
   await resize(stage, 3);
   const goBack = async (): Promise<void> => {
     if (rollsBack) await rollBackUntilStuck(stage);
-    await release.upgrade({ ...current, tag: old.tag }, 'staticMembers=true');
+    await release.upgrade({ ...current, tag: old.tag }, 'staticMembers=true', ...returnSettings);
   };
   await roll(stage, 'return to the earlier image', goBack, { to: old });
 }

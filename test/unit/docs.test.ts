@@ -201,6 +201,7 @@ const OTHER_KEYS = [
   /^(net\.|arp_)/, // sysctl.
   /^(tls|global|prometheus|config|backup|restore|s3|serviceAccount|persistence|changeCheck)\./, // Values of Helm charts.
   /^(podAntiAffinityPreset|minServerId|fullnameOverride|staticMembers)$/,
+  /^readinessProbe\./,
   /^area$/, // A label of Prometheus.
 ];
 

@@ -26,7 +26,7 @@ test('okapi vip keeps the table of IPVS as the real servers are', async (t) => {
   t.after(() => dir.remove());
   const record = `${dir.path}/record`;
   await writeFile(record, '{"lines":[],"table":[]}');
-  const script = `#!/bin/sh\nexec ${process.execPath} ${IPVSADM} "$@"\n`;
+  const script = `#!/bin/sh\nexec "${process.execPath}" "${IPVSADM}" "$@"\n`;
   await writeFile(`${dir.path}/ipvsadm`, script, { mode: 0o755 });
   const metrics = await freePort();
   const ports = [await freePort(), await freePort()];

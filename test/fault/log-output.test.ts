@@ -231,8 +231,9 @@ for (const [command, exitCode, expected] of [
     const { status, stderr } = run(['ignore', full, 'pipe']);
     equal(status, expected, 'standard output on a full disk');
     ok(String(stderr) !== '' && !/ {4}at /.test(String(stderr)), String(stderr));
-    const line = `${process.execPath} ${OKAPI_MAIN} ${command.join(' ')} | true; exit \${PIPESTATUS[0]}`;
-    const piped = spawnSync('bash', ['-c', line], { timeout: PATIENCE_MS });
+    const line = `"$@" | true; exit \${PIPESTATUS[0]}`;
+    const args = ['-c', line, 'bash', process.execPath, OKAPI_MAIN, ...command];
+    const piped = spawnSync('bash', args, { timeout: PATIENCE_MS });
     equal(piped.status, exitCode, 'a closed pipe');
     ok(!/ {4}at /.test(String(piped.stderr)), String(piped.stderr));
     closeSync(full);

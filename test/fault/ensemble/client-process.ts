@@ -16,6 +16,7 @@ import {
   type ClientOptions,
   type ClientReport,
   PATHS,
+  type Workload,
 } from './client-report.ts';
 import { LockClient } from './lock-client.ts';
 import { RegisterClient, type RegisterOperation, sharedClockMs } from './register-client.ts';
@@ -127,12 +128,29 @@ async function main(options: ClientOptions): Promise<void> {
     }
   }
   const stop = new AbortController();
+  let awaited: Workload | null = null;
+  const reportIfExceeded = (): void => {
+    if (awaited === null) return;
+    const operations = registers.reduce((sum, it) => sum + it.operations.length, 0);
+    const guardedWrites = locks.reduce((sum, it) => sum + it.writes.length, 0);
+    if (operations <= awaited.operations || guardedWrites <= awaited.guardedWrites) return;
+    awaited = null;
+    send({ kind: 'exceeded' });
+  };
   process.on('message', (command: ClientCommand) => {
     if (command === 'stop') stop.abort();
-    else void whenAlone(sessions[0]!, options.name).then(() => send({ kind: 'alone' }));
+    else if (command === 'wait until alone') {
+      void whenAlone(sessions[0]!, options.name).then(() => send({ kind: 'alone' }));
+    } else {
+      awaited = command;
+      reportIfExceeded();
+    }
   });
   const run = async (actor: Actor, chance: Random): Promise<void> => {
-    while (!stop.signal.aborted && (await actor.act())) await delay(chance.below(maxRestMs + 1));
+    while (!stop.signal.aborted && (await actor.act())) {
+      reportIfExceeded();
+      await delay(chance.below(maxRestMs + 1));
+    }
   };
   send({ kind: 'ready' });
   await Promise.all([...registers, ...locks].map((actor) => run(actor, random.fork())));

@@ -27,8 +27,13 @@ export type ClientOptions = {
   readonly maxRestMs: number;
 };
 
+/** Numbers of operations on registers and of writes under the lock, since the start. */
+export type Workload = { readonly operations: number; readonly guardedWrites: number };
+
 export type ClientCommand =
   | 'stop'
+  /** The answer is 'exceeded' when the clients have done more than this. */
+  | Workload
   /** The answer is 'alone' when no other process has sessions. */
   | 'wait until alone';
 
@@ -36,6 +41,7 @@ export type ClientMessage =
   /** All sessions are open. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'alone' }
+  | { readonly kind: 'exceeded' }
   | { readonly kind: 'report'; readonly report: ClientReport };
 
 /** Results of a process of clients. */

@@ -1,7 +1,13 @@
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { ChildHandle } from '../../support/child-handle.ts';
-import type { ClientCommand, ClientMessage, ClientOptions, ClientReport } from './client-report.ts';
+import type {
+  ClientCommand,
+  ClientMessage,
+  ClientOptions,
+  ClientReport,
+  Workload,
+} from './client-report.ts';
 
 const PROGRAM = path.join(import.meta.dirname, 'client-process.js');
 
@@ -10,7 +16,8 @@ export class ClientRun {
   readonly #child: ChildHandle;
   readonly #send: (command: ClientCommand) => void;
   readonly #ready: Promise<void>;
-  readonly #alone: Promise<void>;
+  /** Resolves with the next message of this kind. */
+  readonly #told: (kind: ClientMessage['kind']) => Promise<void>;
   readonly #report: Promise<ClientReport>;
 
   /** @param commandFor the command that runs a program on the clients' machine */
@@ -32,10 +39,13 @@ export class ClientRun {
     });
     const messageOf = <T>(pick: (message: ClientMessage) => T | undefined): Promise<T> => {
       const found = new Promise<T>((resolve) => {
-        child.on('message', (message: ClientMessage) => {
+        const onMessage = (message: ClientMessage): void => {
           const value = pick(message);
-          if (value !== undefined) resolve(value);
-        });
+          if (value === undefined) return;
+          child.off('message', onMessage);
+          resolve(value);
+        };
+        child.on('message', onMessage);
       });
       const result = Promise.race([found, ended]);
       // A caller that awaits the result receives the error. Without a caller it must not be an
@@ -43,13 +53,12 @@ export class ClientRun {
       result.catch(() => {});
       return result;
     };
-    const told = (kind: ClientMessage['kind']): Promise<void> => {
+    this.#told = (kind) => {
       const message = messageOf((it) => (it.kind === kind ? it : undefined)).then(() => {});
       message.catch(() => {});
       return message;
     };
-    this.#ready = told('ready');
-    this.#alone = told('alone');
+    this.#ready = this.#told('ready');
     this.#report = messageOf((message) => {
       if (message.kind !== 'report') return undefined;
       child.disconnect();
@@ -65,7 +74,14 @@ export class ClientRun {
   /** Resolves when the sessions of all other processes have ended, by their ephemeral nodes. */
   whenAlone(timeoutMs: number): Promise<void> {
     this.#send('wait until alone');
-    return within(timeoutMs, this.#alone, 'there are still sessions of others');
+    return within(timeoutMs, this.#told('alone'), 'there are still sessions of others');
+  }
+
+  /** Resolves when the clients have done more than `workload` since their start. */
+  whenExceeded(workload: Workload, timeoutMs: number): Promise<void> {
+    this.#send(workload);
+    const problem = `the clients have not exceeded ${JSON.stringify(workload)}`;
+    return within(timeoutMs, this.#told('exceeded'), problem);
   }
 
   /** Lets every session finish its operation, and resolves with the report. */

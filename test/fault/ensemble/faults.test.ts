@@ -40,6 +40,8 @@ const CONFIG = {
 /** No fault with the election after it takes this long, so every session must exist at the end. */
 const SESSION_TIMEOUT_MS = 30_000;
 const FAULT_MS = { from: 100, to: 4000 };
+/** The number is small for busy machines, but large enough for a meaningful result. */
+const OPERATIONS_PER_ROUND = 20;
 const CLIENTS = 'clients';
 /** Enough for the logs and checkpoints of a few minutes. */
 const SMALL_DISK_MIB = 128;
@@ -118,6 +120,10 @@ async function sufferAll(
     const healedMs = performance.now();
     await ensemble.whenWhole();
     story.push(`  whole after ${Math.round(performance.now() - healedMs)} ms`);
+    // A series of faults can block all clients: paused leaders drive them to the remaining server,
+    // which is paused next. While they are ahead, the next fault follows at once.
+    const workload = { operations: OPERATIONS_PER_ROUND * round, guardedWrites: round };
+    await clients.whenExceeded(workload, SESSION_TIMEOUT_MS);
   }
   return clients.finish(SESSION_TIMEOUT_MS);
 }
@@ -137,8 +143,10 @@ function checkReport(t: TestContext, report: ClientReport): void {
   assert.deepEqual(findStepsBack(observations).slice(0, 5), []);
   assert.deepEqual(findDoubleHolders(guardedWrites), []);
   assert.deepEqual(lost, [], 'sessions that were lost, or their ephemeral nodes');
-  // The number is small for busy machines, but large enough for a meaningful result.
-  assert.ok(operations.length > 20 * ROUNDS, `only ${operations.length} operations were answered`);
+  assert.ok(
+    operations.length > OPERATIONS_PER_ROUND * ROUNDS,
+    `only ${operations.length} operations were answered`,
+  );
   assert.ok(guardedWrites.length > ROUNDS, `only ${guardedWrites.length} writes under the lock`);
 }
 

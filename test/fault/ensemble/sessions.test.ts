@@ -53,6 +53,7 @@ test('only the session of a killed client expires when the leader was killed bef
   // At the end the clients read the data of each server.
   await leader.start();
   await ensemble.whenWhole();
+  await living.whenExceeded({ operations: 100, guardedWrites: 0 }, PATIENCE_MS);
   const { lost, operations } = await living.finish(PATIENCE_MS);
   assert.deepEqual(lost, []);
   assert.ok(operations.length > 100);

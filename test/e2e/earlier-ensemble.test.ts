@@ -10,14 +10,18 @@ import { FileDisk } from '../../storage/io/file-disk.ts';
 import { readValue } from '../../storage/metadata/replica-metadata.ts';
 import { decodeRecord } from '../../vip/lease/lease-record.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
+import { SUPER_DIGEST } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { toRecord } from '../vectors/fill-server.ts';
 import { holdLease, LEASE_MS, LEASE_PATH } from '../vectors/lease-holder.ts';
-import { readOkapiVectors } from '../vectors/okapi-vectors.ts';
+import { readOkapiVectors, versionsWith } from '../vectors/okapi-vectors.ts';
 import { type EnsembleRecord, startStored, untilMode } from '../vectors/stored-ensemble.ts';
 
 const SIDS = [1, 2, 3];
+const LOGIN = ['--auth', 'digest:super:test'];
 
 /** Copies the files, and changes directory and ports in the configurations and stored members. */
 async function install(from: string, root: string, record: EnsembleRecord) {
@@ -88,5 +92,43 @@ for (const { version, directory, states } of ENSEMBLES) {
     const taken = await lease();
     assert.deepEqual([taken.holder, taken.epoch], ['boot-of-new', old.epoch + 1]);
     await client.close();
+  });
+}
+
+for (const { version, file } of versionsWith('repairing')) {
+  test(`a repair that version ${version} has begun is completed, and its backup keeps the owners`, async (t) => {
+    const kind = 'okapi';
+    const properties = {
+      'zookeeper.extendedTypesEnabled': 'true',
+      'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
+    };
+    const options = { properties, config: { 'admin.snapshot.enabled': 'true' } };
+    const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, options);
+    t.after(() => ensemble.remove());
+    const stored = (name: string): string => path.join(file, '..', name);
+    for (const { sid, dataDir } of ensemble.members.values()) {
+      const from = stored(sid === 2 ? 'repairing' : 'repaired');
+      await cp(`${from}/version-2`, `${dataDir}/version-2`, { recursive: true });
+    }
+    await ensemble.startAll();
+    const { dataDir, server } = ensemble.member(2);
+    const record = JSON.parse(await readFile(stored('repaired.json'), 'utf8'));
+    const { [CONFIG_PATH]: _recorded, ...expected } = record.nodes;
+    const { [CONFIG_PATH]: _config, ...nodes } = toRecord(await readServerState(server), []).nodes;
+    assert.deepEqual(nodes, expected);
+    for (const member of ensemble.running) {
+      await member.untilReady();
+      const metrics = await (await fetch(`http://${member.address}/metrics`)).text();
+      assert.match(metrics, /^okapi_repair_pending 0/m);
+    }
+
+    const backup = path.join(dataDir, '../backup');
+    await cp(stored('owned-backup'), backup, { recursive: true });
+    await okapiOutput(['backup', '--server', ensemble.connectString, backup, ...LOGIN]);
+    await okapiOutput(['backup', '--verify', backup]);
+    const { owners } = JSON.parse(await readFile(`${backup}/okapi-backup.json`, 'utf8'));
+    const earlier = JSON.parse(await readFile(stored('owned-backup/okapi-backup.json'), 'utf8'));
+    assert.equal(earlier.owners.length, 2);
+    assert.deepEqual(owners.slice(0, -1), earlier.owners);
   });
 }

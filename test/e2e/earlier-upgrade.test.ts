@@ -7,6 +7,7 @@ import { CONFIG_PATH } from '../../protocol/path.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
 import { buildRelease, RELEASES, type Release } from '../support/earlier-release.ts';
 import { Ensemble } from '../support/ensemble.ts';
+import { usualOrFull } from '../support/full-run.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { SessionHolder, SteadyWriter } from '../support/steady-clients.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
@@ -24,7 +25,7 @@ const OPTIONS = {
   },
 };
 
-for (const release of RELEASES) {
+for (const release of usualOrFull(RELEASES.slice(-3), RELEASES)) {
   test(`an ensemble of ${release.version} is upgraded and downgraded, and loses no write or session`, (t) =>
     upgradeAndDowngrade(t, release));
 }

@@ -8,7 +8,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { CreateMode, connect } from '../../client/index.ts';
@@ -16,7 +16,7 @@ import { requestPath } from '../../vip/lease/lease-paths.ts';
 import { DIGEST_USER } from '../../vip/lease/node-owner.ts';
 import { create, setData } from '../interop/takeover/requests.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
-import { openAsSuper, type WireSession } from '../interop/takeover/wire-session.ts';
+import { openAsSuper, WireSession } from '../interop/takeover/wire-session.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
@@ -51,6 +51,7 @@ await recordStandalone('SIGKILL', 'killed');
 await recordSaved();
 await recordMember();
 await recordEnsemble();
+await recordRepair();
 await recordLongBackup();
 await okapi('restore', path.join(target, 'backup'), path.join(target, 'restored'));
 await recordAlone();
@@ -204,6 +205,56 @@ async function recordEnsemble(): Promise<void> {
   } finally {
     await Promise.all(servers.map((server) => server.end()));
     await temp.remove();
+  }
+}
+
+/**
+ * A member before and after its repair, and a backup of another member that has changed its owner.
+ * Sessions have moved between the members, so the logs have fences.
+ */
+async function recordRepair(): Promise<void> {
+  const kind = 'okapi' as const;
+  const ensemble = await Ensemble.make(
+    { 1: { kind }, 2: { kind }, 3: { kind } },
+    { config: { ...CONFIG, snapCount: '100000' }, properties: PROPERTIES },
+  );
+  const [one, two] = [ensemble.member(1), ensemble.member(2)];
+  try {
+    await ensemble.startAll();
+    const sessions = await fillServer(one.server, { isNew: true });
+    const moveSessions = async (): Promise<void> => {
+      for (const { identity } of sessions) {
+        (await WireSession.open(two.server, identity)).disconnect();
+      }
+    };
+    await moveSessions();
+    for (const [i, owner] of ['first', 'second'].entries()) {
+      await writeMore(one.server, 3 + i);
+      const args = [OKAPI_MAIN, 'backup', one.dataDir, path.join(target, 'owned-backup')];
+      await run(process.execPath, args, { env: { ...process.env, OKAPI_BACKUP_OWNER: owner } });
+    }
+    await keep(one.server, sessions, 'owned-backup');
+
+    await two.end('SIGTERM');
+    await ensemble.endAll();
+    const snapDir = path.join(two.dataDir, 'version-2');
+    await writeFile(path.join(snapDir, 'currentEpoch'), 'damaged');
+    await ensemble.start(2, { ready: 'answering' });
+    await until(
+      async () => (await readFile(path.join(snapDir, 'repairs')).catch(() => '')).length > 0,
+      () => two.server.log(),
+    );
+    await two.end('SIGTERM');
+    await cp(two.dataDir, path.join(target, 'repairing'), { recursive: true });
+
+    await ensemble.startAll();
+    await moveSessions();
+    await writeMore(two.server, 5);
+    await keep(two.server, sessions, 'repaired');
+    await two.end('SIGTERM');
+    await cp(two.dataDir, path.join(target, 'repaired'), { recursive: true });
+  } finally {
+    await ensemble.remove();
   }
 }
 

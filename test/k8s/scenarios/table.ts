@@ -11,6 +11,7 @@ import {
   changeSetting,
   unpublish,
   upgradeAndGrow,
+  upgradeAndRollBack,
   upgradeStandalone,
   upgradeThree,
 } from './upgrade.ts';
@@ -25,7 +26,7 @@ const PLAYS = Object.entries<Scenario['play']>({
   backup: backUpAndRestore,
 });
 
-const { v2, v3, v4 } = OLD_CHARTS;
+const { v2, v3, v4, v5 } = OLD_CHARTS;
 
 export const SCENARIOS: readonly Scenario[] = [
   ...PLAYS.map(([name, play]) => ({ name, play })),
@@ -52,6 +53,7 @@ export const SCENARIOS: readonly Scenario[] = [
     hasTls: true,
   },
   { name: 'upgrade-v4', play: (stage) => unpublish(stage, v4) },
+  { name: 'upgrade-v5', play: (stage) => upgradeAndRollBack(stage, v5), hasTls: true },
   { name: 'standalone-v2', play: (stage) => upgradeStandalone(stage, v2), hasTls: true },
   { name: 'standalone-v3', play: (stage) => upgradeStandalone(stage, v3) },
   { name: 'standalone-grow', play: (stage) => upgradeAndGrow(stage, v3), isRendered: true },

@@ -75,6 +75,15 @@ export async function unpublish(stage: Stage, commit: string): Promise<void> {
   await checkPublished(3);
 }
 
+export async function upgradeAndRollBack(stage: Stage, commit: string): Promise<void> {
+  const { namespace, release, current } = stage;
+  const old = await stage.loadRelease(commit);
+  await stage.install(old);
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
+  const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
+  await roll(stage, 'roll back chart and image', rollBack, { to: old });
+}
+
 export async function upgradeStandalone(stage: Stage, commit: string): Promise<void> {
   const { release, current } = stage;
   await stage.install(await stage.loadRelease(commit), { size: 1, isStandalone: true });

@@ -35,7 +35,9 @@ const temp = await makeTempDir('earlier');
 after(() => temp.remove());
 
 const VECTORS = readOkapiVectors();
-const DIRECTORIES = VECTORS.filter(({ name }) => ['stopped', 'killed', 'member'].includes(name));
+const DIRECTORIES = VECTORS.filter(({ name }) =>
+  ['stopped', 'killed', 'member', 'repaired'].includes(name),
+);
 
 /** Starts from a data directory, like a server. */
 async function start(
@@ -66,12 +68,15 @@ test('the vectors contain directories and a backup of each earlier version', () 
   const kinds = ['backup', 'killed', 'member', 'stopped'];
   assert.deepEqual(
     names.sort(),
-    ['0.1.0', '0.1.0-aab277fb', '0.2.0', '0.3.0', '0.4.0']
+    ['0.1.0', '0.1.0-aab277fb', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
       .flatMap((version) => kinds.map((kind) => `${version} ${kind}`))
       .concat('0.1.0-aab277fb ensemble', '0.2.0 ensemble', '0.2.0 recipes', '0.2.0 secure')
       .concat('0.3.0 ensemble', '0.3.0 recipes', '0.3.0 secure', '0.3.0 saved')
       .concat('0.4.0 ensemble', '0.4.0 recipes', '0.4.0 secure', '0.4.0 saved', '0.4.0 alone')
       .concat('0.4.0 long-backup', '0.4.0 restored', '0.4.0 leases')
+      .concat('0.5.0 ensemble', '0.5.0 recipes', '0.5.0 secure', '0.5.0 saved', '0.5.0 alone')
+      .concat('0.5.0 long-backup', '0.5.0 restored', '0.5.0 leases')
+      .concat('0.5.0 repairing', '0.5.0 repaired', '0.5.0 owned-backup')
       .sort(),
   );
 });
@@ -237,6 +242,47 @@ for (const vector of VECTORS.filter(({ name }) => name === 'long-backup')) {
     for (const args of [
       ['backup', '--verify', directory],
       ['restore', directory, `${target}-early`, '--to', '5', '--exact'],
+      ['restore', directory, target, '--exact'],
+    ]) {
+      const { exitCode, errors } = await runOkapiTool(args);
+      assert.deepEqual([exitCode, errors], [0, []]);
+    }
+    checkRecordedState((await start(target)).database, stateOf(vector));
+  });
+}
+
+/** Returns the number of fences in the logs of a data directory or a backup. */
+async function countFences(directory: string): Promise<number> {
+  const { exitCode, out } = await runOkapiTool(['txnlog', 'dump', directory]);
+  assert.equal(exitCode, 0);
+  return out.filter((line) => /cxid -1 +error +SESSIONMOVED/.test(line)).length;
+}
+
+for (const { version, file } of versionsWith('repaired')) {
+  test(`the repair records and the fences of version ${version} are read`, async () => {
+    const repairsOf = async (name: string) => {
+      const { repairs } = await readMetadata(`${file}/../${name}/version-2`, new FileDisk());
+      assert(repairs.kind === 'valid');
+      return repairs.value;
+    };
+    const [before, after] = [await repairsOf('repairing'), await repairsOf('repaired')];
+    assert.match(`${before.pending}`, /currentEpoch: expected a decimal number/);
+    assert.deepEqual([before.done, after.pending], [[], null]);
+    assert.deepEqual(
+      after.done.map(({ problem }) => problem),
+      [before.pending],
+    );
+    assert.equal(await countFences(file), 4);
+  });
+}
+
+for (const vector of VECTORS.filter(({ name }) => name === 'owned-backup')) {
+  const { version, directory } = vector;
+  test(`a backup of version ${version} with two owners and fences is verified and restored`, async () => {
+    assert.equal(await countFences(directory), 2);
+    const target = path.join(temp.path, version, 'owned-restored');
+    for (const args of [
+      ['backup', '--verify', directory],
       ['restore', directory, target, '--exact'],
     ]) {
       const { exitCode, errors } = await runOkapiTool(args);

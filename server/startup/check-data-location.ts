@@ -1,4 +1,4 @@
-import { dirname, isAbsolute } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { withSlashes } from '../../lib/file-path.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
@@ -11,6 +11,7 @@ import type { StartCheckPorts, StartSubject } from './start-check.ts';
 const TOPIC = 'data';
 /** Limit of directories in a dataDir that are examined. */
 const MAX_CHILDREN = 100;
+const ARCHIVE_NAME = /^okapi-.+-linux-\w+$/;
 const FOR_EMPTY_SERVER = 'for an empty server, create the file';
 
 /**
@@ -37,19 +38,20 @@ export async function checkDataLocation(
   const nearby =
     (await filesOutside(dataDir, dataLogDir, ports)) ?? (await inChild(subject, ports));
   if (nearby !== null) return [nearby];
-  for (const place of placesOutside(dataDir, config?.file ?? null)) {
-    if ((await newestZxidIn(place, disk)) === null) continue;
-    const what = `there is no data in ${dataDir}, but there is in ${place}`;
-    return [
-      finding(
-        'warning',
-        TOPIC,
-        what,
-        `write dataDir=${withSlashes(place)} if the server should use that data`,
-      ),
-    ];
+  for (const place of await placesMeant(dataDir, config?.file ?? null, disk)) {
+    if ((await newestZxidIn(place, disk)) !== null) return [foundElsewhere(place, subject)];
   }
-  return [];
+  const above = parentOf(dataDir);
+  if (above === null || (await newestZxidIn(above, disk)) === null) return [];
+  const what = `there is no data in ${dataDir}, but there is in ${above}`;
+  const remedy = `write dataDir=${withSlashes(above)} if the server should use that data`;
+  return [finding('warning', TOPIC, what, remedy)];
+}
+
+function foundElsewhere(place: string, { dataDir, dataLogDir }: StartSubject): Finding {
+  const what = `there is no data in ${dataDir}, but there is in ${place}`;
+  const remedy = `write dataDir=${withSlashes(place)}; or, ${FOR_EMPTY_SERVER} ${dataLogDir}/initialize`;
+  return prevents(TOPIC, what, remedy);
 }
 
 /**
@@ -137,34 +139,34 @@ async function filesOutside(
 }
 
 /** Finds data one level below dataDir, as on a volume that is mounted one level too high. */
-async function inChild(
-  { dataDir, dataLogDir }: StartSubject,
-  { disk }: StartCheckPorts,
-): Promise<Finding | null> {
+async function inChild(subject: StartSubject, { disk }: StartCheckPorts): Promise<Finding | null> {
+  const { dataDir } = subject;
   for (const name of (await namesIn(dataDir, disk)).slice(0, MAX_CHILDREN)) {
     const place = `${dataDir}/${name}`;
-    if (name === 'version-2' || (await newestZxidIn(place, disk)) === null) continue;
-    const what = `there is no data in ${dataDir}, but there is in ${place}`;
-    const remedy = `write dataDir=${withSlashes(place)}; or, ${FOR_EMPTY_SERVER} ${dataLogDir}/initialize`;
-    return prevents(TOPIC, what, remedy);
+    if (name !== 'version-2' && (await newestZxidIn(place, disk)) !== null)
+      return foundElsewhere(place, subject);
   }
   return null;
 }
 
 /**
- * Returns the parent directory, and the targets of a relative dataDir if the server is started in
- * the directory of zoo.cfg or its parent.
+ * Returns the targets of a relative dataDir if the server is started in the directory of zoo.cfg,
+ * in its parent, or in the archive of another release beside that.
  */
-function placesOutside(dataDir: string, file: string | null): readonly string[] {
-  const above = parentOf(dataDir);
-  if (isAbsolute(dataDir) || file === null) return above === null ? [] : [above];
-  const folder = parentOf(file);
-  const path = withSlashes(dataDir).replace(/^\.\//, '');
-  const folders = folder === null ? [] : [folder, parentOf(folder)];
-  const relative = folders.flatMap((it) =>
-    it === null ? [] : [`${it === '/' ? '' : it}/${path}`],
-  );
-  return above === null ? relative : [above, ...relative];
+async function placesMeant(
+  dataDir: string,
+  file: string | null,
+  disk: StartCheckPorts['disk'],
+): Promise<readonly string[]> {
+  const folder = isAbsolute(dataDir) || file === null ? null : parentOf(file);
+  if (folder === null) return [];
+  const home = parentOf(folder);
+  const folders = home === null ? [folder] : [folder, home];
+  if (home !== null && ARCHIVE_NAME.test(basename(home))) {
+    const names = (await namesIn(dirname(home), disk)).filter((name) => ARCHIVE_NAME.test(name));
+    folders.push(...names.map((name) => join(dirname(home), name)));
+  }
+  return folders.map((it) => withSlashes(join(it, dataDir)));
 }
 
 /** Returns the parent directory; null if it is the working directory, or there is none. */

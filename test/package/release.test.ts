@@ -66,7 +66,7 @@ describe('a release', { skip }, () => {
   async function configure(file: string): Promise<number> {
     const port = await freePort();
     const text = (await read(`${home}/conf/zoo_sample.cfg`))
-      .replace('=/tmp/zookeeper', `=${temp.path}/data ${port}`)
+      .replace('=./data', `=${temp.path}/data ${port}`)
       .replace('=2181', `=${port}`)
       .replace('#clientPortAddress', 'clientPortAddress');
     await writeFile(file, `${text}admin.enableServer=false\nsocketThreads=2\n`);

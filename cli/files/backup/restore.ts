@@ -120,13 +120,13 @@ export const restore: Command = {
     examples: [
       ['restore /backup/zk1 /var/lib/zookeeper-new', 'newest state of a backup'],
       ['restore /backup/zk1 /var/lib/zookeeper --myid 2', 'the same, for member 2'],
-      ['restore /backup/zk1 /tmp/then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
+      ['restore /backup/zk1 ./then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
       [
-        'restore /backup/zk1 /tmp/app --to 0x10000a3b --path /app',
+        'restore /backup/zk1 ./app --to 0x10000a3b --path /app',
         'a subtree, after this transaction',
       ],
       [
-        'restore data/version-2/replaced-20261218T041530Z /tmp/before',
+        'restore data/version-2/replaced-20261218T041530Z ./before',
         'files that a leader has replaced',
       ],
     ],

@@ -48,7 +48,7 @@ export const snapshotExport: Command = {
         'snapshot export zoo.cfg /var/lib/zookeeper-new',
         'then start a server with dataDir=/var/lib/zookeeper-new',
       ],
-      ['snapshot export /var/lib/okapi /tmp/copy --compression gz', 'a compressed copy'],
+      ['snapshot export /var/lib/okapi ./copy --compression gz', 'a compressed copy'],
     ],
   },
   run,

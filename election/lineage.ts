@@ -1,6 +1,7 @@
 import { compareInt64 } from '../protocol/int64.ts';
 import { epochOf, type Zxid } from '../protocol/zxid.ts';
 import { splitEpochIds } from '../storage/metadata/epoch-files.ts';
+import { basesIn } from '../storage/recovery/epoch-bases.ts';
 
 /**
  * Ids of the epochs in a history, by epoch. The leader of an epoch chooses its id at random, and
@@ -92,14 +93,7 @@ export function formatEpochIds(ids: EpochIds): string {
 /** Parses the result of `formatEpochIds`; returns null if the text is invalid. */
 export function parseEpochIds(text: string): EpochIds | null {
   const entries = splitEpochIds(text);
-  if (entries === null) return null;
-  const bases = new Map<number, Zxid>();
-  const half = ([, word]: Entry): number => Number.parseInt(word, 16) | 0;
-  for (const [index, [epoch]] of entries.entries()) {
-    const [hi, lo] = [entries[index - 2], entries[index - 1]];
-    if (hi?.[0] === epoch && lo?.[0] === epoch) bases.set(epoch, { hi: half(hi), lo: half(lo) });
-  }
-  return toEpochIds(entries, bases);
+  return entries && toEpochIds(entries, basesIn(entries));
 }
 
 /** A write that was committed in the epoch `byEpoch` or before. */

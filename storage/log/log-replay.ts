@@ -39,16 +39,22 @@ export type LogReplayOptions = {
   /** Last zxid to read. If null or absent, everything is read. */
   readonly upTo?: Int64 | null;
   /**
-   * Called before a file is applied that begins a new epoch. The zxids do not show whether files
-   * before it are missing.
+   * Called before the first transaction of an epoch is applied. The zxids do not show whether
+   * transactions before it are missing.
    */
   readonly onSeam?: (seam: Seam) => void;
   /** Called with the transaction of `afterZxid`, if the log contains it. */
   readonly onLastPassed?: (txn: Buffer) => void;
 };
 
-/** The beginning of a file, `next`, which does not directly continue `last`. */
-export type Seam = { readonly file: string; readonly last: Int64; readonly next: Int64 };
+/** The first transaction of an epoch, `next`, which does not directly continue `last`. */
+export type Seam = {
+  readonly file: string;
+  /** Whether `next` is the first transaction of its file. Only there can a file be missing. */
+  readonly beginsFile: boolean;
+  readonly last: Int64;
+  readonly next: Int64;
+};
 
 /**
  * Applies the transaction of a log entry. `txn` is a view that is valid until the function returns.
@@ -263,8 +269,9 @@ export class LogReplay {
       return;
     }
     this.#checkNothingMissing(zxid, reader);
-    if (reader.offset === LOG_HEADER_BYTES && !isSuccessor(this.lastZxid, zxid)) {
-      this.#options.onSeam?.({ file: reader.path, last: this.lastZxid, next: zxid });
+    if (!isSuccessor(this.lastZxid, zxid)) {
+      const beginsFile = reader.offset === LOG_HEADER_BYTES;
+      this.#options.onSeam?.({ file: reader.path, beginsFile, last: this.lastZxid, next: zxid });
     }
     this.#applyEntry(zxid, reader);
     this.lastZxid = zxid;

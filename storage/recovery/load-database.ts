@@ -18,6 +18,7 @@ import {
   otherHistory,
 } from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
+import { checkSeam, type EpochBases, readEpochBases } from './epoch-bases.ts';
 import { findLaterNode } from './node-ahead.ts';
 import { hasOtherState } from './same-state.ts';
 import {
@@ -91,6 +92,7 @@ export async function loadDatabase(
   ports: LoadPorts,
 ): Promise<LoadedDatabase> {
   const files = await findDataFiles(options.directories, ports.disk);
+  const bases = await readEpochBases(options.directories.snapDir, ports.disk);
   const found = await startCandidates(files, ports.checkpoints);
   const skipped = [...found.skipped];
   const { upTo } = options;
@@ -101,7 +103,7 @@ export async function loadDatabase(
     // An earlier attempt may have left most of a tree.
     if (skipped.length > 0) ports.memory?.collectGarbage('always');
     try {
-      const loaded = await loadFrom(start, { ...options, files, skipped }, ports);
+      const loaded = await loadFrom(start, { ...options, files, bases, skipped }, ports);
       warn(skipped, start, ports);
       return loaded;
     } catch (error) {
@@ -123,6 +125,7 @@ export async function loadDatabase(
 
 type LoadContext = LoadOptions & {
   readonly files: DataFiles;
+  readonly bases: EpochBases;
   readonly skipped: readonly SkippedFile[];
 };
 
@@ -142,6 +145,7 @@ async function loadFrom(
   const garbage = ports.memory?.garbage;
   const options = replayOptions(start, context);
   const onSeam = (seam: Seam): void => {
+    if (checkSeam(seam, context.bases, database.hasZnodes) || !seam.beginsFile) return;
     if (options.mayBeginWith === 'anything' && replay.txnCount === 0) return;
     replayer.requireNextDigest(() => missingAt(seam));
   };

@@ -1,5 +1,5 @@
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { LogReplay } from '../../../storage/log/log-replay.ts';
+import { LogReplay, type Seam } from '../../../storage/log/log-replay.ts';
 import { loadDatabase } from '../../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import { listFileSizes } from '../../../storage/retention/file-listing.ts';
@@ -42,8 +42,11 @@ async function isComplete(
   const afterZxid = snapshots.findLast(({ isWhole }) => isWhole)?.zxid ?? INT64_ZERO;
   if (compareInt64(afterZxid, start.zxid) >= 0) return true;
   let seamCount = 0;
+  const onSeam = ({ beginsFile }: Seam): void => {
+    if (beginsFile) seamCount++;
+  };
   const replay = new LogReplay(
-    { logs, afterZxid, upTo: start.zxid, mayBeginWith: 'the next txn', onSeam: () => seamCount++ },
+    { logs, afterZxid, upTo: start.zxid, mayBeginWith: 'the next txn', onSeam },
     ports,
     () => {},
   );

@@ -1,6 +1,8 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import type { Int64 } from 'jute-ts';
+import { formatEpochIds, NO_EPOCH_IDS, withEpochId } from '../../../../election/lineage.ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -271,6 +273,73 @@ test('loadDatabase accepts a new epoch after a snapshot, unless a damaged one li
   const error = await refusal({ 'snapshot.5': history.snapshot(5), ...between, ...logs });
   equal(error.code, 'DAMAGED_SNAPSHOT');
   match(error.message, /expected zxid 0xb, found 0x200000001/);
+});
+
+/** Returns a log of failed writes. Like a fence, they have no digest that could show a gap. */
+function failuresAt(...zxids: readonly Int64[]): Buffer {
+  const txn = make.txn(1, make.error(-101));
+  return logFileOf(zxids.map((zxid) => bytesOfTxn({ ...txn, header: { ...txn.header, zxid } })));
+}
+
+/** Returns the epoch files of a history with these bases, by epoch; null for an unknown one. */
+function epochFiles(
+  current: number,
+  bases: Readonly<Record<number, Int64 | null>>,
+): Record<string, Buffer> {
+  const ids = Object.entries(bases).reduce(
+    (before, [epoch, base]) => withEpochId(before, Number(epoch), '0000000a', base ?? undefined),
+    NO_EPOCH_IDS,
+  );
+  return { epochIds: Buffer.from(formatEpochIds(ids)), currentEpoch: Buffer.from(`${current}`) };
+}
+
+const at = (hi: number, lo: number): Int64 => ({ hi, lo });
+const THIRD_EPOCH = { 'log.300000001': failuresAt(at(3, 1)) };
+
+test('loadDatabase refuses a history that does not end at the base of the next epoch', async () => {
+  const cases = [
+    [{ 'log.1': PLAIN.log(1, 9) }, { 3: at(0, 10) }, /missing.* from zxid 0xa, .* end at 0x9/],
+    [{ 'log.1': PLAIN.log(1, 11) }, { 3: at(0, 10) }, /discarded.* from zxid 0xa, .* end at 0xb/],
+    [{ 'snapshot.a': S10 }, { 2: at(0, 10), 3: at(2, 7) }, /missing.* from zxid 0x200000007/],
+    [{ 'snapshot.a': S10 }, { 2: at(0, 11), 3: at(2, 0) }, /missing.* from zxid 0xb/],
+    [{ 'snapshot.200000000': S10 }, { 3: at(2, 7) }, /missing.* end at 0x200000000/],
+    [{ 'snapshot.0': PLAIN.snapshot(0), committed: Buffer.alloc(0) }, { 3: at(0, 10) }, /missing/],
+  ] as const;
+  for (const [before, bases, message] of cases) {
+    for (const digestEnabled of [true, false]) {
+      const files = { ...before, ...THIRD_EPOCH, ...epochFiles(3, bases) };
+      const error = await refusal(files, { tree: { ...TREE, digestEnabled } });
+      deepEqual([error.code, error.isRepairable], ['MISSING_TXNS', true]);
+      match(error.message, message);
+      match(error.remedy, /remove .*epochIds$/);
+    }
+  }
+});
+
+test('loadDatabase checks a seam after a checkpoint, and one within a file', async () => {
+  const checkpoints = await PLAIN.checkpoint(5);
+  const files = { 'log.1': PLAIN.log(1, 9), ...THIRD_EPOCH, ...epochFiles(3, { 3: at(0, 10) }) };
+  equal((await refusal(files, { checkpoints })).code, 'MISSING_TXNS');
+  const within = { 'snapshot.a': S10, 'log.b': failuresAt(at(0, 11), at(3, 1)) };
+  match((await refusal({ ...within, ...epochFiles(3, { 3: at(0, 10) }) })).message, /discarded/);
+});
+
+test('loadDatabase accepts a seam that no valid base contradicts', async () => {
+  const cases = {
+    'the same base': [{ 'snapshot.a': S10 }, epochFiles(3, { 3: at(0, 10) })],
+    'an epoch without txns': [{ 'snapshot.a': S10 }, epochFiles(3, { 2: at(0, 10), 3: at(0, 10) })],
+    'older files restored': [{ 'snapshot.a': S10 }, epochFiles(3, { 2: at(0, 30), 3: at(0, 10) })],
+    'a snapshot of an epoch': [{ 'snapshot.200000000': S10 }, epochFiles(3, { 3: at(0, 10) })],
+    'a leader with such a snapshot': [{ 'snapshot.a': S10 }, epochFiles(3, { 3: at(2, 0) })],
+    'no base': [{ 'snapshot.a': S10 }, epochFiles(3, { 3: null })],
+    'a run of Apache since': [{ 'snapshot.a': S10 }, epochFiles(4, { 3: at(0, 11) })],
+    'a base of a rival': [{ 'snapshot.a': S10 }, epochFiles(2, { 2: null, 3: at(0, 11) })],
+    'foreign ids, no znodes': [{ 'snapshot.0': PLAIN.snapshot(0) }, epochFiles(3, { 3: at(1, 1) })],
+  } as const;
+  for (const [name, [before, epochs]] of Object.entries(cases)) {
+    const { database } = await load({ ...before, ...THIRD_EPOCH, ...epochs });
+    deepEqual(database.lastProcessedZxid, at(3, 1), name);
+  }
 });
 
 test('loadDatabase stops exactly at upTo, and ignores later damage', async () => {

@@ -320,13 +320,17 @@ export class ClientConnection
     this.#context.listener.onReleased(this);
   }
 
-  /** As in RequestInput, like the next two. */
+  /** As in RequestInput, like the next three. */
   pauseFor(reason: number): void {
     this.#input.pauseFor(reason);
   }
 
   resumeFor(reason: number): void {
     this.#input.resumeFor(reason);
+  }
+
+  readAhead(onRead: ((bufferedBytes: number) => void) | null): void {
+    this.#input.readAhead(onRead);
   }
 
   processRest(): void {

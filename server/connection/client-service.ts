@@ -304,6 +304,8 @@ export class ClientService implements ConnectionHost {
         connections: this.#connections,
         clock,
         briefMs: this.#electionLimitMs,
+        // A buffer can be twice as long as its content.
+        maxUnreadBytes: this.budget.limitBytes / 2,
         onEmpty: () => this.#enter(REFUSING),
       });
       this.#enter({ kind: 'retaining', service, retained });

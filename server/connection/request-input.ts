@@ -46,6 +46,8 @@ export class RequestInput {
   /** Number of requests that were processed in the current share. */
   #shareCount = 0;
   #isProcessing = false;
+  /** Not null while the transport is read in spite of a pause; see `readAhead`. */
+  #onReadAhead: ((bufferedBytes: number) => void) | null = null;
 
   constructor(owner: InputOwner, clock: Clock, shares: ShareScheduler, maxFrameBytes: number) {
     this.#owner = owner;
@@ -74,6 +76,12 @@ export class RequestInput {
 
   /** Copies a chunk, which is valid only during the call; a long request to a buffer of `pool`. */
   push(chunk: Buffer, pool: BufferPool): void {
+    if (this.#onReadAhead !== null) {
+      this.#frames.pushCopy(chunk, null);
+      this.#onReadAhead(this.#frames.bufferedBytes);
+      if (this.#pausedFor === 0) this.#processShare();
+      return;
+    }
     // A request that waits for the budget must not take memory for its whole length.
     this.#frames.pushCopy(chunk, this.isPausedFor(PauseReason.BUDGET) ? null : pool);
     if (this.#pausedFor !== 0) return;
@@ -86,9 +94,24 @@ export class RequestInput {
 
   /** Stops reading for `reason`, a bit of PauseReason. */
   pauseFor(reason: number): void {
-    if (this.#isReading) this.#owner.transport.pause();
-    this.#isReading = false;
     this.#pausedFor |= reason;
+    if (this.#onReadAhead === null) this.#setReading(false);
+  }
+
+  /**
+   * Reads the transport even while no request is processed, because the end of a connection shows
+   * only after the bytes before it. `onRead` must limit their number. Null ends this.
+   */
+  readAhead(onRead: ((bufferedBytes: number) => void) | null): void {
+    this.#onReadAhead = onRead;
+    if (this.#owner.isOpen) this.#setReading(onRead !== null || this.#pausedFor === 0);
+  }
+
+  #setReading(isReading: boolean): void {
+    if (isReading === this.#isReading) return;
+    this.#isReading = isReading;
+    if (isReading) this.#owner.transport.resume();
+    else this.#owner.transport.pause();
   }
 
   /**
@@ -167,9 +190,7 @@ export class RequestInput {
       this.#isProcessing = false;
     }
     // Reading resumes only now, so that input does not arrive faster than it is processed.
-    if (this.#isReading || this.#pausedFor !== 0 || !owner.isOpen) return;
-    this.#isReading = true;
-    owner.transport.resume();
+    if (!this.#isReading && this.#pausedFor === 0 && owner.isOpen) this.#setReading(true);
   }
 
   #awaitShare(): void {

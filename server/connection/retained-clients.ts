@@ -1,4 +1,5 @@
 import type { Timer } from '../../lib/clock.ts';
+import { POOLED_FRAME_BYTES } from '../../protocol/framing.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
@@ -23,6 +24,8 @@ export type RetainedClientsParts = Retention & {
   readonly clock: Clock;
   /** Time for which handshakes wait, and sessions wait at least, in ms. */
   readonly briefMs: number;
+  /** Limit of the requests that all clients together send while they wait, in bytes. */
+  readonly maxUnreadBytes: number;
   /** Called when no client waits any more. */
   readonly onEmpty: () => void;
 };
@@ -34,6 +37,7 @@ export const NOT_RETAINED = {
   unknownOutcome: 'the outcome of its requests is unknown after the change of the leader',
   repeated: 'its write has been pending in three changes of the leader, and may be their cause',
   moved: 'the session has ended, or its client has used another connection',
+  backlog: 'its requests do not fit into the memory budget while there is no leader',
   late: 'this server has found no leader in time',
   disk: 'the disk of this server is stalled or full',
   snapshot: 'this server receives a snapshot from the leader',
@@ -56,6 +60,9 @@ const BRIEF_STEPS = 5;
  * A pending write is answered if its transaction turns up in the history of the next leader. All
  * output is deferred until that leader is established. The next service then retries the remaining
  * requests, in `Service.adopt` and `RequestPipeline.resubmit`.
+ *
+ * A client that closes its connection has given up its requests. So the sockets are read meanwhile,
+ * and a client is disconnected if its end could be hidden behind requests that do not fit.
  */
 export class RetainedClients {
   readonly #parts: RetainedClientsParts;
@@ -63,6 +70,9 @@ export class RetainedClients {
   #stepCount = 0;
   /** Monotonic time in ms at which the wait began. */
   readonly #sinceMs: number;
+  /** Bytes that wait unprocessed, of each client that has sent any since then, and their sum. */
+  readonly #unread = new Map<ClientConnection, number>();
+  #unreadBytes = 0;
   /** Whether a handshake still waits. A refused client tries another server. */
   defersHandshakes = true;
 
@@ -82,7 +92,17 @@ export class RetainedClients {
     for (const connection of [...this.#parts.connections]) {
       const reason = connection.deferHandshake() ? null : this.#whyNotRetained(connection);
       if (reason !== null) connection.refuse(reason);
+      else if (connection.hasSession) connection.readAhead((it) => this.#onRead(connection, it));
     }
+  }
+
+  #onRead(connection: ClientConnection, bytes: number): void {
+    this.#unreadBytes += bytes - (this.#unread.get(connection) ?? 0);
+    this.#unread.set(connection, bytes);
+    if (this.#unreadBytes <= this.#parts.maxUnreadBytes || bytes < POOLED_FRAME_BYTES) return;
+    this.#unreadBytes -= bytes;
+    this.#unread.delete(connection);
+    connection.refuse(NOT_RETAINED.backlog);
   }
 
   /** Sends the deferred output, because it is committed. Returns the clients that remain. */
@@ -102,6 +122,7 @@ export class RetainedClients {
   /** Called after `confirm`, or when all clients are disconnected. */
   stop(): void {
     this.#timer?.cancel();
+    for (const connection of this.#parts.connections) connection.readAhead(null);
     this.#parts.service.observer.onDecided?.('unknown');
   }
 

@@ -1,3 +1,4 @@
+import { OpCode } from '../../../protocol/op-code.ts';
 import type { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import type { EnsembleRun } from '../ensemble/ensemble-run.ts';
@@ -23,6 +24,8 @@ export const EVENTS = [
   'restart the leader',
   /** A client leaves a learner that is cut off from everybody. Then the leader changes. */
   'leave a learner unnoticed',
+  /** A client gives up a write, and closes its connection to a member that has no leader. */
+  'close during a failover',
 ] as const;
 
 export type Event = (typeof EVENTS)[number];
@@ -139,6 +142,8 @@ export class Events {
         return this.#until('the leader stops', () => !leader.isUp);
       case 'leave a learner unnoticed':
         return this.#leaveUnnoticed(leader);
+      case 'close during a failover':
+        return this.#abandonWrite();
     }
   }
 
@@ -194,6 +199,35 @@ export class Events {
     this.#heal(({ name }) => name !== client.name);
     await this.#replace(leader);
     await this.#until('the learner returns', () => this.#serves(left));
+  }
+
+  /** Checks AbandonedWrites: no write is proposed once the end of its connection has arrived. */
+  async #abandonWrite(): Promise<void> {
+    const { world, ensemble, load, checkers } = this.#run;
+    const client = load.clients.findLast((it) => it.isConnected);
+    const member = ensemble.members.find(({ name }) => name === client?.server);
+    if (client === undefined || member === undefined) return;
+    const data = `abandoned at ${world.nowMs} ms`;
+    const write = (): void => client.send({ kind: 'setData', path: '/', data, version: -1 });
+    const isPending = this.#random.chance(50);
+    this.#cutOff(member, 'from');
+    if (isPending) write();
+    await world.run(2 * ensemble.options.latencyMs[1] + 1);
+    for (const { name } of ensemble.members) ensemble.network.reset(member.name, name);
+    await this.#until('the member stops serving', () => !this.#serves(member));
+    if (!client.isConnected || client.server !== member.name) return;
+    // The end of the connection waits behind requests that the member does not process.
+    client.send({ kind: 'sync', path: '/' });
+    await world.run(100);
+    if (!client.isConnected || client.server !== member.name) return;
+    if (!isPending) write();
+    client.rest(3000);
+    world.count('abandoned writes');
+    checkers.proposals.listen((_sid, txn) => {
+      if (txn.type !== OpCode.setData || `${txn.body.data}` !== data) return;
+      world.fail(new Violation('AbandonedWrites', `${member.name} has submitted '${data}'`));
+    });
+    await world.run(100);
   }
 
   /** Gives up after a second, as when the client has chosen the server that it cannot reach. */

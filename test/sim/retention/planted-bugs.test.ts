@@ -60,6 +60,14 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     property: 'RepliesFollowWrites',
     events: ['leave a learner unnoticed'],
   },
+  'stop reading from waiting clients, and so miss the end of a connection': {
+    sabotage: ({ consoleParts: { clients } }) => {
+      const opened = clients.opened.bind(clients);
+      clients.opened = (connection) => opened(Object.assign(connection, { readAhead: () => {} }));
+    },
+    property: 'AbandonedWrites',
+    events: ['close during a failover'],
+  },
   'disconnect clients with pending requests': {
     sabotage: (peer) => retainOn(peer, { keepsRequests: false }),
     property: 'DisconnectsHaveCauses',

@@ -5,6 +5,8 @@ import { EVENTS } from './events.ts';
 import { retentionRun } from './retention-run.ts';
 
 const SEEDS = usualOrFull(40, 300);
+/** The events with which the fixed seeds below have failed. */
+const FIRST_EVENTS = EVENTS.slice(0, 13);
 
 test(`clients stay connected through failovers, and each write happens once (${SEEDS} seeds)`, async () => {
   const total = new Map<string, number>();
@@ -14,15 +16,17 @@ test(`clients stay connected through failovers, and each write happens once (${S
     }
   }
   const outcomes = ['answered from the history', 'closed in the history', 'submitted again'];
-  for (const what of [...EVENTS, ...outcomes, 'disconnect: isolated']) {
+  for (const what of [...EVENTS, ...outcomes, 'disconnect: isolated', 'abandoned writes']) {
     ok(total.has(what), `no seed has reached '${what}'`);
   }
 });
 
 test('two outages in a row do not merge into one that exceeds the wait of clients', async () => {
-  await retentionRun({ seed: 260084874 }).run();
+  await retentionRun({ seed: 260084874, events: FIRST_EVENTS }).run();
 });
 
 test('after an outage, no voter leads alone or finds the leader too late for its clients', async () => {
-  for (const seed of [398096706, 398097220, 1293486207]) await retentionRun({ seed }).run();
+  for (const seed of [398096706, 398097220, 1293486207]) {
+    await retentionRun({ seed, events: FIRST_EVENTS }).run();
+  }
 });

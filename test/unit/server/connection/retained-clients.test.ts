@@ -354,3 +354,42 @@ for (const leaving of ['leader', 'follower'] as const) {
     }
   });
 }
+
+for (const stage of ['pending', 'unread'] as const) {
+  test(`a write that is ${stage} is dropped if its client closes behind other requests`, async () => {
+    const { script, network, leader, first, second, route, session } = await start();
+    const client = await session(leader);
+    route('block', leader);
+    if (stage === 'pending') client.send(create('/abandoned'));
+    await script.run(100);
+    for (const { name } of [first, second]) {
+      network.reset(leader.name, name);
+      network.unblock(name, leader.name);
+    }
+    await script.until(() => script.modeOf(leader.sid) === null);
+    client.send(SYNC);
+    await script.run(100);
+    if (stage === 'unread') client.send(create('/abandoned'));
+    for (let i = 0; i < 20; i++) client.send(setData('/', 'x'.repeat(100_000)));
+    await script.run(100);
+    client.disconnect();
+    await script.until(() => [first, second].some(({ sid }) => script.modeOf(sid) === 'leader'));
+    route('unblock', leader);
+    await script.until(() => script.modeOf(leader.sid) !== null);
+    await script.run(1000);
+    assert.equal(await (await session(first)).errorOf(create('/abandoned')), ErrorCode.OK);
+  });
+}
+
+test('a waiting client whose requests exceed the memory budget is disconnected, and no other', async () => {
+  const { script, leader, first, second, session, replies } = await start();
+  const [flooding, modest] = [await session(first), await session(first)];
+  for (const member of [leader, second]) member.stop('kill');
+  await script.until(() => script.modeOf(first.sid) === null);
+  for (let i = 0; i < 40; i++) flooding.send(setData('/', 'x'.repeat(1_000_000)));
+  modest.send(create('/a'));
+  await script.run(1000);
+  assert.equal(flooding.isClosed, true);
+  second.start();
+  assert.equal((await replies(modest, 1))[0]?.err, ErrorCode.OK);
+});

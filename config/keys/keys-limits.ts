@@ -166,7 +166,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   own(
     'replacedRetainDays',
     integer(7, { floor: 0 }),
-    'days to keep logs and snapshots that were replaced during synchronization with a leader; 0: forever',
+    'days to keep replaced logs and snapshots that are known to be redundant; others are never removed; 0: forever',
   ),
   own(
     'memoryLowWaterInKb',

@@ -55,6 +55,17 @@ export class LeaderLineage {
     if (compareInt64(zxid, committed) < 0) this.conflict ??= 'lost writes';
   }
 
+  /**
+   * Whether the leader is known to have each committed write of this server: it continues this
+   * server's epoch, and its bases have been compared with the commit record.
+   */
+  get hasCommittedWrites(): boolean {
+    const { hasZnodes, committed } = this.#own.lineage;
+    if (!hasZnodes) return true;
+    if (this.#leader === null || this.conflict !== null || committed === undefined) return false;
+    return this.#hasOwnEpoch(this.#leader);
+  }
+
   /** Ids of the epochs in the leader's history. */
   get epochIds(): EpochIds {
     return this.#leader?.epochIds ?? NO_EPOCH_IDS;

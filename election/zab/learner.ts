@@ -155,6 +155,11 @@ export class Learner {
     return this.#leaderCapabilities;
   }
 
+  /** As `LeaderLineage.hasCommittedWrites`; valid once the synchronization has begun. */
+  get leaderHasCommittedWrites(): boolean {
+    return this.#lineage.hasCommittedWrites;
+  }
+
   /** Whether the leader has not sent its epoch yet. */
   get isDiscovering(): boolean {
     return this.#state === 'identifying';

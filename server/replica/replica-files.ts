@@ -41,11 +41,17 @@ export type ReplicaFilesPorts = {
   readonly onDiskFull: (error: Error) => void;
 };
 
+/** A truncation or replacement of the files. */
+export type SyncChange = {
+  /** Whether the new history is known to have all committed writes of the previous one. */
+  readonly isRedundant: boolean;
+  readonly progress: Progress;
+};
+
 /** What a replacement of the files tells others. */
-export type ReplacementReport = {
+export type ReplacementReport = SyncChange & {
   /** For people who find the folder with the previous files. */
   readonly reason: string;
-  readonly progress: Progress;
 };
 
 const DAY_MS = 24 * 3_600_000;
@@ -53,8 +59,8 @@ const TRUNC = 'replaced by the history of a leader, which sent TRUNC';
 
 /**
  * Files of a server's history, which a leader can truncate or replace. The previous files are moved
- * to folders, which are purged later. Nothing else may write to the directories during such a
- * change.
+ * to folders, which are purged later if they are redundant. Nothing else may write to the
+ * directories during such a change.
  */
 export class ReplicaFiles {
   readonly #config: Config;
@@ -112,8 +118,12 @@ export class ReplicaFiles {
    * @param lastZxid zxid of the last transaction in the log
    * @throws TruncateError; RecoveryError; the disk's errors
    */
-  async truncate(zxid: Zxid, lastZxid: Zxid, progress: Progress): Promise<LoadedDatabase> {
-    const keep = await this.#keepAs(TRUNC, lastZxid);
+  async truncate(
+    zxid: Zxid,
+    lastZxid: Zxid,
+    { progress, isRedundant }: SyncChange,
+  ): Promise<LoadedDatabase> {
+    const keep = await this.#keepAs({ reason: TRUNC, lastZxid, isRedundant });
     const ports = { ...this.#ports, progress };
     const loaded = await truncateHistory({ ...this.#loadOptions, zxid, keep }, ports);
     this.#replaced.filled();
@@ -130,14 +140,14 @@ export class ReplicaFiles {
     zxid: Zxid,
     lastZxid: Zxid,
     checkpoint: Zxid | null,
-    progress: Progress,
+    { progress, isRedundant }: SyncChange,
   ): Promise<void> {
     if (compareInt64(lastZxid, zxid) <= 0) return;
     const { directories } = this.#loadOptions;
     const { snapshots } = await findDataFiles(directories, this.#ports.disk);
     const states = [...snapshots.map((file) => file.zxid), ...(checkpoint ? [checkpoint] : [])];
     const hasStateAt = states.some((state) => equalInt64(state, zxid));
-    const keep = await this.#keepAs(TRUNC, lastZxid);
+    const keep = await this.#keepAs({ reason: TRUNC, lastZxid, isRedundant });
     await truncateUncommitted(
       { directories, zxid, hasStateAt, keep },
       { ...this.#ports, progress },
@@ -156,14 +166,14 @@ export class ReplicaFiles {
     database: Database,
     own: OwnHistory | HistoryTrace | null,
     leaderEpoch: number,
-    { reason, progress }: ReplacementReport,
+    { reason, progress, isRedundant }: ReplacementReport,
   ): Promise<void> {
     const lastZxid = own?.lastZxid ?? null;
     const isKnown = own !== null && continuesFrom(database, own, leaderEpoch);
     const options = {
       compression: this.#config.snapshotCompression,
       namesLastZxid: this.#config.serializeLastProcessedZxid,
-      keep: isKnown ? null : await this.#keepAs(reason, lastZxid),
+      keep: isKnown ? null : await this.#keepAs({ reason, lastZxid, isRedundant }),
       lastZxid,
     };
     await retryWhileDiskFull(
@@ -178,8 +188,7 @@ export class ReplicaFiles {
     this.#replaced.filled();
   }
 
-  async #keepAs(reason: string, lastZxid: Zxid | null): Promise<KeptAs> {
-    const folder = await this.#replaced.fill();
-    return { folder, facts: { reason, lastZxid } };
+  async #keepAs(facts: KeptAs['facts']): Promise<KeptAs> {
+    return { folder: await this.#replaced.fill(), facts };
   }
 }

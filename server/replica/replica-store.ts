@@ -14,7 +14,7 @@ import { Database } from '../../storage/database.ts';
 import { type DataDirectories, dataDirectories } from '../../storage/files/data-directories.ts';
 import { AuthorWriter } from '../../storage/history/author-writer.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
-import { type Progress, SILENT_PROGRESS } from '../../storage/ports.ts';
+import { SILENT_PROGRESS } from '../../storage/ports.ts';
 import { type HistoryTrace, keepTrace } from '../../storage/recovery/continues-from.ts';
 import type { LoadedDatabase } from '../../storage/recovery/load-database.ts';
 import { recoveredCheckpoint } from '../../storage/recovery/recovery.ts';
@@ -28,7 +28,7 @@ import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { DiskSpaceGuard } from './disk-space-guard.ts';
 import { LiveDatabase } from './live-database.ts';
 import { maintainStorage } from './maintain-storage.ts';
-import { type ReplacementReport, ReplicaFiles } from './replica-files.ts';
+import { type ReplacementReport, ReplicaFiles, type SyncChange } from './replica-files.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { ReplicaPorts, ReplicaStart } from './replica-ports.ts';
 import { ShutdownDeadline } from './shutdown-deadline.ts';
@@ -51,6 +51,7 @@ export interface LogListener {
 const SNAP = 'replaced by the history of a leader, which sent SNAP';
 /** Nothing is known about how the two histories are related. */
 const NO_COMMON_EPOCH: LeaderEpochs = { leader: 0, current: -1 };
+const UNPROVEN: SyncChange = { isRedundant: false, progress: SILENT_PROGRESS };
 /** Less than the time that service managers wait before they kill a process. */
 const MAX_CHANGE_AT_STOP_MS = 5000;
 const MAX_AUTHORS_AT_STOP_MS = 1000;
@@ -324,14 +325,15 @@ export class ReplicaStore {
    *
    * @throws TruncateError; RecoveryError; the disk's errors
    */
-  truncate(zxid: Zxid, progress: Progress = SILENT_PROGRESS): Promise<boolean> {
+  truncate(zxid: Zxid, change: SyncChange = UNPROVEN): Promise<boolean> {
+    const { progress } = change;
     return this.#change(async () => {
       const checkpoint = this.#storage.checkpointer?.zxid ?? null;
       const last = await retryOnPurge(() =>
         truncationPoint(zxid, checkpoint, this.#directories, { disk: this.#ports.disk, progress }),
       );
       this.#mustReceiveSnapshot = last === null;
-      if (last !== null) await this.#truncate(last, progress);
+      if (last !== null) await this.#truncate(last, change);
       return last !== null;
     });
   }
@@ -342,11 +344,7 @@ export class ReplicaStore {
    *
    * @throws the disk's errors
    */
-  replace(
-    database: Database,
-    epochs: LeaderEpochs,
-    progress: Progress = SILENT_PROGRESS,
-  ): Promise<void> {
+  replace(database: Database, epochs: LeaderEpochs, change: SyncChange = UNPROVEN): Promise<void> {
     const released = this.#released;
     this.#released = null;
     this.#isReloading = released !== null;
@@ -355,7 +353,7 @@ export class ReplicaStore {
       if (released !== null) await before;
       const damage = this.#unreadable;
       const reason = damage === undefined ? SNAP : `damaged, and ${SNAP}: ${damage}`;
-      await this.#replace(database, epochs, released, { reason, progress });
+      await this.#replace(database, epochs, released, { ...change, reason });
     });
   }
 
@@ -368,8 +366,8 @@ export class ReplicaStore {
   replaceByOperator(database: Database): Promise<void> {
     return this.#change(async () => {
       await this.#replace(database, NO_COMMON_EPOCH, null, {
+        ...UNPROVEN,
         reason: 'replaced by a snapshot that was restored by HTTP',
-        progress: SILENT_PROGRESS,
       });
     });
   }
@@ -446,7 +444,7 @@ export class ReplicaStore {
     return changed;
   }
 
-  async #truncate(zxid: Zxid, progress: Progress): Promise<void> {
+  async #truncate(zxid: Zxid, change: SyncChange): Promise<void> {
     this.live.forgetAbove(zxid);
     const { lastZxid } = this.#log;
     await this.#log.pause();
@@ -456,13 +454,13 @@ export class ReplicaStore {
       this.#isReloading = true;
       this.#dropDatabase();
       this.#ports.memory?.collectGarbage('always');
-      const loaded = await this.#files.truncate(zxid, lastZxid, progress);
+      const loaded = await this.#files.truncate(zxid, lastZxid, change);
       this.#log.resume(zxid);
       this.#begin(startOf(loaded));
     } else {
       const checkpoint = this.#storage.checkpointer?.zxid ?? null;
       this.#storage.neededFiles.forgetAbove(zxid);
-      await this.#files.truncateLog(zxid, lastZxid, checkpoint, progress);
+      await this.#files.truncateLog(zxid, lastZxid, checkpoint, change);
       this.#log.resume(zxid);
     }
   }

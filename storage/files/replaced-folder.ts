@@ -1,7 +1,9 @@
 import path from 'node:path';
 import type { Int64 } from 'jute-ts';
+import { objectOf, parseShaped } from '../../lib/json-shape.ts';
 import { compactUtcTime, parseCompactUtcTime } from '../../lib/utc-time.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
+import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import type { Disk, LogClock } from '../ports.ts';
 import type { DataDirectories } from './data-directories.ts';
@@ -30,6 +32,8 @@ export type ReplacedFacts = {
   readonly reason: string;
   /** zxid of the last transaction in the files; null if it is not known. */
   readonly lastZxid: Int64 | null;
+  /** Whether other files or servers are known to have all its committed writes. Default false. */
+  readonly isRedundant?: boolean;
 };
 
 /**
@@ -87,7 +91,7 @@ export async function newReplacedFolder(
  */
 export async function makeReplacedFolder(
   { name, path: folder, directories }: ReplacedFolder,
-  { reason, lastZxid }: ReplacedFacts,
+  { reason, lastZxid, isRedundant }: ReplacedFacts,
   disk: Disk,
 ): Promise<void> {
   const { logDir, snapDir } = directories;
@@ -96,9 +100,24 @@ export async function makeReplacedFolder(
     time: name.slice(name.indexOf('-') + 1),
     reason,
     ...(lastZxid === null ? {} : { lastZxid: zxidToString(lastZxid) }),
+    ...(isRedundant === true ? { isRedundant } : {}),
     ...(logDir === snapDir ? {} : { dataLogDir: path.resolve(path.dirname(logDir)) }),
   };
   await replaceFile(disk, `${folder}/${REPLACED_FILE}`, Buffer.from(`${JSON.stringify(facts)}\n`));
+}
+
+/**
+ * Returns whether a folder is known not to be the only copy of a committed write. A description
+ * that is missing, unreadable or from an earlier release proves nothing.
+ */
+export async function isRedundantFolder(
+  { kind, path: folder }: DatedFolder,
+  disk: Pick<Disk, 'openForReading'>,
+): Promise<boolean> {
+  if (kind === 'unneeded') return true;
+  const bytes = await readSmallFile(disk, `${folder}/${REPLACED_FILE}`).catch(() => null);
+  const shape = objectOf<{ isRedundant: true }>({ isRedundant: (value) => value === true });
+  return parseShaped(bytes?.toString() ?? '', shape) !== null;
 }
 
 export type DatedFolder = ReplacedFolder & {

@@ -6,14 +6,16 @@ import type { DataDirectories } from '../files/data-directories.ts';
 import {
   type DatedFolder,
   findReplacedFolders,
+  isRedundantFolder,
   newReplacedFolder,
+  REPLACED_FILE,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { Disk, LogClock } from '../ports.ts';
 
 export type ReplacedFoldersOptions = {
   readonly directories: DataDirectories;
-  /** Time for which a folder is kept, in ms; null to keep it until an operator removes it. */
+  /** Time for which a redundant folder is kept, in ms; null for no limit. */
   readonly retainMs: number | null;
 };
 
@@ -22,11 +24,13 @@ export type SizedFolder = DatedFolder & {
   readonly fileCount: number;
   /** Disk space that only this folder uses, in bytes. */
   readonly bytes: number;
+  /** See `isRedundantFolder`. */
+  readonly isRedundant: boolean;
 };
 
 /** Interval between regular purges, in ms. */
 const PURGE_MS = 3_600_000;
-/** Maximum number of folders. */
+/** Maximum number of redundant folders. */
 const MAX_COUNT = 10;
 /**
  * Time before the first release of Okapi, in ms since 1970. A folder with an earlier date was
@@ -35,11 +39,9 @@ const MAX_COUNT = 10;
 const FIRST_MS = 1_767_225_600_000;
 
 /**
- * Removes folders of replaced files (see ReplacedFolder) after their retention time. If there are
- * too many, it removes some earlier: first those with files that no server needs. Each of the
- * others may contain the only copy of some data. If several were created one after the other, the
- * first and the last are the most likely to contain it, so these two are kept for their full time.
- * The last one is kept even if disk space is low; a log message asks the operator to decide.
+ * Removes redundant folders of replaced files (see ReplacedFolder) after their retention time, and
+ * earlier if they are too many or disk space is low. Any other folder may be the only copy of
+ * committed writes, so only an operator removes it.
  */
 export class ReplacedFolders {
   readonly #options: ReplacedFoldersOptions;
@@ -106,22 +108,20 @@ export class ReplacedFolders {
   }
 
   /**
-   * Frees disk space by removing the largest folder, except the last one with replaced files. Never
-   * rejects.
+   * Frees disk space by removing the largest redundant folder. If there is none, names the largest
+   * other one in the log. Never rejects.
    */
   freeDiskSpace(): Promise<void> {
     return this.#after(async () => {
-      const folders = await this.#listing();
-      const last = folders.findLast(({ kind }) => kind === 'replaced');
-      const [largest] = folders
-        .filter((folder) => folder !== last)
-        .sort((a, b) => b.bytes - a.bytes);
-      if (largest !== undefined && largest.bytes > 0) {
-        await this.#remove(largest, 'the disk is almost full');
-      } else if (last !== undefined && last.bytes > 0 && last.name !== this.#named) {
-        this.#named = last.name;
+      const folders = (await this.#listing()).filter(({ bytes }) => bytes > 0);
+      const [largest] = folders.sort((a, b) => b.bytes - a.bytes);
+      const redundant = folders.find(({ isRedundant }) => isRedundant);
+      if (redundant !== undefined) {
+        await this.#remove(redundant, 'the disk is almost full');
+      } else if (largest !== undefined && largest.name !== this.#named) {
+        this.#named = largest.name;
         this.#ports.log.error(
-          { folder: last.path, bytes: last.bytes },
+          { folder: largest.path, bytes: largest.bytes },
           'the disk is almost full, and the folder may contain the only copy of a replaced history; remove it if it is not needed',
         );
       }
@@ -169,8 +169,8 @@ export type FolderRule = {
 };
 
 /**
- * Returns the folders to remove, in this order, with the reasons. Together, the folders may use as
- * much disk space as is free besides them.
+ * Returns the folders to remove, in this order, with the reasons. Together, the redundant folders
+ * may use as much disk space as is free besides them.
  *
  * @param folders the oldest first
  */
@@ -178,24 +178,24 @@ export function superfluousFolders(
   folders: readonly SizedFolder[],
   { nowMs, retainMs, freeBytes }: FolderRule,
 ): readonly { readonly folder: SizedFolder; readonly why: string }[] {
-  const reasonToRemove = ({ madeMs, fileCount }: SizedFolder): string | null => {
+  const reasonToRemove = ({ madeMs, fileCount, isRedundant }: SizedFolder): string | null => {
     const ageMs = nowMs - madeMs;
     // A crash came before files were moved into it.
     if (fileCount === 0 && ageMs >= PURGE_MS) return 'it is empty';
     const isOver = retainMs !== null && madeMs >= FIRST_MS && ageMs >= retainMs;
-    return isOver ? 'it is older than replacedRetainDays' : null;
+    return isOver && isRedundant ? 'it is older than replacedRetainDays' : null;
   };
   const superfluous = folders.flatMap((folder) => {
     const why = reasonToRemove(folder);
     return why === null ? [] : [{ folder, why }];
   });
-  const left = folders.filter((folder) => reasonToRemove(folder) === null);
-  const replaced = left.filter(({ kind }) => kind === 'replaced');
-  const mayGo = [...left.filter(({ kind }) => kind === 'unneeded'), ...replaced.slice(1, -1)];
+  const left = folders.filter((folder) => folder.isRedundant && reasonToRemove(folder) === null);
   let count = left.length;
   let bytes = bytesOf(left);
-  let freeAfter = freeBytes + bytesOf(folders) - bytes;
-  for (const folder of mayGo) {
+  let freeAfter = freeBytes + bytesOf(superfluous.map(({ folder }) => folder));
+  // The latest replacement is the one that an operator may be investigating.
+  const last = left.findLast(({ kind }) => kind === 'replaced');
+  for (const folder of left.filter((it) => it !== last)) {
     if (count <= MAX_COUNT && bytes <= freeAfter) break;
     superfluous.push({
       folder,
@@ -223,7 +223,8 @@ export async function measureReplacedFolders(
 ): Promise<readonly SizedFolder[]> {
   const folders: SizedFolder[] = [];
   for (const folder of await findReplacedFolders(directories, disk)) {
-    folders.push({ ...folder, ...(await sizesOf(folder, directories, disk)) });
+    const isRedundant = await isRedundantFolder(folder, disk);
+    folders.push({ ...folder, ...(await sizesOf(folder, directories, disk)), isRedundant });
   }
   return folders;
 }
@@ -251,8 +252,9 @@ async function sizesOf(
 }
 
 /**
- * Removes a folder with its content. Logs are removed last, the oldest first, so that the leftovers
- * of a crash cannot be mistaken for a complete history.
+ * Removes a folder with its content. Logs are removed after the states, the oldest first, so that
+ * the leftovers of a crash cannot be mistaken for a complete history. The description is removed
+ * last, so that they are still known to be redundant.
  */
 async function removeFolder({ path, directories }: DatedFolder, disk: Disk): Promise<void> {
   const { logDir } = directories;
@@ -261,8 +263,9 @@ async function removeFolder({ path, directories }: DatedFolder, disk: Disk): Pro
   const files: string[] = [];
   for (const folder of folders) files.push(...(await filesBelow(folder, disk)));
   const isLog = (file: string): boolean => file.startsWith(`${logDir}/log.`);
-  const others = files.filter((file) => !isLog(file));
-  for (const file of [...others, ...files.filter(isLog).sort(byZxid)]) {
+  const description = `${path}/${REPLACED_FILE}`;
+  const others = files.filter((file) => !isLog(file) && file !== description);
+  for (const file of [...others, ...files.filter(isLog).sort(byZxid), description]) {
     await removeIfThere(disk, file);
   }
   for (const folder of folders) await removeDirectories(folder, disk);

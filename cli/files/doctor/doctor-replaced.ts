@@ -22,10 +22,13 @@ export async function examineReplaced(
     const age = ageText(ports.time.nowMs() - folder.madeMs);
     const size = folder.bytes === 0 ? 'uses no additional space' : toBytesText(folder.bytes);
     const why = facts?.reason === undefined ? '' : `: ${facts.reason}`;
+    const fate = folder.isRedundant
+      ? 'the server removes the directory after replacedRetainDays'
+      : 'they may be the only copy of committed writes, so the directory stays until you remove it';
     diagnosis.note({
       topic: 'replaced files',
       what: `${folder.path} (${age} old, ${size}) contains files that are no longer used${why}`,
-      remedy: `to restore them, run ${restoreCommand(folder)}; the server removes the directory after replacedRetainDays`,
+      remedy: `to restore them, run ${restoreCommand(folder)}; ${fate}`,
     });
   }
 }

@@ -170,7 +170,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
           { zxid: zxidToString(zxid), last: zxidToString(replica.lastZxid) },
           'the leader does not have the last transactions of this server: truncating them',
         );
-        replica.truncate(zxid, this.#learner.progress).then((isDone) => {
+        const { progress, leaderHasCommittedWrites: isRedundant } = this.#learner;
+        replica.truncate(zxid, { progress, isRedundant }).then((isDone) => {
           if (isDone) host.membership.onTruncated(zxid);
           if (isDone) this.#connection.complete(() => this.#learner.onTruncated());
           else if (!this.#isOver)
@@ -184,6 +185,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
           zxid,
           epochs: { leader: this.#learner.epoch, current: epochs.current },
           progress: this.#learner.progress,
+          isRedundant: this.#learner.leaderHasCommittedWrites,
         };
         if (memory !== null && !memory.hasSpaceForSecondTree) {
           replica.release(snapshot.epochs, () => memory.collectGarbage());

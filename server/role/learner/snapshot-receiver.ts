@@ -1,11 +1,11 @@
 import type { SnapshotReceiver } from '../../../election/zab/leader-stream.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import type { Progress } from '../../../storage/ports.ts';
 import {
   findUnresolvedAcl,
   type SnapshotLoad,
   SnapshotLoader,
 } from '../../../storage/snapshot/snapshot-loader.ts';
+import type { SyncChange } from '../../replica/replica-files.ts';
 import type { LeaderEpochs, ReplicaStore } from '../../replica/replica-store.ts';
 
 /**
@@ -21,7 +21,7 @@ export class DatabaseReceiver implements SnapshotReceiver {
   readonly #database: ReturnType<ReplicaStore['emptyDatabase']>;
   readonly #loader: SnapshotLoader;
   readonly #epochs: LeaderEpochs;
-  readonly #progress: Progress;
+  readonly #change: SyncChange;
   readonly #onStored: (error: Error | null) => void;
   #load: SnapshotLoad | null = null;
 
@@ -30,13 +30,13 @@ export class DatabaseReceiver implements SnapshotReceiver {
     {
       zxid,
       epochs,
-      progress,
-    }: { readonly zxid: Zxid; readonly epochs: LeaderEpochs; readonly progress: Progress },
+      ...change
+    }: SyncChange & { readonly zxid: Zxid; readonly epochs: LeaderEpochs },
     onStored: (error: Error | null) => void,
   ) {
     this.#replica = replica;
     this.#epochs = epochs;
-    this.#progress = progress;
+    this.#change = change;
     this.#onStored = onStored;
     this.#database = replica.emptyDatabase();
     this.#database.isConsistent = false;
@@ -54,7 +54,7 @@ export class DatabaseReceiver implements SnapshotReceiver {
 
   store(): void {
     this.#load = this.#loader.end();
-    this.#replica.replace(this.#database, this.#epochs, this.#progress).then(
+    this.#replica.replace(this.#database, this.#epochs, this.#change).then(
       () => this.#onStored(null),
       (error: Error) => this.#onStored(error),
     );

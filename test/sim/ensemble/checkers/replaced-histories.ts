@@ -35,16 +35,16 @@ export class ReplacedHistories {
   /** Checks each later replacement of a history. */
   watch(member: SimMember, history: ReplicaStore): void {
     const truncate = history.truncate.bind(history);
-    history.truncate = async (zxid) => {
+    history.truncate = async (zxid, change) => {
       const { lastZxid } = history;
-      const isDone = await truncate(zxid);
+      const isDone = await truncate(zxid, change);
       if (isDone) await this.#check(member, history, { before: lastZxid, after: zxid });
       return isDone;
     };
     const replace = history.replace.bind(history);
-    history.replace = async (database, epochs) => {
+    history.replace = async (database, epochs, change) => {
       const { lastZxid } = history;
-      await replace(database, epochs);
+      await replace(database, epochs, change);
       const after = database.lastTxnZxid;
       await this.#check(member, history, { before: lastZxid, after });
     };

@@ -28,6 +28,7 @@ function foldersOf(sizes: readonly number[]): SizedFolder[] {
     madeMs: NOW_MS - (sizes.length - 1 - i) * DAY_MS,
     fileCount: 1,
     bytes,
+    isRedundant: true,
   }));
 }
 
@@ -47,22 +48,19 @@ test('superfluousFolders returns all folders whose retention time is over, even 
   equal(removed([1, 1, 1, 1]), '');
 });
 
-test('superfluousFolders keeps the first and the last when there are too many', () => {
-  equal(removed(Array.from({ length: 13 }, () => 1)), '1 2 3');
+test('superfluousFolders returns the oldest when there are too many', () => {
+  equal(removed(Array.from({ length: 13 }, () => 1)), '0 1 2');
 });
 
 test('superfluousFolders leaves at least as much free disk space as the folders use', () => {
-  equal(removed([10, 10, 10, 10], { freeBytes: 15 }), '1 2');
-  equal(removed([10, 10, 10, 10], { freeBytes: 25 }), '1');
-  equal(removed([10, 10], { freeBytes: 0 }), '');
+  equal(removed([10, 10, 10, 10], { freeBytes: 15 }), '0 1');
+  equal(removed([10, 10, 10, 10], { freeBytes: 25 }), '0');
+  equal(removed([10, 10], { freeBytes: 0 }), '0');
 });
 
-test('superfluousFolders returns folders with unneeded files before others', () => {
-  const folders = foldersOf([10, 10, 10]);
-  const last = { ...folders[2]!, kind: 'unneeded' } as const;
-  const rule = { nowMs: NOW_MS, retainMs: null, freeBytes: 25 };
-  const [first, ...more] = superfluousFolders([folders[0]!, folders[1]!, last], rule);
-  deepEqual([first?.folder, more.length], [last, 0]);
+test('superfluousFolders returns no possible only copy, whatever its age, count and size', () => {
+  const folders = foldersOf(Array(30).fill(10)).map((it) => ({ ...it, isRedundant: false }));
+  deepEqual(superfluousFolders(folders, { nowMs: NOW_MS, retainMs: 0, freeBytes: 0 }), []);
 });
 
 test('superfluousFolders keeps a folder that was created while the clock was wrong', () => {
@@ -84,9 +82,9 @@ class Site {
     this,
   );
 
-  async make(bytes: number): Promise<string> {
+  async make(bytes: number, { isRedundant = true } = {}): Promise<string> {
     const folder = await newReplacedFolder(DIRECTORIES, this);
-    const facts = { reason: 'a test', lastZxid: null };
+    const facts = { reason: 'a test', lastZxid: null, isRedundant };
     await this.disk.run(makeReplacedFolder(folder, facts, this.disk));
     this.disk.putFile(`${folder.directories.snapDir}/snapshot.5`, Buffer.alloc(bytes));
     this.disk.putFile(`${folder.directories.logDir}/log.6`, Buffer.alloc(bytes));
@@ -117,9 +115,13 @@ test('ReplacedFolders removes a folder from both directories after its retention
   match(site.log.notes.join(), /purged replaced files/);
 });
 
-test('ReplacedFolders removes the largest folders when disk space is low, except the last one', async () => {
+test('ReplacedFolders removes the largest redundant folders when disk space is low', async () => {
   const site = new Site();
-  const names = [await site.make(10), await site.make(30), await site.make(20)];
+  const names = [
+    await site.make(10),
+    await site.make(30),
+    await site.make(40, { isRedundant: false }),
+  ];
   deepEqual(
     names.map((name) => name.slice(25)),
     ['', '-2', '-3'],
@@ -132,6 +134,25 @@ test('ReplacedFolders removes the largest folders when disk space is low, except
   deepEqual(left, [[names[0], names[2]], [names[2]], [names[2]], [names[2]]]);
   const told = site.log.notes.filter((note) => /remove it if it is not needed/.test(note));
   equal(told.length, 1);
+});
+
+test('ReplacedFolders keeps a folder unless its description proves it redundant', async () => {
+  const site = new Site();
+  const descriptions = [
+    '{"reason":"of an earlier release"}',
+    '{"isRedundant":"true"}',
+    '{"isRed',
+    null,
+  ];
+  for (const text of descriptions) {
+    const path = `${DIRECTORIES.snapDir}/${await site.make(10)}/replaced.json`;
+    if (text === null) await site.disk.run(site.disk.remove(path));
+    else site.disk.putFile(path, Buffer.from(text));
+  }
+  site.clock.pass(1000 * DAY_MS);
+  await site.disk.run(site.folders.purge());
+  await site.disk.run(site.folders.freeDiskSpace());
+  equal((await site.names()).length, descriptions.length);
 });
 
 test('measureReplacedFolders does not count the size of files that are also in use', async () => {
@@ -150,7 +171,7 @@ test('superfluousFolders returns an empty folder after an hour, without a retent
   deepEqual(reasonsAt(NOW_MS + 3_600_000), ['it is empty']);
 });
 
-test('ReplacedFolders removes the logs of a folder last, the oldest first', async () => {
+test('ReplacedFolders removes the states of a folder, its logs from the oldest on, and then its description', async () => {
   const site = new Site();
   const { directories } = replacedFolder(DIRECTORIES, await site.make(10));
   for (const name of ['log.10', 'log.f', 'log.2']) {
@@ -165,7 +186,7 @@ test('ReplacedFolders removes the logs of a folder last, the oldest first', asyn
     await new Promise(setImmediate);
   } while (site.disk.step());
   const names = [...gone].map((path) => path.slice(path.lastIndexOf('/') + 1));
-  deepEqual(names.slice(-4), ['log.2', 'log.6', 'log.f', 'log.10']);
+  deepEqual(names.slice(-5), ['log.2', 'log.6', 'log.f', 'log.10', 'replaced.json']);
   equal(gone.size, paths.length);
 });
 

@@ -1,7 +1,8 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
-import { API_PREFIX, type HistoryCall, targetOf } from '../../znodes/api/api-query.ts';
+import { API_PREFIX, targetOf } from '../../znodes/api/api-query.ts';
 import type * as Api from '../../znodes/api/api-types.ts';
+import type { ApiStateStart, ApiWalked } from '../../znodes/api/tree-types.ts';
 import { CommandError } from './exit.ts';
 
 /** A reply whose body is read on demand. Leaving the loop over `lines` closes the connection. */
@@ -48,7 +49,7 @@ export class ApiClient implements Api.HistoryApi {
   }
 
   changes(query: Api.ChangesQuery): AsyncGenerator<Api.ApiChange | Api.ApiGap> {
-    return this.#stream({ route: 'changes', query });
+    return this.#stream(targetOf({ route: 'changes', query }));
   }
 
   node(query: Api.NodeQuery): Promise<Api.ApiNodeAt> {
@@ -60,7 +61,11 @@ export class ApiClient implements Api.HistoryApi {
   }
 
   export(query: Api.ExportQuery): AsyncGenerator<Api.ApiStart | Api.ApiNode | Api.ApiDenied> {
-    return this.#stream({ route: 'export', query });
+    return this.#stream(targetOf({ route: 'export', query }));
+  }
+
+  subtree(path: string): AsyncGenerator<ApiStateStart | ApiWalked> {
+    return this.#stream(`${API_PREFIX}subtree?${new URLSearchParams({ path })}`);
   }
 
   async authors(txns: readonly Api.ApiTxn[]): Promise<Api.ApiAuthors> {
@@ -75,8 +80,8 @@ export class ApiClient implements Api.HistoryApi {
     return values[0] as T;
   }
 
-  async *#stream<T>(call: HistoryCall): AsyncGenerator<T> {
-    for await (const value of this.#values(targetOf(call))) {
+  async *#stream<T>(target: string): AsyncGenerator<T> {
+    for await (const value of this.#values(target)) {
       const last = value as Api.ApiLastLine;
       if (last.kind === 'end') return;
       if (last.kind === 'error') throw errorOf(last);

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { MultiError } from '../../client/multi.ts';
 import type { NodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
@@ -18,6 +19,7 @@ import { hasOwner } from '../../znodes/tree/present-nodes.ts';
 import type {
   ChildList,
   ReadParts,
+  SubtreeState,
   TreeEntry,
   TreePort,
   TreeUser,
@@ -28,6 +30,7 @@ import type {
 } from '../../znodes/tree/tree-port.ts';
 import { isOfLength } from '../../znodes/write/multis.ts';
 import { RefusedWrite } from '../../znodes/write/write-refusal.ts';
+import type { StatePorts } from './fetch-state.ts';
 import type { SessionLogin } from './session-user.ts';
 import { askPermission, sessionUser } from './session-user.ts';
 
@@ -38,6 +41,8 @@ export type ClientTreePorts = {
   readonly connect?: () => Promise<OkapiClient>;
   /** What the session has logged in with. Without it, fewer rights are certain. */
   readonly login?: SessionLogin | undefined;
+  /** Needed for `openState`. */
+  readonly state?: StatePorts | undefined;
   /** Replaces the errors of the session. Default: they stay ZkErrors. */
   readonly explained?: <T>(work: Promise<T>) => Promise<T>;
 };
@@ -83,8 +88,8 @@ export class ClientTree implements TreePort {
   }
 
   /** Returns the tree of a command's session. */
-  static of(client: OkapiClient, login?: SessionLogin): ClientTree {
-    return new ClientTree({ reader: async () => client, login });
+  static of(client: OkapiClient, login?: SessionLogin, state?: StatePorts): ClientTree {
+    return new ClientTree({ reader: async () => client, login, state });
   }
 
   sync(): Promise<void> {
@@ -128,6 +133,13 @@ export class ClientTree implements TreePort {
       const list = await orUnread(client.getChildrenWithStat(path));
       return typeof list === 'string' ? list : { names: list.children, stat: toStat(list.stat) };
     });
+  }
+
+  async openState(path: string, signal: AbortSignal): Promise<SubtreeState | string> {
+    const { state } = this.#ports;
+    assert(state !== undefined, 'a tree that is exported or copied can reach its server');
+    const { fetchState } = await import('./fetch-state.ts');
+    return this.#use((client) => fetchState(client, path, state, signal));
   }
 
   canRaise(): Promise<boolean> {

@@ -10,7 +10,12 @@ import { comparePaths, lineageOf, nameOf, sharedTop, topsOf } from './paths.ts';
 import { readNode } from './requests.ts';
 
 /** The lines of an export between its first and its last, and what the last one says. */
-type Part = { readonly lines: string; readonly count: number; readonly denied: number };
+type Part = {
+  readonly lines: string;
+  readonly count: number;
+  readonly denied: number;
+  readonly consistent?: false;
+};
 
 /**
  * Saves subtrees as one file of `okapi export`, and reports the outcome. Such a file has one top,
@@ -27,16 +32,19 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
     }
     const count = parts.reduce((sum, it) => sum + it.count, 0);
     const denied = parts.reduce((sum, it) => sum + it.denied, 0);
+    // Each request without a point in time reads its own state.
+    const isMixed = parts.some((it) => it.consistent === false) || (parts.length > 1 && !at);
     download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [
       toLine({ format: 'okapi-export', version: 1, path: top }),
       ...parts.map((it) => it.lines),
-      toLine({ end: true, count, denied }),
+      toLine({ end: true, count, denied, ...(isMixed && { consistent: false }) }),
     ]);
     const ancestors = all.length - tops.length;
     const message = [
       `Exported ${formatCount(count, 'znode')}`,
       ancestors > 0 && `, including ${formatCount(ancestors, 'parent')}`,
       denied > 0 && `; skipped ${formatCount(denied, 'subtree')} that you cannot read`,
+      isMixed && '; they were read in parts, so they can mix several states',
     ];
     const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
     toast(message.filter(Boolean).join(''), {
@@ -54,7 +62,7 @@ async function readSubtree(path: string, at: string | undefined): Promise<Part> 
   const last = text.endsWith('}\n') ? JSON.parse(text.slice(lastStart)) : {};
   if (last.end !== true) throw new Error(`${last.message ?? 'the reply is truncated'}; try again`);
   const lines = text.slice(text.indexOf('}\n') + 2, lastStart);
-  return { lines, count: last.count, denied: last.denied };
+  return { lines, count: last.count, denied: last.denied, consistent: last.consistent };
 }
 
 async function readAncestor(path: string, at: string | undefined): Promise<Part> {

@@ -25,6 +25,8 @@ export type Need =
   | 'root ACL'
   /** What a ZooKeeper client needs: required authentication, and the ACLs of the znodes. */
   | 'ACLs'
+  /** The same, with the ticket of a ZooKeeper connection: only a client can send the request. */
+  | 'ticket'
   /** The port does not have the route. */
   | 'absent';
 
@@ -69,6 +71,7 @@ const OPERATOR = own('admin', 'admin', 'admin');
 const MAINTENANCE = own('admin', 'admin', 'absent');
 /** The other ports can be open to more than the clients, and lack their TLS. */
 const AS_CLIENT = own('ACLs', 'absent', 'absent');
+const OF_SESSION = own('ticket', 'absent', 'absent');
 const CONSOLE = own('nothing', 'absent', 'absent');
 const OF_MEMBERS = own('word or admin', 'absent', 'absent');
 const ADMINISTRATOR = own('admin', 'absent', 'absent');
@@ -104,6 +107,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
   api('znodes', 'node', AS_CLIENT),
   api('znodes', 'children', AS_CLIENT),
   api('history', 'export', AS_CLIENT),
+  api('znodes', 'subtree', OF_SESSION),
   api('login', 'me', AS_CLIENT),
   api('history', 'authors', ADMINISTRATOR),
   post('login', 'login', CONSOLE),
@@ -185,7 +189,7 @@ export type AccessConfig = Pick<Config, 'http' | 'fourLetterWords' | 'enforceAut
 
 /** What a request needs on a server with a given configuration. */
 export type Requirement =
-  | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'absent' }
+  | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'ticket' | 'absent' }
   /** `missingWord` would make admin credentials unnecessary, if it were in the whitelist. */
   | { readonly kind: 'admin'; readonly missingWord: Route['word'] }
   | { readonly kind: 'missing word'; readonly word: NonNullable<Route['word']> }
@@ -212,6 +216,7 @@ export function requirementOf(
     case 'nothing':
     case 'root ACL':
     case 'ACLs':
+    case 'ticket':
     case 'absent':
       return { kind: need };
     case 'admin':
@@ -227,9 +232,10 @@ export function requirementOf(
 
 /** Returns whether `http.console` and `http.history` leave anything of a route. */
 export function isOffered(
-  { topic, isConsole, isChange }: ApiRoute,
+  { topic, isConsole, isChange, access }: ApiRoute,
   { console: mode, hasHistory }: Pick<HttpConfig, 'console' | 'hasHistory'>,
 ): boolean {
+  if (access.client === 'ticket') return true;
   if ((isConsole && mode === 'off') || (isChange && mode !== 'on')) return false;
   // Without the console, the present is read from the logs, too.
   return hasHistory || !(topic === 'history' || (topic === 'znodes' && mode === 'off'));

@@ -74,6 +74,7 @@ export class Authorizer {
         if (this.#checkCredentials(request, 'admin') === null) return null;
         return { status: 401, reason: `${URL_ALONE.problem}; ${URL_ALONE.remedy}` };
       case 'ACLs':
+      case 'ticket':
         return assert.fail('the routes of the API are checked by `admit`');
       case 'absent':
         return { status: 404, reason: `this port does not have ${request.path}` };
@@ -102,7 +103,8 @@ export class Authorizer {
     const required = requirementOf(route, 'client', this.#config);
     // An ended ticket, or the header of a proxy, must not prevent the next login.
     const given = route.access.client === 'nothing' ? {} : headers;
-    const caller = this.#caller({ ...request, headers: given }, backend);
+    const counted = required.kind === 'ticket' ? sessionTicketOf(request) : given;
+    const caller = this.#caller({ ...request, headers: counted }, backend);
     const { enforceAuth } = this.#config;
     if (route.access.client === 'nothing') return caller;
     if (required.kind === 'missing word') {
@@ -113,7 +115,8 @@ export class Authorizer {
       const problem = `${path} needs the token, or the super user`;
       throw new ApiError('NOT_ADMINISTRATOR', problem, this.adminRemedy());
     }
-    if (required.kind === 'ACLs' && !meetsRequirement(caller.ids, enforceAuth)) {
+    const isAsClient = required.kind === 'ACLs' || required.kind === 'ticket';
+    if (isAsClient && !meetsRequirement(caller.ids, enforceAuth)) {
       const problem = `the server requires authentication by ${enforceAuth.schemes.join(' or ')}`;
       const byAddress = enforceAuth.schemes.includes('ip') ? ', or set http.ipAcls=true' : '';
       const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}${byAddress}`;
@@ -362,4 +365,12 @@ export class Authorizer {
 function ownsRootBy(ids: readonly Id[], { access, rootAcl }: Users): boolean {
   const acl = rootAcl();
   return EACH_PERMISSION.every((permission) => access.permits(acl, permission, ids));
+}
+
+/** Returns the headers with which a request has the rights of its session, and no others. */
+function sessionTicketOf({ path, headers }: HttpRequest): HttpRequest['headers'] {
+  const ticket = headers[TICKET_HEADER];
+  if (ticket !== undefined && !Logins.isTicket(ticket)) return { [TICKET_HEADER]: ticket };
+  const problem = `${path} needs the ticket of a ZooKeeper connection`;
+  throw new ApiError('UNAUTHENTICATED', problem, `send it as ${TICKET_HEADER}`);
 }

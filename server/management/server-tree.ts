@@ -4,17 +4,19 @@ import { settledInTime } from '../../lib/settled-in-time.ts';
 import { MAX_FRAME_BYTES } from '../../protocol/framing.ts';
 import { readStat, type Stat } from '../../protocol/generated/data.ts';
 import { withoutHash } from '../../protocol/masked-acl.ts';
+import { nameOf } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { lifetimeOf } from '../../storage/history/replay.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { ReadView } from '../../storage/tree/read-view.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiNode } from '../../znodes/api/api-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { userOfIds } from '../../znodes/tree/acls.ts';
 import { delay, Pace } from '../../znodes/tree/pace.ts';
 import type * as Port from '../../znodes/tree/tree-port.ts';
-import { aclBytes } from '../../znodes/tree/tree-walk.ts';
+import { aclBytes, walkIfPresent } from '../../znodes/tree/tree-walk.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import { canForward } from '../connection/authenticator.ts';
 import type { ClientService } from '../connection/client-service.ts';
@@ -33,6 +35,11 @@ export type ServerTreeParts = Pick<CallerSessionParts, 'accept'> & {
 /** A list of this port, with its bytes for the next listing. */
 type EncodedList = Port.ChildList & EncodedNames;
 
+/** The present tree, or a view of an earlier one. */
+type Nodes = Pick<DataTree, 'find' | 'data' | 'acl' | 'ephemeralOwner' | 'writeStat'>;
+
+/** Children that are listed between two looks at the clock. */
+const STEP_CHILDREN = 1024;
 /** Bytes of paths, data and ACLs at which a `read` ends. */
 const READ_BYTES = 128 << 10;
 /** Time that a request waits for the leader, and the interval at which it looks for a new one. */
@@ -98,7 +105,32 @@ export class ServerTree implements Port.TreePort {
     parts: Port.ReadParts,
   ): Promise<(Port.TreeEntry | Port.Unread)[]> {
     await this.#afterHandOver();
-    const { tree } = this.#service().database;
+    return this.#read(this.#service().database.tree, paths, parts);
+  }
+
+  async openState(path: string, signal: AbortSignal): Promise<Port.SubtreeState> {
+    await this.sync();
+    const { clock } = this.#parts;
+    const { tree, lastProcessedZxid: zxid } = this.#service().database;
+    const view = tree.readView();
+    view.keep();
+    const pace = new Pace(clock, signal);
+    const reader: Port.TreeReader = {
+      read: async (paths, parts) => this.#read(whileKept(view, path), paths, parts),
+      children: async (parent) => ({ names: await pace.finish(childrenIn(view, parent)) }),
+    };
+    return {
+      zxid,
+      batches: () => walkIfPresent({ tree: reader, clock, signal }, { path, parts: 'all' }),
+      close: async () => view.release(),
+    };
+  }
+
+  #read(
+    tree: Nodes,
+    paths: readonly string[],
+    parts: Port.ReadParts,
+  ): (Port.TreeEntry | Port.Unread)[] {
     const entries: (Port.TreeEntry | Port.Unread)[] = [];
     for (let bytes = 0; entries.length < paths.length && bytes < READ_BYTES; ) {
       const path = paths[entries.length]!;
@@ -200,18 +232,36 @@ export class ServerTree implements Port.TreePort {
     throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }
 
-  #find(tree: DataTree, path: string, permission: number = Permission.READ): number | Port.Unread {
+  #find(tree: Nodes, path: string, permission: number = Permission.READ): number | Port.Unread {
     const node = tree.find(path);
     if (node < 0) return 'missing';
     return this.#permits(tree, node, permission) ? node : 'denied';
   }
 
-  #permits(tree: DataTree, node: number, permission: number): boolean {
+  #permits(tree: Nodes, node: number, permission: number): boolean {
     return this.#parts.access.permits(tree.acl(node), permission, this.#caller.ids);
   }
 
-  #stat(tree: DataTree, node: number): Stat {
+  #stat(tree: Nodes, node: number): Stat {
     tree.writeStat(node, this.#writer.reset(this.#statBytes));
     return readStat(this.#reader.reset(this.#statBytes, 0, STAT_BYTES));
   }
+}
+
+/** Lists the children of a znode that the view has. The tree can change between the steps. */
+function* childrenIn(view: ReadView, path: string): Generator<void, string[]> {
+  const names: string[] = [];
+  let child = whileKept(view, path).firstChild(view.find(path));
+  for (; child >= 0; child = view.nextSibling(child)) {
+    if (names.push(nameOf(view.path(child))) % STEP_CHILDREN !== 0) continue;
+    yield;
+    whileKept(view, path);
+  }
+  return names;
+}
+
+function whileKept(view: ReadView, path: string): ReadView {
+  if (!view.isOver) return view;
+  const problem = `cannot read one state of ${path}: clients have changed too much data meanwhile`;
+  throw new ApiError('UNAVAILABLE', problem, 'try again, or use okapi backup');
 }

@@ -1,4 +1,4 @@
-import type { JuteWriter } from 'jute-ts';
+import type { Int64, JuteWriter } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { AclCache } from './acl.ts';
 import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
@@ -44,6 +44,11 @@ export class ReadView {
     return this.#number !== PRESENT && !this.#earlier.isKept(this.#number);
   }
 
+  find(path: string): number {
+    const bytes = Buffer.from(path);
+    return this.findBytes(bytes, 0, bytes.length);
+  }
+
   findBytes(bytes: Uint8Array, offset: number, length: number): number {
     const slot = this.#store.find(bytes, offset, length);
     if (slot >= 0 && this.#store.nodeId(slot) <= this.#lastNodeId) return slot;
@@ -67,6 +72,25 @@ export class ReadView {
   /** Returns the length of the path in bytes; 0 for the root. */
   pathLength(node: number): number {
     return this.#before(node)?.pathBytes ?? this.#store.get(node, ZnodeField.PATH_BYTES);
+  }
+
+  /** Returns the path of a node other than the root. */
+  path(node: number): string {
+    const before = this.#before(node);
+    return before === undefined
+      ? this.#store.blocks.path(node)
+      : before.bytes.toString('utf8', LENGTH_BYTES, LENGTH_BYTES + before.pathBytes);
+  }
+
+  data(node: number): Buffer | null {
+    const before = this.#before(node);
+    if (before === undefined) return this.#store.blocks.data(node);
+    const data = dataOf(before);
+    return data.readInt32BE(0) < 0 ? null : data.subarray(LENGTH_BYTES);
+  }
+
+  ephemeralOwner(node: number): Int64 {
+    return this.#before(node)?.owner ?? this.#store.blocks.owner(node);
   }
 
   dataLength(node: number): number {

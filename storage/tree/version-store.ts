@@ -1,4 +1,4 @@
-import { JuteWriter } from 'jute-ts';
+import { type Int64, JuteWriter } from 'jute-ts';
 import { Fifo } from '../../lib/fifo.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { AclCache } from './acl.ts';
@@ -14,6 +14,8 @@ export type NodeVersion = {
   readonly aclId: number;
   readonly acl: readonly ACL[];
   readonly firstChild: number;
+  /** The raw owner, which also marks containers and TTLs. */
+  readonly owner: Int64;
 };
 
 /** A node that was removed. */
@@ -113,7 +115,8 @@ export class VersionStore {
     store.blocks.writeDataAndStat(slot, writer);
     const aclId = store.get(slot, ZnodeField.ACL);
     const firstChild = store.get(slot, ZnodeField.FIRST_CHILD);
-    const node = { bytes, pathBytes, aclId, acl: this.#acls.list(aclId), firstChild };
+    const owner = store.blocks.owner(slot);
+    const node = { bytes, pathBytes, aclId, acl: this.#acls.list(aclId), firstChild, owner };
     this.nodes.add(slot, this.#newest, node, bytes.length);
   }
 

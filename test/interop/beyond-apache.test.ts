@@ -288,7 +288,10 @@ for (const [title, installation] of Object.entries(INSTALLATIONS)) {
     const announced = additions.flatMap(({ ports, names }) =>
       ports.flatMap((port) => names.map((name) => `${port} ${name}`)),
     );
-    const given = beyond.filter((it) => !it.includes('VALUE')).map((it) => it.split('|')[1]);
+    // With its ticket, a session gets from `subtree` what it can read anyway.
+    const given = beyond
+      .filter((it) => !it.includes('VALUE') && !/^user\|.*\/subtree$/.test(it))
+      .map((it) => it.split('|')[1]);
     assert.deepEqual([...new Set(given)].sort(), announced.sort());
 
     // Old values go to those who could read them, and over HTTP alone only what is open to all.

@@ -11,9 +11,12 @@ import { parseConfig } from '../../config/config.ts';
 import { AccessControl } from '../../server/auth/access-control.ts';
 import { aclProviders, schemesOf } from '../../server/auth/providers.ts';
 import type { HistoryJob } from '../../server/http/api/api-backend.ts';
+import type { ApiRequest } from '../../server/http/api/api-handler.ts';
+import { treeRoutes } from '../../server/http/api/tree/tree-routes.ts';
 import { speaksHttp } from '../../server/http/first-bytes.ts';
 import { HttpRouter } from '../../server/http/http-router.ts';
 import { HttpPort } from '../../server/io/http/http-port.ts';
+import { ServerTree } from '../../server/management/server-tree.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { AuthorReader } from '../../storage/history/authors.ts';
 import { HistoryCache, openFileHistory } from '../../storage/history/file-history.ts';
@@ -121,13 +124,15 @@ function httpPortOf(server: InProcessServer): HttpPort {
   const tokenFile = config.http?.tokenFile ?? null;
   const backend = peer.http;
   const cache = new HistoryCache();
+  const treeOf = ({ caller }: ApiRequest): ServerTree => new ServerTree(peer.consoleParts, caller);
+  const routes = treeRoutes({ treeOf, clock });
   const router = new HttpRouter({
     config,
     hostNames: { own: [], allowed: [] },
     token: () => (tokenFile === null ? null : readFileSync(tokenFile, 'utf8').trim()),
     backend: () => backend,
     history: { run: (job) => readHistory(server, job, cache) },
-    ...consolePorts({}, clock),
+    ...consolePorts({ 'GET subtree': routes['GET subtree']! }, clock),
     log,
     logLevel: { level: 'info', setLevel: () => {} },
   });

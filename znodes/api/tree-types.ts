@@ -1,11 +1,12 @@
 /**
  * The JSON of the routes on the present tree: `node` and `children` without `at`, and
- * `search`, `sizes`, `download`, `events`, `POST changes` and `POST import`. Types only.
+ * `search`, `sizes`, `subtree`, `download`, `events`, `POST changes` and `POST import`. Types only.
  */
 import type {
   ApiAclEntry,
   ApiChildren,
   ApiData,
+  ApiDenied,
   ApiNode,
   ApiPoint,
   ApiProblem,
@@ -127,6 +128,12 @@ export type ApiSizes = Omit<ApiSearchDone, 'kind' | 'unopened'> & {
 
 /** Lines of `sizes`. `sizes` is followed by the `ApiLastLine`. */
 export type ApiSizesLine = ApiProgress | ApiSizes;
+
+/** First line of `subtree?path`: the transaction after which the znodes were as they follow. */
+export type ApiStateStart = { readonly kind: 'start'; readonly zxid: Hex };
+
+/** A further line of `subtree`, in the order of `export`. A missing subtree has none. */
+export type ApiWalked = (ApiNode | ApiDenied) & { readonly depth: number };
 
 // `download?path&at` replies with the file of `okapi export` as an attachment. Its last line is
 // `{"end":true,"count":N,"denied":N}`; a file without that line is incomplete.

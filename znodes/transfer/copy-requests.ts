@@ -104,8 +104,10 @@ export async function copySubtree(request: TreeRequest, body: unknown): Promise<
     }
   }
   const job = { ...RULES, read, from, to, isMove, lastZxid: () => request.tree.lastZxid() };
-  const result = await execute(request, job, { fields, mayExist: false, originals });
-  const notes = [...source.notes(String, { isMove }), ...notesOf(result)];
+  const result = await execute(request, job, { fields, mayExist: false, originals }).finally(() =>
+    source.close(),
+  );
+  const notes = [...(await source.notes(String, { isMove })), ...notesOf(result)];
   return {
     from,
     to,

@@ -8,10 +8,11 @@ import { KEEPER_PATH } from '../../protocol/keeper.ts';
 import { isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { countersToKeep } from '../tree/counters.ts';
+import { openSubtree, type Subtree, walkedNote, withTop } from '../tree/open-subtree.ts';
 import { hasOwner } from '../tree/present-nodes.ts';
 import type { TreeEntry } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
-import { unreadError, walkTree } from '../tree/tree-walk.ts';
+import { unreadError, walkIfPresent } from '../tree/tree-walk.ts';
 import type { SourceNode } from './export-reader.ts';
 
 /** ClickHouse Keeper has one of these, and a few more at most. */
@@ -44,14 +45,12 @@ export function isKeepersOwn(path: string, { czxid }: Pick<Stat, 'czxid'>): bool
 
 export const KEEPER_LEFT_OUT: string = '/keeper belongs to ClickHouse Keeper, and is left out';
 
-/** A present subtree, which clients can change while it is read. */
+/** The source of a copy. All its passes read the same state, if the tree can give one. */
 export class CopySource {
   readonly request: TreeRequest;
   readonly path: string;
   readonly #options: { readonly isRecursive: boolean; readonly chroot: string };
-  /** The last transaction before the first pass. */
-  #startZxid: Zxid | null = null;
-  #changed: string | null = null;
+  #subtree: Subtree | null = null;
   #hasKinds = true;
   #hasKeeper = false;
 
@@ -65,43 +64,74 @@ export class CopySource {
     this.#options = options;
   }
 
-  /** Sentences about what a copy of the znodes that were read can lack. */
-  notes(pathText: (path: string) => string, { isMove }: { readonly isMove: boolean }): string[] {
+  /** Resolves with sentences about what a copy of the znodes that were read can lack. */
+  async notes(
+    pathText: (path: string) => string,
+    { isMove }: { readonly isMove: boolean },
+  ): Promise<string[]> {
+    const whyWalked = this.#subtree?.whyWalked ?? null;
+    // A move compares its source again.
+    const changed = isMove ? null : await this.#findChange();
     return [
-      ...(this.#hasKeeper ? [KEEPER_LEFT_OUT] : []),
-      ...(this.#hasKinds ? [] : [UNKNOWN_KINDS]),
-      // A move compares its source again.
-      ...(this.#changed === null || isMove
-        ? []
-        : [
-            `clients wrote to the source during the copy, for example at ${pathText(this.#changed)}, so the copy may lack their latest changes and sequence numbers; stop them before a copy that is to replace the source`,
-          ]),
-    ];
+      this.#hasKeeper && KEEPER_LEFT_OUT,
+      !this.#hasKinds && UNKNOWN_KINDS,
+      whyWalked !== null && walkedNote(whyWalked),
+      changed !== null &&
+        `clients wrote to the source during the copy, for example at ${pathText(changed)}, so the copy may lack their latest changes and sequence numbers; stop them before a copy that is to replace the source`,
+    ].filter((it) => it !== false);
   }
 
   /** Yields the znodes; of `/`, not the server's own. @throws ApiError NO_NODE, NO_AUTH */
   async *read(onNode?: (path: string, stat: Stat) => Promise<void>): AsyncGenerator<SourceNode> {
-    const { isRecursive, chroot } = this.#options;
-    const { tree } = this.request;
-    await tree.sync();
-    this.#startZxid ??= tree.lastZxid();
-    const isLater = (zxid: Zxid): boolean => compareInt64(zxid, this.#startZxid!) > 0;
-    const query = { path: this.path, parts: 'all', depth: isRecursive ? Infinity : 0 } as const;
-    for await (const batch of walkTree(this.request, query)) {
+    this.#subtree ??= await this.#open();
+    for await (const batch of withTop(this.#subtree.batches(), this.path)) {
       for (const { path, entry } of batch) {
-        if (this.path === ROOT_PATH && isSystemPath(chroot + path)) continue;
+        if (this.#isOfServer(path)) continue;
         if (entry === 'denied') throw unreadError(escapeUnprintable(path), entry);
         const { stat, lifetime } = entry;
         if (this.path === ROOT_PATH && isKeepersOwn(path, stat)) {
           this.#hasKeeper = true;
           continue;
         }
-        if (isLater(stat.mzxid) || isLater(stat.pzxid)) this.#changed ??= path;
         this.#hasKinds &&= lifetime !== undefined;
         if (onNode !== undefined) await onNode(path, stat);
         yield toSourceNode(path, entry);
       }
     }
+  }
+
+  async close(): Promise<void> {
+    await this.#subtree?.close();
+  }
+
+  async #open(): Promise<Subtree> {
+    const { request, path } = this;
+    if (this.#options.isRecursive) return openSubtree(request, path);
+    // Each read of one znode is of one state.
+    await request.tree.sync();
+    const batches = () => walkIfPresent(request, { path, parts: 'all', depth: 0 });
+    return { zxid: request.tree.lastZxid(), batches, close: async () => {}, whyWalked: null };
+  }
+
+  /** Resolves with a znode that was written after the first pass began; null if there is none. */
+  async #findChange(): Promise<string | null> {
+    const { request, path: top } = this;
+    if (this.#subtree === null || !this.#options.isRecursive) return null;
+    const startZxid = this.#subtree.zxid;
+    const isLater = (zxid: Zxid): boolean => compareInt64(zxid, startZxid) > 0;
+    await request.tree.sync();
+    if (!isLater(request.tree.lastZxid())) return null;
+    for await (const batch of walkIfPresent(request, { path: top, parts: 'stat' })) {
+      for (const { path, entry } of batch) {
+        if (entry === 'denied' || this.#isOfServer(path)) continue;
+        if (isLater(entry.stat.mzxid) || isLater(entry.stat.pzxid)) return path;
+      }
+    }
+    return null;
+  }
+
+  #isOfServer(path: string): boolean {
+    return this.path === ROOT_PATH && isSystemPath(this.#options.chroot + path);
   }
 }
 

@@ -49,4 +49,6 @@ export type ExportEnd = {
   readonly denied: number;
   /** Present if the server did not show containers and TTLs. */
   readonly kinds?: false;
+  /** Present if the znodes can be of several states. Releases up to 0.5.0 never wrote it. */
+  readonly consistent?: false;
 };

@@ -48,12 +48,13 @@ export class ExportWriter {
     return `{"path":${asciiJson(path)},"value":${valueJson(data)},"acl":${json}${rest}}`;
   }
 
-  end(deniedCount: number): string {
+  end(deniedCount: number, { isWalked }: { isWalked: boolean } = { isWalked: false }): string {
     return JSON.stringify({
       end: true,
       count: this.count,
       denied: deniedCount,
       ...(!this.hasKinds && { kinds: false }),
+      ...(isWalked && { consistent: false }),
     } satisfies ExportEnd);
   }
 }

@@ -33,6 +33,11 @@ export interface TreePort {
    * @param earlier the last result for this path, whose strings the port may use again
    */
   children(path: string, earlier?: ChildList): Promise<ChildList | Unread>;
+  /**
+   * Opens a subtree as it is after one transaction, with every write that is complete now.
+   * Resolves with the reason if the port cannot do that.
+   */
+  openState(path: string, signal: AbortSignal): Promise<SubtreeState | string>;
   /** Whether writes can have `minVersion`, `minAversion` and `raise`; see `protocol/raising.ts`. */
   canRaise(): Promise<boolean>;
   user(): Promise<TreeUser>;
@@ -45,6 +50,14 @@ export interface TreePort {
   /** Runs `work` with a session of the caller, which is valid until `work` settles. */
   write<T>(work: (session: WriteSession) => Promise<T>): Promise<T>;
 }
+
+/** A subtree after the transaction `zxid`. It holds memory or a file until it is closed. */
+export type SubtreeState = {
+  readonly zxid: Zxid;
+  /** Yields what `walkIfPresent` yields with the parts 'all'. It can be called for each pass. */
+  readonly batches: () => AsyncGenerator<readonly Walked[]>;
+  readonly close: () => Promise<void>;
+};
 
 /** The user who sends the requests. */
 export type TreeUser = {

@@ -7,12 +7,14 @@ import {
   UNKNOWN_KINDS,
 } from '../../../znodes/transfer/copy-source.ts';
 import { ExportWriter } from '../../../znodes/transfer/export-writer.ts';
+import { openSubtree, walkedNote } from '../../../znodes/tree/open-subtree.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
-import { walkEntries } from './read-tree.ts';
+import { entriesOf, requestOn, type WalkEntry, walkEntries } from './read-tree.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
@@ -24,8 +26,8 @@ export const exportTree: Command = {
       'first line contains the format version, and the last the znode count. Ephemeral, ' +
       'container and TTL znodes are marked; with Apache ZooKeeper, the last two are detected ' +
       'only with --from.\n\n' +
-      'An export is not a consistent snapshot: clients can change the subtree while it is read. ' +
-      'Use okapi backup for a consistent copy. Exporting the digest hashes in an ACL requires ' +
+      'The export shows one state of the subtree. With Apache ZooKeeper, or without HTTP, it ' +
+      'reads the znodes one by one, and says so. Exporting the digest hashes in an ACL requires ' +
       'the ADMIN permission on the znode.',
     operands: [SUBTREE_OPERAND],
     options: TREE_OPTIONS,
@@ -40,16 +42,25 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   const writer = new ExportWriter();
-  await visit.each(walkEntries(tree, { path, parts: 'all' }), (entry) => {
+  // The history has one state in any case.
+  const subtree = tree instanceof ClientTree ? await openSubtree(requestOn(tree), path) : null;
+  const whyWalked = subtree?.whyWalked ?? null;
+  const entries =
+    subtree === null
+      ? walkEntries(tree, { path, parts: 'all' })
+      : entriesOf(subtree.batches(), path);
+  const print = (entry: WalkEntry): void => {
     if (entry.kind === 'denied') return;
     if (writer.count === 0) out.line(writer.header(path));
     const { data, acl, stat, lifetime, isOfKeeper } = entry;
     const node = toSourceNode(entry.path, { data, acl: acl!, stat, lifetime, isOfKeeper });
     if (entry.depth > 0 && isKeepersOwn(entry.path, stat)) out.error(KEEPER_LEFT_OUT);
     else out.line(writer.node(node));
-  });
-  out.line(writer.end(visit.deniedCount));
-  // A scheduled export stays quiet. The file notes it, and its import says it.
+  };
+  await visit.each(entries, print).finally(() => subtree?.close());
+  out.line(writer.end(visit.deniedCount, { isWalked: whyWalked !== null }));
+  if (whyWalked !== null) out.error(walkedNote(whyWalked));
+  // The file notes this, and its import says it.
   if (!writer.hasKinds && context.canAsk()) out.error(UNKNOWN_KINDS);
   const { maskedCount } = writer;
   const exit = visit.end();

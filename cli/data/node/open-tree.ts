@@ -23,7 +23,9 @@ export async function openTree(
 ): Promise<TreeReader> {
   const moment = momentOption(args, 'at', context.time);
   if (moment === null && args.text('from') === null) {
-    return ClientTree.of(await (await context.openTarget(args, options)).connect());
+    const target = await context.openTarget(args, options);
+    const state = { target, openScratch: context.openScratch };
+    return ClientTree.of(await target.connect(), undefined, state);
   }
   const { openHistory } = await import('../history-source/open-history.ts');
   const { HistoricalTree } = await import('../history-source/historical-tree.ts');

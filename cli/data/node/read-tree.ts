@@ -11,6 +11,7 @@ import type {
   TreeEntry,
   TreeReader,
   Unread,
+  Walked,
   WalkQuery,
 } from '../../../znodes/tree/tree-port.ts';
 import type { TreeRequest } from '../../../znodes/tree/tree-walk.ts';
@@ -64,15 +65,23 @@ export async function childNames(tree: TreeReader, path: string): Promise<string
 }
 
 /** Yields the znodes of `walkTree` one by one. @throws ZkError NONODE if the top is missing */
-export async function* walkEntries(tree: TreeReader, query: WalkQuery): AsyncGenerator<WalkEntry> {
+export function walkEntries(tree: TreeReader, query: WalkQuery): AsyncGenerator<WalkEntry> {
+  return entriesOf(walkIfPresent(requestOn(tree), query), query.path);
+}
+
+/** Yields the znodes of a subtree one by one. @throws ZkError NONODE if there are none */
+export async function* entriesOf(
+  batches: AsyncIterable<readonly Walked[]>,
+  top: string,
+): AsyncGenerator<WalkEntry> {
   let isEmpty = true;
-  for await (const batch of walkIfPresent(requestOn(tree), query)) {
+  for await (const batch of batches) {
     isEmpty = false;
     for (const { path, depth, entry } of batch) {
       yield entry === 'denied' ? { kind: entry, path, depth } : toEntry(path, depth, entry);
     }
   }
-  if (isEmpty) throw toZkError('missing', query.path, 'read');
+  if (isEmpty) throw toZkError('missing', top, 'read');
 }
 
 function toEntry(

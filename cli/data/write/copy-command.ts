@@ -26,7 +26,7 @@ import { requestOn } from '../node/read-tree.ts';
 export type CopyOrder = Pick<CopyJob, 'read' | 'lastZxid' | 'from' | 'to' | 'isMove'> &
   Pick<CopyOptions, 'originals'> & {
     /** Returns sentences about the source, after it was read. */
-    readonly notes: () => readonly string[];
+    readonly notes: () => Promise<readonly string[]> | readonly string[];
     /** The destination, and its connect string. */
     readonly tree: TreePort;
     readonly connectString: string | null;
@@ -163,11 +163,11 @@ export class CopyCommand {
   }
 
   /** Prints the result. @param verb as in `copied` */
-  report(verb: string, { counts, behind, otherKind }: CopyResult): void {
+  async report(verb: string, { counts, behind, otherKind }: CopyResult): Promise<void> {
     const { out } = this.#ports;
     const { from, to, notes } = this.#order;
     const { isDryRun, isJson } = this.#rules;
-    for (const text of [...notes(), ...behindTexts(behind)]) out.error(text);
+    for (const text of [...(await notes()), ...behindTexts(behind)]) out.error(text);
     if (otherKind.count > 0) out.error(listText('cannot keep the kind of', otherKind, OTHER_KIND));
     const parts = Object.entries(counts)
       .filter(([name, count]) => count > 0 || name === 'created')

@@ -64,7 +64,8 @@ export async function openEnds(args: Arguments, context: Context): Promise<CopyE
   }
   const open = async (target: Target) => {
     const client = await target.connect();
-    return { client, tree: ClientTree.of(client, target), connectString: target.connectString };
+    const tree = ClientTree.of(client, target, { target, openScratch: context.openScratch });
+    return { client, tree, connectString: target.connectString };
   };
   const target = await context.openTarget(args, serversOption(from.servers));
   const source = await open(target);

@@ -63,6 +63,6 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     isMove: false,
   };
   const command = new CopyCommand(job, rules, context);
-  command.report('copied', await command.run());
+  await command.report('copied', await command.run().finally(() => nodes.close()));
   return Exit.FINE;
 }

@@ -92,10 +92,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     const result = await command.run();
     if (!rules.isDryRun && !command.copy.deletesOriginals)
       await deleteOriginals(source.tree, originals, rules, context);
-    command.report('moved', result);
+    await command.report('moved', result);
     return Exit.FINE;
   } finally {
-    await originals.close();
+    await Promise.all([originals.close(), nodes.close()]);
   }
 }
 

@@ -67,6 +67,10 @@ export class MemoryTree implements TreePort {
 
   async sync(): Promise<void> {}
 
+  async openState(): Promise<string> {
+    return 'it is a model';
+  }
+
   lastZxid(): Stat['czxid'] {
     return int64FromNumber(1 + Math.max(...[...this.nodes.values()].map((it) => it.version)));
   }

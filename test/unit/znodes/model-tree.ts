@@ -27,6 +27,7 @@ export function modelRequest(
     user: async () => userOfIds([]),
     permits: async () => true,
     sync: async () => {},
+    openState: async () => 'it is a model',
     canRaise: async () => false,
     lastZxid: () => INT64_ZERO,
     node: async () => 'missing',

@@ -49,6 +49,7 @@ export async function openRoutes(
       connect: target.connect,
       explained,
       login: target,
+      state: { target, openScratch: context.openScratch },
     });
   const history = new ConsoleHistory(parts);
   const historyOf = (): ReturnType<ConsoleHistory['open']> => history.open();

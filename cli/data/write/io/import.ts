@@ -85,7 +85,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     };
     const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
     const command = new CopyCommand(job, rules, context);
-    command.report('imported', await command.run());
+    await command.report('imported', await command.run());
     return Exit.FINE;
   } finally {
     await input.close();

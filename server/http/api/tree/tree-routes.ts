@@ -17,6 +17,7 @@ import {
   downloadHistory,
   downloadName,
   downloadPresent,
+  stateLines,
 } from '../../../../znodes/transfer/download.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
 import type { TreeRequest } from '../../../../znodes/tree/tree-walk.ts';
@@ -51,7 +52,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
   const { budget } = rounds;
   // Short requests must not wait for long ones, and writes not for reads.
   const [pages, walks, writes] = [new QuerySlots(), new QuerySlots(), new QuerySlots()];
-  const tables = new QuerySlots();
+  const [tables, states] = [new QuerySlots(), new QuerySlots()];
   const openHistory = async (request: ApiRequest): Promise<HistoricalExport['api']> => {
     if (historyOf !== undefined) return (await historyOf(request)).api;
     throw new ApiError('NOT_SUPPORTED', 'there is no history', 'omit at');
@@ -76,8 +77,9 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
   async function* walk<Line>(
     request: ApiRequest,
     work: (tree: TreeRequest) => AsyncIterable<Line>,
+    slots = walks,
   ): AsyncGenerator<Line> {
-    const release = await walks.take(request.caller.address, request.signal);
+    const release = await slots.take(request.caller.address, request.signal);
     try {
       yield* work(await open(request));
     } finally {
@@ -134,6 +136,10 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
         name,
         lines: downloadHistory((await openHistory(request)).export(query), path),
       };
+    },
+    'GET subtree': (request) => {
+      const { path } = parseQuery('subtree', ['path'], request.query) as NodeQuery;
+      return { kind: 'lines', lines: walk(request, (tree) => stateLines(tree, path), states) };
     },
     'GET events': async (request) => {
       const query = new URLSearchParams(request.query);

@@ -73,13 +73,14 @@ const PATHS = [
  * 'members': a proof if the server hides its members. 'action': a proof, and a header.
  */
 const API_NEEDS: Readonly<
-  Record<string, 'nothing' | 'client' | 'login' | 'admin' | 'members' | 'action'>
+  Record<string, 'nothing' | 'client' | 'login' | 'admin' | 'members' | 'action' | 'ticket'>
 > = {
   'GET history': 'client',
   'GET changes': 'client',
   'GET node': 'client',
   'GET children': 'client',
   'GET export': 'client',
+  'GET subtree': 'ticket',
   'GET me': 'client',
   'GET authors': 'admin',
   'POST login': 'nothing',
@@ -256,6 +257,8 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
 function usesApi(key: string, { is, header, certificate }: Caller, server: Server): boolean {
   const need = API_NEEDS[key];
   if (need === undefined || need === 'nothing') return need === 'nothing';
+  // No caller here has a ZooKeeper connection.
+  if (need === 'ticket') return false;
   if (is === 'nobody' && header !== undefined) return false;
   if ((need === 'login' || need === 'action') && header === undefined) return false;
   if (need === 'client' || need === 'login') return server.lines !== REQUIRE_SASL;

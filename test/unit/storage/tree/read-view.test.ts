@@ -36,6 +36,9 @@ function contentOf(readView: ReadView, node = find(readView, '/')): unknown {
     readView.dataLength(node),
     readView.aclId(node),
     readView.isEphemeral(node),
+    readView.ephemeralOwner(node),
+    readView.data(node)?.toString('hex'),
+    path === '' || readView.path(node) === path,
   ];
   return [
     writer.buffer.toString('latin1', 0, writer.offset),

@@ -17,7 +17,7 @@ test('a download leaves out a subtree that may not be read, and counts it', asyn
   const tree = new MemoryTree('/a', '/a/b', '/a/b/below', '/a/c');
   tree.denied.add('/a/b');
   const content = await contentOf(downloadPresent(tree.request, '/a'));
-  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1 }]);
+  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1, consistent: false }]);
 });
 
 test('a long download of the past has each znode once, and counts the denied', async () => {

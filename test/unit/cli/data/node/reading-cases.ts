@@ -92,8 +92,12 @@ export function readingCases(kind: CaseServer): void {
     test('export keeps null, empty and binary data apart, and counts the znodes', async () => {
       const acl = [{ scheme: 'world', id: 'anyone', permissions: 'cdrwa' }];
       const rest = (sequence: number) => ({ acl, counters: { sequence, version: 0, aversion: 0 } });
+      const isApache = kind.name.startsWith('Apache');
+      const { exitCode, lines, err } = await run('export /app');
+      assert.equal(exitCode, 0);
+      assert.match(err, isApache ? /^the znodes were read one by one, .*$/ : /^$/);
       assert.deepEqual(
-        (await linesOf('export /app')).map((it) => JSON.parse(it)),
+        lines.map((it) => JSON.parse(it)),
         [
           { format: 'okapi-export', version: 1, path: '/app' },
           { path: '/app', value: null, ...rest(2) },
@@ -104,7 +108,7 @@ export function readingCases(kind: CaseServer): void {
             end: true,
             count: 4,
             denied: 0,
-            ...(kind.name.startsWith('Apache') && { kinds: false }),
+            ...(isApache && { kinds: false, consistent: false }),
           },
         ],
       );
@@ -114,7 +118,7 @@ export function readingCases(kind: CaseServer): void {
       for (const line of ['export /mixed', 'grep x /mixed', 'diff /mixed /app']) {
         const { exitCode, out, err } = await run(line);
         assert.match(out, /\/mixed\/lock/, line);
-        assert.match(err, /^cannot read \/mixed\/closed: .*\nthe result is partial: 1 znode/, line);
+        assert.match(err, /^cannot read \/mixed\/closed: .*\n(.* one by one.*\n)?the result is partial: 1 znode/, line);
         assert.equal(exitCode, 1, line);
       }
       assert.deepEqual((await run('find /mixed --type ephemeral')).lines, ['/mixed/lock']);

@@ -49,6 +49,11 @@ export class Database {
    */
   isConsistent = true;
   /**
+   * Whether the tree lacks the last digest in the log, as after a bug in either server. The next
+   * digest then says nothing about the files from which this state is loaded again.
+   */
+  differsFromLog = false;
+  /**
    * The start of the epoch to which `lastProcessedZxid` was set, and its value before; null if it
    * is the zxid of a transaction.
    */

@@ -250,10 +250,10 @@ export class Snapshotter {
     for (const resolve of this.#whenWorked.splice(0)) resolve();
   }
 
-  /** Writes a last snapshot after `stop`, if a needed file is gone. Never rejects. */
+  /** Writes a last snapshot after `stop`, if a needed file is gone or unusable. Never rejects. */
   async repair(): Promise<void> {
     await this.#findLoss();
-    if (!this.#hasLoss) return;
+    if (!this.#hasLoss && !this.#isNeeded) return;
     await this.#write('same log').catch((error: unknown) =>
       this.#ports.log.error({ error: String(error) }, CANNOT_REPAIR),
     );

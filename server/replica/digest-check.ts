@@ -17,10 +17,12 @@ export function checkDigest(
 ): void {
   if (database.tree.hasDigest(digest)) {
     database.isConsistent = true;
+    database.differsFromLog = false;
     return;
   }
   // After a leader's snapshot, the database can contain parts of later transactions.
   if (!database.isConsistent) return;
+  database.differsFromLog = true;
   if (metrics.digestMismatchesCount.value === 0) {
     log.error(
       { zxid: zxidToString(header.zxid), type },

@@ -6,6 +6,7 @@ import {
   StorageMaintenance,
   type StorageMaintenanceEvents,
 } from '../../storage/storage-maintenance.ts';
+import { hasLostAcls } from '../../storage/tree/lost-acls.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { ReplicaPorts, ReplicaStart } from './replica-ports.ts';
 
@@ -50,7 +51,8 @@ export function maintainStorage(
       snapshots: {
         compression: config.snapshotCompression,
         namesLastZxid: config.serializeLastProcessedZxid,
-        isNeeded: checkpoint?.needsSnapshot ?? false,
+        // Apache's server cannot replay the delete of a znode whose ACL its snapshot lacks.
+        isNeeded: checkpoint?.needsSnapshot === true || hasLostAcls(database.tree),
         maxWaitingBytes: bufferLimit(memory, MAX_SNAPSHOT_BACKLOG_BYTES),
       },
       retention: retentionOf(config),

@@ -53,7 +53,8 @@ export class CheckpointWriter implements DatabaseSink {
     this.cut = database.beginCut(this);
     const { zxid, digest, sessionCount } = this.cut.facts;
     const { lastNodeId, nodeCount } = this.cut;
-    const kept = options.digestEnabled ? digest : null;
+    // A start would take another digest than that in the log for another history.
+    const kept = options.digestEnabled && !database.differsFromLog ? digest : null;
     const meta = { zxid, lastNodeId, nodeCount, sessionCount, digest: kept };
     const time = database.lastTxnTime;
     this.#meta = encodeMeta(time === null ? meta : { ...meta, time });

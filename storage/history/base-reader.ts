@@ -7,9 +7,9 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
 import { parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
-import { UNRESOLVED_ACL } from '../snapshot/snapshot-loader.ts';
 import { SnapshotReader } from '../snapshot/snapshot-reader.ts';
 import { decompressed, fileChunks } from '../snapshot/snapshot-stream.ts';
+import { UNRESOLVED_ACL } from '../tree/lost-acls.ts';
 import {
   OPEN_ACL_KEY,
   PersistedOffset,

@@ -69,7 +69,9 @@ export class DatabaseReplayer {
       this.#refusal = null;
     }
     if (this.#isWaiting(zxid, logged)) return;
-    if (logged !== null && !equalInt64(logged, tree.digest)) this.#onMismatch(zxid, txn.type);
+    if (logged === null) return;
+    this.#database.differsFromLog = false;
+    if (!equalInt64(logged, tree.digest)) this.#onMismatch(zxid, txn.type);
   }
 
   /**
@@ -78,7 +80,8 @@ export class DatabaseReplayer {
    */
   requireNextDigest(refusal: () => Error | null): void {
     if (this.mismatchCount > 0 || this.#expectation.from === 'next txn') return;
-    const { isConsistent, hasZnodes } = this.#database;
+    const { isConsistent, hasZnodes, differsFromLog } = this.#database;
+    if (differsFromLog) return;
     // The snapshot of an empty tree has no digest, but no parts of later transactions either.
     if (isConsistent || !hasZnodes) this.#refusal = refusal;
   }
@@ -135,6 +138,7 @@ export class DatabaseReplayer {
   }
 
   #onMismatch(zxid: Int64, type: number | null): void {
+    this.#database.differsFromLog = true;
     if (this.mismatchCount++ > 0) return;
     this.#log.error(
       { zxid: zxidToString(zxid), ...(type === null ? {} : { type }) },

@@ -9,8 +9,8 @@ import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.t
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { findUnresolvedAcl } from '../snapshot/snapshot-loader.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
+import { hasLostAcls, logLostAcls } from '../tree/lost-acls.ts';
 import {
   checkContinuity,
   checkpointMismatch,
@@ -85,12 +85,30 @@ export type LoadedDatabase = {
  * The checkpoint is a cache. If snapshots and logs contradict it, a snapshot that is not older
  * replaces it. Without one the load fails, because the checkpoint may be the only copy.
  *
+ * If a snapshot and the logs lack the ACL of a znode, the state before it is tried, too. Unless
+ * that leads to all ACLs, the snapshot is used, and the znode has `UNRESOLVED_ACL`.
+ *
  * @throws RecoveryError; the disk's errors
  */
 export async function loadDatabase(
   options: LoadOptions,
   ports: LoadPorts,
 ): Promise<LoadedDatabase> {
+  try {
+    return await loadBest({ ...options, acceptsLostAcls: false }, ports);
+  } catch (error) {
+    if (!(error instanceof LostAclError)) throw error;
+  }
+  ports.memory?.collectGarbage('always');
+  return loadBest({ ...options, acceptsLostAcls: true }, ports);
+}
+
+type Attempt = LoadOptions & { readonly acceptsLostAcls: boolean };
+
+/** A snapshot and the logs after it are complete, except for the ACL of a znode. */
+class LostAclError extends RecoveryError {}
+
+async function loadBest(options: Attempt, ports: LoadPorts): Promise<LoadedDatabase> {
   const files = await findDataFiles(options.directories, ports.disk);
   const bases = await readEpochBases(options.directories.snapDir, ports.disk);
   const found = await startCandidates(files, ports.checkpoints);
@@ -105,8 +123,11 @@ export async function loadDatabase(
     try {
       const loaded = await loadFrom(start, { ...options, files, bases, skipped }, ports);
       warn(skipped, start, ports);
+      logLostAcls(loaded.database.tree, ports.log);
       return loaded;
     } catch (error) {
+      const lostAcl = skipped.find((it) => it.error instanceof LostAclError);
+      if (lostAcl !== undefined) throw lostAcl.error;
       const kind = skipReason(error, start, candidates);
       if (kind === null) throw skipped.length === 0 ? error : refusal(skipped, start, error);
       skipped.push({
@@ -123,7 +144,7 @@ export async function loadDatabase(
   throw refusal(skipped, null, null);
 }
 
-type LoadContext = LoadOptions & {
+type LoadContext = Attempt & {
   readonly files: DataFiles;
   readonly bases: EpochBases;
   readonly skipped: readonly SkippedFile[];
@@ -135,12 +156,14 @@ async function loadFrom(
   ports: LoadPorts,
 ): Promise<LoadedDatabase> {
   const { files, skipped, directories } = context;
-  const logsFollow = files.logs.length > 0;
   const startMs = ports.clock.monotonicMs();
-  const state = await loadCandidate(start, { tree: context.tree, logsFollow }, ports);
+  const state = await loadCandidate(start, { tree: context.tree, logsFollow: true }, ports);
   const loadMs = ports.clock.monotonicMs() - startMs;
   const { database } = state;
-  if (start.kind === 'checkpoint') await checkSameState(start, database, files, ports);
+  if (start.kind === 'checkpoint') {
+    await checkSameState(start, database, files, ports);
+    database.differsFromLog = start.meta.digest === null && database.tree.digestEnabled;
+  }
   const replayer = new DatabaseReplayer(database, state.expectation, ports.log);
   const garbage = ports.memory?.garbage;
   const options = replayOptions(start, context);
@@ -174,6 +197,7 @@ async function loadFrom(
   checkWhole(start, state, replay);
   if (context.upTo !== null) checkNoLaterNodes(start, state, replay);
   checkNothingLost(skipped, replay);
+  if (!context.acceptsLostAcls) checkAcls(start, state);
   return {
     database,
     start,
@@ -317,12 +341,25 @@ function checkWhole(
       remedy,
     });
   }
-  const unresolved = findUnresolvedAcl(database, snapshot);
-  if (unresolved === null) return;
+  if (snapshot.digest.kind !== 'none' || !snapshot.lacksAcls || !hasLostAcls(database.tree)) return;
+  // Without a digest, only the znodes show whether the ACL is in a log that is missing.
+  const ahead = findLaterNode(database.tree, replay.lastZxid);
+  if (ahead === null) return;
   throw new RecoveryError({
     ...facts,
-    problem: `the ACL of ${JSON.stringify(unresolved)} is neither in the snapshot nor in the logs after it`,
+    problem: `the snapshot lacks an ACL, and ${JSON.stringify(ahead.path)} was changed by ${zxidToString(ahead.zxid)}, but the logs end at ${zxidToString(replay.lastZxid)}`,
     remedy,
+  });
+}
+
+function checkAcls(start: StartCandidate, { snapshot, database }: StartState): void {
+  if (start.kind !== 'snapshot' || !snapshot?.lacksAcls || !hasLostAcls(database.tree)) return;
+  throw new LostAclError({
+    code: 'DAMAGED_SNAPSHOT',
+    file: start.path,
+    offset: null,
+    problem: 'the ACL of a znode is neither in the snapshot nor in the logs after it',
+    remedy: 'restore an older snapshot, with all logs after it',
   });
 }
 

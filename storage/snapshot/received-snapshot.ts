@@ -29,7 +29,7 @@ export async function loadReceivedSnapshot(
   const [first, all] = await withFirst(chunks);
   const plain = decompressed(all, compressionOf(first), { ...ports, file: SOURCE });
   // Only the trailer contains the zxid.
-  const options = { file: SOURCE, zxid: INT64_ZERO, logsFollow: false };
+  const options = { file: SOURCE, zxid: INT64_ZERO, logsFollow: true };
   const { facts } = await loadSnapshot(database, checked(plain, checkMemory), options);
   const { lastProcessedZxid: zxid, digest } = facts;
   if (zxid === null) {

@@ -5,6 +5,7 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Database } from '../database.ts';
 import type { Chunks } from '../ports.ts';
 import { type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
+import { UNRESOLVED_ACL } from '../tree/lost-acls.ts';
 import { OPEN_ACL_KEY, PersistedOffset, pathOf, type SnapshotNode } from '../tree/node-record.ts';
 import { LoadRefusal, type TreeLoader } from '../tree/tree-loader.ts';
 import { DIGEST_VERSION } from '../txn/txn-codec.ts';
@@ -49,24 +50,9 @@ export type DigestVerdict =
 export type SnapshotLoad = {
   readonly facts: SnapshotFacts;
   readonly digest: DigestVerdict;
-  /**
-   * Paths of nodes whose ACL is not in the snapshot. They cannot be accessed until the log supplies
-   * the ACL.
-   */
-  readonly unresolvedAcls: readonly string[];
+  /** Whether a node refers to an ACL that is not in the snapshot; see `UNRESOLVED_ACL`. */
+  readonly lacksAcls: boolean;
 };
-
-/**
- * Stands for an ACL that is not known. It grants no permission to anybody (an empty list would
- * grant all), and has a scheme that no client can use.
- */
-export const UNRESOLVED_ACL: readonly ACL[] = [{ perms: 0, id: { scheme: 'unresolved', id: '' } }];
-
-/**
- * Maximum number of nodes with unknown ACLs. New ACLs can cause them while a snapshot is taken;
- * more of them mean damage.
- */
-const MAX_UNRESOLVED = 100_000;
 
 /**
  * Loads a snapshot, chunk by chunk, into a new database: sessions, tree and zxid. After an error,
@@ -118,7 +104,7 @@ export class SnapshotLoader {
     return {
       facts,
       digest: judgeDigest(this.#database, facts.digest, zxid),
-      unresolvedAcls: this.#sink.unresolvedAcls,
+      lacksAcls: this.#sink.lacksAcls,
     };
   }
 }
@@ -185,19 +171,6 @@ async function* withProgress(chunks: Chunks, progress: Progress): AsyncGenerator
   }
 }
 
-/**
- * Returns the first node whose ACL is still unknown after the log was replayed; null if there is
- * none. Clients must not be served if there is one.
- */
-export function findUnresolvedAcl(database: Database, load: SnapshotLoad): string | null {
-  const { tree } = database;
-  for (const path of load.unresolvedAcls) {
-    const node = tree.find(path);
-    if (node >= 0 && tree.acl(node) === UNRESOLVED_ACL) return path;
-  }
-  return null;
-}
-
 function judgeDigest(
   database: Database,
   recorded: SnapshotDigest | null,
@@ -215,7 +188,7 @@ function judgeDigest(
 }
 
 class DatabaseSink implements SnapshotSink {
-  readonly unresolvedAcls: string[] = [];
+  lacksAcls = false;
   readonly #database: Database;
   readonly #file: string;
   readonly #loader: TreeLoader;
@@ -239,7 +212,7 @@ class DatabaseSink implements SnapshotSink {
   }
 
   node(node: SnapshotNode, offset: number): void {
-    const aclId = node.aclKey === this.#lastKey ? this.#lastId : this.#aclId(node, offset);
+    const aclId = node.aclKey === this.#lastKey ? this.#lastId : this.#aclId(node);
     const slot = this.#loader.add(node, aclId);
     if (slot < 0) this.#refuse(node, offset, slot);
     else if (slot === 0) this.#checkRoot(node, offset);
@@ -250,16 +223,9 @@ class DatabaseSink implements SnapshotSink {
     if (doubled !== null) throw this.#error(null, `node ${JSON.stringify(doubled)} occurs twice`);
   }
 
-  #aclId(node: SnapshotNode, offset: number): number {
-    const id = this.#aclIds.get(node.aclKey);
-    if (id === undefined) {
-      const path = pathOf(node);
-      if (this.unresolvedAcls.length === MAX_UNRESOLVED) {
-        throw this.#error(offset, `${MAX_UNRESOLVED} nodes have ACL keys that do not exist`);
-      }
-      this.unresolvedAcls.push(path);
-      return this.#loader.acl(UNRESOLVED_ACL);
-    }
+  #aclId(node: SnapshotNode): number {
+    if (!this.#aclIds.has(node.aclKey)) this.lacksAcls = true;
+    const id = this.#aclIds.get(node.aclKey) ?? this.#loader.acl(UNRESOLVED_ACL);
     this.#lastKey = node.aclKey;
     this.#lastId = id;
     return id;

@@ -4,6 +4,7 @@ import { EpochFileError, type Epochs } from '../../../storage/metadata/epoch-fil
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import { readPlan } from '../../../storage/recovery/replace-history.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
+import { findLostAcls, LOST_ACL_REMEDY } from '../../../storage/tree/lost-acls.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
@@ -181,6 +182,14 @@ function examineContent(
     });
   } else if (orphans.count > 0) {
     diagnosis.note({ topic: 'znodes', what: orphansText(orphans), remedy: null });
+  }
+  const lost = findLostAcls(database.tree);
+  if (lost !== null) {
+    diagnosis.warn({
+      topic: 'znodes',
+      what: `the ACL of ${toPlural(lost.count, 'znode')} is lost, so access is denied: ${lost.paths.join(', ')}`,
+      remedy: LOST_ACL_REMEDY,
+    });
   }
   examineLimits(database, config, diagnosis);
   examineStoredKeeper(database, config, diagnosis);

@@ -151,7 +151,7 @@ function countRows(statistics: SnapshotStatistics, { sessionCount }: SnapshotSca
   if (statistics.unknownAclCount > 0) {
     rows.push([
       'note',
-      `${toPlural(statistics.unknownAclCount, 'znode')} with ACLs that are not in the snapshot; the logs after it must contain them`,
+      `${toPlural(statistics.unknownAclCount, 'znode')} with ACLs that are not in the snapshot; unless the logs after it contain them, access is denied`,
     ]);
   }
   return rows;

@@ -10,6 +10,7 @@ import {
 } from '../../../protocol/path-bytes.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
+import { isLostAcl } from '../../../storage/tree/lost-acls.ts';
 import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { listedBytes, type NodeState } from './node-state.ts';
 import {
@@ -28,7 +29,8 @@ const ZOOKEEPER_BYTES: PathBytes = encodePath(ZOOKEEPER_PATH);
 
 /**
  * Prepares delete. The client needs the DELETE permission on the parent; the node's own ACL is not
- * checked.
+ * checked. Only a super user deletes a node that has lost its ACL, because an Apache member that
+ * lacks the ACL, too, fails on that transaction.
  */
 export function prepareDelete(
   context: PrepareContext,
@@ -45,6 +47,9 @@ export function prepareDelete(
   if (!permits(context, parent, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
   const node = context.pending.find(request);
   if (node === undefined) return missing(context, request);
+  if (isLostAcl(node.acl) && !permits(context, node, Permission.ADMIN, origin)) {
+    return ErrorCode.NOAUTH;
+  }
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (node.childCount > 0) return ErrorCode.NOTEMPTY;
   return writeDelete(context, request.type, { path: request, parentPath, node, parent }, origin);

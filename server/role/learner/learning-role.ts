@@ -7,6 +7,7 @@ import { int64ToNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { encodeInt, encodeTouched } from '../../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../../protocol/zxid.ts';
+import { logLostAcls } from '../../../storage/tree/lost-acls.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
@@ -336,13 +337,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #endSnapshot(): void {
     const { replica, log } = this.#parts;
     replica.markCommitted();
-    const path = this.#snapshot?.findUnresolvedAcl() ?? null;
+    if (this.#snapshot !== null) logLostAcls(replica.database.tree, log);
     this.#snapshot = null;
-    if (path === null) return;
-    log.error(
-      { path },
-      'the snapshot of the leader lacks the ACL of a znode: no client can access the znode until its ACL is set again; compare it with the other servers',
-    );
   }
 
   /** Ends this role if there is a reason; null if there is none. */

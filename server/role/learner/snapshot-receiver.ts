@@ -1,10 +1,6 @@
 import type { SnapshotReceiver } from '../../../election/zab/leader-stream.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import {
-  findUnresolvedAcl,
-  type SnapshotLoad,
-  SnapshotLoader,
-} from '../../../storage/snapshot/snapshot-loader.ts';
+import { SnapshotLoader } from '../../../storage/snapshot/snapshot-loader.ts';
 import type { SyncChange } from '../../replica/replica-files.ts';
 import type { LeaderEpochs, ReplicaStore } from '../../replica/replica-store.ts';
 
@@ -23,7 +19,6 @@ export class DatabaseReceiver implements SnapshotReceiver {
   readonly #epochs: LeaderEpochs;
   readonly #change: SyncChange;
   readonly #onStored: (error: Error | null) => void;
-  #load: SnapshotLoad | null = null;
 
   constructor(
     replica: ReplicaStore,
@@ -53,18 +48,10 @@ export class DatabaseReceiver implements SnapshotReceiver {
   }
 
   store(): void {
-    this.#load = this.#loader.end();
+    this.#loader.end();
     this.#replica.replace(this.#database, this.#epochs, this.#change).then(
       () => this.#onStored(null),
       (error: Error) => this.#onStored(error),
     );
-  }
-
-  /**
-   * Returns the path of a node whose ACL is neither in the snapshot nor in the transactions after
-   * it. Null if there is none, which is the expected result.
-   */
-  findUnresolvedAcl(): string | null {
-    return this.#load === null ? null : findUnresolvedAcl(this.#database, this.#load);
   }
 }

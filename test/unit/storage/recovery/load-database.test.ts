@@ -13,6 +13,7 @@ import {
   loadDatabase,
 } from '../../../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../../../storage/recovery-error.ts';
+import { findLostAcls } from '../../../../storage/tree/lost-acls.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
@@ -342,6 +343,49 @@ test('loadDatabase accepts a seam that no valid base contradicts', async () => {
   }
 });
 
+/** Returns a snapshot of PLAIN in which these znodes refer to an ACL that it lacks. */
+function lackingAcls(count: number, paths: readonly string[]): Buffer {
+  const snapshot = snapshotOf(PLAIN.databaseAt(count));
+  const nodes = snapshot.nodes.map((it) => (paths.includes(it.path) ? { ...it, aclKey: 7 } : it));
+  return writeSnapshot({ ...snapshot, nodes });
+}
+
+test('loadDatabase closes and names a znode whose ACL is lost, with or without logs', async () => {
+  const [older, newer] = [lackingAcls(10, ['/n2']), lackingAcls(20, ['/n2'])];
+  const log = { 'log.b': PLAIN.log(11) };
+  for (const others of [{}, log, { ...log, 'snapshot.a': older }]) {
+    const { database, start, skipped, notes } = await load({ 'snapshot.14': newer, ...others });
+    deepEqual([start.zxid.lo, skipped], [20, []]);
+    deepEqual(findLostAcls(database.tree), { count: 1, paths: ['/n2'] });
+    match(notes.join(), /znodes have lost their ACL/);
+  }
+});
+
+test('loadDatabase takes a lost ACL from the snapshot before, if that has it', async () => {
+  const files = { 'snapshot.a': S10, 'snapshot.14': lackingAcls(20, ['/n2']) };
+  isAt(await load({ ...files, 'log.b': PLAIN.log(11) }), PLAIN, 30);
+});
+
+test('loadDatabase refuses a snapshot without a digest whose missing ACL is in a missing log', async () => {
+  const snapshot = snapshotOf(PLAIN.databaseAt(11));
+  const nodes = snapshot.nodes.map((it) => (it.path === '/n11' ? { ...it, aclKey: 7 } : it));
+  const trailer = { digest: null, lastProcessedZxid: null };
+  const error = await refusal({ 'snapshot.a': writeSnapshot({ ...snapshot, nodes, trailer }) });
+  equal(error.code, 'SNAPSHOT_AHEAD_OF_LOGS');
+});
+
+test('loadDatabase continues from the checkpoint of a tree that lacks the digests in the log', async () => {
+  const drifted = PLAIN.txns.map((txn) => bytesOfTxn(txn, int64FromNumber(1)));
+  const [first, second] = [logFileOf(drifted.slice(10, 20)), logFileOf(drifted.slice(20))];
+  const files = { 'snapshot.a': S10, 'log.b': first };
+  const { database, digestMismatchCount } = await load(files);
+  equal(digestMismatchCount, 10);
+  const checkpoints = new SimCheckpointStore(new Random(1));
+  await checkpointNow(database, checkpoints, NOTHING_STORED);
+  isAt(await load(files, { checkpoints }), PLAIN, 20);
+  isAt(await load({ ...files, 'log.15': second }, { checkpoints }), PLAIN, 30);
+});
+
 test('loadDatabase stops exactly at upTo, and ignores later damage', async () => {
   const damagedEnd = { 'log.1': PLAIN.log(1, 20), 'log.15': rotten(PLAIN.log(21)) };
   const files = { 'snapshot.a': S10, ...damagedEnd };
@@ -481,15 +525,6 @@ test('loadDatabase compares digests from the first match on when the snapshot ha
   equal(loaded.digestMismatchCount, 0);
   const other = bare(writeSnapshot(snapshotOf(plainHistory(4).databaseAt(4))));
   equal((await load({ 'snapshot.5': other, 'log.1': PLAIN.log(1) })).digestMismatchCount, 1);
-});
-
-test('loadDatabase fails when neither the snapshot nor the logs have an ACL', async () => {
-  const plain = snapshotOf(PLAIN.databaseAt(5));
-  const nodes = plain.nodes.map((node) => (node.path === '/n3' ? { ...node, aclKey: 77 } : node));
-  const bytes = writeSnapshot({ ...plain, nodes });
-  const error = await refusal({ 'snapshot.5': bytes, 'log.3': PLAIN.log(3) });
-  equal(error.code, 'SNAPSHOT_AHEAD_OF_LOGS');
-  match(error.message, /the ACL of "\/n3" is neither in the snapshot nor in the logs/);
 });
 
 test('loadDatabase restores the end of the logs or fails with random histories, snapshots and damage', async () => {

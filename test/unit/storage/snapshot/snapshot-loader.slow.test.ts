@@ -13,12 +13,12 @@ import {
   snapshotFileName,
 } from '../../../../storage/snapshot/snapshot-format.ts';
 import {
-  findUnresolvedAcl,
   loadSnapshotFile,
   type SnapshotLoad,
   SnapshotLoader,
 } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { compressed } from '../../../../storage/snapshot/snapshot-stream.ts';
+import { findLostAcls } from '../../../../storage/tree/lost-acls.ts';
 import { decodeTxn, type MultiOp } from '../../../../storage/txn/txn-codec.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
@@ -62,7 +62,7 @@ describe('the snapshot that Apache ZooKeeper 3.9.5 left', () => {
     const load = await loadVector(loaded, 'apache-3.9.5/data/version-2/snapshot.45');
     assert.deepEqual(describeDatabase(loaded), describeDatabase(replayed));
     assert.deepEqual(load.digest, { kind: 'equal' });
-    assert.deepEqual(load.unresolvedAcls, []);
+    assert.equal(load.lacksAcls, false);
     assert.equal(loaded.sessions.size, 6);
   });
 
@@ -171,11 +171,11 @@ describe('an ACL that was added while an Apache server took the snapshot', () =>
   it('permits nothing until the log defines it', async () => {
     const database = newDatabase();
     const load = await loadBytes(database, bytes);
-    assert.deepEqual(load.unresolvedAcls, ['/new']);
+    assert.equal(load.lacksAcls, true);
     const node = database.tree.find('/new');
     assert.ok(database.tree.acl(node).length > 0, 'an empty list would permit everything');
     assert.ok(database.tree.acl(node).every(({ perms }) => perms === 0));
-    assert.equal(findUnresolvedAcl(database, load), '/new');
+    assert.deepEqual(findLostAcls(database.tree), { count: 1, paths: ['/new'] });
   });
 
   for (const [what, op] of [
@@ -185,9 +185,9 @@ describe('an ACL that was added while an Apache server took the snapshot', () =>
   ] as const) {
     it(`is resolved by ${what} in the log`, async () => {
       const database = newDatabase();
-      const load = await loadBytes(database, bytes);
+      await loadBytes(database, bytes);
       database.apply(logged(2, op));
-      assert.equal(findUnresolvedAcl(database, load), null);
+      assert.equal(findLostAcls(database.tree), null);
     });
   }
 });

@@ -1,7 +1,7 @@
 import type { Arguments } from './arguments.ts';
 import type { CommandOption } from './command.ts';
 import type { Environment } from './environment.ts';
-import { CommandError } from './exit.ts';
+import { CommandError, Exit } from './exit.ts';
 
 /** Option of every command that calls `requireConsent`. */
 export const YES_OPTION: CommandOption = {
@@ -9,6 +9,20 @@ export const YES_OPTION: CommandOption = {
   value: null,
   describe: 'do not ask for confirmation',
 };
+
+/** Option of the commands that fail if they have done only a part of their job. */
+export const PARTIAL_OPTION: CommandOption = {
+  name: 'partial',
+  value: null,
+  describe: 'exit with 0 even if the result is incomplete',
+};
+
+/** Returns the exit code for an incomplete result, which the command has described. */
+export function partialExit(args: Arguments, { out }: Pick<Environment, 'out'>): Exit {
+  if (args.flag('partial')) return Exit.FINE;
+  out.error('the result is incomplete; --partial accepts that');
+  return Exit.FOUND_PROBLEM;
+}
 
 /**
  * Resolves if the command line has `--yes`, or if the user answers `question` with yes.

@@ -1,6 +1,6 @@
 /** The znodes of an application are deleted and put back, and copied to another ensemble. */
 import assert from 'node:assert/strict';
-import { removeTree, runLine } from '../soak/command-line.ts';
+import { removeTree, runLine, runUndo } from '../soak/command-line.ts';
 import type { AppProcess } from './app-process.ts';
 import { eventually, type NumberedRecords, type RecordStore } from './numbered-records.ts';
 
@@ -34,13 +34,13 @@ export async function deleteAndUndo(
   const undo = await remove(app.losable ?? app.top);
   // What the application acknowledges without its znodes counts, too.
   for (const records of all) records.start(REPLICAS);
-  await runLine(ensemble, `${undo} --yes`);
+  await runUndo(ensemble, `${undo} --yes`);
   const stopped = Promise.all(all.map((records) => records.stop()));
   if (app.losable !== undefined) {
     await stopped;
     await assertGoesOn(all);
     await whileStopped(app, ensemble, async () =>
-      runLine(ensemble, `${await remove(app.top)} --yes`),
+      runUndo(ensemble, `${await remove(app.top)} --yes`),
     );
   } else if (app.resume !== undefined) {
     await stopped;

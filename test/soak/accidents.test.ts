@@ -14,7 +14,7 @@ import { ACCIDENTS, type Accident, COPIES, NODE_COUNT, type Scene } from './acci
 import { TENANT_PATHS, Tenant } from './accidents/tenant.ts';
 import { throughGate } from './accidents/write-gate.ts';
 import { BusyEnsemble } from './busy-ensemble.ts';
-import { runLine } from './command-line.ts';
+import { runLine, runUndo } from './command-line.ts';
 import { PATIENCE_MS } from './members.ts';
 import { HOST } from './raw-connection.ts';
 
@@ -171,7 +171,7 @@ async function cause(
     const { port } = random.pick(members);
     const overwrite = accident.isMove === true;
     const takeBack = async (): Promise<void> => {
-      if (typeof printed === 'string') await runLine(`${HOST}:${port}`, `${printed} --yes`);
+      if (typeof printed === 'string') await runUndo(`${HOST}:${port}`, `${printed} --yes`);
       else await undo(port, clue, overwrite);
     };
     await (overwrite ? tenant.besideOverwrite(takeBack) : tenant.beside(takeBack));

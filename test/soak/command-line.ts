@@ -22,6 +22,17 @@ export async function runLine(servers: string, line: string): Promise<string> {
 }
 
 /**
+ * Resolves with the output of an undo that must write its plan. It can report a part, because the
+ * application's own deletes count as missing; the caller compares the tree.
+ */
+export async function runUndo(servers: string, line: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await tryLine(servers, line);
+  const isPart = exitCode === 1 && stderr.includes('--partial accepts that');
+  assert(exitCode === 0 || isPart, `${line} has ended with ${exitCode}:\n${stdout}${stderr}`);
+  return stdout;
+}
+
+/**
  * Runs `okapi rm -r`, which a new child may stop. Resolves with the command for the undo that it
  * prints, or with null if it has deleted nothing.
  */

@@ -15,6 +15,8 @@ export type CheckedExport = ExportSummary & {
 const NO_COUNTERS_NOTE =
   'the file lacks counters, as exports of release 0.2.0 do: versions begin at 0, and numbers of deleted sequential children can be reused; export the znodes again if they still exist';
 
+const PERSISTENT = { kind: 'persistent' } as const;
+
 /** Memory of a parsed znode besides its path, data and ACL. */
 const NODE_BYTES = 400;
 
@@ -47,8 +49,12 @@ export async function checkExport(
     if (sequence > (sequences.get(parent) ?? 0)) sequences.set(parent, sequence);
   }
   const again = (): ReturnType<CheckedExport['read']> => held ?? read();
-  async function* withSequences(): AsyncGenerator<SourceNode> {
-    for await (const node of again()) {
+  const { hasKinds } = step.value;
+  async function* completed(): AsyncGenerator<SourceNode> {
+    for await (const read of again()) {
+      // Only the last line says whether a znode without a mark is known to be persistent.
+      const isPlain = hasKinds && read.counters !== undefined && read.lifetime === undefined;
+      const node = isPlain && !read.isEphemeral ? { ...read, lifetime: PERSISTENT } : read;
       const sequence = sequences.get(node.path) ?? 0;
       const { counters = NO_COUNTERS } = node;
       yield sequence > counters.sequence ? { ...node, counters: { ...counters, sequence } } : node;
@@ -56,10 +62,7 @@ export async function checkExport(
   }
   return {
     ...step.value,
-    notes: [
-      ...(hasCounters ? [] : [NO_COUNTERS_NOTE]),
-      ...(step.value.hasKinds ? [] : [UNKNOWN_KINDS]),
-    ],
-    read: sequences.size === 0 ? again : withSequences,
+    notes: [...(hasCounters ? [] : [NO_COUNTERS_NOTE]), ...(hasKinds ? [] : [UNKNOWN_KINDS])],
+    read: completed,
   };
 }

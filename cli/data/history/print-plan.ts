@@ -39,7 +39,14 @@ export type Proposal = CheckedUndo & {
 type OfRowProposal = Proposal & { readonly planned: Planned<OfRow> };
 
 /** Whether the plan has said that its row may be only a part of what the user means. */
-type Printed = { readonly isPart: boolean };
+export type Printed = {
+  /** Whether the row is, or may be, only a part of what is to be reverted. */
+  readonly isPart: boolean;
+  /** The changes of its multi that stay. */
+  readonly otherCount: number;
+};
+
+const NO_REST: Printed = { isPart: false, otherCount: 0 };
 
 export async function printPlan(proposal: Proposal, context: Context): Promise<Printed> {
   const { planned, history, args } = proposal;
@@ -91,8 +98,8 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
   const lost = caveats(plan).map((text) => `  ${text}`);
   if (plan.limits.count === 0) await list('Not restored:', lost);
   else for (const line of lost) out.line(line);
-  const isPart =
-    planned.kind === 'row' && (await printSurroundings({ ...proposal, planned }, context)).isPart;
+  const printed =
+    planned.kind === 'row' ? await printSurroundings({ ...proposal, planned }, context) : NO_REST;
   if (history.isFiles)
     say(
       `The history is from ${visibleLine(history.name)}, and the undo writes to ${visibleLine(proposal.servers)}.`,
@@ -106,7 +113,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
     out.line(`  ${repetition(proposal)}`);
   }
   if (showsPart(proposal)) heading(wrapped(STOP_APPLICATION, style));
-  return { isPart };
+  return printed;
 }
 
 /** Returns whether clients can see a partly restored tree, during the undo or after it. */
@@ -160,7 +167,7 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
   if (others.length > 0) out.line(paint('You may mean an earlier delete instead:', 'bold', style));
   for (const it of others)
     out.line(`${await rowText(it, history, context)}\n  ${rowCommand(it, args)}`);
-  return { isPart };
+  return { isPart, otherCount };
 }
 
 /** Finds what a row leaves out: other changes of its multi, and the time after its files. */
@@ -171,7 +178,7 @@ async function findRest({
   history,
   args,
   startZxid,
-}: OfRowProposal): Promise<Printed & { readonly otherCount: number; readonly endsEarly: boolean }> {
+}: OfRowProposal): Promise<Printed & { readonly endsEarly: boolean }> {
   const { row, reach } = planned;
   const isOneTransaction = isBelow(row.path, path) && row.firstZxid === row.lastZxid;
   const otherCount = isOneTransaction ? await countOthers(planned) : 0;
@@ -183,7 +190,8 @@ async function findRest({
 export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<Printed> {
   const { path, planned, larger, missing, deleters, args } = proposal;
   const { plan, reach, undo } = planned;
-  const isPart = planned.kind === 'row' && (await findRest({ ...proposal, planned })).isPart;
+  const { isPart, otherCount } =
+    planned.kind === 'row' ? await findRest({ ...proposal, planned }) : NO_REST;
   const of =
     planned.kind !== 'row'
       ? { [planned.kind === 'missing' ? 'missingSince' : 'to']: planned.at }
@@ -214,7 +222,7 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
   }
   for (const path of plan.behind.all.flatMap(({ named }) => named))
     out.json({ kind: 'limit', path, reason: 'counterBehind' });
-  return { isPart };
+  return { isPart, otherCount };
 }
 
 /** Returns the time, the content and the author of a row. */

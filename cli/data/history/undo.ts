@@ -22,7 +22,7 @@ import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { DEFAULT_SERVER } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
-import { requireConsent, YES_OPTION } from '../../command/question.ts';
+import { partialExit, requireConsent, YES_OPTION } from '../../command/question.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
@@ -38,7 +38,7 @@ import {
 } from '../write/copy-command.ts';
 import { hasHistory } from '../write/repeated-command.ts';
 import { countsText } from './plan-text.ts';
-import type { Proposal } from './print-plan.ts';
+import type { Printed, Proposal } from './print-plan.ts';
 import {
   lacksZnodes,
   missingCommand,
@@ -82,7 +82,8 @@ export const undo: Command = {
       {
         name: 'partial',
         value: null,
-        describe: 'skip znodes that were changed later, or whose values are unknown',
+        describe:
+          'skip znodes that were changed later, or whose values are unknown, and exit with 0 even if only a part is reverted',
       },
       MAX_BYTES_OPTION,
       ...FROM_OPTIONS,
@@ -153,7 +154,7 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   const { args } = proposal;
   const { plan } = proposal.planned;
   const { forbidden, behind, tally } = plan;
-  const { isPart } = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
+  const printed = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
   out.flush();
   if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
   if (forbidden !== null) {
@@ -166,9 +167,10 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
       `nothing was changed: ${firstOf(behind)} cannot keep its counters: ${REASONS[behind.all[0]!.reason]}; ${COUNTERS_REMEDY}`,
     );
   }
-  if (tally.steps === 0) return endWithoutWrites(proposal, { isPart }, context);
+  if (tally.steps === 0) return endWithoutWrites(proposal, printed, context);
   if (args.flag('dry-run')) return Exit.FINE;
-  const what = lacksZnodes(proposal.missing) ? 'Undo only a part' : 'Undo';
+  const isAnnounced = printed.otherCount > 0 || lacksZnodes(proposal.missing);
+  const what = isAnnounced ? 'Undo only a part' : 'Undo';
   await requireConsent(`${what}: ${countsText(countsOf(plan), 'plan')}?`, args, context);
   progress.begin('undoing', tally.steps, 'steps');
   const result = await proposal
@@ -190,13 +192,15 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
     );
   }
   const changed = counts.create + counts.change + counts.delete;
-  const ending = { changed, differences: differences.all, missing, isPart };
+  // --yes was given before the plan was known, so it accepts no part.
+  const isAccepted = isAnnounced && !args.flag('yes');
+  const ending = { ...printed, changed, differences: differences.all, missing, isAccepted };
   return printEnd(`Done: ${summary}`, ending, args, context);
 }
 
 function endWithoutWrites(
   { path, planned, missing, args }: Proposal,
-  { isPart }: { readonly isPart: boolean },
+  printed: Printed,
   context: Context,
 ): Exit {
   const { obstacles, limits, live, behind } = planned.plan;
@@ -221,23 +225,25 @@ function endWithoutWrites(
       ? `this undo has nothing to restore in ${pathText(path)}`
       : `${pathText(path)} is as it was then`;
   const summary = [state, ...differenceTexts(differences, pathText), ...notes].join('; ');
-  const ending = { changed: 0, differences, missing, isPart };
+  const ending = { ...printed, changed: 0, differences, missing, isAccepted: args.flag('dry-run') };
   return printEnd(`Nothing to do: ${summary}`, ending, args, context);
 }
 
-type Ending = {
+type Ending = Printed & {
   readonly changed: number;
   readonly differences: readonly Finding<string>[];
   readonly missing: Missing;
-  readonly isPart: boolean;
+  /** Whether a part is no failure, even without `--partial`. */
+  readonly isAccepted: boolean;
 };
 
 function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Context): Exit {
-  const { changed, differences, missing, isPart } = ending;
+  const { changed, differences, missing, isPart, otherCount, isAccepted } = ending;
+  const isWhole = otherCount === 0 && !lacksZnodes(missing);
   const whole = missingCommand(missing, args);
   if (args.flag('json')) {
     const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));
-    const part = (isPart || lacksZnodes(missing)) && { isPart: true };
+    const part = (isPart || !isWhole) && { isPart: true };
     out.json({
       kind: 'done',
       changed,
@@ -250,7 +256,7 @@ function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Con
     out.line(
       `${summary}${isPart && !whole ? PART : ''}.${whole ? ` For the whole: ${whole}` : ''}`,
     );
-  return Exit.FINE;
+  return isWhole || isAccepted ? Exit.FINE : partialExit(args, { out });
 }
 
 /** Returns the first path, and the number of the others. */

@@ -12,6 +12,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
+import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { entriesOf, requestOn, type WalkEntry, walkEntries } from './read-tree.ts';
@@ -30,7 +31,7 @@ export const exportTree: Command = {
       'reads the znodes one by one, and says so. Exporting the digest hashes in an ACL requires ' +
       'the ADMIN permission on the znode.',
     operands: [SUBTREE_OPERAND],
-    options: TREE_OPTIONS,
+    options: [PARTIAL_OPTION, ...TREE_OPTIONS],
     examples: [['export /app > app.jsonl', 'save a subtree']],
   },
   run,
@@ -63,11 +64,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   // The file notes this, and its import says it.
   if (!writer.hasKinds && context.canAsk()) out.error(UNKNOWN_KINDS);
   const { maskedCount } = writer;
-  const exit = visit.end();
-  if (maskedCount === 0) return exit;
-  out.error(
-    `the result is partial: the ACLs of ${toPlural(maskedCount, 'znode')} lack the hashes of ` +
-      `digests; log in with --auth as a user who may administer them; ${LOCKED_OUT}`,
-  );
-  return Exit.FOUND_PROBLEM;
+  const isWhole = visit.end() === Exit.FINE && maskedCount === 0;
+  if (maskedCount > 0) {
+    out.error(
+      `the result is partial: the ACLs of ${toPlural(maskedCount, 'znode')} lack the hashes of ` +
+        `digests; log in with --auth as a user who may administer them; ${LOCKED_OUT}`,
+    );
+  }
+  return isWhole ? Exit.FINE : partialExit(args, context);
 }

@@ -18,6 +18,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
 import type { Environment } from '../../command/environment.ts';
 import { CommandError } from '../../command/exit.ts';
+import { PARTIAL_OPTION } from '../../command/question.ts';
 import { chrootOf } from '../../connect/chroot.ts';
 import { lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
@@ -42,6 +43,7 @@ export type CopyRules = {
   readonly maxBytes: number;
   readonly keepsKinds: boolean;
   readonly needsCounters: boolean;
+  readonly acceptsPart: boolean;
   readonly isDryRun: boolean;
   readonly isJson: boolean;
 };
@@ -98,6 +100,7 @@ export const COPY_OPTIONS: readonly CommandOption[] = [
   NEW_ACL_OPTION,
   WITHOUT_COUNTERS_OPTION,
   PERSISTENT_OPTION,
+  PARTIAL_OPTION,
   DRY_RUN_OPTION,
   MAX_BYTES_OPTION,
 ];
@@ -112,6 +115,7 @@ export function copyRules(args: Arguments): CopyRules {
     maxBytes: Math.min(args.count('max-bytes') ?? MAX_MULTI_BYTES, MAX_MULTI_BYTES),
     keepsKinds: !args.flag('persistent'),
     needsCounters: !args.flag('without-counters'),
+    acceptsPart: args.flag('partial'),
     isDryRun: args.flag('dry-run'),
     isJson: args.flag('json'),
   };
@@ -162,13 +166,19 @@ export class CopyCommand {
     return this.#rules.isDryRun ? planned : await this.#write();
   }
 
+  /** Returns whether znodes stay unlike their originals, and the caller has not asked for that. */
+  isPart({ skipped, otherKind }: CopyResult): boolean {
+    return this.#rules.existing !== 'skip' && skipped.of('unreadable').count + otherKind.count > 0;
+  }
+
   /** Prints the result. @param verb as in `copied` */
-  async report(verb: string, { counts, behind, otherKind }: CopyResult): Promise<void> {
+  async report(verb: string, result: CopyResult): Promise<void> {
+    const { counts, behind, otherKind } = result;
     const { out } = this.#ports;
     const { from, to, notes } = this.#order;
     const { isDryRun, isJson } = this.#rules;
     for (const text of [...(await notes()), ...behindTexts(behind)]) out.error(text);
-    if (otherKind.count > 0) out.error(listText('cannot keep the kind of', otherKind, OTHER_KIND));
+    if (otherKind.count > 0) out.error(otherKindText(result));
     const parts = Object.entries(counts)
       .filter(([name, count]) => count > 0 || name === 'created')
       .map(
@@ -211,6 +221,9 @@ export class CopyCommand {
     });
     if (needsCounters && result.behind.count > 0)
       refusals.push(...behindTexts(result.behind), `${COUNTERS_REMEDY}.`);
+    // The source would be the only znode of the right kind.
+    if (isMove && result.otherKind.count > 0 && !this.#rules.acceptsPart)
+      refusals.push(otherKindText(result), '--partial moves them anyway.');
     if (refusals.length > 0) throw new CommandError(`${refusals.join('\n')}\nNothing was changed.`);
     for (const it of result.skipped.all) out.error(listText('skipping', it, OBSTACLES[it.reason]));
     for (const text of this.copy.warnings) this.#warn(text);
@@ -263,6 +276,10 @@ export function isExplained(error: unknown): error is Error {
 /** Returns a further line for the message about a write that an ACL has refused; otherwise ''. */
 export function aclHint(error: unknown): string {
   return isZkError(error, ErrorCode.NOAUTH) ? `\nFirst ${ACL_COMMAND_REMEDY}.` : '';
+}
+
+function otherKindText({ otherKind }: CopyResult): string {
+  return listText('cannot keep the kind of', otherKind, OTHER_KIND);
 }
 
 function behindTexts(behind: CopyResult['behind']): string[] {

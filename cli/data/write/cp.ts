@@ -2,6 +2,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
+import { partialExit } from '../../command/question.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { lineText } from '../../output/value-text.ts';
 import { COPY_OPTIONS, CopyCommand, copyRules } from './copy-command.ts';
@@ -63,6 +64,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     isMove: false,
   };
   const command = new CopyCommand(job, rules, context);
-  await command.report('copied', await command.run().finally(() => nodes.close()));
-  return Exit.FINE;
+  const result = await command.run().finally(() => nodes.close());
+  await command.report('copied', result);
+  return command.isPart(result) ? partialExit(args, context) : Exit.FINE;
 }

@@ -6,6 +6,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';
 import { isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { lineText } from '../../output/value-text.ts';
@@ -40,6 +41,7 @@ export const mv: Command = {
       NEW_ACL_OPTION,
       WITHOUT_COUNTERS_OPTION,
       PERSISTENT_OPTION,
+      PARTIAL_OPTION,
       DRY_RUN_OPTION,
       MAX_BYTES_OPTION,
       ...DESTINATION_OPTIONS,
@@ -93,7 +95,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     if (!rules.isDryRun && !command.copy.deletesOriginals)
       await deleteOriginals(source.tree, originals, rules, context);
     await command.report('moved', result);
-    return Exit.FINE;
+    return command.isPart(result) ? partialExit(args, context) : Exit.FINE;
   } finally {
     await Promise.all([originals.close(), nodes.close()]);
   }

@@ -160,8 +160,10 @@ async function undoChecked(
   if (options.includes('--missing-since') && run.storedHistory.random.chance(30))
     seen.interruptions += (await run.okapi([...line, '--max-bytes', '400'], 1)).exitCode;
   const { exitCode, text } = await run.okapi(line, Infinity);
-  assert(exitCode === 0, text);
-  const [plan, done] = [0, -1].map((at) => JSON.parse(text.split('\n').at(at)!));
+  const lines = text.split('\n').filter((it) => it.startsWith('{'));
+  const [plan, done] = [0, -1].map((at) => JSON.parse(lines.at(at) ?? '{}'));
+  assert(done.kind === 'done' && (exitCode === 0 || done.isPart === true), text);
+  assert(exitCode === 1 || done.missing.lost.count === 0, text);
   const { at, until, lost, ephemeral, excepted, other, unchecked } = done.missing as ApiMissing;
   const { states, changes } = run.storedHistory.model();
   const now = states.at(-1)!;

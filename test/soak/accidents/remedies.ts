@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { ApiRows, ApiUndoLine, ApiUndoPlan } from '../../../znodes/api/undo-types.ts';
 import { ApiCaller } from '../../support/api-caller.ts';
-import { runLine } from '../command-line.ts';
+import { runLine, runUndo } from '../command-line.ts';
 import { HOST } from '../raw-connection.ts';
 
 /** The API changes nothing without one. */
@@ -23,7 +23,7 @@ export async function undoByCommand(
     /^\S.*? (0x\w+) .*\n((?: .*\n)*)/m.exec(history) ?? assert.fail(history);
   const whole = /For the whole: (.*)/.exec(details!)?.[1];
   const command = whole ?? `okapi undo -r ${path} --row ${zxid}`;
-  await runLine(server, `${command} --yes${overwrite ? ' --overwrite' : ''}`);
+  await runUndo(server, `${command} --yes${overwrite ? ' --overwrite' : ''}`);
 }
 
 /** Sends the requests of the console's "Put back", after "Plan the whole" if it offers that. */

@@ -7,7 +7,7 @@ import { zxidToString } from '../../../protocol/zxid.ts';
 import type { ApiMissing } from '../../../znodes/api/undo-types.ts';
 import type { Random } from '../../support/random.ts';
 import type { BusyEnsemble } from '../busy-ensemble.ts';
-import { runLine, tryLine } from '../command-line.ts';
+import { runLine, runUndo, tryLine } from '../command-line.ts';
 import { HOST } from '../raw-connection.ts';
 import { assertReported, type Model, pathsIn } from './model.ts';
 import type { Scene } from './table.ts';
@@ -53,7 +53,7 @@ async function repeatDelete(story: Story): Promise<void> {
   }
   const undo = async (line: string): Promise<{ missing: ApiMissing; whole?: string }> => {
     const done = JSON.parse(
-      (await runLine(server, `${line} --yes --json`)).trim().split('\n').at(-1)!,
+      (await runUndo(server, `${line} --yes --json`)).trim().split('\n').at(-1)!,
     );
     await assertReported(story, done.missing, [provider]);
     return { missing: done.missing, whole: done.missing.command };

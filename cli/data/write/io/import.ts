@@ -7,6 +7,7 @@ import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
+import { partialExit } from '../../../command/question.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
 import { isReserved } from '../../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
@@ -85,8 +86,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     };
     const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
     const command = new CopyCommand(job, rules, context);
-    await command.report('imported', await command.run());
-    return Exit.FINE;
+    const result = await command.run();
+    await command.report('imported', result);
+    return deniedCount > 0 || command.isPart(result) ? partialExit(args, context) : Exit.FINE;
   } finally {
     await input.close();
   }

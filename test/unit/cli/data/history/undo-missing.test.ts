@@ -68,12 +68,12 @@ test('a moment that is too early or too late leads to the rest', async (t) => {
   const early = await plant(client, '/c', 'old');
   await client.create('/c/young');
   for (const name of ['old', 'young']) await client.delete(`/c/${name}`);
-  assertRun(await run(`undo /c/young --missing-since ${early}`), 0, /Nothing to do.*For the whole/);
+  assertRun(await run(`undo /c/young --missing-since ${early}`), 1, /Nothing to do.*For the whole/);
   const late = await run(`undo /c --missing-since ${hexText(client.lastZxidSeen)} --yes`);
-  assertRun(late, 0, /Nothing to do.* 2 znodes still missing in \/c\. For the whole/);
+  assertRun(late, 1, /Nothing to do.* 2 znodes still missing in \/c\. For the whole/);
   assertRun(
     await run(`undo /c --missing-since ${early} --yes`),
-    0,
+    1,
     /\/c\/young {2}by .*\n {4}okapi undo[\s\S]*Done: created 1 znode; only a part: 1 znode/,
   );
   assertRun(await run(`${wholeIn(late)} --yes`), 0, /Done: created 1 znode\.$/m);
@@ -141,7 +141,7 @@ test('the last line has the tree after the writes, and not the plan', async (t) 
   const last = `1 znode still missing in /g; 1 ephemeral .*restart the client of session ${idOf(app)}`;
   assertRun(
     await run(`undo /g --missing-since ${zxid}`, { confirm }),
-    0,
+    1,
     new RegExp(`2 ephemeral znodes will be missing[^]*Done: created 1 .*${last}`),
   );
   assertRun(await run(`undo /g --to ${zxid} --yes`), 0, /Done: created 1 znode; 1 ephemeral/);
@@ -188,7 +188,7 @@ test('a delete in reaction to a half-restored tree is reported', async (t) => {
     (gate) =>
       runInProcess(`undo /j --missing-since ${zxid} --yes --max-bytes 1024 -s ${gate}`.split(' ')),
   );
-  assertRun(result, 0, /Done: created 101 znodes; only a part: 1 znode still missing/);
+  assertRun(result, 1, /Done: created 101 znodes; only a part: 1 znode still missing/);
 });
 
 test('an item returns although its name was used again, but not after it was consumed', async (t) => {
@@ -211,7 +211,7 @@ test('on a busy tree, a moment that is too early leads to the one before the acc
   await app.create('/m/waiting');
   await deleteTree(culprit, '/m');
   const undo = await run(`undo /m --missing-since ${early} --overwrite --yes`);
-  assertRun(undo, 0, /created 2 znodes; only a part: 1 znode still missing in \/m; 5 other/);
+  assertRun(undo, 1, /created 2 znodes; only a part: 1 znode still missing in \/m; 5 other/);
   assert.doesNotMatch(wholeIn(undo), /--overwrite|--fill/);
   assertRun(await run(`${wholeIn(undo)} --yes`), 0, /Done: created 1 znode; 5 other/);
   assert.deepEqual((await app.getChildren('/m')).toSorted(), ['conf', 'waiting']);
@@ -233,5 +233,28 @@ test('a znode named zookeeper in a chroot is reported', async (t) => {
   const zxid = await plant(client, '/l', 'x zookeeper');
   for (const name of ['x', 'zookeeper']) await client.delete(`/l/${name}`);
   const line = `undo / --missing-since ${zxid} --yes -s ${server.address}/l`;
-  assertRun(await runInProcess(line.split(' ')), 0, /created 1 znode; only a part: 1 znode/);
+  assertRun(await runInProcess(line.split(' ')), 1, /created 1 znode; only a part: 1 znode/);
 });
+
+for (const [top, options, exitCode] of [
+  ['/yes', ' --yes', 1],
+  ['/json', ' --yes --json', 1],
+  ['/option', ' --yes --partial', 0],
+  ['/answer', '', 0],
+] as const) {
+  test(`an undo of a part exits with ${exitCode} after${options || ' the question'}`, async (t) => {
+    const client = await session(t, server.address);
+    const early = await plant(client, top, 'old a b');
+    await client.create(`${top}/young`);
+    for (const name of ['old', 'young']) await client.delete(`${top}/${name}`);
+    const confirm = async (question: string) => question.startsWith('Undo only a part');
+    const said = exitCode === 0 ? /^(?![\s\S]*--partial accepts)/ : /--partial accepts that$/;
+    const undo = await run(`undo ${top} --missing-since ${early}${options}`, { confirm });
+    assertRun(undo, exitCode, said);
+    assert.deepEqual((await client.getChildren(top)).toSorted(), ['a', 'b', 'old']);
+
+    await client.transaction().setData(`${top}/a`, 'new').setData(`${top}/b`, 'new').commit();
+    assertRun(await run(`undo ${top}/a${options}`, { confirm }), exitCode, said);
+    assertRun(await run(`get ${top}/a`), 0, new RegExp(`^${top}/a$`, 'm'));
+  });
+}

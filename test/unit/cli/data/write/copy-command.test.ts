@@ -1,6 +1,7 @@
-/** The warnings of cp, mv and import. */
+/** The warnings and exit codes of cp, mv, import and export. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CreateMode } from '../../../../../client/index.ts';
 import { STOP_APPLICATION } from '../../../../../lib/text/partial-tree.ts';
 import { runInProcess, startCli } from '../../../../support/in-process-cli.ts';
 
@@ -52,4 +53,49 @@ test('lower zxids are reported, also if the lock is gone, and higher ones are no
     assert.equal(exitCode, 0);
     assert.match(err, FALLS);
   }
+});
+
+const INCOMPLETE = /the result is incomplete; --partial accepts that$/;
+
+test('an export that lacks a subtree fails without --partial, and so does its import', async (t) => {
+  const { okapi, client } = await startCli(t);
+  await okapi('create -p /app/open');
+  await okapi('create /app/closed --acl world:anyone:c');
+  const { exitCode, err, out: input } = await okapi('export /app');
+  assert.deepEqual([exitCode, INCOMPLETE.test(err)], [1, true]);
+  const accepted = await okapi('export /app --partial');
+  assert.deepEqual([accepted.exitCode, accepted.out], [0, input]);
+  for (const options of [' --dry-run', '', ' --skip-existing']) {
+    const run = await okapi(`import - /to${options}`, { input });
+    assert.deepEqual([run.exitCode, INCOMPLETE.test(run.err)], [1, true], options);
+  }
+  assert.deepEqual(await client.getChildren('/to'), ['open']);
+  assert.equal((await okapi('import - /to --partial', { input })).exitCode, 0);
+});
+
+test('a destination that stays a container fails a copy, and keeps the source of a move', async (t) => {
+  const { okapi, client } = await startCli(t);
+  await client.create('/app', 'value');
+  await client.create('/to', 'value', { mode: CreateMode.CONTAINER });
+  await client.create('/to/child');
+  const input = (await okapi('export /app')).out;
+  for (const line of ['cp -r /app /to', 'import - /to', 'mv /app /to --overwrite']) {
+    const { exitCode, err } = await okapi(line, { input });
+    assert.equal(exitCode, 1, line);
+    assert.match(err, /cannot keep the kind of 1 znode[\s\S]*--partial/);
+    assert.notEqual(await client.exists('/app'), null);
+    assert.equal((await okapi(`${line} --partial`, { input })).exitCode, 0, line);
+  }
+});
+
+test('ephemerals and the znodes of the server make no result partial', async (t) => {
+  const [from, to] = [await startCli(t), await startCli(t)];
+  await from.client.create('/lock', null, { mode: CreateMode.EPHEMERAL });
+  const { exitCode, out: input } = await from.okapi('export /');
+  const runs = [
+    await to.okapi('import', { input }),
+    await from.okapi(`cp -r / ${to.port.address}/`),
+  ];
+  assert.deepEqual([exitCode, ...runs.map((it) => it.exitCode)], [0, 0, 0]);
+  for (const { err } of runs) assert.match(err, /skipping 1 znode: ephemeral/);
 });

@@ -573,8 +573,9 @@ export function writingCases(kind: CaseServer): void {
       await writeNodes(ClientTree.of(client), [dropBox, create('/mail'), create('/mail/a')]);
       const line = ['cp', '-r', '/mail', '/box'];
       await fail(line, /cannot keep the counters.*\n {2}\/box\n[\s\S]*Nothing was changed/);
-      await succeed([...line, '--without-counters']);
-      await succeed(line);
+      await succeed([...line, '--without-counters', '--partial']);
+      await fail(line, /may not be read[\s\S]*--partial accepts that/);
+      await succeed([...line, '--skip-existing']);
     });
 
     test('rm -r counts and asks, and tolerates znodes that others delete meanwhile', async () => {

@@ -1,5 +1,6 @@
 import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64ToHex } from '../protocol/int64.ts';
+import { isLostContent } from '../storage/disk/disk-full.ts';
 import { Findings } from './config-error.ts';
 import type { EnsembleConfig } from './config-type.ts';
 import { type DeclaredConfig, hasAddressesOf, readSizeSource } from './declared-config.ts';
@@ -147,8 +148,8 @@ function withoutStored(
   const refusal = `${problem}; copy the file from another member, or write the lines of the present members into zoo.cfg and remove it`;
   const place = { source: path, line: null };
   const chosen = chooseMembers({ ...sources, membersFile: null }, settings, findings);
-  const isRepairable =
-    typeof content === 'string' && !isLaterFormat(content) && settings.boolean('selfRepair');
+  const isDamaged = typeof content === 'string' ? !isLaterFormat(content) : isLostContent(content);
+  const isRepairable = isDamaged && settings.boolean('selfRepair');
   const isCopy =
     settings.boolean('reconfigEnabled') &&
     sources.dynamicText !== null &&

@@ -3,6 +3,7 @@ import type { ServerLine } from '../election/server-line.ts';
 import { INTEGER, objectOf, parseShaped } from '../lib/json-shape.ts';
 import { formatEndpoint } from '../protocol/election-handshake.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
+import { hasWrongChecksum, withChecksum } from '../storage/metadata/checksum.ts';
 import { METADATA } from '../storage/metadata/metadata-names.ts';
 
 /**
@@ -10,7 +11,7 @@ import { METADATA } from '../storage/metadata/metadata-names.ts';
  * ignores the file. It is JSON, and a configuration is the list of the lines of its text form:
  *
  *   { "format": 1, "committed": [line...] | null, "proposed": [line...] | null,
- *     "firstAddresses": ["host:electionPort"...] }
+ *     "firstAddresses": ["host:electionPort"...], "checksum": see `withChecksum` }
  */
 export type StoredMembers = {
   /** Null until the server is a member of a configuration with a version. */
@@ -39,13 +40,15 @@ export function formatStoredMembers(members: StoredMembers): string {
     proposed: members.proposed?.text.split('\n') ?? null,
     firstAddresses: members.firstAddresses,
   };
-  return `${JSON.stringify(content, null, 2)}\n`;
+  return `${JSON.stringify(withChecksum(content), null, 2)}\n`;
 }
 
 /** Parses the content of the file. Returns a string with the reason if it is invalid. */
 export function parseStoredMembers(text: string): StoredMembers | string {
   try {
-    const { format, committed, proposed, firstAddresses } = JSON.parse(text) ?? {};
+    const fields = JSON.parse(text) ?? {};
+    if (hasWrongChecksum(fields)) return 'its checksum is wrong';
+    const { format, committed, proposed, firstAddresses } = fields;
     if (isLaterFormat(text)) {
       return `it has format ${format}, which only a later release of Okapi reads`;
     }
@@ -62,9 +65,8 @@ export function parseStoredMembers(text: string): StoredMembers | string {
 
 /** Whether a later release has written this content, which may be intact. */
 export function isLaterFormat(text: string): boolean {
-  return (
-    (parseShaped(text, objectOf<{ format: number }>({ format: INTEGER }))?.format ?? 0) > FORMAT
-  );
+  const fields = parseShaped(text, objectOf<{ format: number }>({ format: INTEGER }));
+  return fields !== null && fields.format > FORMAT && !hasWrongChecksum(fields);
 }
 
 /** Returns `host:electionPort` of each address in server lines, except for wildcards. */

@@ -15,6 +15,7 @@ import { openEpochs } from './replica/open-epochs.ts';
 import { openWitness } from './replica/open-witness.ts';
 import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
 import { Repair } from './replica/repair.ts';
+import { checkStandaloneCommits, openStandaloneCommits } from './replica/standalone-commits.ts';
 import { forgetMembersIfLogLost } from './role/declared/lost-log.ts';
 import { configIn } from './role/membership.ts';
 
@@ -81,7 +82,8 @@ async function recoverPeer(
   const repair = new Repair(config, ports);
   let salvaged = null as ReplicaMetadata | null;
   const inspect = async (found: FoundData): Promise<boolean> => {
-    if (config.ensemble !== null) salvaged = await repair.inspect(found);
+    await checkStandaloneCommits(config, found, ports);
+    if (config.ensemble !== null) salvaged = await repair.inspect(found, ports);
     return salvaged !== null;
   };
   const recovery = await recover(
@@ -97,9 +99,7 @@ async function recoverPeer(
   );
   checkDamagedMembers(config, repair.damage === null ? configIn(recovery.database.tree) : null);
   const checked =
-    salvaged === null
-      ? await forgetMembersIfLogLost(config, recovery.lastZxid, ports.disk)
-      : config;
+    salvaged === null ? await forgetMembersIfLogLost(config, recovery.lastZxid, ports) : config;
   const epochs = await openEpochs(config, recovery, ports, salvaged);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');
@@ -116,6 +116,9 @@ async function recoverPeer(
   };
   const position = witness?.position ?? null;
   const configFiles = await openConfigFiles(config, ports);
+  const history = { database: recovery.database, epoch: epochs.accepted };
+  const standaloneCommits =
+    config.ensemble === null ? await openStandaloneCommits(config, history, ports) : undefined;
   const peer = new QuorumPeer(
     {
       config: checked,
@@ -124,6 +127,7 @@ async function recoverPeer(
       tree,
       epochs,
       repair,
+      standaloneCommits,
       position,
       configFiles,
     },

@@ -50,6 +50,7 @@ import { RecentTraffic } from './metrics/recent-traffic.ts';
 import { ServerMetrics } from './metrics/server-metrics.ts';
 import { ServerStats } from './metrics/server-stats.ts';
 import type { Transport, TransportHandler, TreeReaders } from './ports.ts';
+import type { CommitRecorder } from './replica/commit-recorder.ts';
 import { Epochs, type OpenedEpochs } from './replica/epochs.ts';
 import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
 import type { Repair } from './replica/repair.ts';
@@ -119,6 +120,8 @@ export type QuorumPeerOptions = {
   readonly epochs: OpenedEpochs;
   /** What the start of a member has found; absent for a standalone server. */
   readonly repair?: Repair;
+  /** The commit record of a standalone server. That of a member is part of its `Epochs`. */
+  readonly standaloneCommits?: CommitRecorder | undefined;
   /** Position of a witness; null for a server with data. */
   readonly position: WitnessPosition | null;
   /** Files of a member whose ensemble can be changed while it runs; else null. */
@@ -196,6 +199,7 @@ export class QuorumPeer {
       stats,
       onFatal: (error) => this.#fatal(error, 'cannot write the transaction log'),
     });
+    this.replica.live.commitRecorder = options.standaloneCommits ?? null;
     this.progress = new ProgressWatchdog(progressOptionsOf(config), {
       ...ports,
       logPausedMs: () => (this.position ?? this.replica).pausedMs,
@@ -473,16 +477,10 @@ export class QuorumPeer {
     this.#largeNodes.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
-    if (this.member !== null) {
-      const marked = Promise.all([
-        this.member.epochs.commitRecorder.close(),
-        this.member.repair.settled(),
-      ]);
-      await settledInTime(
-        marked.then(() => {}),
-        MARK_LIMIT_MS,
-        this.#ports.clock,
-      );
+    const records = this.member?.epochs ?? this.#options.standaloneCommits;
+    if (records !== undefined) {
+      const marked = Promise.all([records.close(), this.member?.repair.settled()]).then(() => {});
+      await settledInTime(marked, MARK_LIMIT_MS, this.#ports.clock);
     }
     await this.replica.stop(limit);
   }

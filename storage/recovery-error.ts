@@ -1,3 +1,5 @@
+import { isLostContent } from './disk/disk-full.ts';
+
 export type RecoveryErrorCode =
   /** A data directory does not exist and must not be created. */
   | 'MISSING_DIRECTORY'
@@ -98,6 +100,16 @@ export class RecoveryError extends Error {
     this.remedy = facts.remedy;
     this.isRepairable = DAMAGE.has(facts.code) && facts.mayBeIntact !== true;
   }
+}
+
+/** Returns the damage of a file whose content the disk has lost; any other error as it is. */
+export function asDamage(
+  error: unknown,
+  facts: Pick<RecoveryErrorFacts, 'code' | 'file' | 'remedy'>,
+): unknown {
+  if (!isLostContent(error)) return error;
+  const problem = 'the disk cannot read this file (EIO)';
+  return new RecoveryError({ ...facts, offset: null, problem, cause: error });
 }
 
 /** Whether the version in a header can be that of a later format, and is not just garbage. */

@@ -2,16 +2,11 @@ import type { CommittedWrite, EpochIds } from '../../election/lineage.ts';
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import {
-  closeFile,
-  createFile,
-  removeIfThere,
-  writeBytes,
-} from '../../storage/disk/disk-promises.ts';
+import { RecordFile } from '../../storage/disk/record-file.ts';
 import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { encodeCommitRecord } from '../../storage/metadata/commit-record.ts';
 import { METADATA } from '../../storage/metadata/metadata-names.ts';
-import type { Disk, WritableFile } from '../../storage/ports.ts';
+import type { Disk } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
 
 type CurrentEpoch = { readonly current: number; readonly ids: EpochIds };
@@ -27,19 +22,19 @@ export type CommitRecorderPorts = {
 const PAUSE_MS = 100;
 
 /**
- * The last write that a member knows to be committed. The log does not show it, because its end may
- * never have reached a quorum.
+ * The last write that a server knows to be committed. The log does not show it, because its end may
+ * be lost, or never have reached a quorum.
  *
  * The file is not synced, and no request waits for it. A record that is too old or missing protects
- * fewer writes, but never keeps a member out. It is written after the log, so a log that ends
+ * fewer writes, but never keeps a server out. It is written after the log, so a log that ends
  * before it is damaged.
  */
 export class CommitRecorder {
-  readonly #path: string;
+  readonly #file: RecordFile;
   readonly #epochs: CurrentEpoch;
   readonly #ports: CommitRecorderPorts;
+  #kind: 'member' | 'running' | 'stopped';
   #zxid: Zxid | null;
-  #file: WritableFile | null = null;
   #isStored = true;
   /** The last write of the file, until the pause after it has ended; else null. */
   #writing: Promise<void> | null = null;
@@ -48,11 +43,12 @@ export class CommitRecorder {
   #hasWarned = false;
 
   constructor(
-    start: { readonly snapDir: string; readonly zxid: Zxid | null },
+    start: { readonly snapDir: string; readonly zxid: Zxid | null; readonly isStandalone?: true },
     epochs: CurrentEpoch,
     ports: CommitRecorderPorts,
   ) {
-    this.#path = `${start.snapDir}/${METADATA.snapDir.committed}`;
+    this.#file = new RecordFile(`${start.snapDir}/${METADATA.snapDir.committed}`, ports.disk);
+    this.#kind = start.isStandalone ? 'running' : 'member';
     this.#zxid = start.zxid;
     this.#epochs = epochs;
     this.#ports = ports;
@@ -61,6 +57,12 @@ export class CommitRecorder {
   /** Undefined if no write is known to be committed. */
   get write(): CommittedWrite | undefined {
     return this.#zxid === null ? undefined : { zxid: this.#zxid, byEpoch: this.#epochs.current };
+  }
+
+  /** Stores a first record durably, so that the first `advance` is a single write. Never rejects. */
+  open(zxid: Zxid): Promise<void> {
+    this.#zxid = zxid;
+    return this.#storeAfterLog();
   }
 
   advance(zxid: Zxid): void {
@@ -74,8 +76,12 @@ export class CommitRecorder {
     this.#isClosed = true;
     await this.#writing;
     this.#pause?.cancel();
+    if (this.#kind === 'running' && this.#zxid !== null) {
+      this.#kind = 'stopped';
+      this.#isStored = false;
+    }
     if (!this.#isStored) await this.#storeAfterLog();
-    if (this.#file !== null) await closeFile(this.#file).catch((error) => this.#warn(error));
+    await this.#file.close().catch((error) => this.#warn(error));
   }
 
   #storeAndPause(): void {
@@ -90,33 +96,24 @@ export class CommitRecorder {
   async #storeAfterLog(): Promise<void> {
     const { disk, logged } = this.#ports;
     const { current: epoch, ids } = this.#epochs;
-    const record = { kind: 'member', epoch, id: ids.get(epoch), zxid: this.#zxid! } as const;
-    const store = (): Promise<void> => this.#store(encodeCommitRecord(record));
+    const record = { kind: this.#kind, epoch, id: ids.get(epoch), zxid: this.#zxid! } as const;
+    const store = (): Promise<void> => this.#file.write(encodeCommitRecord(record));
     this.#isStored = true;
     try {
       // A quorum can commit before this log has the txn.
       await logged?.(record.zxid);
-      await (disk.inTurn?.(this.#path, store) ?? store());
+      await (disk.inTurn?.(this.#file.path, store) ?? store());
     } catch (error) {
       this.#warn(error);
     }
-  }
-
-  async #store(record: Buffer): Promise<void> {
-    const { disk } = this.#ports;
-    if (this.#file === null) {
-      await removeIfThere(disk, this.#path);
-      this.#file = await createFile(disk, this.#path, { synchronous: false, isPublic: true });
-    }
-    await writeBytes(this.#file, record, 0);
   }
 
   #warn(error: unknown): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     this.#ports.log.warn(
-      { file: this.#path, error: String(error) },
-      'cannot record the last commit: after a restart, this server may follow a leader that lacks it; check the disk',
+      { file: this.#file.path, error: String(error) },
+      'cannot record the last commit: after a restart, this server may not notice that it is lost; check the disk',
     );
   }
 }

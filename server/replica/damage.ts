@@ -30,6 +30,9 @@ export type Inspection = {
   readonly hasRemains: boolean;
 };
 
+/** Files that are replaced atomically, so that no crash leaves them invalid. */
+const CHECKED_FILES = ['epochIds', 'repairs', 'standaloneEpoch'] as const;
+
 /** Returns the error with which a member does not start unless a quorum repairs it; else null. */
 export function refusalOf({ found, metadata, writes }: Inspection): Error | null {
   if (found.error !== null) return found.error;
@@ -65,7 +68,10 @@ export function lossOf(inspection: Inspection): string | null {
     return `currentEpoch is ${current ?? 'missing'}, but this server has committed in epoch ${record.epoch}`;
   }
   if (accepted === null && (current ?? 0) > 0) return 'the file acceptedEpoch is missing';
-  if (metadata.repairs.kind === 'invalid') return 'the file repairs is damaged';
+  const changed = changedEpochOf(inspection);
+  if (changed !== null) return changed;
+  const invalid = CHECKED_FILES.find((name) => metadata[name].kind === 'invalid');
+  if (invalid !== undefined) return `the file ${invalid} is damaged`;
   const hasRun = (current ?? 0) > 0 || (accepted === null && hasRemains);
   if (!hasRun || writes === 'epochs') return null;
   if (writes === 'position') {
@@ -75,12 +81,55 @@ export function lossOf(inspection: Inspection): string | null {
   return found.hasFiles ? null : 'the logs and snapshots are missing';
 }
 
+/**
+ * Returns how an epoch file contradicts the epoch record; null if neither does. A crash before the
+ * record is written, or a run of another server, can have raised both. A higher `acceptedEpoch`
+ * is only a further promise, and is kept.
+ */
+function changedEpochOf(inspection: Inspection): string | null {
+  const { metadata } = inspection;
+  const record = validValue(metadata.epochs);
+  if (record === null) return null;
+  for (const [name, least] of [
+    ['acceptedEpoch', record.accepted],
+    ['currentEpoch', record.current],
+  ] as const) {
+    const epoch = validValue(metadata[name]);
+    if ((epoch ?? 0) < least) {
+      return `${name} is ${epoch ?? 'missing'}, but this server has written ${least} into it`;
+    }
+  }
+  return isCurrentUnearned(inspection)
+    ? `currentEpoch is ${validValue(metadata.currentEpoch)}, but this server lacks the history of that epoch`
+    : null;
+}
+
+/** Whether `currentEpoch` has risen beyond the record, to an epoch that the log does not lead to. */
+function isCurrentUnearned({ found, metadata, writes }: Inspection): boolean {
+  const [record, current] = [validValue(metadata.epochs), validValue(metadata.currentEpoch)];
+  if (record === null || current === null || current <= record.current) return false;
+  if (writes !== 'log' || found.error !== null || epochOf(found.zxid) >= current) return false;
+  const base = idsOf(metadata).bases?.get(current);
+  // The start of an epoch is no txn, so two members can name the same history differently.
+  if (base === undefined || base.lo === 0) return false;
+  const order = compareInt64(found.zxid, base);
+  return order < 0 || (order > 0 && found.zxid.lo !== 0);
+}
+
+function idsOf(metadata: ReplicaMetadata): EpochIds {
+  return parseEpochIds(validValue(metadata.epochIds) ?? '') ?? NO_EPOCH_IDS;
+}
+
 /** Returns the zxid of the commit record if the log ends before it; else null. */
-export function lostCommitOf({ found, metadata, writes }: Inspection): Zxid | null {
+export function lostCommitOf({
+  found,
+  metadata,
+  writes,
+}: Omit<Inspection, 'hasRemains'>): Zxid | null {
   const record = validValue(metadata.committed);
   if (record === null || writes !== 'log' || compareInt64(found.zxid, record.zxid) >= 0)
     return null;
-  const ids = parseEpochIds(validValue(metadata.epochIds) ?? '') ?? NO_EPOCH_IDS;
+  const ids = idsOf(metadata);
   const current = validValue(metadata.currentEpoch) ?? record.epoch;
   // The record is outdated if the member has since taken a history that continues without it.
   const isReplaced = (ids.get(record.epoch) ?? record.id) !== record.id;
@@ -91,19 +140,22 @@ export function lostCommitOf({ found, metadata, writes }: Inspection): Zxid | nu
 /** Returns the metadata of a damaged member with epochs that its files still support. */
 export function salvaged(inspection: Inspection): ReplicaMetadata {
   const { found, metadata, writes } = inspection;
-  const ids = parseEpochIds(validValue(metadata.epochIds) ?? '') ?? NO_EPOCH_IDS;
+  const ids = idsOf(metadata);
   const logged = Math.max(0, epochOf(found.zxid));
   const [accepted, stored] = [
     validValue(metadata.acceptedEpoch),
     validValue(metadata.currentEpoch),
   ];
-  const isPlausible = stored !== null && stored <= (accepted ?? stored);
-  const known = Math.max(isPlausible ? stored : logged, validValue(metadata.committed)?.epoch ?? 0);
+  const record = validValue(metadata.epochs) ?? { accepted: 0, current: 0 };
+  const promised = Math.max(accepted ?? stored ?? 0, record.accepted);
+  const isPlausible = stored !== null && stored <= promised && !isCurrentUnearned(inspection);
+  const committed = validValue(metadata.committed)?.epoch ?? 0;
+  const known = Math.max(isPlausible ? stored : logged, committed, record.current);
   const isCompared = found.error === null && writes === 'log';
   const current = isCompared ? epochReached(known, found.zxid, ids) : known;
   return {
     ...metadata,
-    acceptedEpoch: { kind: 'valid', value: Math.max(accepted ?? 0, known, logged, ...ids.keys()) },
+    acceptedEpoch: { kind: 'valid', value: Math.max(promised, known, logged, ...ids.keys()) },
     currentEpoch: { kind: 'valid', value: current },
     ...(metadata.witness.kind === 'invalid' && { witness: { kind: 'absent' } }),
   };

@@ -9,14 +9,18 @@ import {
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { temporaryCause } from '../../storage/disk/disk-full.ts';
+import { RecordFile } from '../../storage/disk/record-file.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
 import {
   type EpochFile,
+  encodeEpochRecord,
+  lowerCurrentEpoch,
   type StartEpochs,
   writeEpoch,
   writeEpochIds,
   writeSpareEpoch,
 } from '../../storage/metadata/epoch-files.ts';
+import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
 import { CommitRecorder, type CommitRecorderPorts } from './commit-recorder.ts';
@@ -37,6 +41,8 @@ export type OpenedEpochs = StartEpochs & {
   readonly committed?: Zxid | null;
   /** Whether the epochs are derived from other files, so that `acceptedEpoch` must be written. */
   readonly isSalvaged?: boolean;
+  /** Whether `epochIds` is damaged or has no checksum, so that even the same ids are written. */
+  readonly areIdsUnchecked?: boolean;
 };
 
 /**
@@ -55,9 +61,12 @@ export class Epochs {
   #isAcceptedStored: boolean;
   #current: number;
   #ids: EpochIds;
-  /** Content of the file with the ids once all pending writes are complete. */
-  #idsText: string;
+  /** Content of the file with the ids once all pending writes are complete; null if unchecked. */
+  #idsText: string | null;
   #written: Promise<void> = Promise.resolve();
+  readonly #record: RecordFile;
+  /** The writes of the epoch record, for which no election waits; null after `close`. */
+  #recorded: Promise<void> | null = Promise.resolve();
   /**
    * Current epoch in the spare file, which Apache's server reads if the history has later epochs;
    * null if it is unknown.
@@ -82,10 +91,11 @@ export class Epochs {
     this.#accepted = start.accepted;
     this.#isAcceptedStored = start.isSalvaged !== true;
     this.#current = start.current;
-    this.#idsText = start.ids ?? '';
+    this.#idsText = start.areIdsUnchecked === true ? null : (start.ids ?? '');
+    this.#record = new RecordFile(`${snapDir}/${METADATA.snapDir.epochs}`, ports.disk);
     // The ids are incomplete if Apache's server has run on this directory since, and may have
     // replaced the history.
-    this.#ids = epochIdsUpTo(parseEpochIds(this.#idsText) ?? NO_EPOCH_IDS, start.current);
+    this.#ids = epochIdsUpTo(parseEpochIds(start.ids ?? '') ?? NO_EPOCH_IDS, start.current);
   }
 
   /** Highest epoch that this server has promised to follow (`acceptedEpoch`). */
@@ -121,6 +131,7 @@ export class Epochs {
         this.#writeIds(ids),
       ]);
       this.#accepted = accepted;
+      this.#writeRecord();
     }, done);
   }
 
@@ -135,15 +146,23 @@ export class Epochs {
       if (!this.#isAcceptedStored) await this.#write('acceptedEpoch', this.#accepted);
       this.#isAcceptedStored = true;
       await this.#writeIds(ids);
-      await this.#write('currentEpoch', epoch);
+      await (epoch < this.#current ? this.#lower(epoch) : this.#write('currentEpoch', epoch));
       this.#current = epoch;
       this.#ids = ids;
+      this.#writeRecord();
     }, done);
   }
 
   /** Resolves when all pending writes are complete. */
   settled(): Promise<void> {
     return this.#written;
+  }
+
+  /** Completes the commit record and the epoch record, and closes their files. Never rejects. */
+  async close(): Promise<void> {
+    const closed = this.#recorded?.then(() => this.#record.close());
+    this.#recorded = null;
+    await Promise.allSettled([closed, this.commitRecorder.close()]);
   }
 
   #then(write: () => Promise<void>, done: () => void): void {
@@ -159,6 +178,27 @@ export class Epochs {
     if (text === this.#idsText) return;
     await this.#retryWhileDiskFull('epochIds', (disk) => writeEpochIds(this.#snapDir, text, disk));
     this.#idsText = text;
+  }
+
+  async #lower(epoch: number): Promise<void> {
+    await this.#recorded;
+    await this.#record.close();
+    await this.#retryWhileDiskFull('currentEpoch', (disk) =>
+      lowerCurrentEpoch(this.#snapDir, epoch, disk),
+    );
+  }
+
+  #writeRecord(): void {
+    if (this.#recorded === null) return;
+    const record = encodeEpochRecord(this);
+    this.#recorded = this.#recorded
+      .then(() => this.#record.write(record))
+      .catch((error: unknown) =>
+        this.#ports.log.warn(
+          { file: this.#record.path, error: String(error) },
+          'cannot record the epochs: the next start may not notice damage to them; check the disk',
+        ),
+      );
   }
 
   async #writeSpare(): Promise<void> {

@@ -34,7 +34,7 @@ export class LiveDatabase {
    * truncate some of that, for which older snapshots, checkpoints and logs are needed.
    */
   isCommitted: boolean;
-  /** Receives the zxids of committed writes; null on a standalone server. */
+  /** Receives the zxids of committed writes. */
   commitRecorder: { advance(zxid: Zxid): void } | null = null;
   readonly #ports: Pick<ReplicaPorts, 'metrics' | 'log'>;
   readonly #uncommitted = new UncommittedTxns();

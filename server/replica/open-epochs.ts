@@ -8,7 +8,11 @@ import { isDiskFull } from '../../storage/disk/disk-full.ts';
 import { replaceFile } from '../../storage/disk/replace-file.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { encodeCommitRecord } from '../../storage/metadata/commit-record.ts';
-import { EpochFileError, writeEpoch, writeEpochIds } from '../../storage/metadata/epoch-files.ts';
+import {
+  EpochFileError,
+  lowerCurrentEpoch,
+  writeEpochIds,
+} from '../../storage/metadata/epoch-files.ts';
 import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import { type ReplicaMetadata, readMetadata } from '../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../storage/ports.ts';
@@ -54,11 +58,19 @@ export async function openEpochs(
     lastWrite: () => lastWriteOf(database.tree, lastZxid),
   });
   if (resumed !== undefined) {
-    await requireSpace(snapDir, writeEpoch(snapDir, 'currentEpoch', resumed, disk));
+    await requireSpace(snapDir, lowerCurrentEpoch(snapDir, resumed, disk));
   }
   const isMissing = metadata.acceptedEpoch.kind === 'absent' && start.accepted > 0;
   const isSalvaged = salvaged !== null || (isMissing && config.ensemble !== null);
-  if (write === undefined) return isSalvaged ? { ...start, isSalvaged } : start;
+  const { epochIds } = metadata;
+  const areIdsUnchecked = epochIds.kind === 'invalid' || epochIds.lacksChecksum === true;
+  if (write === undefined) {
+    return {
+      ...start,
+      ...(isSalvaged && { isSalvaged }),
+      ...(areIdsUnchecked && { areIdsUnchecked }),
+    };
+  }
   const place = { snapDir, disk, random, database };
   if (write.kind === 'skip epochs') return requireSpace(snapDir, beginAlone(write.epochs, place));
   try {

@@ -65,7 +65,7 @@ export function planEpochs(metadata: ReplicaMetadata, facts: EpochFacts): EpochP
   }
   // The counter of a standalone server carries into an epoch that it has not recorded.
   const start = startEpochs(isStandalone ? { ...stored, accepted: null } : stored, lastZxid);
-  const ids = storedValue(metadata.epochIds) ?? metadata.epochIds.text ?? '';
+  const ids = storedValue(metadata.epochIds) ?? '';
   const allIds = parseEpochIds(ids) ?? NO_EPOCH_IDS;
   if (facts.isUnreadable === true) {
     // The files may be the only copy of this write, so a leader that lacks it replaces nothing.

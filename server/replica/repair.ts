@@ -5,7 +5,9 @@ import type { EpochIds } from '../../election/lineage.ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { removeIfThere } from '../../storage/disk/disk-promises.ts';
 import { replaceFile } from '../../storage/disk/replace-file.ts';
+import { type StartWritePorts, writeAtStart } from '../../storage/disk/retry-while-disk-full.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import {
@@ -55,6 +57,8 @@ export class Repair {
   #record: RepairRecord = { pending: null, done: [] };
   #damage: Damage | null = null;
   #lostCommit: Zxid | null = null;
+  /** A damaged file that the completed repair removes; null if there is none. */
+  #obsolete: string | null = null;
   #stored: Promise<void> = Promise.resolve();
 
   constructor(config: Config, ports: RepairPorts) {
@@ -75,27 +79,30 @@ export class Repair {
   }
 
   /**
-   * Judges what recovery has found, before it changes any file, and records damage durably.
-   * Resolves with the metadata with which a damaged member starts; null if there is no damage.
+   * Judges what recovery has found, before it changes any file, and records damage durably, for
+   * which it waits on a full disk. Resolves with the metadata with which a damaged member starts;
+   * null if there is no damage.
    *
    * @throws the error of damage that the member does not repair; the disk's errors
    */
-  async inspect(found: FoundData): Promise<ReplicaMetadata | null> {
+  async inspect(found: FoundData, ports: StartWritePorts): Promise<ReplicaMetadata | null> {
     const metadata = await this.judge(found);
     if (this.#damage === null) return null;
     const { text: pending, remedy } = this.#damage;
-    if (pending !== this.#record.pending) await this.#store({ ...this.#record, pending });
     this.#ports.log.error(
       { dir: dataDirectories(this.#config).snapDir, damage: pending, withoutQuorum: remedy },
       'the data of this server is damaged: it has no vote until it has caught up from the others',
     );
+    if (pending !== this.#record.pending) {
+      await writeAtStart(this.#path, () => this.#store({ ...this.#record, pending }), ports);
+    }
     return metadata;
   }
 
   /** As `inspect`, but writes nothing. */
   async judge(found: FoundData): Promise<ReplicaMetadata | null> {
     const config = this.#config;
-    const { disk, log } = this.#ports;
+    const { disk } = this.#ports;
     const { snapDir, logDir } = dataDirectories(config);
     const metadata = await readMetadata(snapDir, disk);
     for (const it of Object.values(metadata)) if (it.kind === 'unreadable') throw it.error;
@@ -107,9 +114,9 @@ export class Repair {
       hasRemains: entries.some(({ name }) => REMAINS.test(name)),
     };
     this.#record = storedValue(metadata.repairs) ?? this.#record;
-    if (metadata.epochIds.kind === 'invalid') {
-      // The ids contain no promise and no write, so the member keeps its vote.
-      log.warn({ dir: snapDir }, 'the file epochIds is damaged; the next leader replaces it');
+    // No leader replaces this file, which says nothing about the history after a repair.
+    if (metadata.standaloneEpoch.kind === 'invalid') {
+      this.#obsolete = `${snapDir}/${METADATA.snapDir.standaloneEpoch}`;
     }
     const refusal = refusalOf(inspection);
     if (refusal !== null && !mayRepair(config, found)) throw refusal;
@@ -205,9 +212,12 @@ export class Repair {
     });
   }
 
-  #store(record: RepairRecord): Promise<void> {
+  async #store(record: RepairRecord): Promise<void> {
+    const { disk } = this.#ports;
     this.#record = record;
-    return replaceFile(this.#ports.disk, this.#path, encodeRepairRecord(record));
+    if (record.pending === null && this.#obsolete !== null)
+      await removeIfThere(disk, this.#obsolete);
+    await replaceFile(disk, this.#path, encodeRepairRecord(record));
   }
 }
 

@@ -21,6 +21,14 @@ export function isTemporary(error: Error): boolean {
   return isDiskFull(error) || isOutOfFiles(error);
 }
 
+/**
+ * Returns whether an error of opening or reading a file means that its content is lost. A bad
+ * sector is reported like this, and so is any flipped bit on ZFS or Btrfs.
+ */
+export function isLostContent(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException | null)?.code === 'EIO';
+}
+
 /** Returns whether an error on a directory means that its volume is damaged, read-only or gone. */
 export function isVolumeFailure(error: Error): boolean {
   const { code = '' } = error as NodeJS.ErrnoException;

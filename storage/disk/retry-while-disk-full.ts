@@ -1,5 +1,6 @@
-import type { LogClock } from '../ports.ts';
-import { isTemporary } from './disk-full.ts';
+import type { Log } from '../../lib/log.ts';
+import type { LogClock, Progress } from '../ports.ts';
+import { isTemporary, temporaryCause } from './disk-full.ts';
 
 /** Pause between two attempts, in ms; the same as for the transaction log. */
 const RETRY_MS = 250;
@@ -24,5 +25,30 @@ export async function retryWhileDiskFull<T>(
       if (!isHeld) onPaused(error as Error);
       await new Promise<void>((resolve) => clock.setTimer(RETRY_MS, resolve));
     }
+  }
+}
+
+export type StartWritePorts = {
+  readonly clock: Pick<LogClock, 'setTimer'>;
+  readonly log: Log;
+  readonly progress?: Progress;
+};
+
+/**
+ * `retryWhileDiskFull` for a file without which a start must not continue. The server reports that
+ * it is loading meanwhile, and has no vote.
+ */
+export async function writeAtStart<T>(
+  file: string,
+  write: () => Promise<T>,
+  { clock, log, progress }: StartWritePorts,
+): Promise<T> {
+  try {
+    return await retryWhileDiskFull(write, clock, (error) => {
+      progress?.begin('waiting for disk space', null);
+      log.error({ file }, `the start waits until it can write this file: ${temporaryCause(error)}`);
+    });
+  } finally {
+    progress?.end();
   }
 }

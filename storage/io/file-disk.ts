@@ -140,7 +140,7 @@ export class FileDisk implements Disk {
     const handle = await promises.open(file, constants.O_RDONLY);
     try {
       const { size } = await handle.stat();
-      return new OpenReadableFile(handle, size);
+      return new OpenReadableFile(handle, file, size);
     } catch (error) {
       await handle.close();
       throw error;
@@ -308,21 +308,24 @@ class OpenFile implements WritableFile {
 class OpenReadableFile implements ReadableFile {
   readonly bytes: number;
   readonly #handle: promises.FileHandle;
+  readonly #path: string;
 
-  constructor(handle: promises.FileHandle, bytes: number) {
+  constructor(handle: promises.FileHandle, file: string, bytes: number) {
     this.#handle = handle;
+    this.#path = file;
     this.bytes = bytes;
   }
 
   async read(target: Buffer, offset: number, length: number, position: number): Promise<number> {
     let total = 0;
     while (total < length) {
-      const { bytesRead } = await this.#handle.read(
-        target,
-        offset + total,
-        length - total,
-        position + total,
-      );
+      const { bytesRead } = await this.#handle
+        .read(target, offset + total, length - total, position + total)
+        .catch((error: Error) => {
+          // Node.js names the file only in the errors of calls that take a path.
+          error.message += ` '${this.#path}'`;
+          throw Object.assign(error, { path: this.#path });
+        });
       if (bytesRead === 0) break;
       total += bytesRead;
     }

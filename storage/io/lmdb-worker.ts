@@ -10,7 +10,7 @@ import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { DamagedPackError } from '../checkpoint/checkpoint-block.ts';
 import { isListIntact } from '../checkpoint/record-checksum.ts';
-import { isDiskFull } from '../disk/disk-full.ts';
+import { isDiskFull, isLostContent } from '../disk/disk-full.ts';
 import type { CheckpointTable } from '../ports.ts';
 import { syncDirectorySync } from './file-system.ts';
 import { createGarbagePolicy } from './garbage-collector.ts';
@@ -138,7 +138,7 @@ class LmdbWorker {
         }
       }
     } catch (error) {
-      this.#fail(error);
+      this.#fail(error, request);
     }
   }
 
@@ -359,12 +359,13 @@ class LmdbWorker {
     this.#post({ kind: 'done', meta });
   }
 
-  #fail(error: unknown): void {
+  #fail(error: unknown, { kind }: LmdbRequest): void {
     const { message, code } = toError(error) as Error & { code?: unknown };
+    const isRead = kind === 'open' || kind === 'more';
     this.#post({
       kind: 'failed',
       problem: message,
-      isDamage: isDamage(error),
+      isDamage: isDamage(error) || (isRead && isLostContent({ code: systemCodeOf(code) })),
       // A checkpoint that has outgrown the address space would fail each time.
       isUnavailable: error instanceof CannotOpenError || systemCodeOf(code) === 'ENOMEM',
       code: systemCodeOf(code),

@@ -5,7 +5,7 @@ import { isSuccessor, mayFollow, zxidToString } from '../../protocol/zxid.ts';
 import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress } from '../ports.ts';
-import { RecoveryError } from '../recovery-error.ts';
+import { asDamage, RecoveryError } from '../recovery-error.ts';
 import { LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn-log-format.ts';
 import { type LogFileEnd, TxnLogReader } from './txn-log-reader.ts';
 
@@ -144,7 +144,11 @@ export class LogReplay {
       const files = logs.slice(start);
       this.fileCount = files.length;
       for (const [index, file] of files.entries()) {
-        await this.#readFile(file, { isLast: index === files.length - 1 });
+        await this.#readFile(file, { isLast: index === files.length - 1 }).catch((error) => {
+          const remedy =
+            'restore the file, or a backup; or, if its txns and all later ones may be lost, move this and later log files out of the directory';
+          throw asDamage(error, { code: 'DAMAGED_LOG', file: file.path, remedy });
+        });
         if (this.#isBeyond) return;
       }
     }

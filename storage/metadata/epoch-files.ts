@@ -1,9 +1,11 @@
 import { decodeText } from '../../lib/decode-text.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { removeIfThere } from '../disk/disk-promises.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import type { Disk } from '../ports.ts';
+import { checksumOf } from './checksum.ts';
 import { METADATA } from './metadata-names.ts';
-import type { Stored } from './stored.ts';
+import { optional, type Stored } from './stored.ts';
 
 /**
  * The epochs that a member of an ensemble has recorded (`acceptedEpoch` and `currentEpoch` beside
@@ -23,10 +25,14 @@ export function decodeEpoch(bytes: Buffer, path: string): Stored<number> {
   const { text } = decodeText(bytes);
   const epoch = /^\s*(\d{1,10})\s*$/.exec(text)?.[1];
   if (epoch !== undefined) return { kind: 'valid', value: Number(epoch) };
-  const error = new EpochFileError(
-    `${path}: expected a decimal number, found ${JSON.stringify(text)}; restore the file from a backup, or write the epoch of the newest txn, which is the upper half of its zxid`,
+  const problem = `expected a decimal number, found ${JSON.stringify(text)}`;
+  return { kind: 'invalid', error: damagedEpochFile(path, problem) };
+}
+
+export function damagedEpochFile(path: string, problem: string): EpochFileError {
+  return new EpochFileError(
+    `${path}: ${problem}; restore the file from a backup, or write the epoch of the newest txn, which is the upper half of its zxid`,
   );
-  return { kind: 'invalid', error };
 }
 
 /** Which of the two files to write. */
@@ -43,6 +49,34 @@ export function writeEpoch(
   disk: Disk,
 ): Promise<void> {
   return replaceFile(disk, `${snapDir}/${METADATA.snapDir[name]}`, Buffer.from(String(epoch)));
+}
+
+/** Writes a current epoch below the stored one, which the epoch record would show as damage. */
+export async function lowerCurrentEpoch(snapDir: string, epoch: number, disk: Disk): Promise<void> {
+  await removeIfThere(disk, `${snapDir}/${METADATA.snapDir.epochs}`);
+  await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
+}
+
+/**
+ * A copy of both epochs with a checksum, for which Apache's format has no room. It is written after
+ * the two files, and other servers only raise those, so they are never below it.
+ */
+export type EpochRecord = { readonly accepted: number; readonly current: number };
+
+/** All records have one size, so that each overwrites the previous one. */
+export const EPOCH_RECORD_BYTES = 40;
+
+/** `1 <accepted> <current> <crc32>`, padded with spaces. */
+export function encodeEpochRecord({ accepted, current }: EpochRecord): Buffer {
+  const text = `1 ${accepted} ${current}`;
+  return Buffer.from(`${`${text} ${checksumOf(text)}`.padEnd(EPOCH_RECORD_BYTES - 1)}\n`);
+}
+
+/** A torn write is invalid, and so is a record of a later version. */
+export function decodeEpochRecord(bytes: Buffer): Stored<EpochRecord> {
+  const [, accepted, current] = /^1 (\d{1,10}) (\d{1,10}) /.exec(bytes.toString('latin1')) ?? [];
+  const record = { accepted: Number(accepted), current: Number(current) };
+  return optional(current !== undefined && encodeEpochRecord(record).equals(bytes) ? record : null);
 }
 
 /**
@@ -62,9 +96,30 @@ export function splitEpochIds(text: string): (readonly [epoch: number, word: str
   return parts.map((part) => [Number.parseInt(part, 10), part.slice(-8)]);
 }
 
-/** Writes the text with the ids of epochs, atomically like `writeEpoch`. */
+/**
+ * Writes the text with the ids of epochs, atomically like `writeEpoch`. It follows
+ * `<first epoch>:<crc32>`, which is marked by a space before it and two after it. Earlier releases
+ * read that as one more word of the first epoch, which its later words overrule, and leave it out
+ * when they write the file.
+ */
 export function writeEpochIds(snapDir: string, text: string, disk: Disk): Promise<void> {
-  return replaceFile(disk, `${snapDir}/${METADATA.snapDir.epochIds}`, Buffer.from(text));
+  const path = `${snapDir}/${METADATA.snapDir.epochIds}`;
+  return replaceFile(disk, path, Buffer.from(text && checksumOfIds(text) + text));
+}
+
+/** The content of `epochIds`: the text for `parseEpochIds`. */
+export type StoredEpochIds = Stored<string> & { readonly lacksChecksum?: true };
+
+export function decodeEpochIds(bytes: Buffer): StoredEpochIds {
+  const { text } = decodeText(bytes);
+  if (splitEpochIds(text) === null) return optional<string>(null);
+  const ids = text.split('  ')[1] ?? '';
+  if (/^ | {2}/.test(text)) return optional(text === checksumOfIds(ids) + ids ? ids : null);
+  return { ...optional(text), ...(text !== '' && { lacksChecksum: true }) };
+}
+
+function checksumOfIds(text: string): string {
+  return ` ${Number.parseInt(text, 10)}:${checksumOf(text)}  `;
 }
 
 /** The epochs with which a member of an ensemble starts. */

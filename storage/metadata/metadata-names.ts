@@ -16,6 +16,7 @@ export const METADATA = {
     acceptedEpoch: 'acceptedEpoch',
     currentEpoch: 'currentEpoch',
     spareEpoch: 'currentEpoch.tmp',
+    epochs: 'epochs',
     epochIds: 'epochIds',
     committed: 'committed',
     repairs: 'repairs',

@@ -1,13 +1,28 @@
 import { decodeText } from '../../lib/decode-text.ts';
+import { isLostContent } from '../disk/disk-full.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import type { Disk } from '../ports.ts';
-import { COMMIT_RECORD_BYTES, type CommitRecordOf, decodeCommitRecord } from './commit-record.ts';
-import { decodeEpoch, type Epochs, splitEpochIds } from './epoch-files.ts';
+import {
+  COMMIT_RECORD_BYTES,
+  type CommitRecord,
+  type CommitRecordOf,
+  decodeCommitRecord,
+} from './commit-record.ts';
+import {
+  damagedEpochFile,
+  decodeEpoch,
+  decodeEpochIds,
+  decodeEpochRecord,
+  EPOCH_RECORD_BYTES,
+  type EpochRecord,
+  type Epochs,
+  type StoredEpochIds,
+} from './epoch-files.ts';
 import { METADATA } from './metadata-names.ts';
 import { decodeRepairRecord, type RepairRecord } from './repair-record.ts';
 import { decodeRestoreRecord, type RestoreRecord } from './restore-record.ts';
 import { optional, type Stored, storedValue } from './stored.ts';
-import { readWitnessFiles, type WitnessRecord } from './witness-files.ts';
+import { damagedWitnessFile, readWitnessFiles, type WitnessRecord } from './witness-files.ts';
 
 /**
  * What a replica has stored about its history, with the keys of `METADATA.snapDir`. Each file is
@@ -16,8 +31,9 @@ import { readWitnessFiles, type WitnessRecord } from './witness-files.ts';
 export type ReplicaMetadata = {
   readonly acceptedEpoch: Stored<number>;
   readonly currentEpoch: Stored<number>;
-  /** The text for `parseEpochIds`. An invalid one is kept, so that the next write replaces it. */
-  readonly epochIds: Stored<string> & { readonly text?: string };
+  readonly epochs: Stored<EpochRecord>;
+  readonly epochIds: StoredEpochIds;
+  /** Invalid, too, if a standalone server has written it; see `readCommitRecord`. */
   readonly committed: Stored<CommitRecordOf<'member'>>;
   readonly repairs: Stored<RepairRecord>;
   readonly standaloneEpoch: Stored<CommitRecordOf<'standalone'>>;
@@ -37,7 +53,8 @@ const MAX_IDS_BYTES = 64 * 1024;
 const READERS: { readonly [K in Key]: Reader<ReplicaMetadata[K]> } = {
   acceptedEpoch: file('acceptedEpoch', decodeEpoch, MAX_EPOCH_BYTES),
   currentEpoch: file('currentEpoch', decodeEpoch, MAX_EPOCH_BYTES),
-  epochIds: file('epochIds', decodeIds, MAX_IDS_BYTES),
+  epochs: file('epochs', decodeEpochRecord, EPOCH_RECORD_BYTES),
+  epochIds: file('epochIds', decodeEpochIds, MAX_IDS_BYTES),
   committed: file('committed', commitRecord('member'), COMMIT_RECORD_BYTES),
   repairs: file('repairs', decodeRepairRecord),
   standaloneEpoch: file('standaloneEpoch', commitRecord('standalone'), COMMIT_RECORD_BYTES),
@@ -63,10 +80,20 @@ export async function readMetadata<K extends Key = Key>(
     try {
       metadata[key] = await READERS[key](snapDir, disk);
     } catch (error) {
-      metadata[key] = { kind: 'unreadable', error: error as Error };
+      metadata[key] = isLostContent(error)
+        ? { kind: 'invalid', error: errorOfLost(key, snapDir) }
+        : { kind: 'unreadable', error: error as Error };
     }
   }
   return metadata as Pick<ReplicaMetadata, K>;
+}
+
+/** Returns the error for a file that the disk has lost; null if a server can do without it. */
+function errorOfLost(key: Key, snapDir: string): Error | null {
+  const path = `${snapDir}/${METADATA.snapDir[key]}`;
+  if (key === 'witness') return damagedWitnessFile(`${path}*`, snapDir);
+  const isEpoch = key === 'acceptedEpoch' || key === 'currentEpoch';
+  return isEpoch ? damagedEpochFile(path, 'the disk cannot read this file (EIO)') : null;
 }
 
 /** Reads one kind of metadata, and returns or throws as `storedValue` does. */
@@ -76,6 +103,22 @@ export async function readValue<K extends Key>(
   disk: ReadingDisk,
 ): Promise<Extract<ReplicaMetadata[K], { kind: 'valid' }>['value'] | null> {
   return storedValue<unknown>((await readMetadata(snapDir, disk, [key]))[key]) as never;
+}
+
+/**
+ * Returns the commit record, whether a member or a standalone server has written it.
+ *
+ * @throws the disk's errors, except for a lost file
+ */
+export async function readCommitRecord(
+  snapDir: string,
+  disk: ReadingDisk,
+): Promise<Stored<CommitRecordOf<'member' | 'running' | 'stopped'>>> {
+  const read = file('committed', commitRecord('member', 'running', 'stopped'), COMMIT_RECORD_BYTES);
+  return read(snapDir, disk).catch((error: unknown) => {
+    if (!isLostContent(error)) throw error;
+    return { kind: 'invalid', error: null };
+  });
 }
 
 /** @throws EpochFileError; the disk's errors */
@@ -106,14 +149,10 @@ function file<Result>(
   };
 }
 
-function decodeIds(bytes: Buffer): ReplicaMetadata['epochIds'] {
-  const { text } = decodeText(bytes);
-  return { ...optional(splitEpochIds(text) && text), text };
-}
-
-function commitRecord<Kind extends 'member' | 'standalone'>(kind: Kind) {
+function commitRecord<Kind extends CommitRecord['kind']>(...kinds: readonly Kind[]) {
   return (bytes: Buffer): Stored<CommitRecordOf<Kind>> => {
     const record = decodeCommitRecord(bytes);
-    return optional(record?.kind === kind ? (record as CommitRecordOf<Kind>) : null);
+    const isExpected = kinds.some((kind) => kind === record?.kind);
+    return optional(isExpected ? (record as CommitRecordOf<Kind>) : null);
   };
 }

@@ -2,9 +2,9 @@
 export type Stored<Value> =
   | { readonly kind: 'absent' }
   | { readonly kind: 'valid'; readonly value: Value }
-  /** Damaged, or of a later format. Without an error, a server treats it as absent. */
+  /** Damaged, lost by the disk, or of a later format. Without an error, a server treats it as absent. */
   | { readonly kind: 'invalid'; readonly error: Error | null }
-  /** The disk has reported an error, such as EACCES or EIO, so the content is unknown. */
+  /** The disk has reported an error, such as EACCES, so the content may be intact. */
   | { readonly kind: 'unreadable'; readonly error: Error };
 
 /** Returns the state of a file that a server can do without. `value` is null if it is invalid. */

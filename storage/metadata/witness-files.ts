@@ -1,8 +1,8 @@
-import { crc32 } from 'node:zlib';
-import { compareInt64, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
+import { compareInt64, INT64_ZERO, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import type { Disk } from '../ports.ts';
+import { checksumOf } from './checksum.ts';
 import { METADATA } from './metadata-names.ts';
 import type { Stored } from './stored.ts';
 
@@ -12,6 +12,8 @@ export type WitnessRecord = { readonly epoch: number; readonly zxid: Zxid };
 /** The position is written to two blocks in turn, so that a power failure damages only one. */
 export const BLOCK_BYTES = 4096;
 export const BLOCK_COUNT = 2;
+/** A block has its line twice, in different sectors, so that a flipped bit loses nothing. */
+const COPY_OFFSET = BLOCK_BYTES / 2;
 const FILE_NAME = new RegExp(`^${METADATA.snapDir.witness.replace('.', '\\.')}(\\d{1,9})$`);
 
 /** No position can be read from the files of a witness. */
@@ -33,22 +35,34 @@ export async function readWitnessFiles(
   let damaged: string | null = null;
   for (const path of files.values()) {
     const bytes = (await readSmallFile(disk, path, BLOCK_COUNT * BLOCK_BYTES)) ?? Buffer.alloc(0);
-    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
-      const [line, ...rest] = bytes.toString('latin1', at, at + BLOCK_BYTES).split('\n', 2);
-      const position = parseLine(line ?? '');
+    const blocks = Array.from({ length: BLOCK_COUNT }, (_, index) =>
+      [0, COPY_OFFSET].map((offset) => parseLine(bytes, index * BLOCK_BYTES + offset)),
+    );
+    for (const position of blocks.flat()) {
       if (position !== null && (last === null || comparePositions(position, last) > 0)) {
         last = position;
       }
-      // A file whose first write was interrupted has no complete line, and an earlier file remains.
-      if (position === null && rest.length > 0) damaged = path;
+    }
+    // A file whose first write was interrupted has no complete line, and an earlier file remains.
+    if (bytes.includes('\n') && last === null) damaged = path;
+    // A torn write leaves a line in its block, so the block without one may have had a later
+    // position. Only the first write of a file can leave such a block: beside an earlier file, or
+    // before any acknowledgement. Earlier releases write no copy.
+    const hasCopy = blocks.some(([, copy]) => copy && compareInt64(copy.zxid, INT64_ZERO) > 0);
+    const lacksBlock = blocks.some((lines) => lines.every((it) => it === null));
+    if (files.size === 1 && hasCopy && lacksBlock) {
+      return { kind: 'invalid', error: damagedWitnessFile(path, snapDir) };
     }
   }
   if (last !== null) return { kind: 'valid', value: last };
   if (damaged === null) return { kind: 'absent' };
-  const error = new WitnessFileError(
-    `${damaged} is damaged, and with it what this witness has acknowledged; if all other servers are running and have a leader, remove the directory ${snapDir} and restart this one`,
+  return { kind: 'invalid', error: damagedWitnessFile(damaged, snapDir) };
+}
+
+export function damagedWitnessFile(path: string, snapDir: string): WitnessFileError {
+  return new WitnessFileError(
+    `${path} is damaged, and with it what this witness has acknowledged; if all other servers are running and have a leader, remove the directory ${snapDir} and restart this one`,
   );
-  return { kind: 'invalid', error };
 }
 
 /** Returns whether a file in the `version-2` directory contains the position of a witness. */
@@ -77,18 +91,15 @@ export function comparePositions(a: WitnessRecord, b: WitnessRecord): number {
 export function blockOf({ epoch, zxid }: WitnessRecord): Buffer {
   const text = `${epoch} 0x${int64ToHex(zxid)}`;
   const block = Buffer.alloc(BLOCK_BYTES);
-  block.write(`${text} ${checksumOf(text)}\n`);
+  for (const offset of [0, COPY_OFFSET]) block.write(`${text} ${checksumOf(text)}\n`, offset);
   return block;
 }
 
-function parseLine(line: string): WitnessRecord | null {
+function parseLine(bytes: Buffer, at: number): WitnessRecord | null {
+  const [line = ''] = bytes.toString('latin1', at, at + COPY_OFFSET).split('\n', 1);
   const [, text, epoch, hex, checksum] =
     /^((\d{1,10}) 0x([0-9a-f]{1,16})) ([0-9a-f]{8})$/.exec(line) ?? [];
   if (text === undefined || checksumOf(text) !== checksum) return null;
   const zxid = int64FromHex(hex ?? '');
   return zxid === undefined ? null : { epoch: Number(epoch), zxid };
-}
-
-function checksumOf(text: string): string {
-  return crc32(text).toString(16).padStart(8, '0');
 }

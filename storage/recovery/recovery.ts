@@ -63,7 +63,7 @@ export type RecoveryPorts = CompressionPorts & {
   /** Collects what loading leaves behind. By default that is left to V8. */
   readonly memory?: Garbage | null;
   /**
-   * Judges the data of a member before any file is changed, and resolves with whether it is
+   * Judges the data before any file is changed, and resolves with whether it is
    * damaged. Unless it rejects, recovery continues after an error, with an empty placeholder.
    */
   readonly inspect?: (found: FoundData) => Promise<boolean>;
@@ -145,8 +145,8 @@ export type Recovery = {
  */
 export async function recover(options: RecoveryOptions, ports: RecoveryPorts): Promise<Recovery> {
   const { disk, checkpoints } = ports;
-  const { logDir, snapDir } = dataDirectories(options);
-  const isLogDirNew = logDir !== snapDir && (await disk.listDirectory(logDir)) === null;
+  const { logDir } = dataDirectories(options);
+  const isLogDirNew = await lacksLogDir(dataDirectories(options), disk);
   const directories = await makeDataDirectories(options, disk);
   const locked: string[] = [];
   try {
@@ -162,6 +162,14 @@ export async function recover(options: RecoveryOptions, ports: RecoveryPorts): P
     if (isLogDirNew && locked.length > 0) await disk.removeDirectory(logDir).catch(() => {});
     throw error;
   }
+}
+
+/** Returns `FoundData.isLogDirNew`, before the directories are made. */
+export async function lacksLogDir(
+  { logDir, snapDir }: DataDirectories,
+  disk: Disk,
+): Promise<boolean> {
+  return logDir !== snapDir && (await disk.listDirectory(logDir)) === null;
 }
 
 async function lock(dir: string, disk: Disk): Promise<void> {
@@ -206,7 +214,7 @@ async function recoverFrom(
   }
   const { database, start, replay } = loaded;
   const hasFiles = replay.txnCount > 0 || start.kind !== 'nothing';
-  const found = { error: null, zxid: database.lastProcessedZxid, hasFiles };
+  const found = { error: null, zxid: database.lastProcessedZxid, hasFiles, isLogDirNew };
   const isDamaged = (await ports.inspect?.(found)) === true;
   if (isDamaged) await copyUncleanEnd(replay.uncleanEnd, directories, ports);
   const tornTail = await replay.cleanEnd({ isDamaged });

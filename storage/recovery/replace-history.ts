@@ -4,6 +4,7 @@ import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, int64FromHex } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../database.ts';
+import { isLostContent } from '../disk/disk-full.ts';
 import { isThere, removeFolder, removeIfThere } from '../disk/disk-promises.ts';
 import { readSmallFile } from '../disk/read-small-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../disk/replace-file.ts';
@@ -276,8 +277,11 @@ export async function readPlan(
   snapDir: string,
   disk: Pick<Disk, 'openForReading'>,
 ): Promise<Plan | Int64 | null> {
-  const text = (await readSmallFile(disk, `${snapDir}/${PLAN_FILE}`))?.toString();
-  if (text === undefined) return null;
+  const bytes = await readSmallFile(disk, `${snapDir}/${PLAN_FILE}`).catch((error: unknown) => {
+    throw isLostContent(error) ? damagedPlan(snapDir, 'the disk cannot read it (EIO)') : error;
+  });
+  if (bytes === null) return null;
+  const text = bytes.toString();
   const plan = int64FromHex(text) ?? parseShaped(text, PLAN);
   if (plan === null) throw damagedPlan(snapDir, 'this record of it is damaged');
   return plan;

@@ -2,6 +2,7 @@ import { viewOf } from '../../lib/view-of.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Database } from '../database.ts';
+import { isLostContent } from '../disk/disk-full.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Chunks, ReadableFile } from '../ports.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
@@ -34,17 +35,18 @@ export async function hasOtherState(
   { disk, gzip }: StartPorts,
 ): Promise<boolean> {
   const compression = parseSnapshotFileName(name)?.compression ?? 'none';
-  const file = await disk.openForReading(path);
+  let file: ReadableFile | undefined;
   try {
+    file = await disk.openForReading(path);
     const isEqual = compression === 'none' ? await hasDigestOf(database, file) : null;
     if (isEqual ?? logs.some((log) => compareInt64(log.zxid, zxid) <= 0)) return false;
     const chunks = decompressed(fileChunks(file), compression, { gzip, file: path });
     return !(await hasNodesOf(database.tree, chunks, path));
   } catch (error) {
-    if (error instanceof SnapshotError) return false;
+    if (error instanceof SnapshotError || isLostContent(error)) return false;
     throw error;
   } finally {
-    await file.close();
+    await file?.close();
   }
 }
 

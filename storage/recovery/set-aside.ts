@@ -1,8 +1,9 @@
 import { basename } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
-import { syncDirectoryOf } from '../disk/disk-promises.ts';
+import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
+import { type StartWritePorts, writeAtStart } from '../disk/retry-while-disk-full.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
   makeReplacedFolder,
@@ -56,27 +57,43 @@ export async function setAside(
 
 /**
  * Copies the logs of a damaged member that the start is about to cut or remove. What looks like a
- * torn write there can be the remains of acknowledged transactions.
+ * torn write there can be the remains of acknowledged transactions. Waits on a full disk.
  *
  * @throws the disk's errors
  */
 export async function copyUncleanEnd(
   { tornTail, emptyFiles }: LogReplay['uncleanEnd'],
   directories: DataDirectories,
-  ports: { readonly disk: Disk; readonly clock: Pick<LogClock, 'wallMs'>; readonly log: Log },
+  ports: StartWritePorts & { readonly disk: Disk; readonly clock: LogClock },
 ): Promise<void> {
   const { disk, log } = ports;
   const paths = [...(tornTail === null ? [] : [tornTail.file]), ...emptyFiles];
   if (paths.length === 0) return;
   const folder = await newReplacedFolder(directories, ports);
   const reason = 'the end of the log was damaged';
-  await makeReplacedFolder(folder, { reason, lastZxid: null }, disk);
+  const facts = { reason, lastZxid: null };
+  await writeAtStart(folder.path, () => makeReplacedFolder(folder, facts, disk), ports);
   for (const path of paths) {
     const copy = `${folder.directories.logDir}/${basename(path)}`;
-    const file = await disk.openForReading(path);
-    await writeNewFile(copy, firstBytes(file, file.bytes), disk, path).finally(() => file.close());
-    await syncDirectoryOf(disk, copy);
+    await writeAtStart(copy, () => copyLog(path, copy, disk), ports);
     log.warn({ file: path, copy }, 'kept a copy of a log whose end is damaged');
+  }
+}
+
+/** Leaves out the preallocated zeros, which take no space in the log, but would in the copy. */
+async function copyLog(path: string, copy: string, disk: Disk): Promise<void> {
+  const file = await disk.openForReading(path);
+  try {
+    let [readBytes, usedBytes] = [0, 0];
+    for await (const chunk of firstBytes(file, file.bytes)) {
+      readBytes += chunk.length;
+      if (!chunk.equals(Buffer.alloc(chunk.length))) usedBytes = readBytes;
+    }
+    // A creation that fails on a full disk can leave the name.
+    await removeIfThere(disk, copy);
+    await writeNewFile(copy, firstBytes(file, usedBytes), disk, path);
+  } finally {
+    await file.close();
   }
 }
 

@@ -9,13 +9,16 @@ import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts
 import { Database } from '../database.ts';
 import type { DataFiles, ZxidFile } from '../files/data-directories.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
-import { RecoveryError } from '../recovery-error.ts';
+import { asDamage, RecoveryError } from '../recovery-error.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
 import { loadSnapshotFile, type SnapshotLoad } from '../snapshot/snapshot-loader.ts';
 import type { CompressionPorts } from '../snapshot/snapshot-stream.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
 import type { DigestExpectation } from './database-replayer.ts';
+
+const SNAPSHOT_REMEDY =
+  'restore a backup, or copy the version-2 directory of another server of the ensemble';
 
 /** A state on disk that a server could start with. */
 export type StartCandidate =
@@ -197,14 +200,14 @@ async function loadSnapshotCandidate(
   options: { readonly tree: DataTreeOptions; readonly logsFollow: boolean },
   ports: StartPorts,
 ): Promise<StartState> {
-  await refuseIncomplete(path, name, ports.disk);
-  const database = new Database(options.tree, 'none');
   try {
+    await refuseIncomplete(path, name, ports.disk);
+    const database = new Database(options.tree, 'none');
     const snapshot = await loadSnapshotFile(database, path, ports, options);
     return { database, expectation: expectationOf(snapshot), stored: null, snapshot };
   } catch (error) {
     if (error instanceof SnapshotError) throw damagedSnapshot(error);
-    throw error;
+    throw asDamage(error, { code: 'DAMAGED_SNAPSHOT', file: path, remedy: SNAPSHOT_REMEDY });
   }
 }
 
@@ -253,7 +256,7 @@ function damagedSnapshot(error: SnapshotError): RecoveryError {
     file: error.file,
     offset: error.offset,
     problem: `the snapshot is damaged: ${error.problem}`,
-    remedy: 'restore a backup, or copy the version-2 directory of another server of the ensemble',
+    remedy: SNAPSHOT_REMEDY,
     mayBeIntact: error.code === 'LATER_VERSION',
     cause: error,
   });

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
+import { isLostContent } from '../disk/disk-full.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
 import type { Disk, ReadableFile } from '../ports.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
@@ -29,7 +30,7 @@ export async function listFileSizes(
   const files = await findDataFiles(directories, disk);
   const logs: SizedFile[] = [];
   for (const file of files.logs) {
-    const bytes = await lookAt(file, disk, async (opened) => opened.bytes);
+    const bytes = await lookAt(file, disk, async (opened) => opened.bytes).catch(ifLost(0));
     if (bytes !== null) logs.push({ ...file, bytes });
   }
   const snapshots: ListedSnapshot[] = [];
@@ -37,11 +38,19 @@ export async function listFileSizes(
     const compression = parseSnapshotFileName(file.name)?.compression ?? 'none';
     const seen = await lookAt(file, disk, async (opened) => ({
       bytes: opened.bytes,
-      isWhole: await looksLikeSnapshot(opened, compression),
-    }));
+      isWhole: await looksLikeSnapshot(opened, compression).catch(ifLost(false)),
+    })).catch(ifLost({ bytes: 0, isWhole: false }));
     if (seen !== null) snapshots.push({ ...file, ...seen });
   }
   return { logs, snapshots };
+}
+
+/** A file that the disk cannot read must not stop the snapshots and purges that replace it. */
+function ifLost<T>(instead: T): (error: unknown) => T {
+  return (error) => {
+    if (!isLostContent(error)) throw error;
+    return instead;
+  };
 }
 
 /** The newest snapshot from which the logs continue. */

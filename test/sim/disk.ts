@@ -57,6 +57,8 @@ class Inode {
   unsynced: Change[] = [];
   /** Changes that were in progress when the machine or process stopped. */
   readonly interrupted: Change[] = [];
+  /** Offset of a byte that cannot be read; null if there is none. */
+  badOffset: number | null = null;
   /** Disk space that the file uses, up to the last written byte. The rest of the file is a hole. */
   usedBytes: number;
   /**
@@ -113,6 +115,7 @@ class Inode {
     this.#room = null;
     const clone = new Inode(this.current, this.usedBytes);
     clone.durable = this.durable;
+    clone.badOffset = this.badOffset;
     clone.unsynced = [...this.unsynced];
     clone.interrupted.push(...this.interrupted);
     return clone;
@@ -260,6 +263,7 @@ export class SimDisk implements Disk {
         .flatMap((change) => this.#partOf(change))
         .reduce(changed, inode.durable);
       next.putFile(path, content, Math.min(inode.usedBytes, content.length));
+      next.#inode(path).badOffset = inode.badOffset;
     }
     return next;
   }
@@ -343,6 +347,21 @@ export class SimDisk implements Disk {
     const inode = new Inode(Buffer.from(bytes), usedBytes);
     this.#names.set(path, inode);
     this.#durableNames.set(path, inode);
+  }
+
+  /** Makes each read of a byte fail with EIO, as on a bad sector, under any name of its file. */
+  spoil(path: string, offset: number): void {
+    this.#inode(path).badOffset = offset;
+  }
+
+  isSpoiled(path: string): boolean {
+    return (this.#names.get(path)?.badOffset ?? null) !== null;
+  }
+
+  /** Makes the content of all files, and their names, durable. */
+  syncAll(): void {
+    for (const inode of this.#names.values()) inode.sync();
+    replace(this.#durableNames, this.#names);
   }
 
   /** Gives a file a second, durable name. */
@@ -441,11 +460,16 @@ export class SimDisk implements Disk {
   }
 
   async openForReading(path: string): Promise<ReadableFile> {
-    const content = this.#inode(path).current;
+    const { current: content, badOffset } = this.#inode(path);
     return {
       bytes: content.length,
-      read: async (target, offset, length, position) =>
-        content.copy(target, offset, position, Math.min(position + length, content.length)),
+      read: async (target, offset, length, position) => {
+        const end = Math.min(position + length, content.length);
+        if (badOffset !== null && position <= badOffset && badOffset < end) {
+          throw diskError('EIO', `read ${path}`);
+        }
+        return content.copy(target, offset, position, end);
+      },
       close: async () => {},
     };
   }

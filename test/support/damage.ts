@@ -50,11 +50,11 @@ export function removeFiles(folder: string): void {
   }
 }
 
-/** Resolves when the commit record of a running member covers a zxid, and so does its log. */
+/** Resolves when the commit record of a running server covers a zxid, and so does its log. */
 export function untilRecorded(dataDir: string, zxid: Zxid): Promise<void> {
   const file = path.join(dataDir, 'version-2/committed');
   return until(async () => {
     const record = await readFile(file).then(decodeCommitRecord, () => null);
-    return record?.kind === 'member' && compareInt64(record.zxid, zxid) >= 0;
+    return record !== null && 'zxid' in record && compareInt64(record.zxid, zxid) >= 0;
   }, `${file} has the last write`);
 }

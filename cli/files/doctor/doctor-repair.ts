@@ -1,7 +1,8 @@
 import { Repair } from '../../../server/replica/repair.ts';
+import { checkStandaloneCommits } from '../../../server/replica/standalone-commits.ts';
 import { readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
-import type { FoundData } from '../../../storage/recovery/recovery.ts';
+import { type FoundData, lacksLogDir } from '../../../storage/recovery/recovery.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
@@ -11,8 +12,9 @@ const REPAIRS =
   'the member has no vote until it has repaired itself, which it does if a quorum of the others is up; check its disk, and follow the repair with okapi status --watch';
 
 /**
- * Reports a pending repair, and what a member would do about damage. Resolves with whether it has
- * reported damage; `found.error` is left to the caller if the start would fail with it.
+ * Reports lost writes, a pending repair, and what a member would do about damage. Resolves with
+ * whether it has reported damage; `found.error` is left to the caller if the start would fail with
+ * it.
  *
  * @param found null if a running server writes the files, which then need not fit together
  */
@@ -23,8 +25,19 @@ export async function examineRepair(
   diagnosis: Diagnosis,
 ): Promise<boolean> {
   const { config } = source;
-  if (!config?.ensemble) return false;
-  const { repairs } = await readMetadata(dataDirectoriesOf(source).snapDir, disk, ['repairs']);
+  if (!config) return false;
+  const directories = dataDirectoriesOf(source);
+  if (found !== null) {
+    const isLogDirNew = await lacksLogDir(directories, disk);
+    try {
+      await checkStandaloneCommits(config, { ...found, isLogDirNew }, { disk, log });
+    } catch (error) {
+      diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+      return true;
+    }
+  }
+  if (!config.ensemble) return false;
+  const { repairs } = await readMetadata(directories.snapDir, disk, ['repairs']);
   const pending = validValue(repairs)?.pending ?? null;
   const clock = { wallMs: () => time.nowMs() };
   const repair = new Repair(config, { disk, clock, log });

@@ -6,6 +6,9 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import { keepBeginning } from '../../../storage/log/truncate-log.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
+import { readCommitRecord } from '../../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -199,16 +202,20 @@ async function report(
 }
 
 /**
- * Returns the files beside the log with txns after `after`: later logs, later snapshots, and the
- * checkpoint.
+ * Returns the files beside the log with txns after `after`: later logs, later snapshots, the
+ * checkpoint, and the commit record of a standalone server.
  */
 async function filesAfter(path: string, after: Int64, ports: DiskPorts): Promise<string[]> {
   const directory = dirname(path);
   const names = (await namesIn(directory, ports)) ?? [];
+  const record = validValue(await readCommitRecord(directory, ports.disk));
+  const isRecordLater =
+    record !== null && record.kind !== 'member' && compareInt64(record.zxid, after) > 0;
   return names
     .filter((name) => {
       if (name === basename(path)) return false;
       if (name === 'checkpoint') return true;
+      if (name === METADATA.snapDir.committed) return isRecordLater;
       const zxid = zxidOfLogFile(name) ?? parseSnapshotFileName(name)?.zxid ?? null;
       return zxid !== null && compareInt64(zxid, after) > 0;
     })

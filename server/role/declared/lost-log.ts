@@ -4,9 +4,11 @@ import { formatStoredMembers, membersFileOf } from '../../../config/stored-membe
 import { RECOVERY_EPOCH_STEP } from '../../../election/lineage.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
+import { type StartWritePorts, writeAtStart } from '../../../storage/disk/retry-while-disk-full.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../../storage/files/newest-data.ts';
-import { writeEpoch } from '../../../storage/metadata/epoch-files.ts';
+import { lowerCurrentEpoch } from '../../../storage/metadata/epoch-files.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import { epochReached } from '../../replica/damage.ts';
@@ -20,8 +22,9 @@ import { epochReached } from '../../replica/damage.ts';
 export async function forgetMembersIfLogLost(
   config: Config,
   lastZxid: Zxid,
-  disk: Disk,
+  ports: StartWritePorts & { readonly disk: Disk },
 ): Promise<Config> {
+  const { disk } = ports;
   const { dataDir, dataLogDir, ensemble } = config;
   if (!ensemble?.declared || dataDir === dataLogDir) return config;
   if ((await newestZxidIn(dataLogDir, disk)) !== null) return config;
@@ -31,9 +34,13 @@ export async function forgetMembersIfLogLost(
   // `okapi recover` writes no log, and nothing is acknowledged before the next epoch.
   if (current % RECOVERY_EPOCH_STEP === 0 && current === ensemble.quorum.version.hi) return config;
   const stored = { committed: null, proposed: null, firstAddresses: [] };
-  await replaceFile(disk, membersFileOf(dataDir), Buffer.from(formatStoredMembers(stored)));
+  const [file, content] = [membersFileOf(dataDir), Buffer.from(formatStoredMembers(stored))];
+  await writeAtStart(file, () => replaceFile(disk, file, content), ports);
   const epoch = epochReached(current, lastZxid, await readEpochIds(snapDir, disk));
-  if (epoch < current) await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
+  if (epoch < current) {
+    const lower = (): Promise<void> => lowerCurrentEpoch(snapDir, epoch, disk);
+    await writeAtStart(`${snapDir}/${METADATA.snapDir.currentEpoch}`, lower, ports);
+  }
   const declared = { ...ensemble.declared, knowsMembers: false };
   return { ...config, ensemble: { ...ensemble, declared, stored: ensemble.stored ?? stored } };
 }

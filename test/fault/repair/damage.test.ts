@@ -117,7 +117,7 @@ const ALL: readonly Case[] = [
     (name): Case => ({
       name: `a zeroed ${name}`,
       lose: ({ data }) => overwrite(`${data}/${name}`, (it) => it.fill(0)),
-      isHarmless: name !== 'acceptedEpoch',
+      isHarmless: name === 'committed',
     }),
   ),
 ];

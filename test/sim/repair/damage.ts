@@ -4,7 +4,14 @@ import type { Random } from '../../support/random.ts';
 import type { SimDisk } from '../disk.ts';
 import type { SimMember, Volume } from '../ensemble/sim-member.ts';
 
-export const HARMS = ['flipped bit', 'zeroed block', 'truncated', 'empty', 'lost'] as const;
+export const HARMS = [
+  'flipped bit',
+  'zeroed block',
+  'truncated',
+  'empty',
+  'lost',
+  'read error',
+] as const;
 
 export type Damage =
   | { readonly kind: 'file'; readonly path: string; readonly harm: (typeof HARMS)[number] }
@@ -45,10 +52,12 @@ export async function damagedCopy(
   const disk = member.disk.imageAfter('kill', { random: random.fork(), tearMode: 'prefix' });
   const checkpoints = member.checkpoints.imageAfter('no commit', random.fork());
   // Otherwise a later power cut could take away the evidence, such as the commit record.
-  for (const path of disk.paths) disk.putFile(path, disk.contentOf(path)!);
+  disk.syncAll();
   switch (damage.kind) {
     case 'file':
       if (damage.harm === 'lost') await disk.run(disk.remove(damage.path));
+      else if (damage.harm === 'read error')
+        disk.spoil(damage.path, offsetIn(disk.contentOf(damage.path)!, random));
       else disk.putFile(damage.path, harmed(disk.contentOf(damage.path)!, damage.harm, random));
       break;
     case 'checkpoint':
@@ -82,13 +91,17 @@ export function kindOfFile(path: string): string {
   return /^(log|snapshot|witness)\./.exec(name)?.[1] ?? name;
 }
 
+/** The end of a log is preallocated, and is not drawn. */
+function offsetIn(bytes: Buffer, random: Random): number {
+  return random.below(bytes.findLastIndex((byte) => byte !== 0) + 1);
+}
+
 function harmed(
   bytes: Buffer,
-  harm: Exclude<(typeof HARMS)[number], 'lost'>,
+  harm: Exclude<(typeof HARMS)[number], 'lost' | 'read error'>,
   random: Random,
 ): Buffer {
-  // The end of a log is preallocated.
-  const at = random.below(bytes.findLastIndex((byte) => byte !== 0) + 1);
+  const at = offsetIn(bytes, random);
   if (bytes.length === 0) return bytes;
   switch (harm) {
     case 'flipped bit':

@@ -4,9 +4,17 @@ import { test } from 'node:test';
 import { Repair } from '../../../server/replica/repair.ts';
 import { reason } from '../../../server/role/joining/reason.ts';
 import { wrap } from '../checkers/wrap.ts';
+import { diskError, SimDisk } from '../disk.ts';
 import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import { checkReasons } from './checkers/reasons.ts';
-import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
+import {
+  damageLog,
+  damageUntil,
+  hideLastWrites,
+  started,
+  stopAfterPromise,
+  toNewest,
+} from './steps.ts';
 
 function fixed(object: object, property: string, value: unknown): void {
   Object.defineProperty(object, property, { value });
@@ -40,6 +48,48 @@ const BUGS: readonly Bug[] = [
       }
       member.start();
       await checkReasons(site);
+    },
+  ],
+  [
+    'DamagedDoNotVote',
+    'a member takes a read error for a missing file',
+    async () => {
+      const site = await started();
+      const undo = wrap(SimDisk.prototype, 'openForReading', ([path], original, disk) =>
+        disk.isSpoiled(path) && site.damaged.all.length > 0
+          ? Promise.reject(diskError('ENOENT', path))
+          : original(),
+      );
+      await hideLastWrites(site, 'incomplete', ['epochIds', 'read error'])
+        .then(() => checkReasons(site))
+        .finally(undo);
+    },
+  ],
+  [
+    'DamagedDoNotVote',
+    'a member ignores the epoch record',
+    async () => {
+      const site = await started();
+      const member = await stopAfterPromise(site);
+      const damage = toNewest(member, 'acceptedEpoch', 'flipped bit');
+      await damageUntil(site, member, damage, 'incomplete');
+      await member.disk.run(member.disk.remove('/data/version-2/epochs'));
+      site.world.in(1, () => site.ensemble.member(1).start());
+      member.start();
+      await checkReasons(site);
+    },
+  ],
+  [
+    'MetadataIsChecked',
+    'the epoch ids have no checksum',
+    async () => {
+      const site = await started();
+      const member = site.ensemble.member(1);
+      member.stop('kill');
+      const damage = toNewest(member, 'epochIds', 'flipped bit');
+      const [, ids] = `${member.disk.contentOf(damage.path)}`.split('  ');
+      member.disk.putFile(damage.path, Buffer.from(ids!));
+      await damageUntil(site, member, damage, 'harmless');
     },
   ],
   [

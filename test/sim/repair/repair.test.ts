@@ -12,6 +12,8 @@ const FREQUENT = [
   'with a witness',
   'declared',
   ...['log', 'snapshot', 'checkpoint', 'directory', 'acceptedEpoch', 'currentEpoch'].map(damaged),
+  'read errors',
+  'flipped metadata',
   'returned: unreadable',
   'returned: incomplete',
   'returned: harmless',
@@ -20,7 +22,7 @@ const FREQUENT = [
   'majorities that wait',
 ];
 const RARE = [
-  ...['committed', 'epochIds', 'members', 'repairs', 'witness'].map(damaged),
+  ...['committed', 'epochs', 'epochIds', 'members', 'repairs', 'witness'].map(damaged),
   'majorities that catch up',
 ];
 
@@ -42,10 +44,6 @@ test('a leader whose last txn is only in a snapshot sends no DIFF without it', a
 
 test('an emptied witness does not keep the data servers from electing the longest history', async () => {
   ok((await new RepairRun({ seed: 1_576_988_862 }).run())['majorities that catch up']);
-});
-
-test('a declared member without a log waits beside an unreadable one, and discards nothing', async () => {
-  ok((await new RepairRun({ seed: 1_742_707_486 }).run())['empty logs that cost the quorum']);
 });
 
 for (const [seed, after] of [

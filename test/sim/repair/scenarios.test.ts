@@ -1,12 +1,20 @@
 /** The checkers of `Site` judge each step, so a scenario that converges has lost nothing. */
-import { equal, match, ok, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { dirsOf } from './damage.ts';
+import { hasForgottenMembers } from './empty-log.ts';
 import { Site } from './site.ts';
-import { damageLog, hideLastWrites, started, toNewest } from './steps.ts';
+import {
+  damageLog,
+  damageUntil,
+  hideLastWrites,
+  started,
+  stopAfterPromise,
+  toNewest,
+} from './steps.ts';
 
 const STOPS = usualOrFull<readonly ('crash' | 'kill')[]>(['crash'], ['crash', 'kill']);
 
@@ -107,6 +115,104 @@ test('a member without epoch ids follows a leader that was elected before the fi
   equal(await site.damage(member, toNewest(member, 'epochIds', 'lost')), 'harmless');
   member.start();
   await site.converge();
+});
+
+for (const [kind, file, harm, loss] of [
+  ['static', 'log', 'read error', 'unreadable'],
+  ['static', 'acceptedEpoch', 'read error', 'unreadable'],
+  ['static', 'epochIds', 'read error', 'incomplete'],
+  ['static', 'epochIds', 'flipped bit', 'incomplete'],
+  ['declared', 'members', 'read error', 'incomplete'],
+  ['declared', 'members', 'flipped bit', 'incomplete'],
+] as const) {
+  test(`a member with a ${harm} in ${file} has no vote until it has repaired itself`, async () => {
+    const site = await started({ layout: { kind } });
+    await hideLastWrites(site, loss, [file, harm]);
+    await checkReasons(site);
+    equal(site.leader?.name, undefined);
+    site.ensemble.start();
+    await site.converge();
+    await site.until('the record', () => site.damaged.all.length === 0);
+    const member = site.ensemble.member(2);
+    member.stop('kill');
+    member.start();
+    await site.converge();
+    equal(member.peer!.member!.repair.recent.length, file === 'members' ? 0 : 1);
+  });
+}
+
+for (const file of ['acceptedEpoch', 'currentEpoch']) {
+  test(`a member notices another plausible epoch in ${file}, and keeps its promise`, async () => {
+    const site = await started();
+    const member = await stopAfterPromise(site);
+    // Both files then have the same epoch.
+    const path = `/data/version-2/${file}`;
+    member.disk.putFile(path, Buffer.from(file === 'acceptedEpoch' ? '1' : '3'));
+    site.damaged.onDamaged(member, { loss: 'incomplete', loads: true, path });
+    member.start();
+    await site.until('the start', () => member.peer !== null);
+    const { repair, epochs } = member.peer!.member!;
+    match(repair.damage?.text ?? '', new RegExp(`^${file} is `));
+    deepEqual([epochs.accepted, epochs.current], [3, 1]);
+  });
+}
+
+test('a member whose acceptedEpoch has risen rejoins', async () => {
+  const site = await started();
+  const member = site.voters.find((it) => it !== site.leader)!;
+  member.stop('kill');
+  await damageUntil(site, member, toNewest(member, 'acceptedEpoch', 'flipped bit'), 'harmless');
+  member.start();
+  await site.converge();
+});
+
+test('a damaged standaloneEpoch is repaired once', async () => {
+  const site = await started();
+  const member = site.voters.find((it) => it !== site.leader)!;
+  member.stop('kill');
+  const path = '/data/version-2/standaloneEpoch';
+  member.disk.putFile(path, Buffer.from('damaged'));
+  site.damaged.onDamaged(member, { loss: 'incomplete', loads: true, path });
+  member.start();
+  await site.until('the repair', () => site.damaged.all.length === 0);
+  equal(member.peer!.member!.repair.recent[0]?.problem, 'the file standaloneEpoch is damaged');
+  equal(member.disk.contentOf(path), undefined);
+});
+
+for (const harm of ['flipped bit', 'truncated'] as const) {
+  test(`a member with a ${harm} log waits on a full disk, and then repairs itself`, async () => {
+    const site = await started();
+    const member = site.voters.find((it) => it !== site.leader)!;
+    member.stop('kill');
+    const loss = harm === 'truncated' ? 'incomplete' : 'unreadable';
+    await damageUntil(site, member, toNewest(member, 'log', harm), loss);
+    member.disk.alienBytes = member.disk.freeBytes;
+    member.start();
+    await site.world.run(3000);
+    deepEqual([member.isUp, site.serves(member)], [true, false]);
+    site.damaged.checkFiles(member);
+    member.disk.alienBytes = 0;
+    await site.converge();
+  });
+}
+
+test('a declared member without a log waits beside an unreadable one, and discards nothing', async () => {
+  const site = await started({ layout: { kind: 'declared', hasLogDir: true } });
+  const [first, second] = site.voters.filter((it) => it !== site.leader) as [SimMember, SimMember];
+  // After the snapshot of its repair, the first has no log until the next write.
+  first.stop('kill');
+  await damageLog(site, first, 'unreadable');
+  site.writer.client.die();
+  await site.world.run(1000);
+  first.start();
+  await site.until('the repair', () => site.damaged.all.length === 0);
+  for (const member of site.voters) member.stop('kill');
+  await damageLog(site, second, 'unreadable');
+  site.ensemble.start();
+  await checkReasons(site);
+  ok(hasForgottenMembers(first));
+  equal(site.leader?.name, undefined);
+  site.damaged.checkFiles(second);
 });
 
 test('an unreadable majority waits, and keeps its files', async () => {

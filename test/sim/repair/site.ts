@@ -11,7 +11,7 @@ import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { World } from '../ensemble/world.ts';
 import { DamagedMembers } from './checkers/damaged-members.ts';
-import { contentOf, type Loss, lossOf } from './checkers/loss.ts';
+import { contentOf, isChecked, type Loss, lossOf } from './checkers/loss.ts';
 import { describeReason } from './checkers/reasons.ts';
 import { type Damage, damagedCopy, subjectOf } from './damage.ts';
 import { type Layout, USUAL_LAYOUT, withLayout } from './repair-profile.ts';
@@ -94,6 +94,15 @@ export class Site {
     const volume = await damagedCopy(member, damage, this.#random);
     const [before, after] = [await contentOf(member, config), await contentOf(volume, config)];
     const loss = lossOf({ before, after }, config);
+    const harm = damage.kind === 'file' ? damage.harm : null;
+    const isMetadata = isChecked(subjectOf(damage), before);
+    if (
+      loss === 'undetectable' &&
+      isMetadata &&
+      (harm === 'flipped bit' || harm === 'read error')
+    ) {
+      throw new Violation('MetadataIsChecked', `nothing shows ${JSON.stringify(damage)}`);
+    }
     if (!wanted.includes(loss)) return null;
     if (loss !== 'harmless' && (await this.#hasOnlyCopy(member))) return null;
     member.mount(volume);
@@ -101,6 +110,8 @@ export class Site {
     this.damaged.onDamaged(member, { loss, path, loads: after.lastZxid !== null });
     world.tell(member.name, `is damaged (${loss}): ${JSON.stringify(damage)}`);
     world.count(`damaged ${subjectOf(damage)}`);
+    if (harm === 'read error') world.count('read errors');
+    if (harm === 'flipped bit' && isMetadata) world.count('flipped metadata');
     return loss;
   }
 

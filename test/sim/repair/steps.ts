@@ -1,5 +1,6 @@
 /** Steps that scenarios and planted bugs share. */
-import { ok } from 'node:assert/strict';
+import { equal, ok } from 'node:assert/strict';
+import { withEpochId } from '../../../election/lineage.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Loss } from './checkers/loss.ts';
 import { type Damage, dirsOf, filesIn, kindOfFile } from './damage.ts';
@@ -28,26 +29,57 @@ export function toNewest(
 }
 
 /** Damages the log of a stopped member. */
-export async function damageLog(site: Site, member: SimMember, loss: Loss): Promise<void> {
+export function damageLog(site: Site, member: SimMember, loss: Loss): Promise<void> {
   const damage = toNewest(member, 'log', loss === 'unreadable' ? 'flipped bit' : 'lost');
-  for (let count = 0; count < 20; count++) {
+  return damageUntil(site, member, damage, loss);
+}
+
+/** Damages a file of a stopped member, at a place at which that causes `loss`. */
+export async function damageUntil(
+  site: Site,
+  member: SimMember,
+  damage: FileDamage,
+  loss: Loss,
+): Promise<void> {
+  for (let count = 0; count < 100; count++) {
     if ((await site.damage(member, damage, [loss])) !== null) return;
   }
-  throw new Error(`the log of ${member.name} does not become ${loss}`);
+  throw new Error(`${damage.path} does not make ${member.name} ${loss}`);
 }
 
 /**
  * Of three voters, leaves the first behind and damages the second. The third is down, and has the
  * only copy of the last writes.
  */
-export async function hideLastWrites(site: Site, loss: Loss): Promise<void> {
+export async function hideLastWrites(
+  site: Site,
+  loss: Loss,
+  file?: readonly [kind: string, harm: FileDamage['harm']],
+): Promise<void> {
   const [lagging, damaged, intact] = site.voters as [SimMember, SimMember, SimMember];
   lagging.stop('kill');
   await site.write();
   await site.write();
   intact.stop('kill');
   damaged.stop('kill');
-  await damageLog(site, damaged, loss);
+  await (file
+    ? damageUntil(site, damaged, toNewest(damaged, ...file), loss)
+    : damageLog(site, damaged, loss));
   lagging.start();
   damaged.start();
+}
+
+/**
+ * Stops all voters after the second has promised to follow the epoch 3, whose history would begin
+ * with a txn that it lacks. Returns that member.
+ */
+export async function stopAfterPromise(site: Site): Promise<SimMember> {
+  const member = site.voters[1]!;
+  const { epochs } = member.peer!.member!;
+  equal(epochs.accepted, 1);
+  epochs.accept(3, withEpochId(epochs.ids, 3, '0000abcd', { hi: 1, lo: 1_000_000 }), () => {});
+  const record = (): string => `${member.disk.contentOf('/data/version-2/epochs')}`;
+  await site.until('the epoch record', () => record().startsWith('1 3 1 '));
+  for (const voter of site.voters) voter.stop('kill');
+  return member;
 }

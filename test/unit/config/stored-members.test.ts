@@ -30,7 +30,9 @@ test('format 1 is read and written, also with CRLF', () => {
   const stored = parseStoredMembers(FORMAT_1.replaceAll('\n', '\r\n'));
   assert(typeof stored !== 'string');
   assert.equal(stored.committed?.text, members([1], '100000005').text);
-  assert.equal(formatStoredMembers(stored), FORMAT_1);
+  const checked = FORMAT_1.replace(/\]\n}/, '],\n  "checksum": "d85193cb"\n}');
+  assert.equal(formatStoredMembers(stored), checked);
+  assert.deepEqual(parseStoredMembers(checked.replaceAll('\n', '\r\n')), stored);
   assert.match(String(parseStoredMembers('{"format":2}')), /format 2, .* a later release/);
 });
 

@@ -1,6 +1,11 @@
 import type { Config } from '../../../../config/config-type.ts';
 import { isWitness } from '../../../../config/read-witnesses.ts';
-import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
+import {
+  formatStoredMembers,
+  membersFileOf,
+  parseStoredMembers,
+} from '../../../../config/stored-members.ts';
+import { parseEpochIds } from '../../../../election/lineage.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
@@ -59,10 +64,11 @@ export async function contentOf({ disk, checkpoints }: Volume, config: Config): 
       return null;
     },
   );
-  const text = disk.contentOf(membersFileOf(config.dataDir))?.toString();
-  const isValid = text !== undefined && typeof parseStoredMembers(text) !== 'string';
+  const file = membersFileOf(config.dataDir);
+  const stored = parseStoredMembers(disk.isSpoiled(file) ? '' : `${disk.contentOf(file) ?? ''}`);
+  const members = typeof stored === 'string' ? null : formatStoredMembers(stored);
   const metadata = await readMetadata(directories.snapDir, disk);
-  return { lastZxid, mayBeIntact, metadata, members: isValid ? text.trim() : null };
+  return { lastZxid, mayBeIntact, metadata, members };
 }
 
 /**
@@ -87,6 +93,13 @@ export function lossOf(
     if (compareInt64(lastZxid, record.zxid) < 0) return 'incomplete';
     if (accepted === null || current === null || current < record.epoch) return 'incomplete';
   }
+  const epochs = validValue(metadata.epochs);
+  if (epochs !== null && ((accepted ?? 0) < epochs.accepted || (current ?? 0) < epochs.current)) {
+    return 'incomplete';
+  }
+  if ([metadata.epochIds, metadata.repairs].some(({ kind }) => kind === 'invalid')) {
+    return 'incomplete';
+  }
   if (config.ensemble?.declared && before.members !== null && after.members === null) {
     return 'incomplete';
   }
@@ -95,10 +108,29 @@ export function lossOf(
     // The disk of a static member may be unmounted, and have the only copy of the last writes.
     return config.ensemble?.declared || isWitness(config) ? 'incomplete' : 'unreadable';
   }
-  const ids = validValue(metadata.epochIds);
-  // The ids and the epochs have no checksum.
-  const hasOtherIds = ids !== null && ids !== '' && ids !== validValue(before.metadata.epochIds);
-  return hasOtherIds || promisesOf(before) !== promisesOf(after) ? 'undetectable' : 'harmless';
+  const ids = validValue(metadata.epochIds) ?? '';
+  if (current !== null && current > (validValue(before.metadata.currentEpoch) ?? current)) {
+    const base = parseEpochIds(ids)?.bases?.get(current);
+    const isBehind = base !== undefined && base.lo !== 0 && compareInt64(lastZxid, base) < 0;
+    if (isBehind && epochs !== null && !isWitness(config)) return 'incomplete';
+  }
+  // A further promise and missing ids weaken no guarantee.
+  const isKept =
+    (accepted ?? 0) >= (validValue(before.metadata.acceptedEpoch) ?? 0) &&
+    (ids === '' || ids === validValue(before.metadata.epochIds));
+  return isKept && promisesOf(before) === promisesOf(after) ? 'harmless' : 'undetectable';
+}
+
+/**
+ * Whether a flipped bit or a read error in this kind of file must be harmless or noticed. The epoch
+ * record follows the epochs, and a crash can leave it behind.
+ */
+export function isChecked(kind: string, { metadata }: Content): boolean {
+  const record = validValue(metadata.epochs);
+  const accepted = validValue(metadata.acceptedEpoch);
+  if (kind === 'acceptedEpoch') return record?.accepted === accepted;
+  if (kind === 'currentEpoch') return record?.current === accepted;
+  return kind !== 'log' && kind !== 'snapshot';
 }
 
 function headerOf(disk: Volume['disk'], path: string): string {
@@ -106,7 +138,6 @@ function headerOf(disk: Volume['disk'], path: string): string {
 }
 
 function promisesOf({ lastZxid, metadata, members }: Content): string {
-  const { acceptedEpoch, currentEpoch, witness } = metadata;
-  const values = [validValue(acceptedEpoch), validValue(currentEpoch), validValue(witness)];
-  return JSON.stringify([lastZxid, members, ...values]);
+  const { currentEpoch, witness } = metadata;
+  return JSON.stringify([lastZxid, members, validValue(currentEpoch), validValue(witness)]);
 }

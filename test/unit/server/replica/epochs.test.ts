@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_EPOCH_IDS } from '../../../../election/lineage.ts';
 import { Epochs } from '../../../../server/replica/epochs.ts';
-import { readEpochs } from '../../../../storage/metadata/replica-metadata.ts';
+import { readEpochs, readValue } from '../../../../storage/metadata/replica-metadata.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
@@ -66,4 +66,23 @@ test('Epochs leaves the current epoch in currentEpoch.tmp before a later one is 
   epochs.enter(4, NO_EPOCH_IDS, () => seen.push(spare()));
   await disk.run(epochs.settled());
   assert.deepEqual([...seen, spare()], ['1', '1', '4']);
+});
+
+test('the epoch record is never above the epoch files, wherever a power failure comes', async () => {
+  const { disk, epochs } = await start();
+  const random = new Random(1);
+  epochs.accept(3, NO_EPOCH_IDS, () => {});
+  epochs.enter(3, NO_EPOCH_IDS, () => {});
+  epochs.enter(2, NO_EPOCH_IDS, () => {});
+  const seen = new Set<string>();
+  do {
+    await new Promise(setImmediate);
+    const image = disk.imageAfter('crash', { random, tearMode: 'prefix' });
+    const { accepted, current } = await readEpochs('/data/version-2', image);
+    const record = await readValue('/data/version-2', 'epochs', image);
+    if (record === null) continue;
+    assert(record.accepted <= accepted! && record.current <= (current ?? 1));
+    seen.add(`${record.accepted} ${record.current}`);
+  } while (disk.step());
+  assert.equal([...seen].at(-1), '3 2');
 });

@@ -69,3 +69,17 @@ test('readWitnessPosition rejects a damaged file, because nothing else knows the
   disk.putFile(`${DIR}/witness.1`, Buffer.from('2 0x200000007 00000000\n'));
   await assert.rejects(disk.run(readValue(DIR, 'witness', disk)), WitnessFileError);
 });
+
+test('a flipped bit does not take a witness back, and a lost block is damage', async () => {
+  const disk = await emptyDisk(1);
+  const position = await open(disk, at(2, 7));
+  position.advance(at(2, 8), () => {});
+  await disk.run(position.settled());
+  const path = `${DIR}/witness.1`;
+  const bytes = disk.contentOf(path)!;
+  bytes[0]! ^= 1;
+  disk.putFile(path, bytes);
+  assert.deepEqual(await readValue(DIR, 'witness', disk), at(2, 8));
+  disk.putFile(path, bytes.fill(0, 0, 4096));
+  await assert.rejects(readValue(DIR, 'witness', disk), WitnessFileError);
+});

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { parseEpochIds } from '../../../../election/lineage.ts';
 import { encodeCommitRecord } from '../../../../storage/metadata/commit-record.ts';
+import { encodeEpochRecord, writeEpochIds } from '../../../../storage/metadata/epoch-files.ts';
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
+import { encodeRepairRecord } from '../../../../storage/metadata/repair-record.ts';
 import { readMetadata } from '../../../../storage/metadata/replica-metadata.ts';
 import { formatRestoreRecord } from '../../../../storage/metadata/restore-record.ts';
 import { storedValue } from '../../../../storage/metadata/stored.ts';
@@ -14,6 +17,8 @@ import { DIR } from '../txn-log-fixtures.ts';
 
 const POSITION = { epoch: 6, zxid: { hi: 6, lo: 9 } };
 const MEMBER = { kind: 'member', id: '0000abcd', ...POSITION } as const;
+const EPOCHS = { accepted: 7, current: 6 };
+const REPAIRS = { pending: 'a log', done: [] };
 const ALONE = { kind: 'standalone', epoch: 5, id: undefined, previous: 4 } as const;
 const RESTORE = { version: 1, request: '/backup', snapshot: 'snapshot.1', history: null } as const;
 
@@ -21,18 +26,20 @@ const RESTORE = { version: 1, request: '/backup', snapshot: 'snapshot.1', histor
 const FILES = [
   ['acceptedEpoch', 'acceptedEpoch', '7', 7, 'EpochFileError'],
   ['currentEpoch', 'currentEpoch', '6', 6, 'EpochFileError'],
-  ['epochIds', 'epochIds', '6:0000abcd', '6:0000abcd', undefined],
+  ['epochs', 'epochs', encodeEpochRecord(EPOCHS), EPOCHS, undefined],
+  ['epochIds', 'epochIds', ' 6:794b8b4c  6:0000abcd', '6:0000abcd', undefined],
   ['committed', 'committed', encodeCommitRecord(MEMBER), MEMBER, undefined],
-  [
-    'repairs',
-    'repairs',
-    '{"format":1,"pending":"a log","done":[]}',
-    { pending: 'a log', done: [] },
-  ],
+  ['repairs', 'repairs', encodeRepairRecord(REPAIRS), REPAIRS],
   ['standaloneEpoch', 'standaloneEpoch', encodeCommitRecord(ALONE), ALONE, undefined],
   ['pendingRestore', 'restore.pending', formatRestoreRecord(RESTORE), RESTORE, undefined],
   ['completeRestore', 'restore.done', formatRestoreRecord(RESTORE), RESTORE, undefined],
-  ['witness', 'witness.1', blockOf(POSITION), POSITION, 'WitnessFileError'],
+  [
+    'witness',
+    'witness.1',
+    Buffer.concat([blockOf(POSITION), blockOf(POSITION)]),
+    POSITION,
+    'WitnessFileError',
+  ],
 ] as const;
 
 function diskWith(files: readonly (typeof FILES)[number][]): SimDisk {
@@ -62,7 +69,46 @@ for (const [key, name, , , errorName] of FILES) {
   });
 }
 
-test('an error of the disk is not damage, and is thrown when the value is needed', async () => {
+for (const [key, name, , , errorName] of FILES) {
+  test(`a read error in ${name} is damage`, async () => {
+    const disk = diskWith(FILES);
+    disk.spoil(`${DIR}/${name}`, 0);
+    const damaged = (await readMetadata(DIR, disk))[key];
+    assert(damaged.kind === 'invalid');
+    assert.equal(damaged.error?.name, errorName);
+    if (damaged.error !== null) assert(damaged.error.message.startsWith(`${DIR}/${key}`));
+  });
+}
+
+for (const file of FILES) {
+  const [key, name, content, value] = file;
+  if (/^(acceptedEpoch|currentEpoch|restore\..*)$/.test(name)) continue;
+  test(`no flipped bit or cut gives ${name} another value, or a later format`, async () => {
+    const bytes = Buffer.from(content);
+    const used = [...bytes.keys()].filter((at) => bytes[at] !== 0);
+    const flips = used.flatMap((at) =>
+      [0, 1, 2, 3, 4, 5, 6, 7].map((bit) => bytes.with(at, bytes[at]! ^ (1 << bit))),
+    );
+    const cuts = used.slice(1).map((at) => bytes.subarray(0, at));
+    for (const changed of key === 'witness' ? flips : [...flips, ...cuts]) {
+      const disk = diskWith([]);
+      disk.putFile(`${DIR}/${name}`, Buffer.from(changed));
+      const read = storedValue<unknown>((await readMetadata(DIR, disk, [key]))[key]);
+      if (read !== null) assert.deepEqual(read, value, `${Buffer.from(changed)}`);
+    }
+  });
+}
+
+test('earlier releases read the same ids and bases after the checksum', async () => {
+  for (const text of ['6:0000abcd', '1:00000000 1:00000007 1:0000abcd 2:0000dcba']) {
+    const disk = diskWith([]);
+    await disk.run(writeEpochIds(DIR, text, disk));
+    const [whole, ids] = [`${disk.contentOf(`${DIR}/epochIds`)}`, text].map(parseEpochIds);
+    assert.deepEqual([whole, whole?.bases], [ids, ids?.bases]);
+  }
+});
+
+test('a missing permission is not damage, and is thrown when the value is needed', async () => {
   const disk = diskWith(FILES);
   const error = Object.assign(new Error('permission denied'), { code: 'EACCES' });
   const { committed, currentEpoch } = await readMetadata(DIR, {

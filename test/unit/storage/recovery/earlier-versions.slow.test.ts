@@ -223,7 +223,8 @@ for (const { version, file } of versionsWith('alone')) {
     assert(alone.standaloneEpoch.kind === 'valid');
     const { epoch, previous } = alone.standaloneEpoch.value;
     assert.deepEqual([epoch, previous], [2, 1]);
-    assert.equal(parseEpochIds(alone.epochIds.text!)?.bases?.get(2)?.hi, 1);
+    assert(alone.epochIds.kind === 'valid');
+    assert.equal(parseEpochIds(alone.epochIds.value)?.bases?.get(2)?.hi, 1);
     const manifest = JSON.parse(
       await readFile(path.join(file, '../backup/okapi-backup.json'), 'utf8'),
     );

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -94,6 +94,20 @@ test('recovery moves a damaged snapshot aside, so that a purge does not keep it 
     disk.step();
   });
   equal(int64ToHex((await start(disk)).lastZxid), '19');
+});
+
+test('a read error in a snapshot or a log is damage, and names the file', async () => {
+  const history = new History().grow(10, 'n');
+  const files = { 'snapshot.a': history.snapshot, 'log.1': history.grow(2, 'n').log(1) };
+  for (const offset of [0, 200]) {
+    const disk = diskWith(files);
+    disk.spoil(`${DIR}/snapshot.a`, offset);
+    const { lastZxid, skipped } = await start(disk);
+    deepEqual([lastZxid.lo, skipped.map(({ kind }) => kind)], [12, ['damaged']]);
+    const other = diskWith(files);
+    other.spoil(`${DIR}/log.1`, offset);
+    await rejects(start(other), { code: 'DAMAGED_LOG', file: `${DIR}/log.1`, isRepairable: true });
+  }
 });
 
 test('a start moves a damaged snapshot away when the disk is full', async () => {

@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { FileDisk } from '../../../../../storage/io/file-disk.ts';
+import { encodeCommitRecord } from '../../../../../storage/metadata/commit-record.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../../support/tool-run.ts';
 import { logFileOf, txnRange } from '../../../storage/txn-log-fixtures.ts';
@@ -51,6 +52,8 @@ test('okapi txnlog chop --in-place truncates the log, keeps a copy, and lists fi
     await writeFile(path.join(place, name), '');
   }
   await mkdir(path.join(place, 'checkpoint'));
+  const record = { kind: 'stopped', epoch: 0, id: undefined, zxid: { hi: 0, lo: 6 } } as const;
+  await writeFile(path.join(place, 'committed'), encodeCommitRecord(record));
   const { out } = await runOkapiTool(['txnlog', 'chop', log, '--after', '2', '--in-place']);
   assert.deepEqual(
     out.map((line) => line.replaceAll(`${place}/`, '')),
@@ -59,6 +62,7 @@ test('okapi txnlog chop --in-place truncates the log, keeps a copy, and lists fi
       'before-chop.log.1 is a copy of the original log',
       'These files contain later txns. Move them away before a server starts here:',
       '  checkpoint',
+      '  committed',
       '  log.7',
       '  snapshot.5.gz',
     ],

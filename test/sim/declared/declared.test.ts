@@ -33,11 +33,6 @@ test(`ensembles reach their declared size through faults, and lose nothing (${SE
   ok(convergedCount >= 0.7 * SEEDS, `all but ${convergedCount} runs have ended early`);
 });
 
-test('a new voter that has missed the commit of its vote waits if the only other loses its volume', async () => {
-  const counts = await new DeclaredRun({ seed: 1_624_243_957 }).run();
-  ok(counts['ended early: only lost volumes knew that the last copy has a vote']);
-});
-
 test('the same seed produces the same events', async () => {
   const tell = async (): Promise<readonly string[]> => {
     const run = new DeclaredRun({ seed: 3, narrativeLines: 100_000 });

@@ -115,6 +115,16 @@ test('if a surplus majority is killed before its removal, the rest asks for it',
   await converge(cluster);
 });
 
+test('a new voter that has missed the commit of its vote waits if the only other loses its volume', async () => {
+  const cluster = await bootstrapped(1);
+  cluster.set.scale(2);
+  await cluster.until('the commit', () => cluster.voters.ids.length === 2);
+  takeDown(cluster, 2);
+  cluster.loseVolume(cluster.ensemble.member(1));
+  cluster.set.pending.delete(2);
+  await rejects(converge(cluster), /only lost volumes knew that the last copy has a vote/);
+});
+
 test('an empty server and one that is behind wait for the last writes', async () => {
   const cluster = await bootstrapped(3);
   await hideLastWrites(cluster);

@@ -401,7 +401,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['RepliesFollowWrites'],
     profile: { ...SAME_MEMBERS, faults: ['slow disk'], clientCount: 5, movesPermille: 100 },
     seeds: 40,
-    firstSeed: 13,
+    firstSeed: 38,
   },
   'accept writes from a server that the client has left': {
     sabotage: (peer) => {

@@ -13,6 +13,7 @@ const SMALL_PARTS = ['--max-bytes', '400'];
 
 test('after undo --to, data and ACLs are those of then, also after interruptions', async () => {
   const total = { interruptions: 0, interim: 0 };
+  let runCount = 0;
   await forEachSeed(usualOrFull(3, 12), async (run) => {
     await run.storedHistory.play(40);
     await run.drive((client) => run.fill(client));
@@ -21,7 +22,7 @@ test('after undo --to, data and ACLs are those of then, also after interruptions
     await run.storedHistory.play(40);
     const before = run.state;
     const line = ['undo', '/', '--to', zxidToString(then.zxid), '--yes'];
-    const isWhole = run.storedHistory.random.chance(20);
+    const isWhole = ++runCount % 4 === 0;
     for (let attempt = 0; ; attempt++) {
       assert(attempt < 200, 'the undo does not end');
       const start = run.state.zxid;

@@ -33,6 +33,8 @@ async function write(script: EnsembleScript, sid: number, path: string): Promise
 async function startOnStray(script: EnsembleScript, isOld: boolean): Promise<Volume> {
   const third = script.ensemble.member(3);
   third.stop('kill');
+  // Until they notice the stop, the two are followers of the third.
+  await script.until(() => [1, 2].some((sid) => script.modeOf(sid) === 'leader'));
   await script.until(serves(script, 1, 2));
   const own = third.mount(await makeVolume({ starts: 9, isOld, paths: ['/theirs'] }));
   third.start();

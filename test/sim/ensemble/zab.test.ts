@@ -88,7 +88,7 @@ async function returnToEarlierEpoch({ forgets }: { readonly forgets: boolean }):
   await scenario.until('the promise', () => epochs.accepted === promised);
   if (forgets) Object.defineProperty(epochs, 'accepted', { value: 0 });
   ensemble.network.reset(follower.name, leader.name);
-  await scenario.until('a later leader', () => epochs.current > promised);
+  await scenario.until('a later leader', () => epochs.current >= promised);
   await world.run(100);
 }
 

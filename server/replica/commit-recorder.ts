@@ -59,7 +59,7 @@ export class CommitRecorder {
     return this.#zxid === null ? undefined : { zxid: this.#zxid, byEpoch: this.#epochs.current };
   }
 
-  /** Stores a first record durably, so that the first `advance` is a single write. Never rejects. */
+  /** Stores a first record durably, so that `advance` needs a single write. Never rejects. */
   open(zxid: Zxid): Promise<void> {
     this.#zxid = zxid;
     return this.#storeAfterLog();

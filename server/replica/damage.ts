@@ -104,7 +104,7 @@ function changedEpochOf(inspection: Inspection): string | null {
     : null;
 }
 
-/** Whether `currentEpoch` has risen beyond the record, to an epoch that the log does not lead to. */
+/** Whether `currentEpoch` is beyond the record, at an epoch to which the log does not lead. */
 function isCurrentUnearned({ found, metadata, writes }: Inspection): boolean {
   const [record, current] = [validValue(metadata.epochs), validValue(metadata.currentEpoch)];
   if (record === null || current === null || current <= record.current) return false;

@@ -2,7 +2,7 @@
 export type Stored<Value> =
   | { readonly kind: 'absent' }
   | { readonly kind: 'valid'; readonly value: Value }
-  /** Damaged, lost by the disk, or of a later format. Without an error, a server treats it as absent. */
+  /** Corrupt, lost by the disk, or of a later format. Without an error, it reads as absent. */
   | { readonly kind: 'invalid'; readonly error: Error | null }
   /** The disk has reported an error, such as EACCES, so the content may be intact. */
   | { readonly kind: 'unreadable'; readonly error: Error };

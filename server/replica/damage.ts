@@ -70,6 +70,14 @@ export function lossOf(inspection: Inspection): string | null {
   if (accepted === null && (current ?? 0) > 0) return 'the file acceptedEpoch is missing';
   const changed = changedEpochOf(inspection);
   if (changed !== null) return changed;
+  // The commit record is not synced, so it can be older than the epoch. Once a later epoch is
+  // accepted, its leader can have truncated the log.
+  const isCompared =
+    record !== null && writes === 'log' && current !== null && accepted === current;
+  const base = isCompared ? idsOf(metadata).bases?.get(current) : undefined;
+  if (base !== undefined && base.lo !== 0 && compareInt64(found.zxid, base) < 0) {
+    return `the log ends at zxid ${zxidToString(found.zxid)}, but epoch ${current} continues from ${zxidToString(base)}`;
+  }
   const invalid = CHECKED_FILES.find((name) => metadata[name].kind === 'invalid');
   if (invalid !== undefined) return `the file ${invalid} is damaged`;
   const hasRun = (current ?? 0) > 0 || (accepted === null && hasRemains);

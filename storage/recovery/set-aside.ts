@@ -8,6 +8,7 @@ import type { DataDirectories } from '../files/data-directories.ts';
 import {
   makeReplacedFolder,
   newReplacedFolder,
+  type ReplacedFacts,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { LogReplay } from '../log/log-replay.ts';
@@ -44,7 +45,10 @@ export async function setAside(
   if (states.length === 0) return;
   const folder = await newReplacedFolder(directories, ports);
   const reason = states.map(({ error }) => `${error.file}: ${error.problem}`).join('; ');
-  const hasFolder = await tryMakeFolder(folder, reason, disk);
+  // The start has loaded the content of a corrupt state from other files. An outdated one, or one
+  // that is ahead of the logs, may have writes that they lack.
+  const isRedundant = states.every(({ error }) => error.code.startsWith('DAMAGED_'));
+  const hasFolder = await tryMakeFolder(folder, { reason, lastZxid: null, isRedundant }, disk);
   for (const { path } of states) {
     const name = basename(path);
     // A new name takes no room: a full disk must not keep a server from starting.
@@ -98,9 +102,13 @@ async function copyLog(path: string, copy: string, disk: Disk): Promise<void> {
 }
 
 /** Returns whether the folder could be made. */
-async function tryMakeFolder(folder: ReplacedFolder, reason: string, disk: Disk): Promise<boolean> {
+async function tryMakeFolder(
+  folder: ReplacedFolder,
+  facts: ReplacedFacts,
+  disk: Disk,
+): Promise<boolean> {
   try {
-    await makeReplacedFolder(folder, { reason, lastZxid: null }, disk);
+    await makeReplacedFolder(folder, facts, disk);
     return true;
   } catch (error) {
     if (!isDiskFull(error as Error)) throw error;

@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
 import { temporaryPath } from '../../../../storage/disk/replace-file.ts';
-import { findReplacedFolders } from '../../../../storage/files/replaced-folder.ts';
+import {
+  findReplacedFolders,
+  isRedundantFolder,
+} from '../../../../storage/files/replaced-folder.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
 import { MINIMUM_RULE } from '../../../../storage/retention/retention.ts';
@@ -86,6 +89,7 @@ test('recovery moves a damaged snapshot aside, so that a purge does not keep it 
   const purger = new Purger({ logDir, snapDir: DIR }, { disk, clock: new ManualClock(), log });
   await disk.run(purger.purge(MINIMUM_RULE, null));
   const [folder] = await findReplacedFolders({ logDir, snapDir: DIR }, disk);
+  equal(await isRedundantFolder(folder!, disk), true);
   const left = ['log.1', 'log.15', 'log.d', 'snapshot.a'];
   const aside = [`${folder!.name}/replaced.json`, `${folder!.name}/version-2/snapshot.14`];
   deepEqual(namesOn(disk).sort(), [...left.slice(0, 3), ...aside, 'snapshot.a']);

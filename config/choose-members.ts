@@ -30,7 +30,10 @@ export type MemberSources = {
 
 /** The members with which a server starts, and where they are from. */
 export type ChosenMembers = Members &
-  Pick<EnsembleConfig, 'proposed' | 'stored' | 'overridden' | 'damagedMembers'> & {
+  Pick<
+    EnsembleConfig,
+    'proposed' | 'stored' | 'overridden' | 'damagedMembers' | 'replacedVoters'
+  > & {
     readonly declared?: DeclaredConfig;
   };
 
@@ -95,7 +98,9 @@ export function chooseMembers(
     const text = `the server lines differ from ${learned}, and replace them; make them equal on all servers`;
     // Without reconfigEnabled, the stored members are not updated, and the warning would remain.
     if (isChangeable) findings.warn('STORED_MEMBERS', place, 'server.N', text);
-    return inFile(byVersion === 0 ? stored : { ...stored, committed: null });
+    const replacedVoters = [committed, stored.proposed].flatMap((it) => [...(it?.voters ?? [])]);
+    const chosen = inFile(byVersion === 0 ? stored : { ...stored, committed: null });
+    return isChangeable ? { ...chosen, replacedVoters } : chosen;
   }
   const remedy = `to use the server lines instead, stop all members, and remove ${path} on each`;
   if (!hasKnownAddress(given, stored)) {

@@ -352,6 +352,8 @@ export type EnsembleConfig = {
    * which are null if they form no ensemble.
    */
   readonly overridden: { readonly quorum: QuorumConfig | null } | null;
+  /** The voters of the stored members, if the server lines replace those. */
+  readonly replacedVoters?: readonly ServerId[];
   /** If `quorum` stands in for damaged stored members, the refusal in case it is outdated. */
   readonly damagedMembers?: string;
   /** Okapi's own `declaredSize`; null if the ensemble does not change its own members. */

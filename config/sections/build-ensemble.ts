@@ -29,6 +29,7 @@ export function readEnsemble(
     stored,
     overridden,
     ...(damagedMembers !== undefined && { damagedMembers }),
+    ...(members.replacedVoters && { replacedVoters: members.replacedVoters }),
     declared,
     witnesses: readWitnesses(quorum, settings, findings),
     standaloneEnabled: settings.boolean('standaloneEnabled'),

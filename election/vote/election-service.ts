@@ -203,6 +203,11 @@ export class ElectionService {
     return this.#election.histories.offerOf(id);
   }
 
+  /** Returns the candidate that a voter last proposed, whose history is at least its own. */
+  proposalOf(id: ServerId): Candidate | undefined {
+    return this.#election.histories.proposalOf(id);
+  }
+
   /** Configuration versions that members have sent. */
   get configVersions(): ConfigVersions {
     return this.#configVersions;

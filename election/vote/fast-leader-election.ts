@@ -126,7 +126,7 @@ export class FastLeaderElection {
   }
 
   /** Histories of the other servers. */
-  get histories(): Pick<OtherHistories, 'offerOf' | 'lineageOf'> {
+  get histories(): Pick<OtherHistories, 'offerOf' | 'proposalOf' | 'lineageOf'> {
     return this.#histories;
   }
 

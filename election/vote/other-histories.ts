@@ -1,17 +1,25 @@
-import type { Notification } from '../../protocol/notification.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
+import { NO_PROPOSAL, type Notification } from '../../protocol/notification.ts';
 import { type Lineage, type LineageConflict, lineageConflict, parseLineage } from '../lineage.ts';
 import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
 import type { Candidate } from './vote.ts';
 
 /** The histories of other servers, as their notifications report them. */
 export class OtherHistories {
-  readonly #offers = new Map<ServerId, Candidate>();
+  readonly #proposals = new Map<ServerId, Candidate>();
   readonly #lineages = new Map<ServerId, Lineage>();
   readonly #conflicts = new Map<ServerId, LineageConflict>();
 
   /** Returns the history that a voter last proposed as its own; undefined if there is none. */
   offerOf(id: ServerId): Candidate | undefined {
-    return this.#offers.get(id);
+    const proposal = this.#proposals.get(id);
+    // The server's own history may have changed since it last proposed it.
+    return proposal?.leader === id ? proposal : undefined;
+  }
+
+  /** Returns the candidate that a voter last proposed, whose history is at least its own. */
+  proposalOf(id: ServerId): Candidate | undefined {
+    return this.#proposals.get(id);
   }
 
   /**
@@ -37,12 +45,9 @@ export class OtherHistories {
   /** Records the history that a server proposes while it looks for a leader. */
   noteOffer(from: ServerId, { state, leader, zxid, peerEpoch }: Notification): void {
     if (state !== 'LOOKING') return;
-    // The server's own history may have changed since it last proposed it.
-    if (serverIdFromInt64(leader) === from) {
-      this.#offers.set(from, { leader: from, zxid, peerEpoch });
-    } else {
-      this.#offers.delete(from);
-    }
+    const id = equalInt64(leader, NO_PROPOSAL) ? undefined : serverIdFromInt64(leader);
+    if (id === undefined) this.#proposals.delete(from);
+    else this.#proposals.set(from, { leader: id, zxid, peerEpoch });
   }
 
   /**

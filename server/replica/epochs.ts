@@ -10,7 +10,9 @@ import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { temporaryCause } from '../../storage/disk/disk-full.ts';
 import { RecordFile } from '../../storage/disk/record-file.ts';
+import { replaceFile } from '../../storage/disk/replace-file.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
+import { encodeCommitRecord } from '../../storage/metadata/commit-record.ts';
 import {
   type EpochFile,
   encodeEpochRecord,
@@ -35,6 +37,8 @@ export type EpochsPorts = {
 export type OpenedEpochs = StartEpochs & {
   /** See `Epochs.skipped`. */
   readonly skipped?: number;
+  /** See `Epochs.source`. Absent if the current epoch is stored. */
+  readonly source?: 'none' | 'files';
   /** See `Epochs.standalone`. */
   readonly standalone?: number | undefined;
   /** The last write that is known to be committed; see `CommitRecorder`. */
@@ -60,6 +64,7 @@ export class Epochs {
   #accepted: number;
   #isAcceptedStored: boolean;
   #current: number;
+  #source: 'none' | 'files' | 'stored';
   #ids: EpochIds;
   /** Content of the file with the ids once all pending writes are complete; null if unchecked. */
   #idsText: string | null;
@@ -91,6 +96,7 @@ export class Epochs {
     this.#accepted = start.accepted;
     this.#isAcceptedStored = start.isSalvaged !== true;
     this.#current = start.current;
+    this.#source = start.source ?? 'stored';
     this.#idsText = start.areIdsUnchecked === true ? null : (start.ids ?? '');
     this.#record = new RecordFile(`${snapDir}/${METADATA.snapDir.epochs}`, ports.disk);
     // The ids are incomplete if Apache's server has run on this directory since, and may have
@@ -106,6 +112,14 @@ export class Epochs {
   /** Epoch of the last leader whose history this server has (`currentEpoch`). */
   get current(): number {
     return this.#current;
+  }
+
+  /**
+   * Where the current epoch is from. `none`: this server has never had the whole history of a
+   * leader. `files`: it has znodes from elsewhere, and has taken part in no election with them.
+   */
+  get source(): 'none' | 'files' | 'stored' {
+    return this.#source;
   }
 
   /** Ids of the epochs in this history, as far as they are known. */
@@ -148,9 +162,23 @@ export class Epochs {
       await this.#writeIds(ids);
       await (epoch < this.#current ? this.#lower(epoch) : this.#write('currentEpoch', epoch));
       this.#current = epoch;
+      this.#source = 'stored';
       this.#ids = ids;
       this.#writeRecord();
     }, done);
+  }
+
+  /** Records that the current epoch has no other voter, like that of a standalone server. */
+  recordAlone(): void {
+    const { current: epoch, ids } = this;
+    const record = { kind: 'standalone', epoch, id: ids.get(epoch)!, previous: epoch } as const;
+    const name = METADATA.snapDir.standaloneEpoch;
+    const write = (disk: Disk): Promise<void> =>
+      replaceFile(disk, `${this.#snapDir}/${name}`, encodeCommitRecord(record));
+    this.#then(
+      () => this.#retryWhileDiskFull(name, write),
+      () => {},
+    );
   }
 
   /** Resolves when all pending writes are complete. */

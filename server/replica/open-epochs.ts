@@ -15,6 +15,7 @@ import {
 } from '../../storage/metadata/epoch-files.ts';
 import { METADATA } from '../../storage/metadata/metadata-names.ts';
 import { type ReplicaMetadata, readMetadata } from '../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../storage/metadata/stored.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Recovery } from '../../storage/recovery/recovery.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
@@ -48,7 +49,11 @@ export async function openEpochs(
   const directories = dataDirectories(config);
   const { snapDir } = directories;
   const metadata = salvaged ?? (await readMetadata(snapDir, disk));
-  const { start, resumed, write } = planEpochs(metadata, {
+  const {
+    start: planned,
+    resumed,
+    write,
+  } = planEpochs(metadata, {
     directories,
     isStandalone: config.ensemble === null,
     nowMs: clock.wallMs(),
@@ -57,6 +62,7 @@ export async function openEpochs(
     hasZnodes: database.hasZnodes,
     lastWrite: () => lastWriteOf(database.tree, lastZxid),
   });
+  const start = { ...planned, ...sourceOf(metadata, database) };
   if (resumed !== undefined) {
     await requireSpace(snapDir, lowerCurrentEpoch(snapDir, resumed, disk));
   }
@@ -81,6 +87,12 @@ export async function openEpochs(
     if (!isDiskFull(error as Error)) throw error;
   }
   return start;
+}
+
+/** A server that has stopped in its first synchronization has znodes, and an accepted epoch. */
+function sourceOf(metadata: ReplicaMetadata, database: Database): Pick<OpenedEpochs, 'source'> {
+  if (validValue(metadata.currentEpoch)) return {};
+  return { source: database.hasZnodes && !validValue(metadata.acceptedEpoch) ? 'files' : 'none' };
 }
 
 type EpochFiles = Pick<OpenEpochsPorts, 'disk' | 'random'> & {

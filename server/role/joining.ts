@@ -8,7 +8,14 @@ import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
 import type { Damage } from '../replica/damage.ts';
 import type { DeclaredMembers } from './declared/declared-members.ts';
 import type { Conflicts } from './joining/conflicts.ts';
-import { formatReport, type PeerReport, type Position, votersOf } from './joining/peer-report.ts';
+import { EmptyVoter } from './joining/empty-voter.ts';
+import {
+  formatReport,
+  isIntact,
+  type PeerReport,
+  type Position,
+  votersOf,
+} from './joining/peer-report.ts';
 import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
@@ -26,6 +33,8 @@ import type { RoleParts } from './role.ts';
 export type JoiningMember = {
   readonly position: () => Position;
   readonly damage: () => Damage | null;
+  /** Returns whether it has stored the history of a leader, or has data from elsewhere. */
+  readonly hasEpoch: () => boolean;
   /** Returns the leader of the present role; null if there is no role. */
   readonly elected: () => ServerId | null;
   readonly hasRole: () => boolean;
@@ -33,6 +42,10 @@ export type JoiningMember = {
   readonly leader: () => ServerId | null;
   /** Returns what another server has last sent in an election; undefined for Apache's. */
   readonly lineageOf: (id: ServerId) => Lineage | undefined;
+  /** Returns the candidate that a voter has last proposed; undefined if there is none. */
+  readonly proposalOf: (id: ServerId) => Candidate | undefined;
+  /** Dials the servers without a connection, which then repeat their last vote. */
+  readonly reconnect: () => void;
   /** Ends a running election, because `limits` is about to change. */
   readonly lookAgain: () => void;
   /** Ends the role of this server if it leads. */
@@ -40,7 +53,7 @@ export type JoiningMember = {
 };
 
 export type JoiningParts = VoterDataParts &
-  Pick<RoleParts, 'log'> & {
+  Pick<RoleParts, 'log' | 'epochs'> & {
     readonly member: JoiningMember;
     readonly conflicts: Conflicts;
     /** Null without `declaredSize`. */
@@ -76,6 +89,9 @@ export class Joining {
   readonly #rounds: Rounds;
   /** Null with `declaredSize`. */
   readonly #voterData: VoterData | null;
+  readonly #empty: EmptyVoter;
+  /** `Membership.earlierVoters` are those of the history of this epoch. */
+  readonly #firstEpoch: number;
   /** Replies of the last round; null if the others have not been asked since the last leader. */
   #others: readonly PeerReport[] | null = null;
   /** See `ProbeRound.holders`. */
@@ -93,6 +109,11 @@ export class Joining {
     this.#parts = parts;
     this.#rounds = new Rounds(parts.clock, () => this.#round());
     this.#voterData = parts.declared === null ? new VoterData(parts) : null;
+    this.#empty = new EmptyVoter({
+      own: () => this.#own,
+      acceptedEpoch: () => parts.epochs.accepted,
+    });
+    this.#firstEpoch = parts.member.position().peerEpoch.lo;
     this.#leaderlessSinceMs = parts.clock.monotonicMs();
   }
 
@@ -101,7 +122,8 @@ export class Joining {
     const { member, declared, conflicts } = this.#parts;
     if (member.leader() !== null) return null;
     const ordinary = declared === null ? SYNCHRONIZING : FOLLOWERS_SYNCHRONIZE;
-    if (member.hasRole() && !this.isCatchingUp) return conflicts.rejection ?? ordinary;
+    const isOrdinary = !this.isCatchingUp || (declared === null && member.damage() === null);
+    if (member.hasRole() && isOrdinary) return conflicts.rejection ?? ordinary;
     if (!this.#needsReplies) return eligibilityOf(this.#facts).reason;
     return this.#decided?.reason ?? ELECTING;
   }
@@ -133,6 +155,11 @@ export class Joining {
     return this.#decided?.kind === 'catch up';
   }
 
+  /** Whether this server has a history, and has lost none of it. */
+  get hasOwnData(): boolean {
+    return isIntact(this.#own) && this.#emptyVoter === null;
+  }
+
   /** How this server may take part in an election that begins now; null if it may not. */
   get limits(): VoteLimits | null {
     const { serverId, member } = this.#parts;
@@ -153,8 +180,13 @@ export class Joining {
     if (decided.kind !== 'vote') return null;
     const voterData = this.#voterData;
     if (voterData === null) return { votesFor: isOther };
-    const accepts = (it: Candidate): boolean =>
-      dataElsewhere(voterData.bootstrap, it, member.lineageOf(it.leader) ?? null) === null;
+    const accepts = (it: Candidate): boolean => {
+      if (this.#emptyVoter?.accepts(it) !== false) {
+        return dataElsewhere(voterData.bootstrap, it, member.lineageOf(it.leader) ?? null) === null;
+      }
+      this.wake();
+      return false;
+    };
     return { isCandidate: decided.isCandidate, votesFor: accepts, follows: accepts };
   }
 
@@ -202,20 +234,30 @@ export class Joining {
 
   /** An intact static member votes without them, and asks only to learn why it has no leader. */
   get #needsReplies(): boolean {
-    return this.#parts.declared !== null || this.#parts.member.damage() !== null;
+    const { declared, member } = this.#parts;
+    return declared !== null || member.damage() !== null || this.#emptyVoter?.isInDoubt === true;
+  }
+
+  /** Null unless this server is a static voter without an epoch, and has found no damage. */
+  get #emptyVoter(): EmptyVoter | null {
+    const { declared, member, membership, serverId } = this.#parts;
+    if (declared !== null || member.hasEpoch() || member.damage() !== null) return null;
+    return votersOf(membership).includes(serverId) ? this.#empty : null;
   }
 
   get #own(): ProbeRound['own'] {
     const { member, membership, serverId: id, declared, conflicts } = this.#parts;
     const { committed, proposed, isKnown, isStored, earlierVoters } = membership;
+    const position = member.position();
+    const hasMovedOn = declared === null && position.peerEpoch.lo !== this.#firstEpoch;
     return {
       id,
       hasDeclaredSize: declared !== null,
-      members: isKnown ? { committed, proposed } : null,
+      members: isKnown && !this.#emptyVoter?.isInDoubt ? { committed, proposed } : null,
       damage: member.damage(),
       isSettled: declared === null || (isStored && !declared.isChanging),
-      earlierVoters,
-      position: member.position(),
+      earlierVoters: hasMovedOn ? [] : earlierVoters,
+      position,
       lineage: conflicts.lineage,
       leader: member.leader(),
       wanted: declared?.wanted(this.#others ?? []) ?? [],
@@ -255,7 +297,7 @@ export class Joining {
       ...voters.map((id) => this.#askVoter(id)),
     ]);
     if (this.#rounds.isStopped) return IDLE_DELAY_MS;
-    if (others !== null) this.#onReplies(others);
+    if (others !== null) this.#onReplies(others.map((it) => this.#withPosition(it)));
     else if (member.leader() !== null) this.#others = null;
     endRound?.(others && this.#facts);
     const waitedMs = this.#logWaiting();
@@ -276,6 +318,7 @@ export class Joining {
     const { member, membership, serverId, declared, clock } = this.#parts;
     if (member.leader() !== null) return declared?.hasQuestions === true;
     if (!this.#needsReplies) {
+      if (this.#emptyVoter?.hasQuestions && !member.hasRole()) return true;
       return clock.monotonicMs() - this.#leaderlessSinceMs >= EXPLAIN_AFTER_MS;
     }
     // With TLS, questions of all to all would delay the connections to the new leader.
@@ -320,9 +363,9 @@ export class Joining {
         const line = (lines ?? of).servers.get(id) ?? membership.committed.servers.get(id);
         return line !== undefined && !asked.has(id) && asked.add(id) ? line : [];
       });
-      return askServers(servers, timeoutMs, this.#parts);
+      return askServers(servers, { timeoutMs, lines: membership.committed }, this.#parts);
     };
-    if (!this.#needsReplies) {
+    if (!this.#needsReplies && this.#emptyVoter === null) {
       // The replies of Apache's servers explain nothing that their votes do not.
       const known = (this.#others ?? []).filter(({ lineage }) => lineage === null);
       for (const { id } of known) asked.add(id);
@@ -330,14 +373,30 @@ export class Joining {
     }
     const { isKnown } = membership;
     const first = await ask([...(isKnown ? votersOf(membership) : []), ...(declared?.ids ?? [])]);
-    if (this.#rounds.isStopped || (isKnown && this.#parts.member.damage() === null)) return first;
+    if (this.#rounds.isStopped || isIntact(this.#own)) return first;
     const told = first.find((it) => it.leader === it.id) ?? (isKnown ? first[0] : undefined);
     const rest = told ? votersOf(told.members) : isKnown ? [] : [...(lines?.voters ?? [])];
     return [...first, ...(await ask(rest, told?.members?.proposed))];
   }
 
+  /**
+   * Apache's server does not reply with its history. While it has no leader, the candidate that it
+   * proposes has at least that history, unless the proposal is from before its last leader.
+   */
+  #withPosition(report: PeerReport): PeerReport {
+    const { member, declared } = this.#parts;
+    if (report.position !== null || report.leader !== null || declared !== null) return report;
+    const proposal = member.proposalOf(report.id);
+    if (proposal !== undefined && proposal.peerEpoch.lo >= (report.voteEpoch ?? 0)) {
+      return { ...report, position: { peerEpoch: proposal.peerEpoch, zxid: proposal.zxid } };
+    }
+    if (!isIntact(this.#own)) member.reconnect();
+    return report;
+  }
+
   #onReplies(replies: readonly PeerReport[]): void {
     const { member } = this.#parts;
+    if (this.#emptyVoter?.onReplies(replies) && !member.hasRole()) member.lookAgain();
     for (const { id, members, lineage } of replies) {
       if (members !== null || lineage?.hasZnodes) this.#holders.add(id);
       else this.#holders.delete(id);

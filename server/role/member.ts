@@ -135,7 +135,7 @@ export class Member implements RoleHost {
       lineageOf: (id) => this.#election.lineageOf(id),
       obstacle: () => this.#election.obstacle,
     });
-    const { ensemble, serverId, electionNetwork, clock, log, config } = parts;
+    const { ensemble, serverId, electionNetwork, clock, log, config, epochs } = parts;
     this.#portChanges = new PortChanges(config);
     this.membership = new Membership({
       serverId,
@@ -143,6 +143,7 @@ export class Member implements RoleHost {
       isChangeable: config.reconfigEnabled || ensemble.declared !== null,
       tree: parts.replica.database.tree,
       lastLogged: parts.replica.isLogging ? parts.replica.lastZxid : null,
+      isOwnHistory: epochs.source === 'files' || epochs.standalone === epochs.current,
       files: parts.configFiles,
       log,
       versions: () => this.configVersions,
@@ -223,10 +224,14 @@ export class Member implements RoleHost {
           zxid: this.position.zxid,
         }),
         damage: () => this.repair.damage,
+        hasEpoch: () =>
+          this.#parts.position === null ? this.epochs.source !== 'none' : this.position.epoch > 0,
         elected: () => (this.role === null ? null : this.leaderId),
         hasRole: () => this.role !== null || this.#designated !== null,
         leader: () => (this.state === 'established' ? this.leaderId : null),
         lineageOf: (id) => this.#election.lineageOf(id),
+        proposalOf: (id) => this.#election.proposalOf(id),
+        reconnect: () => this.reconnect(),
         lookAgain: () => this.#lookAgain(),
         stepDown: (why) => {
           if (this.role instanceof LeadingRole) this.role.leader.end(why);
@@ -366,6 +371,10 @@ export class Member implements RoleHost {
     this.#backoff.onServing(epoch > this.#servedEpoch);
     this.repair.complete(this.epochs.ids);
     this.joining.onServing();
+    // Servers that an operator adds to the lines later have had no vote in this epoch.
+    const { isChangeable, committed } = this.membership;
+    const isOnlyVoter = service.mode === 'leader' && committed.voters.size === 1;
+    if (isOnlyVoter && !isChangeable) this.epochs.recordAlone();
     this.#canLead = true;
     if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
     const quorumSize = (): number => this.membership.committed.voters.size;
@@ -590,7 +599,7 @@ export class Member implements RoleHost {
 
   /** A server that may have lost data serves none of it. */
   #expectReadOnly(): void {
-    if (this.membership.isKnown && this.repair.damage === null) this.#readOnly.expect();
+    if (this.joining.hasOwnData) this.#readOnly.expect();
   }
 
   /** Begins another election, because the limits of this server's vote have changed. */

@@ -18,12 +18,20 @@ export type MembershipParts = {
   readonly serverId: ServerId;
   readonly ensemble: Pick<
     EnsembleConfig,
-    'quorum' | 'proposed' | 'hasServerLinesInFile' | 'stored' | 'overridden' | 'declared'
+    | 'quorum'
+    | 'proposed'
+    | 'hasServerLinesInFile'
+    | 'stored'
+    | 'overridden'
+    | 'declared'
+    | 'replacedVoters'
   >;
   /** The recovered database, whose last transactions may not be committed. */
   readonly tree: Pick<DataTree, 'find' | 'data'>;
   /** zxid with which the recovered log ends; null if this server writes no log. */
   readonly lastLogged: Zxid | null;
+  /** Whether the history is not from a leader: this server was standalone, or got copied files. */
+  readonly isOwnHistory?: boolean;
   /** Whether the members can change while this server runs (`reconfigEnabled`, `declaredSize`). */
   readonly isChangeable: boolean;
   /** Null if this server has no configuration file. */
@@ -53,7 +61,7 @@ export class Membership {
   #logged: QuorumConfig | null = null;
   /** With `declaredSize`, a server stores no members before it has the data; see `assume`. */
   #knowledge: 'assumed' | 'confirmed' | 'known' = 'known';
-  /** The voters that the data names, if the members were not known at the start. */
+  /** The voters of the ensemble that the data at the start is from, if they may be other ones. */
   readonly earlierVoters: readonly ServerId[] = [];
 
   constructor({ tree, ...parts }: MembershipParts) {
@@ -61,6 +69,9 @@ export class Membership {
     const { ensemble, isChangeable } = parts;
     this.#committed = ensemble.quorum;
     this.#proposed = ensemble.proposed ?? this.#committed;
+    if (!ensemble.declared) {
+      this.earlierVoters = parts.isOwnHistory ? [parts.serverId] : (ensemble.replacedVoters ?? []);
+    }
     if (!isChangeable) return;
     const earlierVoters =
       ensemble.declared && votersInDoubt(ensemble.declared, ensemble.stored, configIn(tree));

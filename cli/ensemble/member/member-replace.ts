@@ -76,7 +76,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     const server = serverOf(await ensemble.learnSettled(config), present.id);
     if (server !== undefined && server.state !== 'serves') {
       steps.remarks([
-        `server ${present.id} is not known to serve (${server.problem}); start it. With an empty dataDir and its myid, it receives all data; keep the other servers running until then`,
+        `server ${present.id} is not known to serve (${server.problem}); start it. With an empty dataDir and its myid, it receives all data`,
       ]);
     }
     if (!keepsId) steps.show('stopOld', { id: oldId }, `Stop server ${oldId} now, if it runs.`);

@@ -15,7 +15,11 @@ import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { parsePosition } from '../../../protocol/word-replies.ts';
-import { type PeerReport, parseReport } from '../../../server/role/joining/peer-report.ts';
+import {
+  isIntact,
+  type PeerReport,
+  parseReport,
+} from '../../../server/role/joining/peer-report.ts';
 import type { ClientEndpoint, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 
@@ -167,7 +171,7 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
     throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
   }
   const report = parseReport(id, body);
-  if ((report?.hasDeclaredSize || report?.damage) && report.position !== null) {
+  if (report?.position && (report.hasDeclaredSize || !isIntact(report))) {
     const { damage } = report;
     const reached = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
     const position = damage?.needsQuorum ? null : reached;

@@ -84,7 +84,8 @@ export function foreignData(server: PeerReport, others: readonly PeerReport[]): 
 export function noReply(round: ProbeRound, silent: readonly ServerId[]): Reason {
   const { own } = round;
   const text = `no reply from ${namesOf(silent)}, which may have the latest data`;
-  const otherwise = own.damage === null ? '' : '; if that is impossible, run okapi recover';
+  const canBeResized = own.hasDeclaredSize && own.damage === null;
+  const otherwise = canBeResized ? '' : '; if that is impossible, run okapi recover';
   if (own.hasDeclaredSize || silentOf(round, silent).length > 0) {
     const absent = own.hasDeclaredSize ? silent : silentOf(round, silent);
     return reason('no-reply', silent, `${text}; ${startRemedy(round, absent)}${otherwise}`);

@@ -28,15 +28,20 @@ export type PeerReport = {
   readonly id: ServerId;
   /** False for a server without `declaredSize`, which may ignore a change of the members. */
   readonly hasDeclaredSize: boolean;
-  /** Null if it has stored none. It may then have lost what it has acknowledged. */
+  /**
+   * Null if it may have lost what it has acknowledged, without knowing what: a declared server that
+   * has stored none, or a static one for which `EmptyVoter.isInDoubt`.
+   */
   readonly members: KnownMembers | null;
   readonly damage: Damage | null;
   /** Whether `members` is on its disk, and it has requested no other ones. */
   readonly isSettled: boolean;
-  /** The voters that its data names, if it has stored no members. */
+  /** The voters of the ensemble that its data is from, if they may differ from `members`. */
   readonly earlierVoters: readonly ServerId[];
   /** Null if it does not tell. */
   readonly position: Position | null;
+  /** The epoch in its last vote, if it replies with nothing else, as Apache's server does. */
+  readonly voteEpoch?: number;
   readonly lineage: Lineage | null;
   /** The leader whose history it serves; null if there is none. */
   readonly leader: ServerId | null;
@@ -65,12 +70,22 @@ export function formatReport(report: PeerReport): string {
   return (hasDeclaredSize ? DECLARED : STATIC) + JSON.stringify(fields);
 }
 
-/** Parses the reply of server `id`. Returns null if it is invalid, or from another server. */
-export function parseReport(id: ServerId, reply: Notification): PeerReport | null {
+/**
+ * Parses the reply of server `id`. Returns null if it is invalid, or from another server.
+ *
+ * @param lines the members of a server that sends none, as Apache ZooKeeper 3.4
+ */
+export function parseReport(
+  id: ServerId,
+  reply: Notification,
+  lines: QuorumConfig | null = null,
+): PeerReport | null {
   const lineage = parseLineage(reply.lineage ?? '');
   const hasDeclaredSize = reply.config?.includes(DECLARED) === true;
   const [text = '', json] = (reply.config ?? '').split(hasDeclaredSize ? DECLARED : STATIC);
-  if (json === undefined) return reportOfVote({ id, lineage }, reply, parseNotifiedConfig(text));
+  if (json === undefined) {
+    return reportOfVote({ id, lineage }, reply, text === '' ? lines : parseNotifiedConfig(text));
+  }
   let fields: Record<string, unknown>;
   try {
     fields = JSON.parse(json) ?? {};
@@ -124,6 +139,7 @@ function reportOfVote(
     earlierVoters: [],
     // Apache's server replies with its vote, which can be that of an earlier election.
     position: state === 'LOOKING' && named !== null && server.lineage ? { peerEpoch, zxid } : null,
+    voteEpoch: peerEpoch.lo,
     leader: state === 'LOOKING' ? null : named,
     wanted: [],
     intent: 'staying',

@@ -43,12 +43,12 @@ export type ProbePorts = {
 /** Asks servers on their election ports, and returns the reports of those that reply in time. */
 export async function askServers(
   servers: readonly ServerLine[],
-  timeoutMs: number,
+  { timeoutMs, lines }: { readonly timeoutMs: number; readonly lines: QuorumConfig },
   ports: ProbePorts,
 ): Promise<PeerReport[]> {
   const ask = async (line: ServerLine): Promise<PeerReport | null> => {
     const reply = await askSrvr(line, timeoutMs, ports);
-    return reply && parseReport(toServerId(line.id), reply);
+    return reply && parseReport(toServerId(line.id), reply, lines);
   };
   return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
 }

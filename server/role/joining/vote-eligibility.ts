@@ -43,6 +43,8 @@ export type VoteEligibility = { readonly reason: Reason } & (
 /** Time for which no reply may speak against a bootstrap; longer than the interval of questions. */
 const BOOTSTRAP_DELAY_MS = 2500;
 const NOTHING: Position = { peerEpoch: INT64_ZERO, zxid: INT64_ZERO };
+const EMPTY_VOTER =
+  'this server is empty, but its ensemble has a history, so it has no vote until it has caught up';
 
 export const STORING_MEMBERS: Reason = reason('bootstrap', [], 'the members are not on disk yet');
 export const ABOUT_TO_BOOTSTRAP: Reason = reason(
@@ -79,12 +81,18 @@ export function eligibilityOf(round: ProbeRound): VoteEligibility {
       'only the longest may stand',
     );
   }
-  if (own.damage === null) return decided;
+  if (own.damage === null) {
+    const isEmptyVoter = !own.hasDeclaredSize && own.members === null && kind === 'wait';
+    return isEmptyVoter ? withNote(decided, EMPTY_VOTER) : decided;
+  }
   // An operator must not change the files while the member repairs itself.
   const { text: problem, remedy } = own.damage;
   const isStuck = !['repairing', 'damaged'].includes(decided.reason.kind) && remedy !== undefined;
-  const text = `${decided.reason.text} (the damage: ${problem}${isStuck ? `; ${remedy}` : ''})`;
-  return { ...decided, reason: { ...decided.reason, text } };
+  return withNote(decided, `the damage: ${problem}${isStuck ? `; ${remedy}` : ''}`);
+}
+
+function withNote(decided: VoteEligibility, note: string): VoteEligibility {
+  return { ...decided, reason: { ...decided.reason, text: `${decided.reason.text} (${note})` } };
 }
 
 /**
@@ -122,7 +130,8 @@ function decide(round: ProbeRound): VoteEligibility {
   }
   const members = staticListFor(round, leader === undefined ? related : [leader]);
   if (members !== null) return { kind: 'bootstrap', members, reason: STORING_MEMBERS };
-  const latest = latestMembersOf([own, ...related]);
+  const lines = own.hasDeclaredSize ? null : { committed: round.lines, proposed: round.lines };
+  const latest = latestMembersOf([own, ...related]) ?? lines;
   if (isIntact(own) && latest !== null) {
     const why = electionReason(round, latest);
     return { kind: 'vote', latest: latest.committed, isCandidate: true, reason: why };
@@ -184,8 +193,8 @@ function staticListFor(
   { own, hasForgotten }: ProbeRound,
   servers: readonly PeerReport[],
 ): QuorumConfig | null {
-  if (own.damage !== null) return null;
-  const other = servers.find(({ hasDeclaredSize }) => !hasDeclaredSize);
+  if (own.damage !== null || !own.hasDeclaredSize) return null;
+  const other = servers.find(({ hasDeclaredSize, members }) => !hasDeclaredSize && members);
   const list = other?.members?.committed;
   if (!list?.voters.has(own.id) || own.position.peerEpoch.lo === 0) return null;
   if (own.members === null) return hasForgotten ? null : list;

@@ -53,6 +53,17 @@ test('a member with a lost log forms no quorum with a lagging one, also after a 
   assert.deepEqual(await repairMetrics(two), { pending: 0, recent: 1 });
 });
 
+test('an emptied member forms no quorum with a lagging one', async (t) => {
+  const scene = await Scene.make(t);
+  await scene.start();
+  await leaveOneBehind(scene);
+  await rm(scene.folderOf(2), { recursive: true });
+
+  await scene.startWaiting([1, 2]);
+  assert.match(await scene.ensemble.member(2).untilNotReady(WAITS_FOR_3), /this server is empty/);
+  await assertAllReturn(scene);
+});
+
 test('with db.autocreate=false, an emptied member forms no quorum with a lagging one', async (t) => {
   const scene = await Scene.make(t, { 'db.autocreate': 'false' });
   const { ensemble } = scene;

@@ -105,19 +105,20 @@ test('a member that was standalone without a client returns', async () => {
 });
 
 /** Only the stopped server 1 has `/b`. */
-async function emptyAndLagging(): Promise<OperatorScript> {
+async function rolledBackAndLagging(): Promise<OperatorScript> {
   const it = await threeWithData();
+  const earlier = it.member(3).copyVolume();
   it.kill(2);
   await it.write(1, '/b');
   it.kill(1);
-  it.mount(3);
+  it.mount(3, earlier);
   it.start('member', 2, 3);
   await it.write(2, '/c');
   return it;
 }
 
-test('a member keeps a write that a quorum of an empty and a lagging member lacks', async () => {
-  const it = await emptyAndLagging();
+test('a member keeps a write that a quorum of a rolled-back and a lagging member lacks', async () => {
+  const it = await rolledBackAndLagging();
   for (const restarted of [[1], [1, 2, 3]]) {
     it.start('member', ...restarted);
     await it.stayOut(LOST, 1);
@@ -128,7 +129,7 @@ test('a member keeps a write that a quorum of an empty and a lagging member lack
 });
 
 test('it keeps the write after it was started as a standalone server by mistake', async () => {
-  const it = await emptyAndLagging();
+  const it = await rolledBackAndLagging();
   it.start('standalone server', 1);
   await it.serving(1);
   it.start('member', 1);
@@ -136,7 +137,7 @@ test('it keeps the write after it was started as a standalone server by mistake'
 });
 
 test('planted: without its commit record, it gives the write up', async () => {
-  const it = await emptyAndLagging();
+  const it = await rolledBackAndLagging();
   const { disk } = it.member(1);
   await disk.run(disk.remove('/data/version-2/committed'));
   it.start('member', 1);

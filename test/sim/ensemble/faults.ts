@@ -159,7 +159,9 @@ export class Faults {
       case 'wrong election':
         world.tell('world', `names ${member.name} as the next leader`);
         for (const each of members) {
-          if (random.chance(70)) each.peer?.member?.designated(member.sid);
+          const named = each.peer?.member;
+          // A new server takes a designation for a role, and would not ask for the history.
+          if (random.chance(70) && named?.joining.hasOwnData) named.designated(member.sid);
         }
         break;
       case 'lost write':

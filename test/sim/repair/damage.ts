@@ -17,7 +17,8 @@ export type Damage =
   | { readonly kind: 'file'; readonly path: string; readonly harm: (typeof HARMS)[number] }
   | { readonly kind: 'checkpoint'; readonly harm: 'record' | 'missing record' | 'meta' | 'lost' }
   /** `rm version-2/*`, which leaves the checkpoint and all other subdirectories. */
-  | { readonly kind: 'emptied'; readonly dirs: readonly string[] };
+  | { readonly kind: 'emptied'; readonly dirs: readonly string[] }
+  | { readonly kind: 'new disk' };
 
 /** Draws a damage. Each kind of file is equally likely, however many there are of it. */
 export function drawDamage({ disk, checkpoints, config }: SimMember, random: Random): Damage {
@@ -26,6 +27,7 @@ export function drawDamage({ disk, checkpoints, config }: SimMember, random: Ran
   if (paths.length === 0 || random.chance(10)) {
     return { kind: 'emptied', dirs: random.pick([dirs, [random.pick(dirs)]]) };
   }
+  if (random.chance(12)) return { kind: 'new disk' };
   if (checkpoints.recordCount > 0 && random.chance(15)) {
     const harm = random.pick(['record', 'missing record', 'meta', 'lost'] as const);
     return { kind: 'checkpoint', harm };
@@ -40,7 +42,7 @@ export function drawDamage({ disk, checkpoints, config }: SimMember, random: Ran
 /** Returns what a damage concerns, such as `log` or `currentEpoch`. */
 export function subjectOf(damage: Damage): string {
   if (damage.kind === 'file') return kindOfFile(damage.path);
-  return damage.kind === 'emptied' ? 'directory' : 'checkpoint';
+  return { emptied: 'directory', 'new disk': 'disk', checkpoint: 'checkpoint' }[damage.kind];
 }
 
 /** Returns a damaged copy of the volume of a stopped member. All of the copy is durable. */
@@ -68,6 +70,12 @@ export async function damagedCopy(
       break;
     case 'emptied':
       for (const path of filesIn(disk, damage.dirs)) await disk.run(disk.remove(path));
+      break;
+    case 'new disk':
+      for (const path of disk.paths.filter((it) => it.includes('/version-2/'))) {
+        await disk.run(disk.remove(path));
+      }
+      await checkpoints.setAside(null);
       break;
   }
   return { disk, checkpoints };

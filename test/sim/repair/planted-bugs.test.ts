@@ -36,6 +36,17 @@ const BUGS: readonly Bug[] = [
   ],
   [
     'DamagedDoNotVote',
+    'a static member on a new disk votes',
+    async () => {
+      const site = await started({
+        sabotage: (peer) => fixed(peer.member!.epochs, 'source', 'stored'),
+      });
+      await hideLastWrites(site, 'new disk');
+      await checkReasons(site);
+    },
+  ],
+  [
+    'DamagedDoNotVote',
     'a member forgets its damage at a restart',
     async () => {
       const site = await started();

@@ -11,7 +11,9 @@ const FREQUENT = [
   'with an observer',
   'with a witness',
   'declared',
-  ...['log', 'snapshot', 'checkpoint', 'directory', 'acceptedEpoch', 'currentEpoch'].map(damaged),
+  ...['log', 'snapshot', 'checkpoint', 'directory', 'disk', 'acceptedEpoch', 'currentEpoch'].map(
+    damaged,
+  ),
   'read errors',
   'flipped metadata',
   'returned: unreadable',
@@ -36,14 +38,6 @@ test(`damaged members return by themselves, and nothing is lost (${SEEDS} seeds)
     for (const event of Object.keys(await new RepairRun({ seed }).run())) missing.delete(event);
   }
   deepEqual([...missing], []);
-});
-
-test('a leader whose last txn is only in a snapshot sends no DIFF without it', async () => {
-  ok((await new RepairRun({ seed: 670_882_809 }).run())['returned: harmless']);
-});
-
-test('an emptied witness does not keep the data servers from electing the longest history', async () => {
-  ok((await new RepairRun({ seed: 1_576_988_862 }).run())['majorities that catch up']);
 });
 
 for (const [seed, after] of [

@@ -19,8 +19,8 @@ import {
 const STOPS = usualOrFull<readonly ('crash' | 'kill')[]>(['crash'], ['crash', 'kill']);
 
 for (const kind of ['static', 'declared'] as const) {
-  for (const loss of ['unreadable', 'incomplete'] as const) {
-    test(`a ${kind} member that is ${loss} waits for the last writes, also after a restart`, async () => {
+  for (const loss of ['unreadable', 'incomplete', 'new disk'] as const) {
+    test(`a ${kind} member (${loss}) waits for the last writes, also after a restart`, async () => {
       const site = await started({ layout: { kind } });
       await hideLastWrites(site, loss);
       for (const how of ['kill', 'crash'] as const) {
@@ -64,6 +64,18 @@ test('with db.autocreate=false, an emptied witness waits for the last writes, an
   witness.start();
   await site.write();
 });
+
+for (const refusesEmpty of [false, true]) {
+  test(`an emptied witness does not keep the data servers from electing the longest history (refusesEmpty=${refusesEmpty})`, async () => {
+    const site = await started({ layout: { kind: 'with a witness', refusesEmpty } });
+    const [incomplete, , witness] = site.voters as [SimMember, SimMember, SimMember];
+    for (const member of site.voters) member.stop('kill');
+    await damageLog(site, incomplete, 'incomplete');
+    equal(await site.damage(witness, { kind: 'new disk' }), 'incomplete');
+    site.ensemble.start();
+    await site.converge();
+  });
+}
 
 test('a new witness that has started without the file initialize votes once it has it', async () => {
   const site = new Site({ layout: { kind: 'with a witness', refusesEmpty: true } });

@@ -53,7 +53,7 @@ export async function damageUntil(
  */
 export async function hideLastWrites(
   site: Site,
-  loss: Loss,
+  loss: Loss | 'new disk',
   file?: readonly [kind: string, harm: FileDamage['harm']],
 ): Promise<void> {
   const [lagging, damaged, intact] = site.voters as [SimMember, SimMember, SimMember];
@@ -62,9 +62,9 @@ export async function hideLastWrites(
   await site.write();
   intact.stop('kill');
   damaged.stop('kill');
-  await (file
-    ? damageUntil(site, damaged, toNewest(damaged, ...file), loss)
-    : damageLog(site, damaged, loss));
+  if (loss === 'new disk') ok(await site.damage(damaged, { kind: loss }));
+  else if (file) await damageUntil(site, damaged, toNewest(damaged, ...file), loss);
+  else await damageLog(site, damaged, loss);
   lagging.start();
   damaged.start();
 }

@@ -6,6 +6,7 @@ import {
   parseStoredMembers,
 } from '../../../../config/stored-members.ts';
 import { parseEpochIds } from '../../../../election/lineage.ts';
+import { toServerId } from '../../../../election/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
@@ -108,6 +109,9 @@ export function lossOf(
     // The disk of a static member may be unmounted, and have the only copy of the last writes.
     return config.ensemble?.declared || isWitness(config) ? 'incomplete' : 'unreadable';
   }
+  // The other voters show an empty one that its ensemble has a history.
+  if (isEmpty && config.ensemble?.quorum.voters.has(toServerId(config.serverId!)))
+    return 'incomplete';
   const ids = validValue(metadata.epochIds) ?? '';
   if (current !== null && current > (validValue(before.metadata.currentEpoch) ?? current)) {
     const base = parseEpochIds(ids)?.bases?.get(current);

@@ -118,7 +118,11 @@ export function readingCases(kind: CaseServer): void {
       for (const line of ['export /mixed', 'grep x /mixed', 'diff /mixed /app']) {
         const { exitCode, out, err } = await run(line);
         assert.match(out, /\/mixed\/lock/, line);
-        assert.match(err, /^cannot read \/mixed\/closed: .*\n(.* one by one.*\n)?the result is partial: 1 znode/, line);
+        assert.match(
+          err,
+          /^cannot read \/mixed\/closed: .*\n(.* one by one.*\n)?the result is partial: 1 znode/,
+          line,
+        );
         assert.equal(exitCode, 1, line);
       }
       assert.deepEqual((await run('find /mixed --type ephemeral')).lines, ['/mixed/lock']);

@@ -177,7 +177,7 @@ export type Config = {
   readonly recordsAuthors: boolean;
   /** Whether a member replaces files that it cannot load with the data of its leader. */
   readonly selfRepair: boolean;
-  /** Days for which files are kept that others have replaced; null: until somebody removes them. */
+  /** Days for which redundant replaced files are kept; null: until somebody removes them. */
   readonly replacedRetainDays: number | null;
 
   // -- the znode tree ---------------------------------------------------------------------------

@@ -42,6 +42,8 @@ export type RecoveryErrorCode =
   | 'CHECKPOINT_MISMATCH'
   /** The record of an interrupted replacement of the files is damaged. */
   | 'DAMAGED_REPLACEMENT'
+  /** A quorum of the other voters has had another tree at the same zxid. */
+  | 'OUTVOTED'
   /** A member has repaired its data too often. */
   | 'REPEATED_DAMAGE';
 
@@ -56,6 +58,7 @@ const DAMAGE: ReadonlySet<RecoveryErrorCode> = new Set([
   'DAMAGED_CHECKPOINT',
   'CHECKPOINT_MISMATCH',
   'DAMAGED_REPLACEMENT',
+  'OUTVOTED',
 ]);
 
 export type RecoveryErrorFacts = {

@@ -91,7 +91,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   own(
     'selfRepair',
     boolean(true),
-    'whether a member whose files cannot be loaded sets them aside and receives the data of its leader; false: it does not start',
+    'whether a member whose files cannot be loaded, or differ from those of a quorum, sets them aside and receives the data of its leader; false: it does not run',
   ),
   own(
     'history.authors',

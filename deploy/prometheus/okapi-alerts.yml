@@ -295,6 +295,6 @@ groups:
         annotations:
           summary: 'The data of {{ $labels.instance }} has diverged from the leader'
           description: >-
-            The same transactions produced different data on two servers. Keep copies of both data
-            directories, and report it as a bug. Then rebuild this member from the leader.
+            The same transactions produced different data on two servers. Report it as a bug. If a
+            quorum of the others agrees, the wrong member repairs itself; else rebuild it.
           runbook: docs/troubleshooting.md#diverged-member

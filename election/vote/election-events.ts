@@ -45,7 +45,7 @@ export type ElectionOptions = {
    */
   readonly isTentative?: () => boolean;
   /** Returns comment lines for the configuration in the reply to a probe. */
-  readonly onProbe?: () => string;
+  readonly onProbe?: (from: ServerId) => string;
 };
 
 /**

@@ -299,7 +299,7 @@ export class FastLeaderElection {
   #onProbe(to: ServerId): void {
     const candidate = this.#state.kind === 'looking' ? this.#own : this.vote;
     const reply = this.#notificationOf(candidate, this.#round);
-    const config = reply.config + (this.#options.onProbe?.() ?? '');
+    const config = reply.config + (this.#options.onProbe?.(to) ?? '');
     this.#out.push({ kind: 'send', to, notification: { ...reply, config } });
   }
 

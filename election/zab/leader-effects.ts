@@ -103,6 +103,7 @@ export type LeaderEnd =
   | 'another server has taken over'
   | 'another server must take over'
   | 'its disk is stalled or full'
+  | 'its data differs from that of a quorum'
   | 'stopped';
 
 /** Reasons for which a leader does not hand over, with their texts for the operator. */

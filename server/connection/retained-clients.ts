@@ -42,6 +42,7 @@ export const NOT_RETAINED = {
   disk: 'the disk of this server is stalled or full',
   snapshot: 'this server receives a snapshot from the leader',
   reload: 'this server loads its data again, because the leader lacks a part of it',
+  outvoted: 'the data of this server differs from that of a quorum',
   apache: 'the leader is, or may have been, a server of Apache ZooKeeper',
   observerMaster: 'an observer with observerMasterPort keeps no clients without a leader',
 } as const;

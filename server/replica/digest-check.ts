@@ -7,21 +7,21 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 
 /**
  * Compares the digest of the tree after a transaction with that of the leader. Once they are equal,
- * the database is consistent.
+ * the database is consistent. Returns whether there is a mismatch.
  */
 export function checkDigest(
   database: Database,
   { header, type }: EncodedTxn,
   digest: Int64,
   { metrics, log }: { readonly metrics: ServerMetrics; readonly log: Log },
-): void {
+): boolean {
   if (database.tree.hasDigest(digest)) {
     database.isConsistent = true;
     database.differsFromLog = false;
-    return;
+    return false;
   }
   // After a leader's snapshot, the database can contain parts of later transactions.
-  if (!database.isConsistent) return;
+  if (!database.isConsistent) return false;
   database.differsFromLog = true;
   if (metrics.digestMismatchesCount.value === 0) {
     log.error(
@@ -30,4 +30,5 @@ export function checkDigest(
     );
   }
   metrics.digestMismatchesCount.add(1);
+  return true;
 }

@@ -36,6 +36,8 @@ export class LiveDatabase {
   isCommitted: boolean;
   /** Receives the zxids of committed writes. */
   commitRecorder: { advance(zxid: Zxid): void } | null = null;
+  /** Called for each transaction after which the tree lacks the digest of its leader. */
+  onDigestMismatch: ((zxid: Zxid) => void) | null = null;
   readonly #ports: Pick<ReplicaPorts, 'metrics' | 'log'>;
   readonly #uncommitted = new UncommittedTxns();
   #database: Database;
@@ -105,7 +107,8 @@ export class LiveDatabase {
     this.#ports.metrics.ttlNodeDeletedCount.add(ttlTotals.deleted - deleted);
     if (packet.length > 0) this.window.add({ zxid: txn.header.zxid, packet });
     if (digest !== null && this.#database.tree.digestEnabled) {
-      checkDigest(this.#database, txn, digest, this.#ports);
+      const differs = checkDigest(this.#database, txn, digest, this.#ports);
+      if (differs) this.onDigestMismatch?.(txn.header.zxid);
     }
     if (this.isCommitted && isWrite(txn.type)) this.#advanceMark(txn.header.zxid);
     this.#listener?.onApplied(txn, result);

@@ -18,6 +18,7 @@ import {
 import { type ReplicaMetadata, readMetadata } from '../../storage/metadata/replica-metadata.ts';
 import { storedValue } from '../../storage/metadata/stored.ts';
 import type { Disk } from '../../storage/ports.ts';
+import { markOutvoted, outvoted } from '../../storage/recovery/outvoted.ts';
 import type { FoundData } from '../../storage/recovery/recovery.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import type { HistoryPosition } from '../admin/server-status.ts';
@@ -42,11 +43,14 @@ type RepairPorts = {
 const MAX_REPAIRS = 3;
 const WINDOW_MS = 24 * 3_600_000;
 
+const DAMAGED =
+  'the data of this server is damaged: it has no vote until it has caught up from the others';
+
 /** Directories in `version-2` that `rm version-2/*` leaves. */
 const REMAINS = /^(checkpoint|authors)$/;
 
 /**
- * The damage that a member has found at its start, until it has caught up, and its recent repairs.
+ * The damage that a member has found, until it has caught up, and its recent repairs.
  * Both outlast a restart. This is the record of `selfRepair`: the data itself returns in the
  * synchronization with a leader, which `eligibilityOf` chooses. `Member` then calls `complete`.
  */
@@ -91,7 +95,7 @@ export class Repair {
     const { text: pending, remedy } = this.#damage;
     this.#ports.log.error(
       { dir: dataDirectories(this.#config).snapDir, damage: pending, withoutQuorum: remedy },
-      'the data of this server is damaged: it has no vote until it has caught up from the others',
+      DAMAGED,
     );
     if (pending !== this.#record.pending) {
       await writeAtStart(this.#path, () => this.#store({ ...this.#record, pending }), ports);
@@ -162,6 +166,31 @@ export class Repair {
     const text = `there is no data, and db.autocreate is false; for a new ensemble, create the file ${this.#config.dataLogDir}/initialize, and restart this server`;
     // A disk that is not mounted may have the only copy of a write, but not that of a witness.
     this.#damage = { needsQuorum: witness === null, committed: null, text };
+  }
+
+  /**
+   * Takes the vote from a running member whose tree differs from that of a quorum. Resolves when
+   * that is on disk, or cannot be written.
+   *
+   * @throws the error of damage that the member does not repair
+   */
+  async onOutvoted(problem: string): Promise<void> {
+    const { disk, log } = this.#ports;
+    const directories = dataDirectories(this.#config);
+    const error = outvoted(directories);
+    this.#damage = { needsQuorum: true, committed: null, text: problem, remedy: error.remedy };
+    this.#lostCommit = null;
+    log.error({ dir: directories.snapDir, damage: problem, withoutQuorum: error.remedy }, DAMAGED);
+    const warn = (cause: unknown): void =>
+      log.warn(
+        { dir: directories.snapDir, error: String(cause) },
+        'cannot record the damage: after a restart, this server serves until it finds it again',
+      );
+    await this.#stored;
+    await markOutvoted(directories, disk).catch(warn);
+    if (!this.#config.selfRepair) throw error;
+    this.#refuseIfRepeated(problem);
+    await this.#store({ ...this.#record, pending: problem }).catch(warn);
   }
 
   /** Called when the member has the history of an established leader, with these ids, on disk. */

@@ -23,6 +23,7 @@ import {
   type LoadOptions,
   loadDatabase,
 } from '../../storage/recovery/load-database.ts';
+import { outvotedError } from '../../storage/recovery/outvoted.ts';
 import { replaceHistory } from '../../storage/recovery/replace-history.ts';
 import { truncateHistory, truncateUncommitted } from '../../storage/recovery/truncate-history.ts';
 import { ReplacedFolders } from '../../storage/retention/replaced-folders.ts';
@@ -169,16 +170,21 @@ export class ReplicaFiles {
     { reason, progress, isRedundant }: ReplacementReport,
   ): Promise<void> {
     const lastZxid = own?.lastZxid ?? null;
+    // If the quorum that has outvoted the files is wrong, they have the only right tree.
+    const { directories } = this.#loadOptions;
+    const isOutvoted =
+      own === null && (await outvotedError(directories, this.#ports.disk)) !== null;
+    const facts = { reason, lastZxid, isRedundant: isRedundant && !isOutvoted };
     const isKnown = own !== null && continuesFrom(database, own, leaderEpoch);
     const options = {
       compression: this.#config.snapshotCompression,
       namesLastZxid: this.#config.serializeLastProcessedZxid,
-      keep: isKnown ? null : await this.#keepAs({ reason, lastZxid, isRedundant }),
+      keep: isKnown ? null : await this.#keepAs(facts),
       lastZxid,
     };
     await retryWhileDiskFull(
       () =>
-        replaceHistory(database, this.#loadOptions.directories, options, {
+        replaceHistory(database, directories, options, {
           ...this.#ports,
           progress,
         }),

@@ -404,6 +404,29 @@ export class ReplicaStore {
   }
 
   /**
+   * Gives up a database that is known to be wrong. The files stay until `replace`, like those that
+   * cannot be loaded. The caller must end the present role in the same turn.
+   *
+   * @param recorded resolves when the next start would refuse the files
+   */
+  discard(problem: string, recorded: Promise<void>): void {
+    this.#unreadable = problem;
+    this.#isStoring = false;
+    this.live.isCommitted = false;
+    const before = this.#changed;
+    const discarded = this.#change(async () => {
+      await before;
+      await this.#storage.abort();
+      this.live.forgetUncommitted();
+      this.live.window.clear();
+      this.#dropDatabase();
+      this.#ports.memory?.collectGarbage('always');
+      await recorded;
+    });
+    discarded.catch((error: Error) => this.#ports.onFatal(error));
+  }
+
+  /**
    * Loads a released database again, unless another one has replaced it. As after a start, the
    * log may contain transactions that no quorum has.
    */

@@ -221,6 +221,12 @@ export class Joining {
     this.wake();
   }
 
+  /** Called when this server finds damage while it serves. No earlier decision holds any more. */
+  onDamaged(): void {
+    this.#decided = null;
+    this.#hasServed = false;
+  }
+
   /** Called when a role has ended. */
   onLooking(hasServed: boolean): void {
     if (hasServed) this.#leaderlessSinceMs = this.#parts.clock.monotonicMs();

@@ -27,6 +27,7 @@ import type { Repair } from '../replica/repair.ts';
 import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
+import { DigestComparison } from './digests/digest-comparison.ts';
 import type { AskWord } from './joining/ask-voter.ts';
 import { Conflicts } from './joining/conflicts.ts';
 import { Joining, type VoteLimits } from './joining.ts';
@@ -88,6 +89,7 @@ export class Member implements RoleHost {
   readonly #gauges: RoleGauges;
   readonly #conflicts: Conflicts;
   readonly joining: Joining;
+  readonly #digests: DigestComparison;
   readonly membership: Membership;
   /** Null without `declaredSize`. */
   readonly declared: DeclaredMembers | null;
@@ -151,6 +153,15 @@ export class Member implements RoleHost {
     });
     this.declared = this.#makeDeclared();
     this.joining = this.#makeJoining();
+    this.#digests = new DigestComparison({
+      ...parts,
+      network: electionNetwork,
+      members: () => this.membership,
+      leader: () => (this.state === 'established' ? this.leaderId : null),
+      isOkapi: (id) => this.isOkapi(id),
+      onOutvoted: (problem) => this.#onOutvoted(problem),
+    });
+    parts.replica.live.onDigestMismatch = (zxid) => this.#digests.onMismatch(zxid);
     this.#election = new ElectionService(
       {
         myId: serverId,
@@ -159,7 +170,7 @@ export class Member implements RoleHost {
         line: this.membership.own,
         reconfigEnabled: this.membership.isChangeable,
         allowsStaticMembers: ensemble.declared !== null,
-        onProbe: () => this.joining.onProbe(),
+        onProbe: (from) => this.#digests.onProbe(from) + this.joining.onProbe(),
         isWitness: parts.position !== null,
         lineage: () => this.#conflicts.lineage,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',
@@ -317,6 +328,7 @@ export class Member implements RoleHost {
     const { role } = this;
     this.#enter({ kind: 'stopped' });
     this.joining.stop();
+    this.#digests.stop();
     this.#readOnly.stop();
     role?.stop();
     this.#election.stop();
@@ -352,6 +364,23 @@ export class Member implements RoleHost {
     }
   }
 
+  /** Gives up the data of this server, which then repairs itself like one that cannot load it. */
+  #onOutvoted(problem: string): void {
+    const { replica, clients, server } = this.#parts;
+    const recorded = this.repair
+      .onOutvoted(problem)
+      .catch((error: Error) => server.fatal(error, 'the data of this server is wrong'));
+    replica.discard(problem, recorded);
+    this.joining.onDamaged();
+    this.#designated = null;
+    const role = this.#caller;
+    assert(!(role instanceof WitnessRole), 'a witness has no digest');
+    const why = 'its data differs from that of a quorum';
+    if (role instanceof LeadingRole) role.leader.end(why);
+    else role.learner.end(why);
+    clients.disconnectClients(NOT_RETAINED.outvoted);
+  }
+
   /** Without its disk, this server cannot follow the next leader, so its clients must move. */
   #releaseClientsIfStalled(): void {
     const { progress, clients } = this.#parts;
@@ -371,6 +400,7 @@ export class Member implements RoleHost {
     this.#backoff.onServing(epoch > this.#servedEpoch);
     this.repair.complete(this.epochs.ids);
     this.joining.onServing();
+    this.#digests.onServing();
     // Servers that an operator adds to the lines later have had no vote in this epoch.
     const { isChangeable, committed } = this.membership;
     const isOnlyVoter = service.mode === 'leader' && committed.voters.size === 1;

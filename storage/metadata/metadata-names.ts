@@ -25,6 +25,7 @@ export const METADATA = {
     witness: 'witness.',
     pendingRestore: 'restore.pending',
     completeRestore: 'restore.done',
+    outvoted: 'outvoted',
     replacedBy: 'replaced-by',
     useCheckpoint: 'use-checkpoint',
     firstRun: 'first-run',

@@ -20,6 +20,7 @@ import {
 import { DatabaseReplayer } from './database-replayer.ts';
 import { checkSeam, type EpochBases, readEpochBases } from './epoch-bases.ts';
 import { findLaterNode } from './node-ahead.ts';
+import { outvotedError } from './outvoted.ts';
 import { hasOtherState } from './same-state.ts';
 import {
   IncompleteSnapshotError,
@@ -94,6 +95,8 @@ export async function loadDatabase(
   options: LoadOptions,
   ports: LoadPorts,
 ): Promise<LoadedDatabase> {
+  const outvoted = await outvotedError(options.directories, ports.disk);
+  if (outvoted !== null) throw outvoted;
   try {
     return await loadBest({ ...options, acceptsLostAcls: false }, ports);
   } catch (error) {

@@ -199,6 +199,7 @@ async function carryOut(
   }
   if (checkpoints !== null) await takeCheckpointAway(checkpoints, target, disk);
   await removeLeftovers(directories, disk);
+  await removeIfThere(disk, `${snapDir}/${METADATA.snapDir.outvoted}`);
   await removeIfThere(disk, `${snapDir}/${PLAN_FILE}`);
   const snapshot = `${snapDir}/${plan.snapshot}`;
   if (folder === null) {

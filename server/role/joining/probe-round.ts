@@ -53,14 +53,19 @@ export async function askServers(
   return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
 }
 
-/** Resolves with the reply of a server's election port; null if there is none. */
+/**
+ * Resolves with the reply of a server's election port; null if there is none.
+ *
+ * @param firstNonce the start of the range of nonces, by which the server knows the question
+ */
 export async function askSrvr(
   { addresses }: ServerLine,
   timeoutMs: number,
   ports: ProbePorts,
+  firstNonce: number = 0,
 ): Promise<Notification | null> {
   for (const { host, electionPort: port } of addresses) {
-    const nonce = Math.floor(ports.random() * 2 ** 32);
+    const nonce = firstNonce + Math.floor(ports.random() * 2 ** 32);
     const result = await probeElectionPort({ endpoint: { host, port }, timeoutMs, nonce }, ports);
     if (result.kind === 'answered') return result.notification;
   }

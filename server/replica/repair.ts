@@ -208,12 +208,12 @@ export class Repair {
     if (isGone) {
       log.error(
         { committed: zxidToString(lost), damage: problem },
-        'the ensemble continues without writes that this server had committed: no voter has them; this is expected only after older files were restored',
+        'the ensemble continues without writes that this server had committed: no voter has them; this is expected only after a power failure with forceSync=no',
       );
     } else {
       log.warn({ damage: problem }, 'repaired the data of this server; check its disk');
     }
-    // Neither a restore of older files nor a power failure without fsync shows a failing disk.
+    // A power failure without fsync shows no failing disk.
     const isExpected = isGone || (!this.#config.forceSync && !damage.needsQuorum);
     const done = isExpected ? this.recent : [...this.recent, { atMs: clock.wallMs(), problem }];
     this.#stored = this.#store({ pending: null, done }).catch((error: unknown) =>

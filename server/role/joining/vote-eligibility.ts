@@ -289,14 +289,16 @@ function lossAmong(voters: readonly PeerReport[], longest: Position): Reason | n
     const text = `the intact voters are no quorum, and the last writes may be only on ${namesOf(unreadable)}, whose data cannot be read; apply the remedy that is logged there`;
     return reason('no-intact-copy', unreadable, text);
   }
-  // If no member has kept its data, an operator has restored older files on all of them.
-  if (!voters.some((it) => isIntact(it) && it.lineage?.hasZnodes !== false)) return null;
-  for (const { id, damage } of voters) {
-    if (!damage?.committed || compareInt64(damage.committed, longest.zxid) <= 0) continue;
-    const text = `no voter has the writes up to ${zxidToString(damage.committed)}, which server ${id} has committed and lost; restore its log files; or, to accept the loss, stop it, remove version-2/committed, and start it again`;
-    return reason('no-intact-copy', [id], text);
-  }
-  return null;
+  const lost = voters.flatMap(({ id, damage }) =>
+    damage?.committed && compareInt64(damage.committed, longest.zxid) > 0
+      ? { id, zxid: damage.committed }
+      : [],
+  );
+  if (lost.length === 0) return null;
+  const ids = lost.map(({ id }) => id);
+  const last = lost.map(({ zxid }) => zxid).sort(compareInt64)[lost.length - 1]!;
+  const text = `no voter has the writes up to ${zxidToString(last)}, which the ensemble has committed and lost; put the log files of ${namesOf(ids)} back; or, to accept the loss, as after restoring older files, stop ${namesOf(ids)}, remove version-2/committed there, and start again`;
+  return reason('no-intact-copy', ids, text);
 }
 
 /** Returns why a damaged server finds no leader whose quorum does without it. */

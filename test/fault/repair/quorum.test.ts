@@ -64,6 +64,24 @@ test('an emptied member forms no quorum with a lagging one', async (t) => {
   await assertAllReturn(scene);
 });
 
+test('members that have all lost their logs wait until an operator accepts the loss', async (t) => {
+  const scene = await Scene.make(t);
+  const { ensemble } = scene;
+  await scene.start();
+  await scene.write('lost');
+  await ensemble.endAll('SIGKILL');
+  const folders = [1, 2, 3].map((sid) => scene.folderOf(sid));
+  for (const folder of folders) await rm(newestFile(folder, 'log'));
+
+  await scene.startWaiting([1, 2, 3]);
+  for (const it of ensemble.running) await it.untilNotReady(/has committed and lost/);
+  await ensemble.endAll();
+  for (const folder of folders) await rm(`${folder}/committed`);
+  await ensemble.startAll();
+  scene.written = [];
+  await scene.assertServed();
+});
+
 test('with db.autocreate=false, an emptied member forms no quorum with a lagging one', async (t) => {
   const scene = await Scene.make(t, { 'db.autocreate': 'false' });
   const { ensemble } = scene;

@@ -34,8 +34,11 @@ async function prepare(t: TestContext): Promise<{ scene: Scene; backup: string }
   return { scene, backup };
 }
 
-async function removeCheckpoints(scene: Scene): Promise<void> {
-  for (const sid of ALL) await rm(`${scene.folderOf(sid)}/checkpoint`, { recursive: true });
+async function removeLaterState(scene: Scene): Promise<void> {
+  for (const sid of ALL) {
+    await rm(`${scene.folderOf(sid)}/checkpoint`, { recursive: true });
+    await rm(`${scene.folderOf(sid)}/committed`);
+  }
 }
 
 async function assertBackupServed(scene: Scene): Promise<void> {
@@ -52,7 +55,7 @@ async function assertBackupServed(scene: Scene): Promise<void> {
 test('the backup is served after it was copied to all members', async (t) => {
   const { scene, backup } = await prepare(t);
   for (const sid of ALL) await copyFiles(backup, scene.folderOf(sid));
-  await removeCheckpoints(scene);
+  await removeLaterState(scene);
   await assertBackupServed(scene);
   for (const member of scene.ensemble.running) {
     assert.deepEqual(await repairMetrics(member), { pending: 0, recent: 0 }, 'no disk has failed');
@@ -68,7 +71,7 @@ test('members that still have a later checkpoint wait, and say that it must be r
     assert.ok(text.includes(`remove the directory ${scene.folderOf(member.sid)}/checkpoint`), text);
   }
   await scene.ensemble.endAll();
-  await removeCheckpoints(scene);
+  await removeLaterState(scene);
   await assertBackupServed(scene);
 });
 
@@ -76,7 +79,7 @@ for (const left of ['their epoch files', 'no version-2']) {
   test(`the backup is served after it was copied to one member, and the others have ${left}`, async (t) => {
     const { scene, backup } = await prepare(t);
     await copyFiles(backup, scene.folderOf(1));
-    await removeCheckpoints(scene);
+    await removeLaterState(scene);
     if (left === 'no version-2') {
       for (const sid of [2, 3]) await rm(scene.folderOf(sid), { recursive: true });
     }

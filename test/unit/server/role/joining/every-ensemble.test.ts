@@ -112,7 +112,7 @@ function checkSafety(id: number, world: World, it: VoteEligibility): void {
   for (const other of upTo(states.length)) {
     ok(compareHistories(it.floor!, reportOf(other, world).position!) >= 0, 'a history is longer');
   }
-  if (states.includes('lagging') && states.includes('incomplete')) ok(states.includes('intact'));
+  if (states.includes('incomplete')) ok(states.includes('intact'), 'a committed write is lost');
 }
 
 function checkProgress(id: number, world: World, it: VoteEligibility): void {
@@ -124,7 +124,7 @@ function checkProgress(id: number, world: World, it: VoteEligibility): void {
   if (isKept(state) && !isOutnumbered) equal(it.kind, 'vote');
   // If the others need help, and all that is left can be compared, the longest history leads.
   const isComparable = states.every((one) => isKept(one) || one === 'incomplete');
-  const isLost = states.includes('lagging') && !states.includes('intact');
+  const isLost = !states.includes('intact');
   const isNeeded = !isQuorum(states.filter(isKept).length, world);
   if (state === 'incomplete' && isComparable && isNeeded && !isLost) equal(it.kind, 'catch up');
 }

@@ -50,12 +50,14 @@ test('an ensemble that was recovered outranks the larger one that it has left', 
 });
 
 test('a damaged static member gives its data to servers that have formed an empty ensemble', () => {
-  const damage = { needsQuorum: false, committed: { hi: 1, lo: 12 }, text: 'a log' };
+  const damage = { needsQuorum: false, committed: null, text: 'a log' };
   const lineage = { hasZnodes: false, epochIds: new Map([[1, '0000000b']]) };
   const blank = (id: number) => serving(id, 3, { hasDeclaredSize: false, lineage, ...BY_TWO });
   const own = looking(1, 3, { hasDeclaredSize: false, damage });
   const it = eligibilityOf(probeRound(0, own, blank(2), blank(3)));
   deepEqual(it.kind === 'catch up' && [it.leaders, it.isCandidate], [[1], true]);
+  const lost = { ...own, damage: { ...damage, committed: { hi: 1, lo: 12 } } };
+  deepEqual(eligibilityOf(probeRound(0, lost, blank(2), blank(3))).reason.kind, 'no-intact-copy');
 });
 
 test('a damaged member says so if only a witness is as far as it was', () => {

@@ -29,8 +29,8 @@ export type SnapshotLoadOptions = {
   /** Default 'file'. */
   readonly form?: SnapshotForm;
   /**
-   * Whether logs follow. They can contain ACLs that are missing in the snapshot; see
-   * `unresolvedAcls`.
+   * Whether a node may refer to an ACL that the snapshot lacks. It then gets `UNRESOLVED_ACL`,
+   * which later txns can replace.
    */
   readonly logsFollow: boolean;
 };

@@ -171,8 +171,8 @@ export class Counter {
   }
 
   /**
-   * Keeps the server from deleting the znode. Locks make containers of their paths, and even one
-   * that never had a child would go after a receipt.
+   * Keeps the znode from being deleted. A container would go after a receipt, even one that never
+   * had a child, and a lock can delete the blank path that it has created.
    */
   async #makeLasting(method: string, stat: NodeStat): Promise<void> {
     const [client, path] = [this.#client, this.#path];
@@ -184,7 +184,8 @@ export class Counter {
     }
     // A counter begins with a value, and has at most one child for each change.
     const mayBeParent = stat.dataLength === 0 || createdChildCount(stat) > stat.version >>> 0;
-    if (kind === 'container' || (kind === 'unknown' && mayBeParent)) {
+    const isBlank = stat.dataLength === 0 && stat.version === 0;
+    if (kind === 'container' || isBlank || (kind === 'unknown' && mayBeParent)) {
       await pinContainer(client, path, { name: 'keep-counter', acl: this.#acl });
     }
   }
@@ -246,7 +247,7 @@ export class Counter {
   }
 }
 
-/** Nothing is lost with such a znode, which can be the container of a lock. */
+/** Nothing is lost with such a znode, which can be the path of a lock. */
 function isUnused({ value, stat }: Reading): boolean {
   return value === 0n && stat.version === 0;
 }

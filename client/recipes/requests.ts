@@ -90,7 +90,7 @@ export type PathOptions = {
 
 /** Returns the mode of a recipe's own znode for its option `container`. */
 export function modeOf(options: { readonly container?: boolean | undefined }): CreateMode {
-  return options.container === false ? CreateMode.PERSISTENT : CreateMode.CONTAINER;
+  return options.container === true ? CreateMode.CONTAINER : CreateMode.PERSISTENT;
 }
 
 /**

@@ -234,7 +234,10 @@ for (const kind of SERVERS.slice(0, 2)) {
     for (const direction of ['toServer', 'toClient'] as const) {
       test(`a release is completed after a loss in the direction ${direction}`, async () => {
         const [client, proxy] = await openProxied();
-        const held = await new Lock(client, path, { lockDelayMs: 60_000 }).acquire();
+        const lock = new Lock(client, path, { lockDelayMs: 60_000, container: false });
+        // The first release at a path reads it first, and would never send its deletes.
+        await lock.run(() => {});
+        const held = await lock.acquire();
         proxy.stall(direction);
         const release = held.release();
         await untilCount(direction === 'toClient' ? 0 : 2);
@@ -244,6 +247,14 @@ for (const kind of SERVERS.slice(0, 2)) {
         assert.deepEqual(await admin.getChildren(path), []);
       });
     }
+
+    test('a release deletes the path that the lock has created, unless it has data', async () => {
+      await new Lock(admin, `${path}/empty`).run(() => {});
+      await new Lock(admin, `${path}/data`).run(() => admin.setData(`${path}/data`, 'x'));
+      assert.deepEqual(await admin.getChildren(path), ['data']);
+      // A container would have needed a child to stay.
+      assert.deepEqual(await admin.getChildren(`${path}/data`), []);
+    });
 
     test('a holder keeps the lock across a reconnect', async () => {
       const [client, proxy] = await openProxied();

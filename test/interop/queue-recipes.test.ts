@@ -440,7 +440,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       await new Lock(client, '/k/data').run(() => client.setData('/k/data', 'x'));
       assert.deepEqual(await client.getChildren('/k/lock'), ['keep-counter']);
       assert.deepEqual(await client.getChildren('/k/counter'), []);
-      assert.deepEqual(await client.getChildren('/k/data'), ['keep-data']);
+      assert.deepEqual(await client.getChildren('/k/data'), []);
     });
 
     test('a counter has the bytes of its format, and refuses overflows and other data', async (t) => {

@@ -15,6 +15,7 @@ import {
 } from '../../client/recipes/index.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { SKIP_LOCK, startLock } from '../support/lock-run.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { until } from '../support/until.ts';
 import { SMALL_JVM } from './java-side.ts';
@@ -241,6 +242,44 @@ describe('recipes shared with Curator and kazoo', {
     );
     assert.equal(overlaps[0], "Okapi's lock and kazoo's lock");
   });
+
+  for (const [options, library, recipe, isRespected] of [
+    ['-x', 'curator', 'lock', true],
+    ['--shared', 'curator', 'write', true],
+    ['-x --compatible-with kazoo', 'kazoo', 'lock', true],
+    ['-x --compatible-with kazoo', 'kazoo', 'write', true],
+    ['-x --compatible-with kazoo', 'kazoo', 'read', true],
+    ['--shared --compatible-with kazoo', 'kazoo', 'write', true],
+    ['-x', 'kazoo', 'lock', false],
+    ['-x', 'curator', 'read', false],
+    ['--shared', 'curator', 'lock', false],
+    ['--shared --compatible-with kazoo', 'kazoo', 'lock', false],
+  ] as const) {
+    const title = `${library}'s ${recipe} ${isRespected ? 'respects' : 'ignores'} okapi lock ${options}`;
+    test(`${title}, which waits for it`, { skip: SKIP_LOCK }, async (t) => {
+      const port = ensemble.running[0]!.ports.client;
+      const start = (...args: string[]) => startLock(t, port, [...options.split(' '), ...args]);
+      const other = foreign(library === 'kazoo' ? kazoo : curator, recipe);
+      const command: Contender = {
+        name: 'okapi lock',
+        sessionId: '',
+        async acquire(path) {
+          const run = start(path, '--', 'sh', '-c', 'echo held; cat');
+          await run.printed(/held/);
+          return async () => {
+            run.child.stdin.end();
+            assert.equal((await run.ended).code, 0);
+          };
+        },
+      };
+      assert.equal(await excludes(command, other), isRespected);
+
+      const path = await newPath();
+      const release = await other.acquire(path);
+      assert.equal((await start('-n', '-E', '9', path, '--', 'true').ended).code, 9);
+      await release();
+    });
+  }
 
   test("Curator ignores kazoo's names, even if kazoo recognizes Curator's", async () => {
     // Curator sorts such a name as a whole. Its random digits are before 0000000001 once in 2^40.

@@ -20,7 +20,7 @@ import type { BarrierOptions } from './barrier.ts';
 export type DoubleBarrierOptions = BarrierOptions & {
   /**
    * Whether the path is created as a container, which the server deletes, with its data, some time
-   * after the last member. Default true.
+   * after the last member. Default false.
    */
   readonly container?: boolean | undefined;
 };

@@ -24,7 +24,7 @@ export type ServiceRegistryOptions = {
   readonly acl?: readonly ACL[] | undefined;
   /**
    * Whether the znode of a service is created as a container, which the server deletes, with its
-   * data, some time after the last instance. Default true.
+   * data, some time after the last instance. Default false.
    */
   readonly container?: boolean | undefined;
 };

@@ -110,7 +110,6 @@ export class Candidacy {
   /** The listing that was sent with the create; null if it has failed or has been used. */
   #firstListing: Promise<readonly string[] | null> | null = null;
   #watching: Promise<void> = Promise.resolve();
-  #isInNewPath = false;
   #isHolder = false;
   #hasEnded = false;
   /** A loss of which only the reply to the release has told. */
@@ -150,7 +149,6 @@ export class Candidacy {
       const creation = createUniqueNode(client, options);
       if (!this.local.isCrowded) this.#firstListing = client.getChildren(parent).catch(() => null);
       this.#node = await creation;
-      this.#isInNewPath = lockPath.isNew && !rules.isGate;
       onCreated();
       // The candidacy has ended without a znode to delete if the signal has aborted meanwhile.
       if (signal.aborted) this.#startRemoval('withdrawn');
@@ -253,17 +251,25 @@ export class Candidacy {
         }),
       );
     try {
-      if (this.#isInNewPath) await this.rules.lockPath.keepData(how !== 'withdrawn');
+      const { lockPath, isGate, isExclusive, marker } = this.rules;
+      const isHolder = how !== 'withdrawn';
+      const removal =
+        lockPath.needsCheck && !isGate
+          ? await lockPath.beforeLeaving(paths.length, { isHolder })
+          : [];
       // Curator's LeaderLatch would wait forever: a change uses up its watch, and it sets no other.
-      if (how === 'released' && this.rules.isExclusive && this.rules.marker !== LATCH_MARKER) {
+      const isAnnounced = how === 'released' && isExclusive && marker !== LATCH_MARKER;
+      if (isAnnounced || removal.length > 0) {
         // A change and the deletion with one zxid tell the next contender that a holder has left.
-        const ops: MultiOp[] = [{ kind: 'setData', path, data: '' }];
+        const ops: MultiOp[] = isAnnounced ? [{ kind: 'setData', path, data: '' }] : [];
         for (const it of paths) ops.push({ kind: 'delete', path: it });
+        ops.push(...removal);
         try {
           await send(() => client.multi(ops));
           return;
         } catch (error) {
-          // The reply was lost, or the ACL forbids the change. The deletions report other errors.
+          // The reply was lost, an ACL forbids the change, or another client has begun to use the
+          // lock's path. The deletions report other errors.
           if (isSessionOver(error)) throw error;
         }
       }

@@ -33,7 +33,8 @@ export type ContenderOptions = {
   readonly lockDelayMs?: number | undefined;
   /**
    * Whether the path is created as a container, which the server deletes, with its data, some time
-   * after the last contender. Default true, but false with `compatibleWith: 'kazoo'`.
+   * after the last contender. With false, the path stays. By default it is persistent, and is
+   * deleted only if nothing but the hold that has created it has used it.
    */
   readonly container?: boolean | undefined;
 };
@@ -83,8 +84,8 @@ export class WaitQueue implements Lockable {
     this.#marker = recipe.markers[options.compatibleWith ?? peers[0] ?? ''] ?? '';
     this.kind = isReader(`${this.#marker}0`) ? 'reader' : 'exclusive';
     this.#options = { ...options };
-    // kazoo creates the parent once, and fails if the server has deleted it as a container.
-    const container = options.container ?? options.compatibleWith !== 'kazoo';
+    // kazoo creates the parent once, and fails if it is deleted.
+    const container = options.container ?? (options.compatibleWith === 'kazoo' ? false : undefined);
     this.#lockPath = recipe.gateOf ?? new LockPath(client, path, { acl: options.acl, container });
     this.#isGate = recipe.gateOf !== undefined;
   }

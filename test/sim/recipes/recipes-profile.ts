@@ -31,7 +31,7 @@ export type RecipesProfile = {
   readonly chroot: string;
   /** Whether the znodes are only for the programs' user. */
   readonly hasAcl: boolean;
-  /** Otherwise the recipes get `container: false`. */
+  /** Whether the recipes get `container: true`. */
   readonly usesContainers: boolean;
   /** Whether somebody deletes znodes of the recipes during the faults. */
   readonly hasOperator: boolean;

@@ -230,7 +230,7 @@ class Programs implements Applications {
         workload,
         options: {
           acl: hasAcl ? PRIVATE_ACL : undefined,
-          container: usesContainers ? undefined : false,
+          container: usesContainers ? true : undefined,
         },
       };
       const program = new Program(task, process, world);

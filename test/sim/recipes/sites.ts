@@ -60,7 +60,7 @@ export function drawSites(random: Random, { recipe, neighbour }: RecipesProfile)
 /**
  * Checks the znodes that a transaction creates for the recipes.
  *
- * - StateLasts: no container is made with `container: false`, or above a recipe's path.
+ * - StateLasts: no container is made without `container: true`, or above a recipe's path.
  * - AclApplied: each znode has the recipe's ACL.
  */
 export function checkCreates(txn: Txn, sites: readonly Site[], profile: RecipesProfile): void {

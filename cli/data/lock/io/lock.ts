@@ -33,6 +33,7 @@ const GRACE = 1 / 8;
 const RELEASE_WAIT_MS = 5000;
 const CLOSE_WAIT_MS = 2000;
 const MOST_NAMED_PROCESSES = 5;
+const LIBRARIES = ['curator', 'kazoo'] as const;
 
 const OPTIONS: readonly CommandOption[] = [
   {
@@ -69,6 +70,12 @@ const OPTIONS: readonly CommandOption[] = [
     short: 'o',
     value: null,
     describe: 'release the lock when the command exits, even if it leaves a daemon running',
+  },
+  {
+    name: 'compatible-with',
+    value: 'library',
+    choices: LIBRARIES,
+    describe: 'share the lock with this library (by default curator), by using its znode names',
   },
   {
     name: 'lock-delay',
@@ -163,7 +170,8 @@ async function run(args: Arguments, context: Context): Promise<number> {
   for (const name of ENDING_SIGNALS) {
     process.on(name, () => giveUp.abort(128 + constants.signals[name]));
   }
-  const options = { data: `${hostname()} ${process.pid}`, lockDelayMs };
+  const compatibleWith = LIBRARIES.find((it) => it === args.text('compatible-with'));
+  const options = { data: `${hostname()} ${process.pid}`, lockDelayMs, compatibleWith };
   const side = args.flag('shared')
     ? new ReadWriteLock(client, path, options).read
     : new Lock(client, path, options);

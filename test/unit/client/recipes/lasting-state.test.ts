@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import {
   CreateMode,
+  ErrorCode,
   type MultiOp,
   type OkapiClient,
+  OPEN_ACL_UNSAFE,
   READ_ACL_UNSAFE,
 } from '../../../../client/index.ts';
 import {
@@ -11,6 +13,7 @@ import {
   Counter,
   DoubleBarrier,
   Election,
+  type Held,
   Lock,
   ReadWriteLock,
   Semaphore,
@@ -22,7 +25,7 @@ import { stageTest } from './stage.ts';
 const COLLECTION_MS = 400_000;
 const RESET = { name: 'CounterResetError' };
 
-type Use = (client: OkapiClient, path: string, options: { container?: false }) => Promise<unknown>;
+type Use = (client: OkapiClient, path: string, options: { container?: true }) => Promise<unknown>;
 
 const USES: Readonly<Record<string, Use>> = {
   Lock: (...args) => new Lock(...args).acquire(),
@@ -35,10 +38,10 @@ const USES: Readonly<Record<string, Use>> = {
 };
 
 for (const [name, use] of Object.entries(USES)) {
-  stageTest(`${name}: only its own path is a container, unless it opts out`, async (stage) => {
+  stageTest(`${name}: only its own path is a container, and only on request`, async (stage) => {
     const [client, admin] = [stage.client({}, '/ch/root'), stage.client()];
-    await use(client, '/a/short', {});
-    await use(client, '/a/long', { container: false });
+    await use(client, '/a/short', { container: true });
+    await use(client, '/a/long', {});
     await client.close();
     await stage.pass(COLLECTION_MS);
     assert.deepEqual(await admin.getChildren('/ch/root/a'), ['long']);
@@ -49,29 +52,113 @@ for (const [name, use] of Object.entries(USES)) {
       assert.equal(String((await admin.getData(path)).data), '');
     }
   });
+
+  stageTest(`${name}: data at its path outlasts a client that does not release`, async (stage) => {
+    const [client, admin] = [stage.client(), stage.client()];
+    await use(client, '/a/job', {});
+    await admin.setData('/a/job', 'result');
+    await client.close();
+    await stage.pass(COLLECTION_MS);
+    assert.equal(String((await admin.getData('/a/job')).data), 'result');
+  });
 }
 
-stageTest('data of the first hold stays, and later holds do not look for any', async (stage) => {
+const HOLDS: Readonly<Record<string, (client: OkapiClient, path: string) => Promise<Held>>> = {
+  lock: (client, path) => new Lock(client, path).acquire(),
+  'lock with a delay': (client, path) => new Lock(client, path, { lockDelayMs: 5 }).acquire(),
+  reader: (client, path) => new ReadWriteLock(client, path).read.acquire(),
+  leader: (client, path) => new Election(client, path).campaign(),
+};
+
+for (const [name, hold] of Object.entries(HOLDS)) {
+  stageTest(
+    `a ${name} deletes its new path, unless that is used in any other way`,
+    async (stage) => {
+      const [client, other] = [stage.client(), stage.client()];
+      await other.create('/a/made', '', { parents: true });
+      const uses: Record<string, (path: string) => Promise<unknown>> = {
+        once: async () => {},
+        made: async () => {},
+        data: (path) => other.setData(path, 'x'),
+        emptied: (path) => other.setData(path, ''),
+        acl: (path) => other.setACL(path, OPEN_ACL_UNSAFE),
+        shared: (path) => new Lock(other, path).tryAcquire(),
+      };
+      for (const [child, use] of Object.entries(uses)) {
+        const held = await hold(client, `/a/${child}`);
+        await use(`/a/${child}`);
+        await held.release();
+      }
+      for (let count = 0; count < 2; count++) await (await hold(client, '/a/twice')).release();
+      await stage.pass(COLLECTION_MS);
+      const kept = ['acl', 'data', 'emptied', 'made', 'shared', 'twice'];
+      assert.deepEqual((await client.getChildren('/a')).toSorted(), kept);
+      for (const child of kept) assert.deepEqual(await client.getChildren(`/a/${child}`), []);
+    },
+  );
+}
+
+for (const how of ['written', 'replaced'] as const) {
+  stageTest(`a path that is ${how} just before its deletion keeps its data`, async (stage) => {
+    const [client, other] = [stage.client(), stage.client()];
+    const held = await new Lock(client, '/job').acquire();
+    const multi = mock.method(client, 'multi', async (ops: MultiOp[]) => {
+      multi.mock.restore();
+      assert.deepEqual(ops.at(-1), { kind: 'delete', path: '/job', version: 0 });
+      if (how === 'written') await other.setData('/job', 'x');
+      else await other.deleteRecursive('/job').then(() => other.create('/job', 'x'));
+      return await client.multi(ops);
+    });
+    await held.release();
+    const { data, stat } = await other.getData('/job');
+    assert.deepEqual([String(data), stat.numChildren], ['x', 0]);
+  });
+}
+
+stageTest(
+  "a lock does not make the server delete another client's container with data",
+  async (stage) => {
+    const client = stage.client();
+    await client.create('/job', 'x', { mode: CreateMode.CONTAINER });
+    await new Lock(client, '/job').run(() => {});
+    await stage.pass(COLLECTION_MS);
+    assert.equal(String((await client.getData('/job')).data), 'x');
+  },
+);
+
+stageTest("another client's empty container goes with the release", async (stage) => {
   const client = stage.client();
-  for (const name of ['data', 'empty']) {
-    for (const it of [new Lock(client, `/a/${name}1`), new Semaphore(client, `/a/${name}2`, 2)]) {
-      await it.run(async () => {
-        await stage.pass(10);
-        if (name === 'data') await client.setData(it.path, 'x');
-      });
-      const spies = [mock.method(client, 'exists'), mock.method(client, 'create')];
-      await it.run(() => {});
-      for (const spy of spies) assert.equal(spy.mock.callCount(), 0);
-    }
-  }
-  await new Lock(client, '/a/kazoo', { compatibleWith: 'kazoo' }).run(() => {});
-  await stage.pass(COLLECTION_MS);
-  assert.deepEqual((await client.getChildren('/a')).toSorted(), ['data1', 'data2', 'kazoo']);
+  await client.create('/job', '', { mode: CreateMode.CONTAINER });
+  await new Lock(client, '/job').run(() => {});
+  await assert.rejects(client.setData('/job', 'x'), { code: ErrorCode.NONODE });
 });
+
+stageTest(
+  'data of the first hold stays in a container, and later holds do not look for any',
+  async (stage) => {
+    const client = stage.client();
+    for (const name of ['data', 'empty']) {
+      const [options, path] = [{ container: true }, `/a/${name}`];
+      const lock = new Lock(client, `${path}1`, options);
+      for (const it of [lock, new Semaphore(client, `${path}2`, 2, options)]) {
+        await it.run(async () => {
+          await stage.pass(10);
+          if (name === 'data') await client.setData(it.path, 'x');
+        });
+        const spies = [mock.method(client, 'exists'), mock.method(client, 'create')];
+        await it.run(() => {});
+        for (const spy of spies) assert.equal(spy.mock.callCount(), 0);
+      }
+    }
+    await new Lock(client, '/a/kazoo', { compatibleWith: 'kazoo' }).run(() => {});
+    await stage.pass(COLLECTION_MS);
+    assert.deepEqual((await client.getChildren('/a')).toSorted(), ['data1', 'data2', 'kazoo']);
+  },
+);
 
 stageTest('a chroot is no container, even if it is the path of the lock', async (stage) => {
   const client = stage.client({}, '/app');
-  await new Lock(client, '/').acquire();
+  await new Lock(client, '/', { container: true }).acquire();
   assert.deepEqual(await client.getLifetimes(['/']), [{ kind: 'persistent' }]);
 });
 
@@ -87,7 +174,7 @@ for (const path of ['/n', '/n/lock']) {
   stageTest(`the counter /n outlasts a container lock at ${path}`, async (stage) => {
     for (const expected of [1n, 2n]) {
       const client = stage.client();
-      await new Lock(client, path).acquire();
+      await new Lock(client, path, { container: true }).acquire();
       assert.equal(await new Counter(client, '/n').add(), expected);
       await client.close();
       await stage.pass(COLLECTION_MS);

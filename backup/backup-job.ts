@@ -56,8 +56,10 @@ export type BackupRun = {
   readonly notes: readonly string[];
   /** Damaged files of the server or of the backup. */
   readonly problems: readonly string[];
-  /** Whether the backup can restore all that the server had at `manifest.asOfMs`. */
+  /** Whether the backup can restore all that the server had. */
   readonly isComplete: boolean;
+  /** Why the server may have lacked committed txns, so that the age is not renewed; else null. */
+  readonly doubt: string | null;
 };
 
 type Findings = Pick<CopyContext, 'problems' | 'gaps' | 'notes'>;
@@ -90,7 +92,6 @@ export class BackupJob {
   /** Whether an earlier run may have been interrupted. */
   #isUntidy = true;
   #hasWarned = false;
-  #isDoubted = false;
   /** The cursor of an idle run, which is not worth a commit. */
   #hint: Pick<BackupManifest, 'sequence' | 'cursor'> | null = null;
 
@@ -104,11 +105,9 @@ export class BackupJob {
   /**
    * Updates the backup from the first server that can continue it; if possible, without a gap.
    *
-   * @param isDoubted whether the source may lack committed txns, so that no age is reported
    * @throws BackupError; RecoveryError; the disk's errors
    */
-  async run({ isDoubted = false }: { readonly isDoubted?: boolean } = {}): Promise<BackupRun> {
-    this.#isDoubted = isDoubted;
+  async run(): Promise<BackupRun> {
     const servers = await this.#options.servers();
     const start = Math.max(
       0,
@@ -224,7 +223,8 @@ export class BackupJob {
     }
     // A snapshot of Apache's server is of no use until the logs complete it.
     const isComplete = hasAll && newestRestorable(writer.manifest) === newestZxid(writer.manifest);
-    if (isComplete) await this.#report(files, writer.manifest.asOfMs!);
+    const { doubt } = shipment;
+    if (isComplete && doubt === null) await this.#report(files, writer.manifest.asOfMs!);
     const manifest = await this.#collectGarbage(shipment, problems);
     if (isComplete && problems.size === 0) {
       await dated?.expire(writer.catalog, retention, this.#ports.time.nowMs());
@@ -232,7 +232,7 @@ export class BackupJob {
     this.#hint = { sequence: manifest.sequence, cursor: manifest.cursor };
     this.#preferred = context.serverName;
     const copied = [...writer.written.values()];
-    return { manifest, copied, removed, gaps, notes, problems: [...problems], isComplete };
+    return { manifest, copied, removed, gaps, notes, problems: [...problems], isComplete, doubt };
   }
 
   /** Applies the retention, but only if the store has the newest state whole; else repairs that. */
@@ -307,7 +307,7 @@ export class BackupJob {
 
   async #report(files: ServerFiles, asOfMs: number): Promise<void> {
     const { report } = this.#options;
-    if (report === null || this.#isDoubted) return;
+    if (report === null) return;
     try {
       await files.report({ ...report, ageMs: Math.max(0, this.#ports.time.nowMs() - asOfMs) });
       this.#hasWarned = false;

@@ -49,6 +49,7 @@ export type ServerSurvey = DataFiles & {
    * Null for a data directory, which is copied to its end.
    */
   readonly committed: { readonly zxid: Zxid; readonly digest: Int64 | null } | null;
+  readonly currency: Currency;
   readonly epochs: Epochs;
   /** None for a standalone server, and for Apache's. */
   readonly epochIds: EpochIds;
@@ -60,6 +61,12 @@ export type ServerSurvey = DataFiles & {
     readonly myid: string | null;
   } | null;
 };
+
+/**
+ * Whether the files have all that was committed before a survey. They do if they reach `zxid`, or
+ * wherever they end if that is null. `doubt` has the reason why nothing confirms it, and a remedy.
+ */
+export type Currency = { readonly zxid: Zxid | null } | { readonly doubt: string };
 
 export type BackupReport = {
   /** Folder or URL of the backup. */

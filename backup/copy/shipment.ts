@@ -29,8 +29,13 @@ export type ShipmentOptions = {
   readonly onUpToDate: (asOfMs: number) => Promise<void>;
 };
 
+/** Apache's server can apply a txn that the others have committed before its own log has it. */
+const LAG = { attempts: 8, pauseMs: 250 } as const;
+
 /** Brings a backup up to the state of one server. Unless a method says so, the caller commits. */
 export class Shipment {
+  /** Why the backup may lack txns that were committed before the last look; else null. */
+  doubt: string | null = null;
   readonly #context: CopyContext;
   readonly #options: ShipmentOptions;
   #survey!: ServerSurvey;
@@ -140,12 +145,22 @@ export class Shipment {
     const quiet = { ...this.#context, ports: { ...ports, progress: SILENT_PROGRESS } };
     const stop = await this.#copyLogs({ isRelated: false }, quiet);
     if (writer.hasNewFiles) await writer.commit();
-    if (stop === null && this.#context.damage.length === 0) await onUpToDate(this.#surveyed.wallMs);
+    if (stop === null && this.doubt === null && this.#context.damage.length === 0) {
+      await onUpToDate(this.#surveyed.wallMs);
+    }
     this.#surveyed.monotonicMs = ports.clock.monotonicMs();
   }
 
   get #newest(): Zxid | null {
     return newestZxid(this.#context.writer.manifest);
+  }
+
+  /** The zxid that the server has confirmed, if the backup does not reach it; else null. */
+  get #lacked(): Zxid | null {
+    const { currency } = this.#survey;
+    // No log has the start of an epoch.
+    if ('doubt' in currency || currency.zxid === null || currency.zxid.lo === 0) return null;
+    return compareInt64(this.#newest ?? INT64_ZERO, currency.zxid) < 0 ? currency.zxid : null;
   }
 
   async #look(): Promise<void> {
@@ -166,7 +181,12 @@ export class Shipment {
     known: { readonly isRelated: boolean },
     context: CopyContext,
   ): Promise<LogBreak | null> {
-    const stop = await new LogCopier(this.#survey, known, context).copy();
+    const copy = (): Promise<LogBreak | null> => new LogCopier(this.#survey, known, context).copy();
+    let stop = await copy();
+    for (let count = 0; stop === null && this.#lacked !== null && count < LAG.attempts; count++) {
+      await new Promise<void>((resolve) => context.ports.clock.setTimer(LAG.pauseMs, resolve));
+      stop = await copy();
+    }
     this.#recordServer();
     if (stop === null) this.#recordComplete();
     return stop;
@@ -191,6 +211,13 @@ export class Shipment {
 
   #recordComplete(): void {
     const { writer } = this.#context;
+    const [{ currency }, lacked] = [this.#survey, this.#lacked];
+    this.doubt =
+      'doubt' in currency
+        ? currency.doubt
+        : lacked &&
+          `its logs end before ${zxidToString(lacked)}, which the server has committed; check its disk, and name its zoo.cfg if it has a separate dataLogDir`;
+    if (this.doubt !== null) return;
     const asOfMs = this.#surveyed.wallMs;
     writer.set({ asOfMs });
     writer.setLastPiece({ asOfMs });

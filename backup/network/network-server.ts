@@ -64,6 +64,7 @@ class NetworkFiles implements ServerFiles {
       logs: message.logs.map((name) => this.#fileOf(name)),
       snapshots: message.snapshots.map((name) => this.#fileOf(name)),
       committed: { zxid, digest },
+      currency: { zxid: null },
       epochs: { accepted: message.acceptedEpoch, current: message.currentEpoch },
       epochIds: parseEpochIds(message.epochIds) ?? this.#malformed(),
       directory: null,

@@ -21,7 +21,7 @@ import { DEFAULT_HOLD_MS, RetentionHold } from '../../storage/retention/retentio
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
 import { recordBackup } from '../backup-reports.ts';
-import type { BackupReport, ServerFiles, ServerSurvey, SourceServer } from '../ports.ts';
+import type { BackupReport, Currency, ServerFiles, ServerSurvey, SourceServer } from '../ports.ts';
 import { readEpochIds } from '../restore/new-history.ts';
 import { MemorySnapshot } from './memory-snapshot.ts';
 
@@ -40,6 +40,8 @@ export type DirectoryPorts = Omit<LoadPorts, 'checkpoints'> & {
   openCheckpoints(): Promise<CheckpointStore | null>;
   /** Asks the running server for its last committed zxid; null if it does not tell. */
   askCommitted(): Promise<Zxid | null>;
+  /** Finds out whether the directory has all that is committed now. */
+  askCurrency(): Promise<Currency>;
 };
 
 /** Errors of a disk on which this process cannot write: no permission, or no free space. */
@@ -103,6 +105,7 @@ class DirectoryFiles implements ServerFiles {
     const { disk } = this.#ports;
     const { dataDir, dataLogDir } = this.#options;
     const { snapDir } = this.#directories;
+    const currency = await this.#ports.askCurrency();
     // A member writes its current epoch after that epoch's history, so the files are not older.
     const epochs = await readEpochs(snapDir, disk);
     const ids = await readEpochIds(snapDir, disk);
@@ -121,6 +124,7 @@ class DirectoryFiles implements ServerFiles {
     return {
       ...later,
       committed: null,
+      currency,
       epochs,
       epochIds: epochIdsUpTo(ids, epochs.current ?? -1),
       directory: { dataDir, dataLogDir, myid },

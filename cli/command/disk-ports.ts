@@ -1,4 +1,4 @@
-import type { Bucket } from '../../backup/ports.ts';
+import type { Bucket, Currency } from '../../backup/ports.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts';
 import type { Network } from '../../election/ports.ts';
 import type { SrvrAnswer } from '../../health/srvr-answer.ts';
@@ -8,6 +8,7 @@ import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type { StartMachine } from '../../server/startup/start-machine.ts';
 import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import type { CheckpointStore, Disk, LogClock } from '../../storage/ports.ts';
@@ -40,6 +41,8 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   directoryUser(directory: string): Promise<string | null>;
   /** Returns the process of Apache ZooKeeper that writes a log in a directory, if one is known. */
   javaWriter(directory: string): Promise<number | null>;
+  /** Asks the Okapi server that uses a `version-2` directory; null if none answers there. */
+  askCommits(snapDir: string): Promise<Currency | null>;
   readonly hostName: string;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */
@@ -76,6 +79,11 @@ export interface ToolMachine extends StartMachine {
   peerTicketProblems(ensemble: EnsembleConfig): Promise<readonly LoginError[]>;
   /** Returns a path that does not depend on the current directory. */
   absolutePath(path: string): string;
+  /**
+   * Opens and closes a session, which takes a quorum. Resolves with a zxid of the server that
+   * covers all earlier commits; with null if there is no session in time.
+   */
+  passQuorum(place: ClientEndpoint): Promise<Zxid | null>;
   /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
   askWord(place: ClientEndpoint, word: string): Promise<string | null>;
   /**

@@ -7,6 +7,7 @@ import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
 import { type FirstRun, recordFirstRun } from '../../storage/history/first-run.ts';
+import { answerCommits } from '../../storage/io/commit-socket.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
 import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
@@ -275,6 +276,12 @@ export async function startServer(
   backend = peer.http;
   loading.stop();
   peer.start();
+  const answering = answerCommits(dataDirectories(config).snapDir, () =>
+    peer.backups.confirm(),
+  ).catch(({ message: reason }: Error) => {
+    log.warn({ reason }, 'cannot open the local socket for backups of the data directory');
+    return null;
+  });
   const hasConsole = config.http !== null && config.http.console !== 'off';
   if (hasConsole) peer.sampleTraffic();
   const sampler = hasConsole
@@ -319,6 +326,7 @@ export async function startServer(
       await Promise.all([delay(config.stopDelayMs), peer.prepareStop(), recorded]);
       ports.close();
       await peer.stop(limit);
+      (await answering)?.();
       http?.close();
       limit.waitingFor = threadCount > 0 ? 'the socket threads' : 'the sockets of clients';
       await sockets.end();

@@ -13,6 +13,7 @@ import { formatEpochIds, NO_EPOCH_IDS } from '../../election/lineage.ts';
 import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import {
   type DataDirectories,
   dataDirectories,
@@ -94,6 +95,17 @@ export class ServerBackups implements BackupBackend {
     }
   }
 
+  /**
+   * For a job that reads the data directory: returns a zxid of the files that covers all that was
+   * committed before the call. Rejects with the reason if there is none.
+   */
+  async confirm(): Promise<Zxid> {
+    const { id } = this.#source(undefined);
+    const { zxid } = await this.#committed();
+    this.#source(id);
+    return zxid;
+  }
+
   onRefused(ip: string): void {
     this.#audit({ ip, result: 'failure' });
   }
@@ -145,8 +157,9 @@ export class ServerBackups implements BackupBackend {
     throw new Error(`it has no quorum, or accepts no clients at present; ${ELSEWHERE}`);
   }
 
-  async #survey(source: Source): Promise<BackupReply> {
-    const { replica, epochs, clock, disk } = this.#parts;
+  /** Returns the last committed txn, which a quorum has confirmed, when the files have it. */
+  async #committed(): Promise<{ readonly zxid: Zxid; readonly digest: string | null }> {
+    const { replica, clock } = this.#parts;
     const endMs = clock.monotonicMs() + SURVEY_MS;
     if (!(await settledInTime(this.#service().pipeline.sync(), SURVEY_MS, clock))) {
       throw new Error(`no quorum confirms that it is up to date; ${ELSEWHERE}`);
@@ -160,10 +173,16 @@ export class ServerBackups implements BackupBackend {
     if (!(await settledInTime(replica.settled(), leftMs, clock))) {
       throw new Error(`its log waits for the disk; ${ELSEWHERE}`);
     }
+    return { zxid: lastTxnZxid, digest };
+  }
+
+  async #survey(source: Source): Promise<BackupReply> {
+    const { epochs, disk } = this.#parts;
+    const { zxid, digest } = await this.#committed();
     const { logs, snapshots } = await findDataFiles(this.#directories, disk);
     const message: SurveyMessage = {
       source: source.id,
-      zxid: int64ToHex(lastTxnZxid),
+      zxid: int64ToHex(zxid),
       digest,
       acceptedEpoch: epochs?.accepted ?? null,
       currentEpoch: epochs?.current ?? null,

@@ -59,7 +59,7 @@ test('tokens rise after a move to a new ensemble, and to one that has other data
   const [, epoch] = /of epoch (\d+)\), so fencing tokens fall/.exec(await copyTo(shared))!;
   assert((await tokenOf(shared)) < second);
   await shared.stop();
-  await okapiOutput(['backup', at('shared'), at('shared-backup')]);
+  await okapiOutput(['backup', at('shared'), at('shared-backup'), '--allow-stale']);
   await rename(at('shared/version-2'), at('replaced'));
   await okapiOutput(['restore', at('shared-backup'), at('shared'), '--after-epoch', epoch!]);
   const restored = await start('shared');

@@ -146,9 +146,9 @@ test('okapi backup makes backups that both servers can restore when it and the s
   const counter = new Counter();
   let pieces: Piece[] = [];
   // The server can purge txns between two runs. No other gap is allowed.
-  const backUp = async (): Promise<void> => {
+  const backUp = async (...options: string[]): Promise<void> => {
     const knownCount = Math.max(1, pieces.length);
-    pieces = piecesOf(await runFine(t, 'backup', dataDir, folder));
+    pieces = piecesOf(await runFine(t, 'backup', dataDir, folder, ...options));
     const oldest = await oldestLoggedZxid(dataDir);
     for (const { to } of pieces.slice(knownCount - 1, -1))
       assert.ok(to + 1 < oldest, `a gap after ${to}, but the server has all from ${oldest} on`);
@@ -170,7 +170,7 @@ test('okapi backup makes backups that both servers can restore when it and the s
     await counter.whenServerHasEnded();
   }
   // No process runs after the kill.
-  await backUp();
+  await backUp('--allow-stale');
   assert.match(await runFine(t, 'backup', '--verify', folder), /no problems found/);
   const holds = (await readdir(path.join(dataDir, 'version-2'))).filter((it) =>
     it.startsWith('hold.'),

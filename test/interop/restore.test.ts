@@ -58,7 +58,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     const old = await takeLock(t, one.address);
     await old.client.create('/saved');
     await ensemble.endAll();
-    await okapi('backup', one.dataDir, backup);
+    await okapi('backup', one.dataDir, backup, '--allow-stale');
     for (const { sid, dataDir } of ensemble.members.values()) {
       // Apache's server knows no epoch ids, and must notice another state by its zxid.
       const isOther = kind === 'apache' && sid === 3;
@@ -92,7 +92,7 @@ for (const kind of ['okapi', 'apache'] as const) {
       await server.stop();
       await restore(backup, dataDir, ...(round === 2 ? ['--after-epoch', `${old.epoch}`] : []));
       // A scheduled backup can run before the server starts.
-      if (round === 2) await okapi('backup', dataDir, backup);
+      if (round === 2) await okapi('backup', dataDir, backup, '--allow-stale');
       server = await start({ dataDir, port, config });
       await old.expired();
       holder = await takeLock(t, address);
@@ -120,7 +120,7 @@ it('a member that was not restored says that it is fenced off, and joins when em
   await client.create('/saved');
   await client.close();
   await ensemble.endAll();
-  await okapi('backup', one.dataDir, backup);
+  await okapi('backup', one.dataDir, backup, '--allow-stale');
   for (const sid of [1, 2]) await restore(backup, ensemble.member(sid).dataDir);
   await ensemble.startAll([1, 2]);
 
@@ -147,7 +147,7 @@ it('a holder has lost its lock before a restored server gives it to a rival', as
   // The last txn is then a failed write, which has no digest.
   await assert.rejects(holder.create('/lock'));
   await server.stop();
-  await okapi('backup', dataDir, backup);
+  await okapi('backup', dataDir, backup, '--allow-stale');
   await rm(`${dataDir}/version-2/checkpoint`, { recursive: true });
   for (const [index, source] of [backup, dataDir].entries()) {
     const { stdout } = await runOkapi(['restore', source, `${temp.path}/${index}`, '--json']);

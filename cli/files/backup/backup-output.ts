@@ -39,6 +39,7 @@ export function runJson(run: BackupRun): unknown {
     notes,
     problems,
     complete: run.isComplete,
+    current: run.isComplete && run.doubt === null,
   };
 }
 

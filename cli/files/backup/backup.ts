@@ -25,7 +25,6 @@ import { OWNER_VARIABLE } from './backup-claim.ts';
 import { openStore } from './backup-location.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
-import { findDoubt } from './local-server.ts';
 import { loadPlace } from './restore-source.ts';
 
 export const backup: Command = {
@@ -36,9 +35,11 @@ export const backup: Command = {
       'the last run. Run it on a schedule, or with --every. okapi restore can restore the state ' +
       'after any of these transactions (point-in-time recovery). If the server is empty, behind, ' +
       'or in another ensemble, the backup is left unchanged.\n\n' +
-      'The source is the data directory of a running or stopped Okapi or Apache ZooKeeper server ' +
+      'The source is the data directory of an Okapi or Apache ZooKeeper server ' +
       'or, with --server, a running Okapi ensemble. ' +
-      `${NEEDS_AUTHORIZATION.replace('It', 'That')}\n\n` +
+      `${NEEDS_AUTHORIZATION.replace('It', 'That')} ` +
+      'A run fails if it cannot confirm that the source has all committed transactions, as when ' +
+      'a member is stopped or cut off.\n\n' +
       'A backup belongs to the deployment that it was made from: the addresses of its servers, or ' +
       `the host and path of its data, unless $${OWNER_VARIABLE} names it. A restored copy in ` +
       'another place is refused without --take-over.\n\n' +
@@ -81,6 +82,12 @@ export const backup: Command = {
         name: 'log-dir',
         value: 'directory',
         describe: 'the dataLogDir, if <data> is a data directory with its logs elsewhere',
+      },
+      {
+        name: 'allow-stale',
+        value: null,
+        describe:
+          "succeed even if <data> may lack committed transactions, as that of a stopped server; such a run does not renew the backup's age",
       },
       {
         name: 'verify',
@@ -169,9 +176,8 @@ async function once(
   ports: DiskPorts,
 ): Promise<Exit> {
   const { source, store, report } = plan;
-  const doubt = source && (await findDoubt(source, ports));
-  const done = await job.run({ isDoubted: doubt !== null });
-  if (doubt !== null) ports.log.warn({}, `${doubt}; this run does not renew the backup's age`);
+  const done = await job.run();
+  const { doubt } = done;
   if (source !== null && store instanceof FolderStore) {
     await backUpAuthors(dataDirectoriesOf(source), store, done.manifest, ports);
   }
@@ -182,6 +188,12 @@ async function once(
   }
   for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
   for (const problem of done.problems) ports.out.error(problem);
+  const isStale = doubt !== null && !args.flag('allow-stale');
+  if (isStale) {
+    ports.out.error(
+      `cannot confirm that ${args.operand(0)} is current: ${doubt}. Its data was copied, but the backup's age is not renewed; to copy a stopped server, add --allow-stale`,
+    );
+  }
   const metricsFile = args.text('metrics-file');
   if (metricsFile !== null && done.isComplete && doubt === null) {
     await writeMetrics(
@@ -190,7 +202,7 @@ async function once(
       ports,
     );
   }
-  return done.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+  return done.problems.length === 0 && !isStale ? Exit.FINE : Exit.FOUND_PROBLEM;
 }
 
 /** The collector reads every file that ends with `.prom`, so the temporary name has another end. */

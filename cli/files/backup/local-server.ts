@@ -1,9 +1,10 @@
-import type { SourceServer } from '../../../backup/ports.ts';
+import type { Currency, SourceServer } from '../../../backup/ports.ts';
 import { directoryServer } from '../../../backup/source/directory-server.ts';
-import { examineMember } from '../../../health/member-answer.ts';
+import { examineMember, type MemberAnswer } from '../../../health/member-answer.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { checkpointDirectory, findDataFiles } from '../../../storage/files/data-directories.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
+import { readEpochs, readMyid } from '../../../storage/metadata/replica-metadata.ts';
+import type { ClientEndpoint, DiskPorts } from '../../command/disk-ports.ts';
 import { clientAddressOf } from '../client-address.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
 import { dataDirectoriesOf, isLogDirUnknown, treeOptionsOf } from '../load-data.ts';
@@ -32,32 +33,58 @@ export function localServer(source: DataSource, ports: DiskPorts): SourceServer 
         (await namesIn(directory, ports)) === null
           ? null
           : ports.checkpoints(directory, { readOnly: true, isUnused: !(await isInUse()) }),
-      askCommitted: async () => (await askServer(source, ports))?.committed ?? null,
+      askCommitted: () => askCommitted(source, ports),
+      askCurrency: () => findCurrency(source, ports),
     },
   );
 }
 
-/** Returns why a directory may lack txns that were committed; null if no reason is known. */
-export async function findDoubt(source: DataSource, ports: DiskPorts): Promise<string | null> {
-  if (isLogDirUnknown(source)) {
-    const { logs } = await findDataFiles(dataDirectoriesOf(source), ports.disk);
-    return logs.length === 0 ? `${source.dataDir}: ${NO_LOGS_TEXT}` : null;
+/**
+ * Finds out whether a directory has all that is committed now. `srvr` cannot tell that of a member:
+ * it names the last role for up to `syncLimit` after a partition, and however far the member lags.
+ */
+async function findCurrency(source: DataSource, ports: DiskPorts): Promise<Currency> {
+  const directories = dataDirectoriesOf(source);
+  const { snapDir, logDir } = directories;
+  const told = await ports.askCommits(snapDir);
+  if (told !== null) return told;
+  // Every member has both files.
+  const mayBeMember =
+    (await readMyid(source.dataDir, ports.disk)) !== null &&
+    (await readEpochs(snapDir, ports.disk)).current !== null;
+  if (source.config === null) {
+    if (isLogDirUnknown(source) && (await findDataFiles(directories, ports.disk)).logs.length === 0)
+      return { doubt: NO_LOGS_TEXT };
+    // A directory that no server uses may be a copy, or one that its server has left.
+    const user = (await ports.directoryUser(logDir)) ?? (await ports.javaWriter(logDir));
+    if (user !== null && !mayBeMember) return { zxid: null };
+    return { doubt: 'no server confirms it; name the zoo.cfg of its server, or use --server' };
   }
-  if (source.config?.ensemble == null || (await askServer(source, ports))?.committed !== null)
-    return null;
-  return 'this member does not answer as part of a quorum, so the others may have later txns';
+  // No other server can be ahead of a standalone one, even if that is stopped.
+  const isStandalone = source.config.ensemble === null;
+  if (isStandalone && !mayBeMember) return { zxid: null };
+  const place = await clientAddressOf(source, ports);
+  if (place === null) {
+    return { doubt: 'it names no client port on this machine; run the job there, or use --server' };
+  }
+  const answer = await askServer(place, ports);
+  if (answer.kind === 'unavailable') {
+    return { doubt: `the server does not serve (${answer.why}), so others may have later txns` };
+  }
+  if (isStandalone && answer.facts.role === 'standalone') return { zxid: null };
+  const zxid = await ports.machine.passQuorum(place);
+  return zxid === null ? { doubt: 'no quorum confirms that its server is up to date' } : { zxid };
 }
 
-/** Returns null if the configuration names no client port on this machine. */
-async function askServer(
-  source: DataSource,
-  ports: DiskPorts,
-): Promise<{ readonly committed: Zxid | null } | null> {
+async function askCommitted(source: DataSource, ports: DiskPorts): Promise<Zxid | null> {
+  const told = await ports.askCommits(dataDirectoriesOf(source).snapDir);
+  if (told !== null) return 'zxid' in told ? told.zxid : null;
   const place = await clientAddressOf(source, ports);
-  if (place === null) return null;
-  const answer = await examineMember(
-    async (word) => (await ports.machine.askWord(place, word)) ?? { kind: 'refused' },
-  );
-  const hasQuorum = answer.kind === 'serves' && COMMITTED_ROLES.includes(answer.facts.role);
-  return { committed: hasQuorum ? answer.facts.zxid : null };
+  const answer = place && (await askServer(place, ports));
+  const hasQuorum = answer?.kind === 'serves' && COMMITTED_ROLES.includes(answer.facts.role);
+  return hasQuorum ? answer.facts.zxid : null;
+}
+
+function askServer(place: ClientEndpoint, { machine }: DiskPorts): Promise<MemberAnswer> {
+  return examineMember(async (word) => (await machine.askWord(place, word)) ?? { kind: 'refused' });
 }

@@ -12,6 +12,7 @@ import type { SrvrAnswer } from '../../../health/srvr-answer.ts';
 import type { LoginError } from '../../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../../lib/log.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import { loadPeerKerberos, openPeerNetwork } from '../../../server/io/open-peer-network.ts';
 import { SystemClock } from '../../../server/io/system-clock.ts';
 import { SystemMachine } from '../../../server/io/system-machine.ts';
@@ -68,6 +69,11 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
 
   absolutePath(name: string): string {
     return path.resolve(name);
+  }
+
+  async passQuorum(place: ClientEndpoint): Promise<Zxid | null> {
+    const { passQuorum } = await import('../../connect/io/pass-quorum.ts');
+    return passQuorum(place);
   }
 
   askWord(place: ClientEndpoint, word: string): Promise<string | null> {

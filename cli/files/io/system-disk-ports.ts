@@ -5,6 +5,7 @@ import { setV8Flags } from '../../../lib/io/v8-flags.ts';
 import type { Log } from '../../../lib/log.ts';
 import { SystemClock } from '../../../server/io/system-clock.ts';
 import { readTextFile } from '../../../server/io/text-file.ts';
+import { askCommits } from '../../../storage/io/commit-socket.ts';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import { findJavaWriter } from '../../../storage/io/java-writer.ts';
@@ -47,6 +48,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
         return `perhaps a process; ${error.message}`;
       }),
     javaWriter: findJavaWriter,
+    askCommits,
     hostName: hostname(),
     machine: new NodeMachine(),
     readText: readTextFile,

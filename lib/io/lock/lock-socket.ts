@@ -8,11 +8,16 @@ const ANSWER_TIMEOUT_MS = 1000;
 /** A lock of this process. */
 export type OwnLock = { readonly kind: 'own'; release(): void };
 /** The process that has a lock; `pid` is null if it cannot be determined. */
-export type LockHolder = { readonly kind: 'holder'; readonly pid: number | null };
+export type LockHolder = {
+  readonly kind: 'holder';
+  readonly pid: number | null;
+  /** What it has sent, if that is more than its pid. */
+  readonly answer?: string;
+};
 
 export type LockOptions = {
-  /** What the holder sends to those who connect; it ends with the pid. */
-  readonly answer: string;
+  /** What the holder sends to those who connect; it ends with the pid. It must not reject. */
+  readonly answer: string | (() => Promise<string>);
   /** Called if an earlier release has taken the lock too; see `abstract-lock.ts`. */
   readonly onRival: (rival: LockHolder) => void;
 };
@@ -24,10 +29,15 @@ export interface LockMethod {
 }
 
 /** Listens without keeping the process alive. Returns null if the address is in use. */
-export async function bind(address: ListenOptions, answer: string): Promise<OwnLock | null> {
+export async function bind(
+  address: ListenOptions,
+  answer: LockOptions['answer'],
+): Promise<OwnLock | null> {
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy());
-    socket.end(answer, () => socket.destroy());
+    const send = (text: string): void => void socket.end(text, () => socket.destroy());
+    if (typeof answer === 'string') send(answer);
+    else void answer().then(send);
   }).unref();
   try {
     const { close } = await openServer(server, { ...address, exclusive: true });
@@ -54,7 +64,8 @@ export function ask(path: string): Promise<LockHolder | null> {
     });
     socket.on('close', () => {
       clearTimeout(timer);
-      resolve({ kind: 'holder', pid: Number(/\d+$/.exec(answer)?.[0]) || null });
+      const pid = Number(/\d+$/.exec(answer)?.[0]) || null;
+      resolve({ kind: 'holder', pid, ...(/\D/.test(answer) && { answer }) });
     });
   });
 }

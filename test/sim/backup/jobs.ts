@@ -18,7 +18,7 @@ import type { Outcome, ToolProcess } from './tool-process.ts';
  * Runs `okapi backup` as cron or a service manager does, interrupts it, and judges each run.
  *
  * - StrangersAreRefused: a run on an empty, older or foreign server fails, and writes nothing.
- * - SuccessIsTrue: a complete run has stored what was committed when it began.
+ * - SuccessIsTrue: a run that succeeds has stored what was committed when it began.
  * - ErrorsAreClear: a run fails only with an error that the command can explain.
  */
 export class Jobs {
@@ -105,11 +105,10 @@ export class Jobs {
       world.count('stranger refused');
     }
     const newest = await this.#audit.check();
-    if (outcome.kind !== 'done' || !outcome.value.isComplete) return;
+    if (outcome.kind !== 'done' || !outcome.value.isComplete || outcome.value.doubt !== null)
+      return;
     if (outcome.value.problems.length === 0) this.goodAtMs = startMs;
-    // The directory of one member can be behind.
-    const seesAll = this.#machine === null || this.#site.members.length === 1;
-    if (isSame && seesAll) checkHas(newest, tip);
+    if (isSame) checkHas(newest, tip);
   }
 
   #record(name: string, outcome: Outcome<BackupRun>): void {

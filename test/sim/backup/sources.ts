@@ -4,7 +4,7 @@ import {
   SILENCE_MS,
 } from '../../../backup/network/messages.ts';
 import { NetworkServer } from '../../../backup/network/network-server.ts';
-import type { SourceServer } from '../../../backup/ports.ts';
+import type { Currency, SourceServer } from '../../../backup/ports.ts';
 import { directoryServer } from '../../../backup/source/directory-server.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { DATA_DIRS, type Site } from './site.ts';
@@ -27,6 +27,7 @@ export function sourceOf(member: SimMember, process: ToolProcess, site: Site): S
       isInUse: () => process.step(() => member.isUp),
       openCheckpoints: () =>
         process.step(() => member.checkpoints.storeAt(member.checkpoints.path)),
+      askCurrency: () => process.step(() => confirm(member, site)),
       askCommitted: () =>
         process.step(() => {
           const { peer, isPaused } = member;
@@ -34,6 +35,16 @@ export function sourceOf(member: SimMember, process: ToolProcess, site: Site): S
         }),
     },
   );
+}
+
+/** Stands for the server's local socket. */
+function confirm({ peer, isPaused }: SimMember, site: Site): Promise<Currency> {
+  return new Promise((resolve) => {
+    const doubt = (): void => resolve({ doubt: 'the server does not confirm it' });
+    if (peer === null) return doubt();
+    site.world.in(SILENCE_MS, doubt);
+    if (!isPaused) peer.backups.confirm().then((zxid) => resolve({ zxid }), doubt);
+  });
 }
 
 /** Stands for HTTP. */

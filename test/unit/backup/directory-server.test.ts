@@ -23,6 +23,7 @@ test('a restored member is backed up only after its ensemble has started', async
       isInUse: async () => false,
       openCheckpoints: async () => null,
       askCommitted: async () => null,
+      askCurrency: async () => ({ zxid: null }),
     },
   );
   const restored = restoring(disk, stateWith('/a'), { myid: 1 });

@@ -125,6 +125,7 @@ export class Member implements SourceServer {
         committed: isDirectory ? null : { zxid: this.last, digest: this.database.tree.digest },
         epochs: { accepted: this.#epoch, current: this.#epoch },
         epochIds: this.epochIds,
+        currency: { zxid: null },
         directory: null,
       }),
       openForReading: async (path) => {

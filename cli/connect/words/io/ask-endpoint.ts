@@ -22,7 +22,7 @@ export async function askWordAt(
   return typeof reply === 'string' ? reply : null;
 }
 
-function addressOf({ host, port }: ClientEndpoint): {
+export function addressOf({ host, port }: ClientEndpoint): {
   readonly host: string;
   readonly port: number;
 } {
@@ -34,7 +34,7 @@ function addressOf({ host, port }: ClientEndpoint): {
  * signed all. Its certificate is not checked, because it may not be for the loopback address, and
  * the questions contain no secrets.
  */
-async function accessTo({ tls }: ClientEndpoint): Promise<ServerAccess> {
+export async function accessTo({ tls }: ClientEndpoint): Promise<ServerAccess> {
   if (tls === null) return PLAIN_ACCESS;
   const { secureAccess } = await import('../../tls/io/secure-access.ts');
   // Without the files, it can still be seen whether the port is in use.

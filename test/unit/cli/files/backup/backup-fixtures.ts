@@ -187,6 +187,7 @@ export function simPorts(
     checkpoints: () => NO_CHECKPOINT,
     directoryUser: async () => null,
     javaWriter: async () => null,
+    askCommits: async () => ({ zxid: null }),
     readText: async (path) => {
       const bytes = disk.contentOf(path);
       return bytes === null || bytes === undefined ? null : decodeText(bytes);

@@ -111,7 +111,7 @@ describe('dated folders', { skip: skipWithoutOkapi() }, () => {
   test('each restore jumps from the highest epoch of the volume', async () => {
     const [claim, data] = [await newClaim(), makeFolder('data')];
     assert.match(await okapi('restore', `${claim}/${FIRST}`, data), /\(epoch 200000\)/);
-    assert.match(await okapi('backup', data, claim, '--keep=1'), /^backed up/);
+    assert.match(await okapi('backup', data, claim, '--keep=1', '--allow-stale'), /^backed up/);
     assert.deepEqual(await datedIn(claim), [SECOND]);
     assert.match(await restore(`${claim}/${SECOND}`), /\(epoch 400000\)/);
   });

@@ -1,5 +1,10 @@
 import { LOADING, NOT_SERVING } from '../protocol/admin-words.ts';
-import { parseRefusal, parseSrvr, type SrvrReply } from '../protocol/word-replies.ts';
+import {
+  parseRefusal,
+  parseSrvr,
+  restoreWaitText,
+  type SrvrReply,
+} from '../protocol/word-replies.ts';
 
 /** Result of asking a server for `srvr`. */
 export type SrvrAnswer =
@@ -62,8 +67,9 @@ export function statusReport(
     failure(`The server at ${address} runs, but does not serve clients: ${why}`);
   switch (answer.kind) {
     case 'serving': {
-      const { role, stall } = answer.facts;
-      if (stall === undefined) return { text: `Mode: ${role}`, exitCode: 0 };
+      const { role, stall, restoreWaitSeconds: wait } = answer.facts;
+      const remark = wait === undefined ? '' : `\nRestored: ${restoreWaitText(wait)}`;
+      if (stall === undefined) return { text: `Mode: ${role}${remark}`, exitCode: 0 };
       return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
     }
     case 'notServing':

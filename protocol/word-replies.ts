@@ -24,6 +24,8 @@ export type MemberFacts = {
   readonly isOkapi: boolean | null;
   /** Whether `okapi drain` has moved its clients to other servers. */
   readonly isDraining: boolean;
+  /** Time for which it still opens no session after a restore; absent if it does. */
+  readonly restoreWaitSeconds?: number;
   /** Why it makes no progress; absent if it does. */
   readonly stall?: string;
   /** Number of packets that it has received since it took its role, or since `srst`. */
@@ -51,6 +53,11 @@ export const NO_FACTS: MemberFacts = {
  * replies to `srvr` and `memb` have no other field for it.
  */
 export const LOG_WORKS = 'its transaction log works, but ';
+
+/** Words the wait after a restore. In the reply to `srvr`, callers read its number. */
+export function restoreWaitText(seconds: number): string {
+  return `no sessions for about ${seconds} s, because a client from before the restore may still trust its lock`;
+}
 
 /** Parses the reply to `srvr`, of Okapi, Apache ZooKeeper or ClickHouse Keeper. */
 export function parseSrvr(text: string): SrvrReply {
@@ -87,9 +94,11 @@ function parseFacts(text: string): MemberFacts {
   const [min, avg, max] = (line('Latency min/avg/max') ?? '').split('/').map(Number);
   const connectionCount = numberOf(line('Connections'));
   const stall = line('Stalled');
+  const wait = /\d+/.exec(line('Restored') ?? '')?.[0];
   return {
     ...NO_FACTS,
     ...(stall !== undefined && { stall }),
+    ...(wait !== undefined && { restoreWaitSeconds: Number(wait) }),
     role: line('Mode') ?? null,
     zxid: int64FromHex((line('Zxid') ?? '').replace(/^0x/, '')) ?? null,
     // Both servers count the connection that asks.

@@ -491,7 +491,7 @@ export class QuorumPeer {
       acceptedEpoch: this.#options.epochs.accepted,
       isStopped: () => this.#isStopped,
       clients: this.#clients,
-      serve: () => this.#serveAlone({ isRestored: true }),
+      serve: () => this.#serveAlone(),
       onFatal: (error) => this.#fatal(error, 'the restored data can’t be written'),
     };
   }
@@ -517,8 +517,8 @@ export class QuorumPeer {
     return new WatchManager(watchMetricsOf(this.metrics), options);
   }
 
-  #serveAlone(start: { readonly isRestored?: boolean } = {}): void {
-    const { service } = new StandAlone(this.#serviceParts(), this.replica, start).leader;
+  #serveAlone(): void {
+    const { service } = new StandAlone(this.#serviceParts(), this.replica).leader;
     this.#clients.serve(service, 'with clients');
   }
 

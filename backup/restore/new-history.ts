@@ -7,7 +7,7 @@ import {
   RECOVERY_EPOCH_STEP,
   withEpochId,
 } from '../../election/lineage.ts';
-import { INT64_ZERO } from '../../protocol/int64.ts';
+import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
@@ -19,6 +19,9 @@ import { isExcluded } from '../../storage/tree/digest.ts';
 import { PersistedOffset, STAT_PERSISTED_BYTES } from '../../storage/tree/node-record.ts';
 import { ttlKeyOf } from '../../storage/txn/ephemeral-type.ts';
 import { BackupError } from '../backup-error.ts';
+import { type LaterHistory, NO_LATER_HISTORY } from './later-history.ts';
+import { RESTORE_SESSION } from './restore-session.ts';
+import { skipSequences } from './skip-sequences.ts';
 
 /** The beginning of a history that continues no other one. */
 export type NewHistory = {
@@ -31,18 +34,25 @@ export type NewHistory = {
   readonly changedMs: number;
   readonly expiredSessionCount: number;
   readonly removedEphemeralCount: number;
+  /** The longest timeout of the known sessions; see `restoreWaitMs`. */
+  readonly longestTimeoutMs: number;
 };
 
 export type NewHistoryOptions = {
   /** Highest epoch that the previous history is known to have reached. */
   readonly highestEpoch: number;
-  /** Present if no write is lost, so that clients can continue their sessions. */
+  /** An epoch of a history that began with the same backup, and is not in it. */
+  readonly lostEpoch?: number;
+  readonly later?: LaterHistory;
+  /** Present if no write is lost, so that sessions and sequence numbers simply continue. */
   readonly keepsSessions?: boolean;
+  /** Whether the operator knows that no client trusts a lock, so that no server waits. */
+  readonly areClientsStopped?: boolean;
   /**
-   * Present for a running standalone server, which has no members to fence off. Scripts reset its
-   * data any number of times, so it skips only one epoch where more would break fencing tokens.
+   * The data of a running standalone server, which has no members to fence off. Scripts reset it
+   * any number of times, so it skips only one epoch where more would break fencing tokens.
    */
-  readonly isAlone?: boolean;
+  readonly replaced?: Database;
 };
 
 /**
@@ -56,14 +66,35 @@ export type NewHistoryOptions = {
  */
 export function beginNewHistory(database: Database, options: NewHistoryOptions): NewHistory {
   const { tree, sessions } = database;
-  const highest = Math.max(options.highestEpoch, database.lastProcessedZxid.hi);
+  const { later = NO_LATER_HISTORY, replaced } = options;
+  const known = Math.max(options.highestEpoch, database.lastProcessedZxid.hi);
+  const highest = Math.max(known, options.lostEpoch ?? 0);
   const fenced = epochAfter(highest);
-  const epoch = options.isAlone === true && fenced >= TOKEN_EPOCHS ? highest + 1 : fenced;
+  const epoch = replaced !== undefined && fenced >= TOKEN_EPOCHS ? highest + 1 : fenced;
+  const isLossy = options.keepsSessions !== true;
+  if (isLossy) {
+    const lostHistoryCount = Math.round((highest - known) / RECOVERY_EPOCH_STEP);
+    skipSequences(tree, {
+      known: later.sequences,
+      lostHistoryCount,
+      replaced: replaced?.tree ?? null,
+    });
+  }
   const { fingerprint, changedMs } = survey(database);
   // Counter 0 has a special meaning in synchronization, and a standalone server needs room above.
   const zxid = { hi: epoch, lo: (fingerprint >>> 4) + 1 };
-  const before = { sessionCount: sessions.size, nodeCount: tree.nodeCount };
-  if (options.keepsSessions !== true) sessions.clear();
+  const { nodeCount } = tree;
+  const expired = isLossy ? [...sessions.values()] : [];
+  const longestTimeoutMs = [...expired, ...(replaced?.sessions.values() ?? [])].reduce(
+    (longest, { timeoutMs }) => Math.max(longest, timeoutMs),
+    later.longestTimeoutMs,
+  );
+  if (isLossy) {
+    sessions.clear();
+    // It is no part of the fingerprint: whichever member leads ends it on all.
+    const timeoutMs = options.areClientsStopped === true ? 0 : Math.max(1, longestTimeoutMs);
+    database.loadSession({ id: RESTORE_SESSION, timeoutMs });
+  }
   // This cannot be left to the first leader: Apache's would remove them only from its own tree.
   for (const owner of database.deadSessions()) {
     // The configuration may lack the key that enables TTL nodes.
@@ -78,8 +109,9 @@ export function beginNewHistory(database: Database, options: NewHistoryOptions):
     id: newEpochId(fingerprint / 2 ** 32),
     zxid,
     changedMs,
-    expiredSessionCount: before.sessionCount - sessions.size,
-    removedEphemeralCount: before.nodeCount - tree.nodeCount,
+    expiredSessionCount: expired.filter(({ id }) => !equalInt64(id, RESTORE_SESSION)).length,
+    removedEphemeralCount: nodeCount - tree.nodeCount,
+    longestTimeoutMs,
   };
 }
 
@@ -91,21 +123,16 @@ export function beginNewHistory(database: Database, options: NewHistoryOptions):
  */
 export function beginServedHistory(
   database: Database,
-  { highestEpoch, nowMs }: { readonly highestEpoch: number; readonly nowMs: number },
+  options: NewHistoryOptions & { readonly replaced: Database; readonly nowMs: number },
 ): number {
-  const begun = beginNewHistory(database, { highestEpoch, isAlone: true });
+  const begun = beginNewHistory(database, options);
   // The server may have been emptied since it last received the same snapshot.
   const first = begun.epoch - (begun.epoch % RECOVERY_EPOCH_STEP);
-  const skipped = first + epochsForAge(nowMs - begun.changedMs);
-  // No txn is of the first epoch; see `isFirstState`.
+  const skipped = first + epochsForAge(options.nowMs - begun.changedMs);
+  // Only the snapshot of `okapi restore` is of the first epoch.
   const epoch = Math.max(begun.epoch, skipped, first + 1);
   database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
   return epoch;
-}
-
-/** Returns whether a database is as `beginNewHistory` has left it, without sessions. */
-export function isFirstState({ lastTxnZxid, sessions }: Database): boolean {
-  return sessions.size === 0 && lastTxnZxid.hi > 0 && lastTxnZxid.hi % RECOVERY_EPOCH_STEP === 0;
 }
 
 export type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {

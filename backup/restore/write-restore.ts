@@ -8,7 +8,12 @@ import type { Disk } from '../../storage/ports.ts';
 import type { SnapshotFile } from '../../storage/snapshot/snapshot-file.ts';
 import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { type WritePorts, writeFirstState } from './checked-snapshot.ts';
-import { beginNewHistory, branchEpochOf, type NewHistory } from './new-history.ts';
+import {
+  beginNewHistory,
+  branchEpochOf,
+  type NewHistory,
+  type NewHistoryOptions,
+} from './new-history.ts';
 import { type RestoreTarget, withFreeTarget } from './restore-target.ts';
 
 export type RestoreOptions = RestoreTarget & {
@@ -17,13 +22,11 @@ export type RestoreOptions = RestoreTarget & {
   /** Content of the backup's `myid`, for a target without an id; null if it has none. */
   readonly originalMyid: string | null;
   readonly history:
-    | {
+    | (NewHistoryOptions & {
         readonly kind: 'new';
-        /** Highest epoch in the whole backup, also after the restored state. */
-        readonly highestEpoch: number;
         /** Time of the newest txn in the whole backup; null if no log has it. */
         readonly newestMs: number | null;
-      }
+      })
     | { readonly kind: 'exact'; readonly epochs: Epochs };
 };
 

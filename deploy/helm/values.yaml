@@ -106,6 +106,8 @@ restore:
   folder: ""
   # A zxid or a time, in quotes: "0x10000a3b", "2026-03-01T12:00:00Z". Default: the newest state.
   to: ""
+  # Whether no earlier client can still trust a lock, so that the members need not wait.
+  clientsStopped: false
 
 recovery:
   # After permanent quorum loss: the surviving member, such as zookeeper-1. While this is set, that

@@ -59,7 +59,10 @@ export interface DatabaseTransfers {
    * Replaces the data by that of a snapshot file. Returns the zxid of its last transaction. After a
    * refusal, nothing has changed.
    */
-  restore(file: AsyncIterable<Uint8Array>): Promise<{ readonly zxid: Zxid } | TransferRefusal>;
+  restore(
+    file: AsyncIterable<Uint8Array>,
+    options: { readonly areClientsStopped: boolean },
+  ): Promise<{ readonly zxid: Zxid } | TransferRefusal>;
 }
 
 /** Moves the leadership or the clients of a member, at the request of an operator. */

@@ -1,4 +1,5 @@
 import { int64ToHex } from '../../protocol/int64.ts';
+import { restoreWaitText } from '../../protocol/word-replies.ts';
 import { javaDouble, javaSocketAddress } from './java-format.ts';
 import type { ConnectionSessionStatus, ConnectionStatus, ServingStatus } from './server-status.ts';
 
@@ -49,6 +50,9 @@ function body(status: ServingStatus): string {
     lines.push(`Proposal sizes last/min/max: ${lastBytes}/${minBytes}/${maxBytes}`);
   }
   if (status.stall !== null) lines.push(`Stalled: ${status.stall}`);
+  if (status.restoreWaitSeconds > 0) {
+    lines.push(`Restored: ${restoreWaitText(status.restoreWaitSeconds)}`);
+  }
   if (status.isDraining) lines.push('Draining: clients are moved to other servers');
   return `${lines.join('\n')}\n`;
 }

@@ -1,3 +1,4 @@
+import { restoreWaitMs } from '../../backup/restore/restore-session.ts';
 import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Database } from '../../storage/database.ts';
@@ -78,7 +79,7 @@ export class Service implements PipelineOwner {
   readonly canRaise: boolean;
   readonly observer: RequestObserver;
   readonly #containers: ContainerManager | null;
-  readonly #log: Log;
+  readonly #parts: Pick<ServiceParts, 'config' | 'clock' | 'log'>;
   #isStopped = false;
 
   constructor(parts: ServiceParts, role: ServiceRole) {
@@ -86,7 +87,7 @@ export class Service implements PipelineOwner {
     this.mode = role.mode;
     this.canRaise = role.canRaise;
     this.observer = parts.observer;
-    this.#log = log;
+    this.#parts = { config, clock, log };
     this.startedMs = clock.monotonicMs();
     this.database = database;
     this.sessions = role.sessions;
@@ -140,6 +141,17 @@ export class Service implements PipelineOwner {
     this.#containers = isLeading ? new ContainerManager(containers) : null;
   }
 
+  /**
+   * Estimates for how many more seconds no session is opened after a restore; 0 if they are. A
+   * learner that has joined late overestimates it.
+   */
+  get restoreWaitSeconds(): number {
+    const { config, clock } = this.#parts;
+    const waitMs = this.mode === 'read-only' ? 0 : (restoreWaitMs(this.database, config) ?? 0);
+    const leftMs = this.startedMs + waitMs - clock.monotonicMs();
+    return waitMs === 0 ? 0 : Math.max(1, Math.ceil(leftMs / 1000));
+  }
+
   start(): void {
     this.sessions.start(this.pipeline);
     this.#containers?.start();
@@ -156,7 +168,7 @@ export class Service implements PipelineOwner {
     const waiting = stayed.flatMap((connection) => this.pipeline.adopt(connection));
     if (stayed.length > 0) {
       const counts = { clients: stayed.length, resubmitted: waiting.length };
-      this.#log.info(counts, 'clients have stayed connected');
+      this.#parts.log.info(counts, 'clients have stayed connected');
     }
     return () => {
       // A request can end the role. The next service then submits the rest.

@@ -1,3 +1,4 @@
+import { restoreWaitText } from '../../protocol/word-replies.ts';
 import type { Clock } from '../ports.ts';
 import type { ServerMode } from '../server-mode.ts';
 import type { HealthCheck } from './health.ts';
@@ -18,6 +19,8 @@ export type ReadinessFacts = {
   readonly commitProblem: string | null;
   /** What remains of {@link ReadyDelay}, in ms. */
   readonly delayMs: number;
+  /** See `Service`; absent without one. */
+  readonly restoreWaitSeconds?: number | undefined;
 };
 
 /**
@@ -69,6 +72,7 @@ function clientsProblem(facts: ReadinessFacts): string | null {
   const { isStopping, isDraining, mode, acceptsClients, delayMs } = facts;
   if (isStopping) return 'the server is stopping';
   if (isDraining) return 'its clients are moved to other servers; okapi drain --undo ends this';
+  if (facts.restoreWaitSeconds) return restoreWaitText(facts.restoreWaitSeconds);
   if (acceptsClients && delayMs > 0) {
     return `the server has just started, and waits for ${Math.ceil(delayMs / 1000)} s (readyDelayMs)`;
   }

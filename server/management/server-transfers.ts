@@ -40,7 +40,7 @@ export type ServerTransfersParts = {
   readonly config: Config;
   readonly replica: Pick<
     ReplicaStore,
-    'takeSnapshot' | 'emptyDatabase' | 'lastZxid' | 'replaceByOperator'
+    'database' | 'takeSnapshot' | 'emptyDatabase' | 'lastZxid' | 'replaceByOperator'
   >;
   /** Null for a member of an ensemble. */
   readonly standalone: RestorableServer | null;
@@ -59,6 +59,8 @@ export type ServerTransfersParts = {
  * take one each second with the default.
  */
 const SNAPSHOT_INTERVAL_FACTOR = 1 / 1000;
+
+type RestoreOptions = Parameters<DatabaseTransfers['restore']>[1];
 
 /** A received snapshot needs more memory than is available. */
 class MemoryLimitError extends Error {}
@@ -95,6 +97,7 @@ export class ServerTransfers implements DatabaseTransfers {
 
   async restore(
     file: AsyncIterable<Uint8Array>,
+    options: RestoreOptions,
   ): Promise<{ readonly zxid: Zxid } | TransferRefusal> {
     const { config, clock, metrics, replica, gzip, log, standalone } = this.#parts;
     const refusal = this.#refusal('admin.restore.enabled', config.http?.restoreEnabled);
@@ -116,26 +119,35 @@ export class ServerTransfers implements DatabaseTransfers {
       const status = error instanceof MemoryLimitError ? 507 : 500;
       return { status, reason: `nothing has changed: ${reason}` };
     }
-    const obstacle = await this.#install(database, standalone);
+    const obstacle = await this.#install(database, standalone, options);
     if (obstacle !== null) return { status: 503, reason: `nothing has changed: ${obstacle}` };
     const ms = Math.round(clock.monotonicMs() - startMs);
     metrics.restoreTime.add(ms);
     log.warn(
       { nodes: database.tree.nodeCount, ms },
-      'the data was replaced by a snapshot: all sessions have expired; versions and sequential numbers issued after it can repeat',
+      'the data was replaced by a snapshot: all sessions have expired; data versions issued after it can repeat',
     );
     return { zxid };
   }
 
   /** Begins a new history with the database. Returns why nothing was replaced; else null. */
-  async #install(database: Database, server: RestorableServer): Promise<string | null> {
+  async #install(
+    database: Database,
+    server: RestorableServer,
+    options: RestoreOptions,
+  ): Promise<string | null> {
     if (server.isStopped()) return 'the server is stopping';
     if (server.clients.mode === null) return 'another snapshot is being restored';
     const { config, replica, clock, disk, log, random } = this.#parts;
     const highestEpoch = Math.max(replica.lastZxid.hi, server.acceptedEpoch);
     let epoch: number;
     try {
-      epoch = beginServedHistory(database, { highestEpoch, nowMs: clock.wallMs() });
+      epoch = beginServedHistory(database, {
+        ...options,
+        highestEpoch,
+        replaced: replica.database,
+        nowMs: clock.wallMs(),
+      });
     } catch (error) {
       if (error instanceof BackupError) return error.message;
       throw error;

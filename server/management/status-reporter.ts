@@ -121,6 +121,7 @@ export class StatusReporter {
       mode,
       stall: this.#parts.progress.problem,
       isDraining: clients.moves.isDraining,
+      restoreWaitSeconds: service.restoreWaitSeconds,
       member: mode === 'read-only' ? null : (member?.status ?? null),
       get quorum() {
         return mode === 'read-only' ? null : (member?.quorumStatus ?? null);

@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import { type Int64, JuteWriter } from 'jute-ts';
+import { RESTORE_SESSION } from '../../backup/restore/restore-session.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { TurnQueue } from '../../lib/turn-queue.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
@@ -21,6 +22,7 @@ import { EndingSessions } from './ending-sessions.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
+import { RestoreWait } from './restore-wait.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import type { SessionExpiry, SessionTracker } from './session-tracker.ts';
@@ -46,6 +48,7 @@ export type LeaderSessionsParts = HandshakeParts & {
  * before a client resumes its session.
  */
 export class LeaderSessions implements Sessions {
+  readonly restoreWait: RestoreWait;
   readonly #parts: LeaderSessionsParts;
   readonly #creations = new PendingCreations();
   #pipeline!: RequestPipeline;
@@ -62,6 +65,7 @@ export class LeaderSessions implements Sessions {
       this.#close(session),
     );
     this.#ending = new EndingSessions({ clock, tracker, close: (it) => this.#proposeEnd(it) });
+    this.restoreWait = new RestoreWait(parts);
     this.#timer = silenceTimer(
       clock,
       () => tracker.deadlineMs,
@@ -108,6 +112,10 @@ export class LeaderSessions implements Sessions {
       // A server that is cut off can have a lease of an earlier leader.
       if (confirmedMs !== null) session.otherLeasesEndMs = nowMs + timeoutMs;
     }
+    const restored = tracker.get(RESTORE_SESSION);
+    if (restored !== undefined) {
+      this.restoreWait.start(restored, () => this.#ending.add(restored, 'none'));
+    }
     this.#closeDead();
     this.#timer.start();
     local?.start();
@@ -117,6 +125,7 @@ export class LeaderSessions implements Sessions {
     this.#stopped = true;
     this.#timer.stop();
     this.#ending.stop();
+    this.restoreWait.stop();
     this.#parts.local?.stop();
   }
 

@@ -1,7 +1,9 @@
 import type { Int64 } from 'jute-ts';
+import { RESTORE_SESSION, restoreWaitMs } from '../../backup/restore/restore-session.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
@@ -9,7 +11,7 @@ import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts
 import type { PendingCreations } from './pending-creations.ts';
 import { sessionPassword } from './session-password.ts';
 import { type SessionExpiry, type SessionIds, SessionTracker } from './session-tracker.ts';
-import { attach } from './sessions.ts';
+import { attach, refuseSession } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
 export type LocalSessionsParts = {
@@ -144,9 +146,13 @@ export function openOrResume(
   const handshake = shakeHands(connection, request, parts, global.role);
   if (handshake === null) return;
   const { isNew, timeoutMs } = handshake;
-  const { local, clock, database } = parts;
-  if (!isNew) {
+  const { local, clock, database, log } = parts;
+  if (equalInt64(request.sessionId, RESTORE_SESSION)) {
+    refuseSession(connection, request, log);
+  } else if (!isNew) {
     if (local?.resume(connection, request, timeoutMs) !== true) global.resume(timeoutMs);
+  } else if ((restoreWaitMs(database, parts) ?? 0) > 0) {
+    connection.refuse('the data was restored, and an earlier client may still trust its lock');
   } else if (local !== null) {
     local.create(connection, timeoutMs);
   } else if (global.creations.admit(clock.monotonicMs(), database.lastProcessedZxid, timeoutMs)) {

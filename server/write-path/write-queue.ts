@@ -34,7 +34,6 @@ export class WriteQueue implements WritePath {
   readonly #waiting = new Fifo<() => void>();
   /** Whether the oldest waiting job is running. Its write precedes the other waiting jobs. */
   #isDraining = false;
-  #isHeld = false;
   #isDrainDue = false;
   #isRetryDue = false;
 
@@ -42,11 +41,9 @@ export class WriteQueue implements WritePath {
     this.#parts = parts;
   }
 
-  /**
-   * Whether a write must wait: for a hold, a long write in preparation, earlier writes, or room.
-   */
+  /** Whether a write must wait: for a long write in preparation, earlier writes, or room. */
   get isBusy(): boolean {
-    if (this.#isHeld || this.#steps !== null) return true;
+    if (this.#steps !== null) return true;
     return !this.#isDraining && (this.#waiting.count > 0 || !this.#parts.quorum.hasRoom);
   }
 
@@ -55,9 +52,9 @@ export class WriteQueue implements WritePath {
     return this.#steps !== null;
   }
 
-  /** Whether jobs wait for something other than the end of a hold. */
+  /** Whether jobs wait. */
   get hasBacklog(): boolean {
-    return !this.#isHeld && this.#waiting.count > 0;
+    return this.#waiting.count > 0;
   }
 
   /** Called after each commit, which can make room. */
@@ -66,15 +63,6 @@ export class WriteQueue implements WritePath {
     this.#isDrainDue = true;
     this.#parts.clock.afterTurn(() => {
       this.#isDrainDue = false;
-      this.#drain();
-    });
-  }
-
-  /** Lets all writes wait for this time. It must be called before the first one. */
-  holdFor(ms: number): void {
-    this.#isHeld = true;
-    this.#parts.clock.setTimer(ms, () => {
-      this.#isHeld = false;
       this.#drain();
     });
   }
@@ -101,7 +89,7 @@ export class WriteQueue implements WritePath {
   }
 
   #retryLater(): void {
-    if (this.#isRetryDue || this.#isHeld || this.#steps !== null) return;
+    if (this.#isRetryDue || this.#steps !== null) return;
     this.#isRetryDue = true;
     this.#parts.clock.setTimer(RETRY_MS, () => {
       this.#isRetryDue = false;

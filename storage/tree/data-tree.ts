@@ -504,6 +504,12 @@ export class DataTree {
     this.#applier.killSession(session, zxid);
   }
 
+  /** Sets `cversion` without a transaction, in the first state of a new history. */
+  setSequence(node: number, next: number): void {
+    this.#sharing?.beforeChange();
+    this.#writer.setSequence(node, next);
+  }
+
   #paths(slots: Iterable<number>): string[] {
     return Array.from(slots, (slot) => this.#store.blocks.path(slot));
   }

@@ -192,6 +192,13 @@ export class TreeWriter {
     this.#digest.onStatChanged(parent, op.knownParent === null ? undefined : op.parentDigest);
   }
 
+  /** Sets the number of the next sequential child. */
+  setSequence(node: number, next: number): void {
+    this.#changes.beforeChange(node);
+    this.#store.setCversion(node, next);
+    this.#digest.onStatChanged(node);
+  }
+
   #raisePzxid(parent: number, zxid: Int64): void {
     if (compareInt64(zxid, this.#store.blocks.statLong(parent, StatOffset.PZXID)) <= 0) return;
     this.#changes.beforeChange(parent);

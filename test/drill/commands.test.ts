@@ -52,7 +52,7 @@ async function setUp(t: TestContext) {
 /** Resolves with the value of /a on a restored server. */
 async function restoredValue(url: string, ...options: string[]): Promise<string> {
   const dataDir = makeFolder('restored');
-  await okapiOutput(['restore', url, dataDir, ...options]);
+  await okapiOutput(['restore', url, dataDir, '--clients-stopped', ...options]);
   const server = await startOkapi({ dataDir });
   const get = okapiOutput(['get', '/a', '--server', `127.0.0.1:${server.port}`]);
   return (await get.finally(() => server.stop())).trim();

@@ -126,7 +126,9 @@ async function drill(t: TestContext, name: StoreName): Promise<void> {
     note(`the writes of ${lossMs} ms are lost`);
     assert(lossMs <= MAX_LOSS_MS, `the writes of ${lossMs} ms are lost`);
     await busy.restart();
-    const client = await open(t, servers);
+    // The servers wait for the longest session timeout, which is that of the lock holders.
+    const client = await open(t, servers, 2 * PATIENCE_MS);
+    assert(performance.now() - disasterMs > PATIENCE_MS, 'a session was opened too early');
     note('the ensemble serves');
     await holders.assertReplacedBy(client);
     for (const server of servers.split(','))
@@ -151,8 +153,12 @@ async function drill(t: TestContext, name: StoreName): Promise<void> {
   await busy.finish({ isBrief: true });
 }
 
-async function open(t: TestContext, servers: string): Promise<OkapiClient> {
-  const client = await connect({ servers, sessionTimeoutMs: PATIENCE_MS });
+async function open(
+  t: TestContext,
+  servers: string,
+  connectTimeoutMs = PATIENCE_MS,
+): Promise<OkapiClient> {
+  const client = await connect({ servers, sessionTimeoutMs: PATIENCE_MS, connectTimeoutMs });
   t.after(() => client.close());
   return client;
 }
@@ -167,7 +173,7 @@ async function restore(dataDir: string, ...options: string[]): Promise<bigint> {
 /** Resolves with a client of a standalone server on a restored state. */
 async function openRestored(t: TestContext, ...options: string[]): Promise<OkapiClient> {
   const dataDir = makeFolder('restored');
-  await restore(dataDir, ...options);
+  await restore(dataDir, '--clients-stopped', ...options);
   const server = await startOkapi({ dataDir });
   t.after(() => server.stop());
   return open(t, `127.0.0.1:${server.port}`);

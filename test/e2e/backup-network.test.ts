@@ -238,7 +238,7 @@ test('a rehearsal needs --take-over, and so does production to get its backup ba
     okapiOutput(['create', name, '--server', `127.0.0.1:${port}`]);
   await create('/orders', production);
   assert.equal((await backUp(production)).exitCode, 0);
-  await okapiOutput(['restore', at('backup'), at('rehearsal')]);
+  await okapiOutput(['restore', at('backup'), at('rehearsal'), '--clients-stopped']);
   const config = { 'http.tokenFile': at('token'), 'admin.snapshot.enabled': 'true' };
   const rehearsal = await startOkapi({ dataDir: at('rehearsal'), config });
   ends.push(() => rehearsal.stop());

@@ -231,7 +231,7 @@ for (const [name, lines] of Object.entries({
     await servers.untilWaits(1, /no reply/);
     const files = async () => [await readdir(servers.directory), await readFile(file, 'utf8')];
     const before = await files();
-    const text = await okapiOutput(['recover', file, '--yes']);
+    const text = await okapiOutput(['recover', file, '--yes', '--clients-stopped']);
     assert.match(text, /servers 1, 3 could acknowledge.*they join by themselves/s);
     assert.doesNotMatch(text, /server [4-9]|reconfigEnabled/);
     assert.deepEqual(await files(), before);

@@ -132,7 +132,10 @@ test('a server of npm start, and the commands on its znodes and files', async (t
     await okapi('txnlog', 'verify', dataDir + path.sep);
     assert.match(await okapi('txnlog', 'dump', filesOf('log.')[0]!), /setData|Session/);
     assert.match(await okapi('snapshot', 'dump', filesOf('snapshot.').at(-1)!), /\/copy/);
-    assert.match(await okapi('restore', backup, restored), /dataDir=other\/restored/);
+    assert.match(
+      await okapi('restore', backup, restored, '--clients-stopped'),
+      /dataDir=other\/restored/,
+    );
     await okapi('snapshot', 'export', restored, path.join(cwd, 'exported'));
     const copy = await configure(path.join(cwd, 'exported'));
     await serve(t, [...OKAPI_SERVER, copy.file]);

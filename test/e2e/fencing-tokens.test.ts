@@ -37,7 +37,16 @@ test('tokens rise after a move to a new ensemble, and to one that has other data
   await okapiOutput(['create', '/app', 'kept', '-s', addressOf(old)]);
   const first = await tokenOf(old);
   await okapiOutput(['backup', old.configFile, at('old-backup')]);
-  await okapiOutput(['restore', at('old-backup'), at('new'), '--path', '/app', '--myid', '1']);
+  await okapiOutput([
+    'restore',
+    at('old-backup'),
+    at('new'),
+    '--path',
+    '/app',
+    '--myid',
+    '1',
+    '--clients-stopped',
+  ]);
   const source = await start('new');
   const second = await tokenOf(source);
   assert(second > first);
@@ -61,7 +70,14 @@ test('tokens rise after a move to a new ensemble, and to one that has other data
   await shared.stop();
   await okapiOutput(['backup', at('shared'), at('shared-backup'), '--allow-stale']);
   await rename(at('shared/version-2'), at('replaced'));
-  await okapiOutput(['restore', at('shared-backup'), at('shared'), '--after-epoch', epoch!]);
+  await okapiOutput([
+    'restore',
+    at('shared-backup'),
+    at('shared'),
+    '--after-epoch',
+    epoch!,
+    '--clients-stopped',
+  ]);
   const restored = await start('shared');
   assert((await tokenOf(restored)) > second);
   for (const path of ['/app', '/other'])
@@ -78,7 +94,14 @@ test('after the eleventh restore, okapi lock fails with a remedy, and runs nothi
   });
   await okapiOutput(['create', '/app', '-s', addressOf(servers[0]!)]);
   const dataDir = join(temp.path, 'new');
-  await okapiOutput(['restore', servers[0]!.configFile, dataDir, '--after-epoch', '2000000']);
+  await okapiOutput([
+    'restore',
+    servers[0]!.configFile,
+    dataDir,
+    '--after-epoch',
+    '2000000',
+    '--clients-stopped',
+  ]);
   servers.push(await startOkapi({ dataDir }));
   const address = ['-s', addressOf(servers[1]!)];
   const { exitCode, stdout, stderr } = await runOkapi([

@@ -74,7 +74,7 @@ for (const way of ['directory', 'network'] as const) {
     await backUp(way);
     await okapiOutput(['backup', '--verify', backups[way]]);
     const dataDir = makeFolder('restored');
-    await okapiOutput(['restore', backups[way], dataDir]);
+    await okapiOutput(['restore', backups[way], dataDir, '--clients-stopped']);
     const server = await startOkapi({ dataDir });
     t.after(() => server.stop());
     await assertComplete(server.port);

@@ -188,7 +188,15 @@ test('okapi backup makes backups that both servers can restore when it and the s
   while (samples.length < SAMPLES) samples.push(random.pick(within));
   for (const [index, { zxid, value }] of samples.entries()) {
     const restored = path.join(temp.path, `restored-${index}`);
-    const said = await runFine(t, 'restore', folder, restored, '--to', `0x${int64ToHex(zxid)}`);
+    const said = await runFine(
+      t,
+      'restore',
+      folder,
+      restored,
+      '--to',
+      `0x${int64ToHex(zxid)}`,
+      '--clients-stopped',
+    );
     // Only a snapshot has the first state of a piece.
     const isLogged = pieces.every(({ from }) => from !== zxid.lo);
     assert.match(said, isLogged ? /the digest matches that in the log/ : /and 0 txns after it/);

@@ -77,7 +77,11 @@ test('a snapshot of one server can be restored on the other', {
   ] as const) {
     const headers = { ...AUTHORIZED, 'content-type': 'application/octet-stream' };
     const body = files.get(other)!;
-    const response = await fetch(`${running.url}/restore`, { method: 'POST', headers, body });
+    const response = await fetch(`${running.url}/restore?clients_stopped=true`, {
+      method: 'POST',
+      headers,
+      body,
+    });
     restored.push(await shapeOf(response));
   }
   assert.deepEqual(restored[1], restored[0]);

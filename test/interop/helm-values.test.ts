@@ -256,6 +256,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       ['backup.url=s3://a,backup.existingClaim=b', /existingClaim has no effect/],
       ['restore.url=s3://a,restore.claim=b', /one source/],
       ['restore.url=s3://a,restore.folder=b', /folder has no effect/],
+      ['restore.clientsStopped=true', /restore.clientsStopped has no effect/],
       ['restore.to=0x5', /restore.to has no effect/],
       // A second attempt would restore another state.
       ['restore.url=s3://a,restore.to=1h', /restore.to/],
@@ -321,10 +322,11 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     assert.deepEqual({ ...labels, ...allowed }, labels);
     assert.equal(named('PrometheusRule').spec.groups[0].rules.at(-1).for, '1805s');
 
-    const restoring = await render({ ...values, restore: { url } });
+    const restoring = await render({ ...values, restore: { url, clientsStopped: true } });
     assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 0);
     assert.doesNotMatch(JSON.stringify(restoring.pod), /"keys"|AWS/);
     const job = podsOf(restoring.all).find((it) => it.metadata.labels['okapi/task'] === 'restore');
+    assert.equal(job.spec.containers[0].args.at(-1), '--clients-stopped');
     for (const spec of [template.spec, job.spec]) {
       const [{ env, envFrom, volumeMounts }] = spec.containers;
       assert.equal(spec.serviceAccountName, 'zookeeper');

@@ -98,7 +98,7 @@ it('okapi recover takes the newest data of two of five servers, and others can j
   const asked = await runOkapi(['recover', file, one.dataDir]);
   assert.equal(asked.exitCode, 1);
   assert.match(asked.stderr, /nothing was changed; to form the new ensemble, add --yes/);
-  const done = await runOkapi(['recover', file, one.dataDir, '--yes']);
+  const done = await runOkapi(['recover', file, one.dataDir, '--yes', '--clients-stopped']);
   assert.equal(done.exitCode, 0, done.stderr);
   assert.match(done.stdout, /^ *1 .* newest$/m);
   assert.match(
@@ -196,7 +196,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     await ensemble.endAll('SIGKILL');
 
     const file = await writePlainConfig(ensemble, one);
-    const done = await runOkapi(['recover', file, '--yes']);
+    const done = await runOkapi(['recover', file, '--yes', '--clients-stopped']);
     assert.equal(done.exitCode, 0, done.stderr);
     assert.match(done.stdout, /^All writes after .* are lost.*sessions have expired/ms);
     one.kind = 'okapi';
@@ -242,7 +242,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     await two.start(configOfAll, 'answering');
     await two.untilLogged(/new election/i);
     const file = await writeConfig(ensemble, one);
-    const done = await runOkapi(['recover', file, '--yes']);
+    const done = await runOkapi(['recover', file, '--yes', '--clients-stopped']);
     assert.equal(done.exitCode, 0, done.stderr);
     assert.match(done.stdout, /^server 2, .*: has no data$.*servers 2, 3 could acknowledge/ms);
     await two.end('SIGKILL');

@@ -1,15 +1,17 @@
 /** Okapi and Apache ZooKeeper on the result of `okapi restore`, while old clients still run. */
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { it, type TestContext } from 'node:test';
-import { connect } from '../../client/io/connect.ts';
+import { connect, openClient } from '../../client/index.ts';
 import { Lock } from '../../client/recipes/index.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { runOkapi } from '../support/run-okapi.ts';
+import { makeTokenFile } from '../support/s3-backup.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
@@ -24,7 +26,7 @@ async function okapi(...args: string[]): Promise<void> {
 
 async function restore(backup: string, dataDir: string, ...options: string[]): Promise<void> {
   await rm(`${dataDir}/version-2`, { recursive: true });
-  await okapi('restore', backup, dataDir, ...options);
+  await okapi('restore', backup, dataDir, '--clients-stopped', ...options);
 }
 
 async function takeLock(t: TestContext, servers: string) {
@@ -134,29 +136,70 @@ it('a member that was not restored says that it is fenced off, and joins when em
   assert.equal(await children(three.address), 'saved zookeeper');
 });
 
-it('a holder has lost its lock before a restored server gives it to a rival', async (t) => {
+it('a holder that cannot reach a restored server has lost its lock before a rival gets it', async (t) => {
   const temp = await makeTempDir('restore');
-  const [dataDir, backup, port] = [`${temp.path}/data`, `${temp.path}/backup`, await freePort()];
-  const servers = `127.0.0.1:${port}`;
-  let server = await startOkapi({ dataDir, port, config });
+  const [dataDir, backup] = [`${temp.path}/data`, `${temp.path}/backup`];
+  const config = { tickTime: '500', maxSessionTimeout: '12000' };
+  let server = await startOkapi({ dataDir, config });
   t.after(() => server.stop().then(() => temp.remove()));
-  const backoff = { reconnectMinMs: SESSION_MS, reconnectMaxMs: SESSION_MS };
-  const holder = await connect({ servers, sessionTimeoutMs: SESSION_MS, ...backoff });
-  t.after(() => holder.close());
-  const held = await new Lock(holder, '/lock').acquire();
+  const servers = `127.0.0.1:${server.port}`;
+  const earlier = await connect({ servers, sessionTimeoutMs: 1000 });
+  t.after(() => earlier.close());
+  await earlier.create('/lock');
   // The last txn is then a failed write, which has no digest.
-  await assert.rejects(holder.create('/lock'));
+  await assert.rejects(earlier.create('/lock'));
+  await okapi('backup', dataDir, backup);
+  // The backup knows nothing of this session. It is longer than a command tries to connect.
+  const holder = await connect({ servers, sessionTimeoutMs: 12_000 });
+  t.after(() => holder.close());
+  const { stdout } = await runOkapi(['restore', backup, `${temp.path}/new`, '--json']);
+  assert.equal(JSON.parse(stdout).verified, true);
+  const held = await new Lock(holder, '/lock').acquire();
+  const port = await freePort();
+  await server.kill('SIGKILL');
   await server.stop();
-  await okapi('backup', dataDir, backup, '--allow-stale');
-  await rm(`${dataDir}/version-2/checkpoint`, { recursive: true });
-  for (const [index, source] of [backup, dataDir].entries()) {
-    const { stdout } = await runOkapi(['restore', source, `${temp.path}/${index}`, '--json']);
-    assert.equal(JSON.parse(stdout).verified, true, source);
-  }
-  assert.equal(held.signal.aborted, false);
-  server = await startOkapi({ dataDir: `${temp.path}/0`, port, config });
-  const rival = await connect(servers);
-  await new Lock(rival, '/lock').acquire();
+  server = await startOkapi({ dataDir: `${temp.path}/new`, port, config });
+  const rival = ['--server', `127.0.0.1:${port}`];
+  const [status, run] = await Promise.all([
+    runOkapi(['status', ...rival]),
+    runOkapi(['lock', '/lock', ...rival, '--', process.execPath, '-e', '']),
+  ]);
   assert.equal(held.signal.aborted, true);
-  await rival.close();
+  assert.equal(run.exitCode, 0, run.stderr);
+  for (const text of [status.stdout, run.stderr]) assert.match(text, /no sessions for about \d+ s/);
+});
+
+it("a restored leader holds the sessions of Apache's followers", {
+  skip: skipWithoutApache(),
+}, async (t) => {
+  const plans = { 1: { kind: 'apache' }, 2: { kind: 'okapi' }, 3: { kind: 'okapi' } } as const;
+  const ensemble = await Ensemble.make(plans, { config });
+  const temp = await makeTempDir('restore');
+  t.after(() => ensemble.remove().then(() => temp.remove()));
+  await ensemble.startAll([2, 3]);
+  await takeLock(t, ensemble.member(2).address);
+  await okapi('backup', ensemble.member(2).dataDir, temp.path);
+  await ensemble.endAll();
+  for (const { dataDir } of [ensemble.member(2), ensemble.member(3)]) {
+    await rm(`${dataDir}/version-2`, { recursive: true });
+    await okapi('restore', temp.path, dataDir);
+  }
+  const tokenFile = makeTokenFile();
+  for (const sid of [2, 3])
+    await ensemble.start(sid, { ready: 'answering', config: { 'http.tokenFile': tokenFile } });
+  await ensemble.start(1);
+  const client = openClient({ servers: ensemble.member(1).address, sessionTimeoutMs: SESSION_MS });
+  t.after(() => client.close());
+  await until(async () =>
+    /^Outstanding: 1$/m.test(await fourLetterWord(ensemble.member(1).ports.client, 'srvr')),
+  );
+  const headers = { authorization: `Bearer ${(await readFile(tokenFile, 'utf8')).trim()}` };
+  assert.notEqual(client.state, 'connected');
+
+  const path = 'commands/end_session?session=0x726573746f7265&force=true';
+  const ends = [2, 3].map((sid) =>
+    fetch(`http://${ensemble.member(sid).address}/${path}`, { method: 'POST', headers }),
+  );
+  assert.deepEqual((await Promise.all(ends)).map(({ status }) => status).sort(), [200, 409]);
+  await client.create('/new');
 });

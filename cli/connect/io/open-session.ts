@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
 import { type ConnectOptions, connect } from '../../../client/io/connect.ts';
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
@@ -5,30 +6,68 @@ import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isKerberos } from '../../../client/sasl-options.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { restoreWaitText } from '../../../protocol/word-replies.ts';
 import { CommandError } from '../../command/exit.ts';
+import { printError } from '../../output/io/print-error.ts';
 import type { Login } from '../login/login.ts';
 import { MAX_REFUSALS } from '../report-outages.ts';
-import { whyRefused } from '../words/io/status-client.ts';
+import { askServer, whyRefused } from '../words/io/status-client.ts';
 
 /** Limit for opening a session, after which the command fails. */
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Limit for the question why it has failed. */
 const PROBE_TIMEOUT_MS = 1000;
+/** Time without a session after which the servers are asked whether they wait after a restore. */
+const PROBE_AFTER_MS = 1000;
+/** Twice the longest wait with default settings. */
+const MAX_RESTORE_WAIT_SECONDS = 120;
 /** Enough for the names of millions of children. */
 const MAX_REPLY_BYTES = 256 << 20;
+
+type SessionOptions = Pick<
+  ConnectOptions,
+  'servers' | 'tls' | 'requestTimeoutMs' | 'maxFrameBytes' | 'sessionTimeoutMs' | 'reopenSession'
+>;
 
 /**
  * Opens the session of a command, and logs in.
  *
  * @throws CommandError if no server accepts it; ConnectStringError; ZkError
  */
-export async function openSession(
-  options: Pick<
-    ConnectOptions,
-    'servers' | 'tls' | 'requestTimeoutMs' | 'maxFrameBytes' | 'sessionTimeoutMs' | 'reopenSession'
-  >,
-  { sasl, identity }: Login,
-): Promise<OkapiClient> {
+export async function openSession(options: SessionOptions, login: Login): Promise<OkapiClient> {
+  for (let isFirst = true; ; isFirst = false) {
+    const opened = new AbortController();
+    const waiting = delay(PROBE_AFTER_MS, null, opened).then(
+      () => findRestoreWait(options, { isFirst }),
+      () => false,
+    );
+    try {
+      return await tryOpening(options, login);
+    } catch (error) {
+      opened.abort();
+      if (!(await waiting)) throw error;
+    } finally {
+      opened.abort();
+    }
+  }
+}
+
+/** Resolves with whether a restored server opens sessions so soon that the command waits. */
+async function findRestoreWait(
+  { servers, tls }: SessionOptions,
+  { isFirst }: { readonly isFirst: boolean },
+): Promise<boolean> {
+  const options = { timeoutMs: PROBE_TIMEOUT_MS, sockets: socketsOf(tls) };
+  const { endpoints } = parseConnectString(servers);
+  const answers = await Promise.all(endpoints.map((it) => askServer(it, options)));
+  const seconds = Math.min(
+    ...answers.flatMap((it) => (it.kind === 'serving' && it.facts.restoreWaitSeconds) || []),
+  );
+  if (isFirst && Number.isFinite(seconds)) printError(`${servers}: ${restoreWaitText(seconds)}`);
+  return seconds <= MAX_RESTORE_WAIT_SECONDS;
+}
+
+function tryOpening(options: SessionOptions, { sasl, identity }: Login): Promise<OkapiClient> {
   return connect({
     ...options,
     ...(sasl === null ? {} : { sasl }),

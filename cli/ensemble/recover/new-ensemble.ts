@@ -56,6 +56,8 @@ export type NewEnsemble = {
    * writes may be missing.
    */
   readonly expiresSessions: boolean;
+  /** See `NewHistoryOptions`. */
+  readonly areClientsStopped: boolean;
 };
 
 /** Where the previous files are. */
@@ -113,6 +115,7 @@ async function writeState(
   const { epoch } = beginNewHistory(database, {
     highestEpoch: ensemble.epoch,
     keepsSessions: !expiresSessions,
+    areClientsStopped: ensemble.areClientsStopped,
   });
   const warning = tokenWarningOf(epoch);
   if (warning !== null) ports.out.error(`warning: ${warning}`);

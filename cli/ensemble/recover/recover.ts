@@ -20,6 +20,7 @@ import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
+import { CLIENTS_STOPPED } from '../../files/backup/clients-stopped-option.ts';
 import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
@@ -68,6 +69,7 @@ export const recover: Command = {
         describe:
           'do not query these servers: they are gone, and another program uses their address',
       },
+      CLIENTS_STOPPED,
       JSON_OPTION,
     ],
     examples: [
@@ -142,6 +144,7 @@ async function prepare(
     epoch: found.highestEpoch,
     previous: loss.members,
     expiresSessions: loss.isPossible,
+    areClientsStopped: args.flag('clients-stopped'),
   };
   // Servers can have been started while the question was open, or the data was written.
   const check = async (): Promise<void> => {
@@ -311,7 +314,7 @@ function nextSteps(
     '',
     ...(expiresSessions
       ? [
-          'Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.',
+          'A client can still trust its lock, so the server opens no session for one session timeout after its start, unless --clients-stopped was given.',
         ]
       : []),
     ...(ensemble.declared === null ? byHand : declared),

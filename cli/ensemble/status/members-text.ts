@@ -2,7 +2,7 @@ import type { StatusRow } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { isoUtcTime } from '../../../lib/utc-time.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
-import { NO_FACTS } from '../../../protocol/word-replies.ts';
+import { NO_FACTS, restoreWaitText } from '../../../protocol/word-replies.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { visibleLine } from '../../output/visible-text.ts';
@@ -39,7 +39,9 @@ export function membersTable(
 function cellsOf({ name, state, facts, lag, problem }: StatusRow): readonly string[] {
   const { role, clientCount, latencyMs, version, permitsSrvr, isDraining } = facts ?? NO_FACTS;
   const unknown = permitsSrvr ? NOTHING : 'no srvr';
-  const remark = problem ?? (isDraining ? 'drained: its clients are moved to other servers' : []);
+  const wait = facts?.restoreWaitSeconds;
+  const drained = isDraining ? 'drained: its clients are moved to other servers' : [];
+  const remark = problem ?? (wait === undefined ? drained : restoreWaitText(wait));
   return [
     name,
     state === 'unknown' ? 'unknown' : (role ?? unknown),
@@ -66,7 +68,7 @@ export function rowJson(row: StatusRow): object {
     }),
   };
   if (facts === null) return head;
-  const { role, zxid, clientCount, latencyMs, version, isDraining } = facts;
+  const { role, zxid, clientCount, latencyMs, version, isDraining, restoreWaitSeconds } = facts;
   return {
     ...head,
     role,
@@ -74,6 +76,7 @@ export function rowJson(row: StatusRow): object {
     lagTxns: lag,
     clients: clientCount,
     isDrained: isDraining,
+    ...(restoreWaitSeconds !== undefined && { restoreWaitSeconds }),
     latencyMs,
     version,
   };

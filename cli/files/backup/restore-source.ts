@@ -2,13 +2,18 @@ import { openHistoryAround } from '../../../backup/read/backup-history.ts';
 import { type BackupReader, readBackup } from '../../../backup/read/backup-reader.ts';
 import { loadState } from '../../../backup/read/load-state.ts';
 import {
+  type LaterHistory,
+  NO_LATER_HISTORY,
+  readLaterHistory,
+} from '../../../backup/restore/later-history.ts';
+import {
   type BackupManifest,
   handoversText,
   highestEpoch,
   pieceOf,
 } from '../../../backup/store/manifest.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
-import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
+import { compareInt64, equalInt64, incrementInt64, int64Key } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
@@ -49,11 +54,15 @@ export type RestoreSource = {
   readonly epochs: Epochs;
   /** Highest epoch in the whole source, also after the state. */
   readonly highestEpoch: number;
+  /** Nothing for an exact copy. */
+  readonly later: LaterHistory;
   /** When the whole source ends, whichever state is restored; null if that is not known. */
   readonly newestMs: number | null;
   /** Content of the original server's file; null if there is none. */
   readonly myid: string | null;
 };
+
+type Wish = { readonly target: RestoreTarget; readonly isExact: boolean };
 
 /** Loads a state from the first operand of `okapi restore`. */
 export async function loadRestoreSource(
@@ -77,15 +86,18 @@ export async function loadPlace(
   ports: DiskPorts,
 ): Promise<RestoreSource> {
   const place = await findHistoryLocation(name, args, ports);
-  if (place.kind === 'data') return fromDirectory(place.source, target, ports);
-  return readBackup(place.store, (reader) =>
-    fromBackup(reader, { target, allowsDropped: args.flag('exact') }, ports),
+  const wish = { target, isExact: args.flag('exact') };
+  if (place.kind === 'data') return fromDirectory(place.source, wish, ports);
+  return readBackup(
+    place.store,
+    (reader) => fromBackup(reader, wish, ports),
+    ({ later }) => later.damaged.length > 0,
   );
 }
 
 export async function fromBackup(
   reader: BackupReader,
-  { target, allowsDropped }: { readonly target: RestoreTarget; readonly allowsDropped: boolean },
+  { target, isExact }: Wish,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
   const { manifest, store } = reader.catalog;
@@ -97,7 +109,7 @@ export async function fromBackup(
   });
   const zxid = point.zxid!;
   const tree = treeOptionsOf({ config: null }, ports);
-  const state = await loadState(reader, { zxid, tree, allowsDropped }, ports);
+  const state = await loadState(reader, { zxid, tree, allowsDropped: isExact }, ports);
   const handovers = target.kind === 'newest' ? handoversText(manifest) : [];
   return {
     ...state,
@@ -106,9 +118,33 @@ export async function fromBackup(
     notes: [...point.notes, ...handovers, ...doubtsOf(manifest, target, zxid)],
     epochs: manifest.epochs,
     highestEpoch: highestEpoch(manifest),
+    later: isExact ? NO_LATER_HISTORY : await laterIn(reader, state.database, ports),
     newestMs: manifest.files.at(-1)?.copiedMs ?? null,
     myid: manifest.myid,
   };
+}
+
+/** Reads the later logs, and the snapshots that can have more: after a gap, and the newest. */
+async function laterIn(
+  reader: BackupReader,
+  database: Database,
+  ports: DiskPorts,
+): Promise<LaterHistory> {
+  const { catalog, directories } = reader;
+  catalog.skipsLostPages = true;
+  const all = await catalog.files(incrementInt64(database.lastTxnZxid));
+  const newest = all.findLast(({ kind }) => kind === 'snapshot');
+  const starts = new Set(catalog.manifest.pieces.map(({ fromZxid }) => int64Key(fromZxid)));
+  const wanted = all.filter(
+    (it) =>
+      it.kind === 'log' ||
+      (it.kind === 'snapshot' && (it === newest || starts.has(int64Key(it.lastZxid)))),
+  );
+  const disk = reader.disk(wanted);
+  const files = await findDataFiles(directories, disk);
+  const later = await readLaterHistory(database, files, { ...ports, disk });
+  const lostPages = [...catalog.lostPages.keys()].map(({ key }) => key);
+  return { ...later, damaged: [...later.damaged, ...lostPages] };
 }
 
 function doubtsOf(manifest: BackupManifest, target: RestoreTarget, zxid: Zxid): string[] {
@@ -130,7 +166,7 @@ function doubtsOf(manifest: BackupManifest, target: RestoreTarget, zxid: Zxid): 
 
 async function fromDirectory(
   source: DataSource,
-  target: RestoreTarget,
+  { target, isExact }: Wish,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
   const directories = dataDirectoriesOf(source);
@@ -163,6 +199,10 @@ async function fromDirectory(
       accepted ?? 0,
       ...zxids.map((zxid) => zxid?.hi ?? 0),
     ),
+    later:
+      isExact || target.kind === 'newest'
+        ? NO_LATER_HISTORY
+        : await readLaterHistory(database, { logs, snapshots }, ports),
     newestMs:
       lastLog === undefined
         ? null

@@ -20,6 +20,7 @@ import { firstWithQuorum } from '../../connect/with-quorum.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { pathFrom } from '../path-option.ts';
+import { CLIENTS_STOPPED } from './clients-stopped-option.ts';
 import { directoriesFrom } from './restore-directories.ts';
 import { targetFrom } from './restore-point.ts';
 import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
@@ -33,11 +34,10 @@ export const restore: Command = {
       'in the log. The result is a single snapshot file that both Okapi and Apache ZooKeeper can ' +
       'start from. No existing file is changed.\n\n' +
       'A restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
-      'and zxids jump ahead. Versions and sequence numbers issued after the restored state can ' +
-      'be reused.\n\n' +
+      'and zxids and sequence numbers jump ahead. Data versions are those of the restored state.\n\n' +
       'In an ensemble, stop all servers, restore the same state on each, and only then start ' +
-      'them. Wait one session timeout between stopping and starting: until then, a client may ' +
-      'still believe that it holds a lock.',
+      'them. Okapi then opens no session for one session timeout, because a client may still ' +
+      'believe that it holds a lock. Before starting Apache ZooKeeper, wait that long yourself.',
     operands: [
       {
         name: 'backup',
@@ -94,6 +94,7 @@ export const restore: Command = {
         describe:
           'also jump past this epoch, from an earlier restore or recovery that the backup does not contain',
       },
+      CLIENTS_STOPPED,
       {
         name: 'exact',
         value: null,
@@ -186,10 +187,11 @@ async function run(args: Arguments, context: Context): Promise<number> {
   const withEphemerals = !(isExact && args.flag('without-ephemerals'));
   const part = takePart(loaded.database, { path, withEphemerals, tree: loaded.tree });
   const zxid = part.lastTxnZxid;
-  const highestEpoch = Math.max(loaded.highestEpoch, afterEpoch ?? 0);
+  const { highestEpoch, newestMs, later } = loaded;
+  const known = { highestEpoch, newestMs, later, lostEpoch: afterEpoch ?? 0 };
   const history = isExact
     ? ({ kind: 'exact', epochs: loaded.epochs } as const)
-    : ({ kind: 'new', highestEpoch, newestMs: loaded.newestMs } as const);
+    : ({ kind: 'new', ...known, areClientsStopped: args.flag('clients-stopped') } as const);
   const options = { ...target, request, originalMyid: hasMembers ? null : loaded.myid, history };
   const written = await writeRestore(part, options, ports);
   report({ ...written, directory, dataLogDir, loaded, part, zxid }, args, ports);
@@ -265,14 +267,20 @@ type Restored = WrittenRestore & {
   readonly zxid: Zxid;
 };
 
-const REPEAT_WARNING =
-  'versions and sequential numbers that were issued after this state of the backup can repeat';
+const REPEAT_WARNING = 'data versions that were issued after this state of the backup can repeat';
 const EXACT_WARNING =
   'this exact copy is for inspection: sessions continue, and zxids, versions and sequential numbers can repeat';
 
 function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): void {
   const { directory, dataLogDir, loaded, part, file, copied, zxid, history, myid } = restored;
-  const notes = loaded.notes.concat(tokenWarningOf(history?.epoch ?? 0) ?? []);
+  const notes = loaded.notes.concat(
+    loaded.later.damaged.map(
+      (name) => `${name} is damaged, so only the margin skips the sequence numbers in it`,
+    ),
+    tokenWarningOf(history?.epoch ?? 0) ?? [],
+  );
+  // The session that makes servers wait is not a client's.
+  const sessionCount = history === null ? part.sessions.size : 0;
   const txnTime = loaded.txnMs === null ? null : time.format(loaded.txnMs);
   const warning = history === null ? EXACT_WARNING : REPEAT_WARNING;
   if (args.flag('json')) {
@@ -283,7 +291,7 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
       zxid: hexText(zxid),
       time: txnTime,
       znodes: file.nodeCount,
-      sessions: part.sessions.size,
+      sessions: sessionCount,
       digest: part.tree.digestEnabled ? hexText(part.tree.digest) : null,
       verified: loaded.isVerified,
       from: loaded.origin,
@@ -295,13 +303,14 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
         zxid: hexText(history.zxid),
         expiredSessions: history.expiredSessionCount,
         removedEphemerals: history.removedEphemeralCount,
+        longestSessionTimeoutMs: history.longestTimeoutMs,
       },
       warning,
     });
     return;
   }
   for (const note of notes) out.line(note);
-  const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(part.sessions.size, 'session')}`;
+  const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(sessionCount, 'session')}`;
   const when = txnTime === null ? '' : ` of ${txnTime}`;
   out.line(`restored zxid ${hexText(zxid)}${when}: ${content}, ${toBytesText(file.bytes)}`);
   out.line(`source: ${loaded.origin}`);
@@ -310,7 +319,7 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
       ? 'the digest matches that in the log'
       : 'not verified: the log has no digest for this txn',
   );
-  for (const line of history === null ? [] : historyLines(history)) out.line(line);
+  for (const line of history === null ? [] : historyLines(history, args)) out.line(line);
   out.line(warning);
   if (copied.length > 0) out.line(`also copied: ${copied.join(', ')}`);
   out.line(myidLine(restored));
@@ -318,13 +327,17 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
   out.line(`to start a server on it, set dataDir=${withSlashes(directory)}${logDir}`);
 }
 
-function historyLines(history: NewHistory): readonly string[] {
+function historyLines(history: NewHistory, args: Arguments): readonly string[] {
   const sessions = toPlural(history.expiredSessionCount, 'session');
   const ephemerals = toPlural(history.removedEphemeralCount, 'ephemeral znode');
   return [
     `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
     'in an ensemble, every member must show this zxid; restore all of them before you start one',
-    'start no earlier than one session timeout (at most maxSessionTimeout: by default 20 ticks, or 60 s if tickTime is not set) after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
+    ...(args.flag('clients-stopped')
+      ? []
+      : [
+          'an earlier client may still trust its lock, so Okapi opens no session for one session timeout after its start; start Apache ZooKeeper no earlier than maxSessionTimeout after the last old server has stopped',
+        ]),
   ];
 }
 

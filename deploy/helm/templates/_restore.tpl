@@ -62,6 +62,9 @@ spec:
     {{- with $v.restore.to }}
     - {{ print "--to=" . | quote }}
     {{- end }}
+    {{- if $v.restore.clientsStopped }}
+    - --clients-stopped
+    {{- end }}
 {{- end }}
 
 {{- /* Declared members wait for the first one. With static lines, the others could do without it. */}}

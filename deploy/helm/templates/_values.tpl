@@ -108,6 +108,8 @@ and with what follows from them, such as `name`.
 {{- fail "restore.folder has no effect: the volume of the backups is unknown; set restore.claim, or remove restore.folder" }}
 {{- else if and .to (not .source) }}
 {{- fail "restore.to has no effect: the backup is unknown; set restore.url or restore.claim, or remove restore.to" }}
+{{- else if and .clientsStopped (not .source) }}
+{{- fail "restore.clientsStopped has no effect: the backup is unknown; set restore.url or restore.claim, or remove restore.clientsStopped" }}
 {{- end }}
 {{- end }}
 {{- $_ := set $v "mayBeRenamed" (and $v.persistence.enabled (ne $name .Release.Name) (not $v.fullnameOverride) (not $v.restore.source)) }}

@@ -31,8 +31,9 @@ export const SNAPSHOT_COMMANDS: readonly AdminCommand[] = [
   {
     names: ['restore', 'rest'],
     needsServer: true,
-    run: async ({ body }, host) => {
-      const restored = await host.transfers.restore(body);
+    run: async ({ body, query }, host) => {
+      const areClientsStopped = query.get('clients_stopped') === 'true';
+      const restored = await host.transfers.restore(body, { areClientsStopped });
       if ('reason' in restored) {
         return commandReply('restore', { error: restored.reason, status: restored.status });
       }

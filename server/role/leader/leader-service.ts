@@ -1,6 +1,5 @@
 import assert from 'node:assert';
 import { type Int64, JuteWriter } from 'jute-ts';
-import { isFirstState } from '../../../backup/restore/new-history.ts';
 import type { Config } from '../../../config/config-type.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
@@ -43,15 +42,7 @@ export type LeadOptions = {
   readonly confirmedMs: ((nowMs: number) => number) | null;
   /** Null on a standalone server. */
   readonly ensemble: ChangeableEnsemble | null;
-  /** Whether an HTTP restore has just replaced the data. Default false. */
-  readonly isRestored?: boolean;
 };
-
-/**
- * Time for which a new history opens no session, so that reconnecting clients learn of their expiry
- * before others can take their locks; see docs/internals/invariants.md, "Client-side locks".
- */
-const EXPIRY_NOTICE_MS = 3000;
 
 /** Service of a leader or a standalone server, which prepares the writes. */
 export class LeaderService {
@@ -96,13 +87,6 @@ export class LeaderService {
     });
     const { sessions } = this;
     this.writes = new WriteQueue({ quorum, proposer, tree: database.tree, sessions, clock });
-    if (options.isRestored === true || isFirstState(database)) {
-      parts.log.info(
-        { ms: EXPIRY_NOTICE_MS },
-        'a new history begins: new sessions wait while earlier clients learn that theirs have expired',
-      );
-      this.writes.holdFor(EXPIRY_NOTICE_MS);
-    }
     this.service = new Service(parts, { mode, sessions, writes: this.writes, canRaise: true });
   }
 
@@ -137,6 +121,12 @@ export class LeaderService {
 
   /** Processes a request that a learner has forwarded. Its body must not change. */
   onRequest(learner: SessionOwner, request: LearnerRequest, ids: readonly Id[]): void {
+    const { restoreWait } = this.sessions;
+    // Apache's followers know nothing of the wait. No client has a session to send other requests.
+    if (restoreWait.holds && request.type !== OpCode.sync) {
+      restoreWait.hold(() => this.onRequest(learner, request, ids));
+      return;
+    }
     const { sessionId, cxid, type, body } = request;
     if (type === OpCode.createSession && body.length >= 4) {
       this.sessions.adopt(learner, sessionId, body.readInt32BE(0));

@@ -6,7 +6,7 @@ import type { ServiceParts } from '../../connection/service.ts';
 import type { LogListener, ReplicaStore } from '../../replica/replica-store.ts';
 import type { Request } from '../../request/request.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
-import { LeaderService, type LeadOptions } from './leader-service.ts';
+import { LeaderService } from './leader-service.ts';
 
 /** The only voter. */
 const SELF = toServerId(1);
@@ -20,7 +20,7 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
   readonly #replica: ReplicaStore;
   readonly #broadcast = new Broadcast<Request>(new MajorityVerifier([SELF]), this);
 
-  constructor(parts: ServiceParts, replica: ReplicaStore, start: Pick<LeadOptions, 'isRestored'>) {
+  constructor(parts: ServiceParts, replica: ReplicaStore) {
     this.#replica = replica;
     // Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server
     // has none: its sessions own ephemeral nodes and survive its restart.
@@ -36,7 +36,6 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
         quorum: this,
         confirmedMs: null,
         ensemble: null,
-        ...start,
       },
     );
     replica.subscribe(this);

@@ -89,7 +89,12 @@ export function continuousBackup(stage: Stage): Promise<void> {
     await untilBackedUp();
 
     await stage.step('delete the ensemble, and restore all members', () =>
-      reinstall(stage, current, [...settings, `restore.url=${url}`, `restore.to=${to}`]),
+      reinstall(stage, current, [
+        ...settings,
+        `restore.url=${url}`,
+        `restore.to=${to}`,
+        'restore.clientsStopped=true',
+      ]),
     );
     await stage.step('delete a volume, which is not restored again', async () => {
       const pod = `${NAME}-0`;
@@ -102,7 +107,7 @@ export function continuousBackup(stage: Stage): Promise<void> {
         await namespace.kubectl(['get', `deployment/${BACKUP}`, '-o=jsonpath={.spec.replicas}']),
         '0',
       );
-      await release.upgrade(current, 'restore.url=', 'restore.to=');
+      await release.upgrade(current, 'restore.url=', 'restore.to=', 'restore.clientsStopped=false');
       await namespace.kubectl(['rollout', 'status', `deployment/${BACKUP}`]);
       await untilBackedUp();
       await inJob('okapi', 'backup', '--verify', url);
@@ -110,7 +115,7 @@ export function continuousBackup(stage: Stage): Promise<void> {
   });
 }
 
-/** Follows "Restoring" in docs/helm.md. No client remains, so it omits the session timeout. */
+/** Follows "Restoring" in docs/helm.md. The members are ready when their wait is over. */
 async function reinstall(
   { namespace, release, writer }: Stage,
   version: Version,

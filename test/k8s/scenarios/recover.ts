@@ -47,7 +47,7 @@ async function loseAndRecover(
   await assert.rejects(release.exec(SURVIVOR, RECOVER), /needs no recovery/);
   // kubectl can wait forever for an object that the StatefulSet has already created again.
   await namespace.kubectl(['delete', '--wait=false', ...claims, ...pods]);
-  // In place of the session timeout, since no client remains.
+  // Their new pods have started.
   for (const pod of LOST) await untilLogged(stage, pod, /no reply from server/);
   await startSurvivor(stage);
   const kept = await release.exec(SURVIVOR, ['ls', '/data']);

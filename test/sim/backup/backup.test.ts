@@ -29,6 +29,7 @@ const FREQUENT: readonly string[] = [
   'file cleaned up',
   'damage found',
   'verified beside the job',
+  'number after a restore',
 ];
 const RARE: readonly string[] = [
   'forgotten member',

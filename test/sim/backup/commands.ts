@@ -65,14 +65,14 @@ export class Commands {
       // Only the output was missing.
       if (restored !== null) return;
       const source = await readBackup(this.#destination.storeFor(process), (reader) =>
-        fromBackup(reader, { target, allowsDropped: false }, ports),
+        fromBackup(reader, { target, isExact: false }, ports),
       ).catch((error) =>
         to !== null && isBackupError(error, 'NOT_IN_BACKUP') ? null : Promise.reject(error),
       );
       if (source === null) return;
-      const { database, highestEpoch, newestMs, myid: originalMyid } = source;
+      const { database, highestEpoch, newestMs, later, myid: originalMyid } = source;
       const before = histories.find(to ?? database.lastProcessedZxid);
-      const history = { kind: 'new', highestEpoch, newestMs } as const;
+      const history = { kind: 'new', highestEpoch, newestMs, later } as const;
       const options = { ...DATA_DIRS, myid: member.sid, request: 'backup', originalMyid, history };
       process.onEnd(() => {
         if (member.disk.contentOf('/data/version-2/restore.done') === undefined) return;
@@ -99,7 +99,14 @@ export class Commands {
         const { quorum } = source.config!.ensemble!;
         const epoch = Number(String(member.disk.contentOf('/data/version-2/acceptedEpoch')));
         const members = { own: quorum.servers.get(member.sid)!, previous: quorum };
-        const ensemble = { ...members, target: source, source, epoch, expiresSessions: true };
+        const ensemble = {
+          ...members,
+          target: source,
+          source,
+          epoch,
+          expiresSessions: true,
+          areClientsStopped: false,
+        };
         recovery = await prepareRecovery(ensemble, async () => {}, ports);
       }
       if (!hasBegun) {

@@ -269,11 +269,13 @@ export class Operator {
     const earlier = points.length > 0 && random.chance(40) ? random.pick(points) : null;
     const to = earlier !== null && hasZnodes(earlier) ? earlier.zxid : null;
     if (to !== null) site.note('operator', 'earlier point restored');
+    const backedUp = new Set(this.#audit.restorable.map(({ history }) => history));
     let first: SimHistory | null = null;
     for (const member of members) {
       const history = await this.#commands.restore(member, to, first);
       if (history === null) return false;
       first ??= history;
+      history.backedUp = backedUp;
       const [ours, theirs]: [Point, Point] = [history.base, first.base];
       if (ours.before !== theirs.before && ours.before?.history !== first) return false;
       if (!equalInt64(ours.zxid, theirs.zxid)) {

@@ -7,9 +7,11 @@ import { LogSegment } from '../../../backup/copy/log-segment.ts';
 import { Shipment } from '../../../backup/copy/shipment.ts';
 import { BackupWriter } from '../../../backup/store/backup-writer.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
-import { WriteQueue } from '../../../server/write-path/write-queue.ts';
+import { ServerBackups } from '../../../server/management/server-backups.ts';
+import { RestoreWait } from '../../../server/session/restore-wait.ts';
 import { Database } from '../../../storage/database.ts';
 import { NeededFiles } from '../../../storage/retention/needed-files.ts';
+import { DataTree } from '../../../storage/tree/data-tree.ts';
 import { QUIET_ENSEMBLE } from '../ensemble/ensemble.ts';
 import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
 import { seedsFrom } from '../seeds-from.ts';
@@ -42,6 +44,8 @@ const { load, write, replace } = BackupWriter.prototype;
 const { copyLogs } = Shipment.prototype;
 const { apply } = Database.prototype;
 const { add } = LogSegment.prototype;
+const { start, stop } = RestoreWait.prototype;
+type Start = Parameters<typeof start>;
 
 const BUGS: readonly PlantedBug[] = [
   {
@@ -146,9 +150,37 @@ const BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'restored servers open sessions at once',
-    property: 'ExpiryComesFirst',
+    property: 'OneHolder',
     profile: { accidents: ['all disks lost'] },
-    plant: (mock) => mock.method(WriteQueue.prototype, 'holdFor', () => {}),
+    plant: (mock) => mock.method(RestoreWait.prototype, 'start', (...[, end]: Start) => end()),
+  },
+  {
+    what: 'a failover ends the wait after a restore',
+    property: 'OneHolder',
+    profile: { accidents: ['all disks lost'] },
+    plant: (mock) => {
+      let isStopped = false;
+      mock.method(RestoreWait.prototype, 'stop', function (this: RestoreWait) {
+        isStopped = this.holds;
+        stop.call(this);
+      });
+      mock.method(RestoreWait.prototype, 'start', function (this: RestoreWait, ...args: Start) {
+        if (isStopped) args[1]();
+        else start.apply(this, args);
+      });
+    },
+  },
+  {
+    what: 'a restore keeps the counters of its state',
+    property: 'NumbersJump',
+    profile: { accidents: ['all disks lost'] },
+    plant: (mock) => mock.method(DataTree.prototype, 'setSequence', () => {}),
+  },
+  {
+    what: 'a member that is cut off confirms that its directory is current',
+    property: 'SuccessIsTrue',
+    profile: { faults: ['cut leader'], thinkMs: 100 },
+    plant: (mock) => mock.method(ServerBackups.prototype, 'confirm', async () => INT64_ZERO),
   },
   {
     what: 'a second restore of a backup repeats zxids',

@@ -12,7 +12,7 @@ import { create, remove, setData } from '../../vectors/requests.ts';
 const { http } = simConfig();
 assert.ok(http !== null);
 /** Time for which a restored server opens no session. */
-const NOTICE_MS = 3000;
+const WAIT_MS = simConfig().maxSessionTimeoutMs;
 const OFTEN = { http: { ...http, rateLimitMs: -1 } };
 
 /** Runs the server until a promise is settled. */
@@ -48,12 +48,15 @@ async function download(server: InProcessServer): Promise<Buffer> {
 function restore(
   server: InProcessServer,
   file: Buffer,
-  partBytes = 1000,
+  { partBytes = 1000, areClientsStopped = false } = {},
 ): ReturnType<InProcessServer['peer']['http']['commands']['transfers']['restore']> {
   const parts = async function* (): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < file.length; at += partBytes) yield file.subarray(at, at + partBytes);
   };
-  return finish(server, server.peer.http.commands.transfers.restore(parts()));
+  return finish(
+    server,
+    server.peer.http.commands.transfers.restore(parts(), { areClientsStopped }),
+  );
 }
 
 function childrenOf(tree: DataTree): readonly string[] {
@@ -78,7 +81,7 @@ for (const snapshotCompression of ['none', 'gz', 'snappy'] as const) {
     assert.equal(database.tree.data(database.tree.find('/a'))?.toString(), 'old');
     // A client that has seen the last transaction would otherwise be rejected.
     assert.equal(compareInt64(database.lastProcessedZxid, before) > 0, true);
-    server.advance(NOTICE_MS);
+    server.advance(WAIT_MS);
     assert.equal(server.session({ lastZxidSeen: before }).request(create('/c')).err, 0);
 
     const again = await server.crashAndRestart();
@@ -96,13 +99,13 @@ test('restore starts a new history, also twice, and in an emptied server', async
   const epochAfterRestore = async (target: InProcessServer): Promise<number> => {
     assert.ok('zxid' in (await restore(target, file)));
     const { tree, sessions } = target.peer.replica.database;
-    assert.deepEqual([childrenOf(tree), sessions.size], [['a'], 0]);
+    assert.deepEqual(childrenOf(tree), ['a']);
+    target.advance(WAIT_MS - 100);
     const early = target.client();
     early.handshake();
-    target.advance(NOTICE_MS - 100);
-    assert.equal(sessions.size, 0);
+    assert.equal(early.ended, 'closed');
     target.advance(100);
-    assert.equal(sessions.size, 1);
+    assert.equal(sessions.size, 0);
     assert.equal(target.session().request(create('/b')).err, 0);
     return target.peer.replica.lastZxid.hi;
   };
@@ -121,22 +124,47 @@ test('restore starts a new history, also twice, and in an emptied server', async
   assert.ok((await epochAfterRestore(emptied)) > first);
 });
 
-test('a session that has waited after a restore has its whole timeout', async () => {
-  const server = await InProcessServer.start({ config: { ...OFTEN, tickTimeMs: 100 } });
+test('restore waits for the sessions of the server, also through a restart, unless told', async () => {
+  const longMs = 300_000;
+  const config = { ...OFTEN, maxSessionTimeoutMs: longMs };
+  let server = await InProcessServer.start({ config });
+  server.session().request(create('/saved'));
+  const file = await download(server);
+  server.session({ timeOutMs: longMs });
+  await restore(server, file);
+  server.advance(longMs - 1000);
+  server = await server.crashAndRestart();
+  const waitOf = (): unknown => {
+    const status = server.peer.http.commands.status();
+    return status.serving && status.restoreWaitSeconds;
+  };
+  assert.equal(waitOf(), 300);
+  server.advance(longMs - 1000);
+  assert.equal(waitOf(), 1);
+  server.advance(1000);
+  assert.equal(server.session().request(create('/a')).err, 0);
+
+  await restore(server, file, { areClientsStopped: true });
+  assert.equal(server.session().request(create('/a')).err, 0);
+});
+
+test('restore repeats no sequence number, and many resets do not use them up', async () => {
+  const server = await InProcessServer.start({ config: OFTEN });
   server.session().request(create('/a'));
-  await restore(server, await download(server));
-  const client = server.client();
-  client.handshake({ timeOutMs: 4000 });
-  server.advance(NOTICE_MS + 2000);
-  assert.equal(server.peer.replica.database.sessions.size, 1);
-  assert.equal(client.ended, undefined);
+  const file = await download(server);
+  for (let count = 0; count < 3; count++) {
+    await restore(server, file, { areClientsStopped: true });
+    server.session().request(create('/a/n-', { flags: CreateMode.PERSISTENT_SEQUENTIAL }));
+    const { tree } = server.peer.replica.database;
+    assert.deepEqual(tree.children(tree.find('/a')), [`n-002000000${count}`]);
+  }
 });
 
 test('a later start on restored data opens sessions at once', async () => {
   const server = await InProcessServer.start({ config: OFTEN });
   server.session().request(create('/a'));
   await restore(server, await download(server));
-  server.advance(NOTICE_MS);
+  server.advance(WAIT_MS);
   server.session().request(create('/b'));
   server.advance(60_000);
   assert.equal(server.peer.replica.database.sessions.size, 0);
@@ -184,12 +212,12 @@ test('restore is refused while another one replaces the data, and after a stop',
   const whole = async function* (): AsyncGenerator<Uint8Array> {
     yield file;
   };
-  const both = [1, 2].map(() => transfers.restore(whole()));
+  const both = [1, 2].map(() => transfers.restore(whole(), { areClientsStopped: false }));
   const [first, second] = await finish(server, Promise.all(both));
   assert.ok('zxid' in first!);
   const reason = 'nothing has changed: another snapshot is being restored';
   assert.deepEqual(second, { status: 503, reason });
-  server.advance(NOTICE_MS);
+  server.advance(WAIT_MS);
   assert.equal(server.session().request(create('/b')).err, 0);
 
   await finish(server, server.peer.stop());
@@ -208,7 +236,7 @@ test('restore changes nothing when the snapshot is damaged or truncated', async 
     const at = random.below(file.length);
     const damaged = i % 2 === 0 ? file.subarray(0, at) : Buffer.from(file);
     if (i % 2 === 1) damaged[at]! ^= 1 + random.below(255);
-    const refusal = await restore(server, damaged, 1 + random.below(100));
+    const refusal = await restore(server, damaged, { partBytes: 1 + random.below(100) });
     assert.ok('reason' in refusal, `byte ${at}`);
     assert.match(refusal.reason, /^nothing has changed: the received snapshot.*; /s);
     assert.equal(refusal.status, 500);

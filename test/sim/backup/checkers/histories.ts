@@ -1,6 +1,10 @@
+import { restoreWaitMs } from '../../../../backup/restore/restore-session.ts';
 import { compareInt64, int64Key } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { parentPath } from '../../../../protocol/path.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../../server/quorum-peer.ts';
+import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { ProposalListener } from '../../ensemble/checkers/proposals.ts';
 import type { ClientObserver, OpenedSession, SimClient } from '../../ensemble/sim-client.ts';
@@ -9,7 +13,7 @@ import type { World } from '../../ensemble/world.ts';
 import { differenceFrom, nameOf, type Point, SimHistory } from './sim-history.ts';
 
 /** The clock of a server can be 3 % fast. */
-const MIN_NOTICE_MS = 2900;
+const TRUSTED_SHARE = 0.97;
 
 /**
  * Knows from the operator which history each server must have, and follows it.
@@ -17,7 +21,9 @@ const MIN_NOTICE_MS = 2900;
  * - OneHistory: a server serves only the history of its ensemble, with the znodes of the model.
  * - ZxidsJump: after a restore or recovery, each zxid is above all that were used before.
  * - OldSessionsExpire: no session lives through a restore.
- * - ExpiryComesFirst: their clients have 3 s to learn that, before another session opens.
+ * - OneHolder: no session opens while a client may trust one of an earlier history.
+ * - WaitsOnce: after a history has opened a session, no leader waits again.
+ * - NumbersJump: a restored znode repeats no sequence number of a history in the backup.
  */
 export class Histories implements MemberObserver, ClientObserver {
   /** The first history, and one for each restore or recovery. Only these belong in a backup. */
@@ -26,7 +32,6 @@ export class Histories implements MemberObserver, ClientObserver {
   readonly #assigned = new Map<string, SimHistory>();
   readonly #served = new Map<SimMember, Point>();
   readonly #sessions = new Map<string, SimHistory>();
-  readonly #firstServedMs = new Map<SimHistory, number>();
   readonly #listeners: ProposalListener[] = [];
 
   constructor(world: World, firstZxid: Zxid) {
@@ -91,15 +96,38 @@ export class Histories implements MemberObserver, ClientObserver {
     const txn = own.onProposed(last, bytes);
     for (const listener of this.#listeners) listener(member.sid, txn);
     this.#checkJump(own, txn.header.zxid);
-    if (member.peer?.replica.database.sessions.size === 0) this.#checkNotice(own);
+    this.#checkNumbers(own, txn);
   }
 
-  #checkNotice(own: SimHistory): void {
-    if (this.generations.indexOf(own) < 1) return;
+  #checkNumbers(own: SimHistory, txn: Txn): void {
+    // From the history of the restored state on.
+    const from = this.generations.indexOf(own.base.before?.history ?? own);
+    const earlier = this.generations
+      .slice(from, this.generations.indexOf(own))
+      .filter((it, at) => at === 0 || own.backedUp.has(it));
+    for (const op of txn.type === OpCode.multi ? txn.body.ops : [txn]) {
+      if (op.type !== OpCode.create && op.type !== OpCode.create2) continue;
+      const [path, next] = [op.body.path!, op.body.parentCVersion];
+      const parent = parentPath(path);
+      own.created.add(path);
+      own.sequences.delete(path);
+      own.sequences.set(parent, next);
+      if (own !== this.current || own.created.has(parent)) continue;
+      const highest = Math.max(0, ...earlier.map(({ sequences }) => sequences.get(parent) ?? 0));
+      if (highest > 0) this.#world.count('number after a restore');
+      if (next > highest) continue;
+      throw new Violation('NumbersJump', `${parent} counts ${next} after ${highest}`);
+    }
+  }
+
+  #checkIsOnlyHolder(own: SimHistory): void {
+    own.hasOpenedSession = true;
     const { nowMs } = this.#world;
-    const servedMs = nowMs - (this.#firstServedMs.get(own) ?? nowMs);
-    if (servedMs >= MIN_NOTICE_MS) return;
-    throw new Violation('ExpiryComesFirst', `a new history has a txn after ${servedMs} ms`);
+    for (const { trustedUntilMs } of this.generations.slice(0, -1)) {
+      if (own !== this.current || nowMs >= trustedUntilMs) continue;
+      const problem = `a session opens ${trustedUntilMs - nowMs} ms before an old one must end`;
+      throw new Violation('OneHolder', problem);
+    }
   }
 
   #checkJump(own: SimHistory, zxid: Zxid): void {
@@ -117,8 +145,10 @@ export class Histories implements MemberObserver, ClientObserver {
       return;
     }
     const { database } = peer.replica;
-    if (!this.#firstServedMs.has(this.of(member)))
-      this.#firstServedMs.set(this.of(member), this.#world.nowMs);
+    const isWaiting = restoreWaitMs(database, member.config) !== null;
+    if (isWaiting && peer.mode !== 'follower' && this.of(member).hasOpenedSession) {
+      throw new Violation('WaitsOnce', `${member.name} waits again`);
+    }
     if (peer.mode !== 'follower') this.#checkJump(this.of(member), database.lastProcessedZxid);
     const point = this.of(member).onServed(database.lastProcessedZxid);
     const difference = this.#served.has(member) ? null : differenceFrom(point, database);
@@ -135,6 +165,7 @@ export class Histories implements MemberObserver, ClientObserver {
     const key = int64Key(client.sessionId);
     const history = this.of({ name: server });
     if (isNew) this.#sessions.set(key, history);
+    if (isNew) this.#checkIsOnlyHolder(history);
     if (history !== this.current || this.#sessions.get(key) === history) return;
     throw new Violation('OldSessionsExpire', `${server} continues the session ${key}`);
   }
@@ -144,7 +175,13 @@ export class Histories implements MemberObserver, ClientObserver {
     if (history !== this.current) this.#world.count('old session expired');
   }
 
-  onConfirmed(): void {}
+  onConfirmed(client: SimClient, askedAtMs: number): void {
+    const history = this.#sessions.get(int64Key(client.sessionId));
+    if (history === undefined) return;
+    const endMs = askedAtMs + TRUSTED_SHARE * client.timeoutMs;
+    history.trustedUntilMs = Math.max(history.trustedUntilMs, endMs);
+  }
+
   onNoAnswer(): void {}
   onSent(): void {}
   onAnswer(): void {}

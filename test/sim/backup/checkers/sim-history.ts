@@ -1,5 +1,6 @@
 import { JuteReader } from 'jute-ts';
-import { compareInt64, INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
+import { RESTORE_SESSION } from '../../../../backup/restore/restore-session.ts';
+import { compareInt64, equalInt64, INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { Database } from '../../../../storage/database.ts';
 import { decodeTxn, type Txn } from '../../../../storage/txn/txn-codec.ts';
@@ -23,6 +24,15 @@ export class SimHistory {
   tip: Point;
   /** The highest zxid that was ever proposed. */
   highest: Zxid;
+  /** By path, the highest sequence number that a znode has given to a child, plus 1. */
+  readonly sequences: Map<string, number> = new Map();
+  /** Paths of the znodes that it has created, whose counters began at 0. */
+  readonly created: Set<string> = new Set();
+  /** The histories that the backup had when this one was restored from it. */
+  backedUp: ReadonlySet<SimHistory> = new Set();
+  /** Virtual time until which a client may trust its session. */
+  trustedUntilMs = 0;
+  hasOpenedSession = false;
   #points = new Map<string, Point>();
 
   /** @param before the restored state; null for an empty one */
@@ -103,7 +113,11 @@ export function nameOf(point: Point | null): string {
 /** Returns how a database differs from the model at `point`; null if it does not. */
 export function differenceFrom(point: Point, { tree, sessions }: Database): string | null {
   const model = modelAt(point);
-  const keys = [...sessions.values()].map(({ id }) => int64Key(id)).sort();
+  const ids = [...sessions.values()].map(({ id }) => id);
+  const keys = ids
+    .filter((id) => !equalInt64(id, RESTORE_SESSION))
+    .map(int64Key)
+    .sort();
   if (`${keys}` !== `${[...model.sessions.keys()].sort()}`) return `it has the sessions [${keys}]`;
   const paths = ['/'];
   for (const path of paths) {

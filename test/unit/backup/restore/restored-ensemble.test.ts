@@ -1,7 +1,9 @@
 /** Members that are restored independently, beside empty and forgotten ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RESTORE_SESSION } from '../../../../backup/restore/restore-session.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
+import { sessionPassword } from '../../../../server/session/session-password.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
@@ -16,11 +18,11 @@ const ALL = [1, 2, 3];
 async function restore(
   { ensemble }: EnsembleScript,
   sids: readonly number[],
-  { state = () => stateWith('/saved'), highestEpoch = 1 } = {},
+  { state = () => stateWith('/saved'), highestEpoch = 1, areClientsStopped = true } = {},
 ): Promise<void> {
   for (const sid of sids) {
     const disk = new SimDisk({ random: new Random(sid) });
-    const history = { kind: 'new', highestEpoch, newestMs: BACKUP_MS } as const;
+    const history = { kind: 'new', highestEpoch, newestMs: BACKUP_MS, areClientsStopped } as const;
     await disk.run(restoring(disk, state(), { history }));
     ensemble.member(sid).stop('kill');
     ensemble.member(sid).mount({ disk, checkpoints: new SimCheckpointStore(new Random(sid)) });
@@ -168,3 +170,52 @@ for (const step of ['receiving a snapshot', 'replaced the history']) {
     await untilServed(script, ALL, 'new saved');
   });
 }
+
+/** The default of `maxSessionTimeout` with the ticks of the simulation. */
+const WAIT_MS = 10_000;
+
+async function opensSession(script: EnsembleScript, sid: number): Promise<boolean> {
+  return ((await script.client(sid).handshake())?.timeOut ?? 0) > 0;
+}
+
+for (const localSessionsEnabled of [false, true]) {
+  test(`the wait outlasts its leader, and ends for good (local sessions: ${localSessionsEnabled})`, async () => {
+    const script = EnsembleScript.make({ settings: { localSessionsEnabled } });
+    await restore(script, [1, 2], { areClientsStopped: false });
+    // This member has the wait only from the leader's snapshot.
+    script.ensemble.member(3).start();
+    await serve(script, ALL);
+    await script.run(WAIT_MS / 2);
+    for (const sid of ALL) assert.equal(await opensSession(script, sid), false);
+    const credentials = { sessionId: RESTORE_SESSION, passwd: sessionPassword(RESTORE_SESSION) };
+    assert.equal((await script.client(3).handshake(credentials))?.timeOut, 0);
+
+    const leader = script.inMode('leader');
+    script.ensemble.member(leader).stop('kill');
+    await script.run(WAIT_MS - 500);
+    const others = ALL.filter((sid) => sid !== leader);
+    for (const sid of others) {
+      assert.equal(await opensSession(script, sid), false);
+      const { problem } = script.ensemble.member(sid).peer!.http.readiness()[1]!;
+      assert.match(problem!, /^no sessions for about \d s/);
+    }
+    await script.run(WAIT_MS / 2);
+    for (const sid of others) assert.equal(await opensSession(script, sid), true);
+
+    for (const { sid } of script.ensemble.members) script.ensemble.member(sid).stop('kill');
+    for (const member of script.ensemble.members) member.start();
+    await serve(script, ALL);
+    for (const sid of ALL) assert.equal(await opensSession(script, sid), true);
+  });
+}
+
+test('a member that was told not to wait agrees with the others, and their leader holds its sessions', async () => {
+  const script = EnsembleScript.make();
+  await restore(script, [2, 3], { areClientsStopped: false });
+  await serve(script, [2, 3]);
+  const startMs = script.nowMs;
+  await restore(script, [1]);
+  await serve(script, ALL);
+  await write(script, 1, '/new');
+  assert.ok(script.nowMs - startMs > WAIT_MS - 500);
+});

@@ -81,7 +81,7 @@ test('the record and the first zxid are stable, and a damaged record is ignored'
   const [disk, random, path] = [newDisk(), new Random(1), `${DIR}/restore.done`];
   await disk.run(restoring(disk, stateWith('/a')));
   const text =
-    '{"version":1,"request":"/backup","snapshot":"snapshot.30d40025fa368","history":{"epoch":200000,"backupMs":1700000000000}}';
+    '{"version":1,"request":"/backup","snapshot":"snapshot.30d4000b8cf44","history":{"epoch":200000,"backupMs":1700000000000}}';
   assert.equal(disk.contentOf(path)?.toString(), `${text}\n`);
   assert.deepEqual(await readValue(DIR, 'completeRestore', disk), JSON.parse(text));
   const cut = Array.from({ length: 50 }, () => text.slice(0, random.below(text.length)));

@@ -116,6 +116,7 @@ export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
     version: APACHE_VERSION,
     mode: 'standalone',
     isDraining: false,
+    restoreWaitSeconds: 0,
     stall: null,
     stats,
     metrics: serverMetrics.registry,

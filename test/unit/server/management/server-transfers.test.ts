@@ -13,6 +13,9 @@ function transfersOf(serializeLastProcessedZxid: boolean): ServerTransfers {
   const parts: Partial<ServerTransfersParts> = {
     config: { ...config, serializeLastProcessedZxid },
     replica: {
+      get database(): never {
+        return assert.fail('the data was read');
+      },
       takeSnapshot: () => Promise.reject(new Error('ENOSPC')),
       emptyDatabase: () => assert.fail('the file was loaded'),
       lastZxid: { hi: 1, lo: 1 },
@@ -25,7 +28,9 @@ function transfersOf(serializeLastProcessedZxid: boolean): ServerTransfers {
 }
 
 test('a member of an ensemble refuses a restore, and names the way', async () => {
-  const refusal = await transfersOf(true).restore((async function* () {})());
+  const refusal = await transfersOf(true).restore((async function* () {})(), {
+    areClientsStopped: false,
+  });
   assert.match(JSON.stringify(refusal), /"status":501.*stop all members/);
 });
 

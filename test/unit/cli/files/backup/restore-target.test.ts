@@ -24,11 +24,11 @@ test('okapi restore removes sessions and ephemerals, and keeps TTL nodes and con
   const { zxid, newHistory, warning } = JSON.parse(said.slice(2));
   const { epoch, expiredSessions, removedEphemerals } = newHistory;
   assert.deepEqual([zxid, epoch, expiredSessions, removedEphemerals], ['0x45', 400_000, 6, 4]);
-  assert.match(warning, /versions and sequential numbers .* can repeat/);
+  assert.match(warning, /data versions .* can repeat/);
   assert.match(
     await okapi('doctor', dir, '-Dzookeeper.extendedTypesEnabled=true'),
     new RegExp(
-      `${newHistory.zxid}: 27 znodes .0 ephemerals, 1 container, 3 with a TTL., 0 sessions`,
+      `${newHistory.zxid}: 27 znodes .0 ephemerals, 1 container, 3 with a TTL., 1 session`,
     ),
   );
   await rename(`${dir}/version-2/restore.done`, `${dir}/version-2/restore.pending`);

@@ -1,6 +1,10 @@
-/** The znodes of an application are deleted and put back, and copied to another ensemble. */
+/** The znodes of an application are deleted and put back, copied, and restored from a backup. */
 import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
 import { removeTree, runLine, runUndo } from '../soak/command-line.ts';
+import type { Ensemble } from '../support/ensemble.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
+import { makeFolder } from '../support/temp-dir.ts';
 import type { AppProcess } from './app-process.ts';
 import { eventually, type NumberedRecords, type RecordStore } from './numbered-records.ts';
 
@@ -16,6 +20,11 @@ export type Recovery = {
   prepare?(store: RecordStore): Promise<void>;
   /** Makes the servers create their ephemeral znodes again. Default: they are restarted. */
   resume?(store: RecordStore): Promise<unknown>;
+  /**
+   * For applications whose writes do not use the ensemble: makes a change that a sequential znode
+   * announces, and resolves when it has taken effect. No `serial` is used twice.
+   */
+  announce?(serial: number): Promise<unknown>;
 };
 
 export const REPLICAS: readonly number[] = [0, 1];
@@ -60,6 +69,40 @@ export async function copyAndSwitch(
 ): Promise<void> {
   await Promise.all(all.map(({ store }) => app.prepare?.(store)));
   await whileStopped(app, to, () => runLine(from, `okapi cp -r ${app.top} ${to}${app.top}`));
+  await assertGoesOn(all);
+}
+
+/**
+ * Restores the ensemble to an earlier state under the running servers, which remember the sequence
+ * numbers that they have seen since.
+ */
+export async function restoreAndGoOn(
+  app: Recovery,
+  ensemble: Ensemble,
+  all: readonly NumberedRecords[],
+): Promise<void> {
+  const backup = makeFolder('backup');
+  const backUp = async (): Promise<string> =>
+    JSON.parse(await okapiOutput(['backup', ensemble.member(1).dataDir, backup, '--json']))
+      .newestZxid;
+  const point = await backUp();
+  for (const serial of [1, 2]) await app.announce?.(serial);
+  for (const records of all) {
+    records.start(REPLICAS);
+    await records.untilAcknowledged(3 * LATER_RECORDS);
+    await records.stop();
+    for (const replica of app.announce ? [] : REPLICAS) await records.assertKeptBy(replica);
+  }
+  await backUp();
+  await ensemble.endAll();
+  for (const { dataDir } of ensemble.members.values()) {
+    await rm(`${dataDir}/version-2`, { recursive: true });
+    await okapiOutput(['restore', backup, dataDir, '--to', point]);
+  }
+  await ensemble.startAll();
+  // The command waits until the servers open sessions.
+  await runLine(ensemble.connectString, 'okapi ls /');
+  await app.announce?.(3);
   await assertGoesOn(all);
 }
 

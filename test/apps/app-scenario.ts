@@ -1,12 +1,18 @@
 /**
  * An application joins the busy ensemble, and writes while the ensemble's leader is killed. Then
- * its znodes are deleted and put back, and it moves to another ensemble.
+ * its znodes are deleted and put back, and it moves to another ensemble, which is restored.
  */
 import type { TestContext } from 'node:test';
 import { BusyEnsemble } from '../soak/busy-ensemble.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { RUN_THREADS } from '../support/socket-threads.ts';
-import { copyAndSwitch, deleteAndUndo, REPLICAS, type Recovery } from './app-accidents.ts';
+import {
+  copyAndSwitch,
+  deleteAndUndo,
+  REPLICAS,
+  type Recovery,
+  restoreAndGoOn,
+} from './app-accidents.ts';
 import type { AppProcess } from './app-process.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 import { eventually, NumberedRecords, type RecordStore } from './numbered-records.ts';
@@ -43,7 +49,10 @@ export async function writeThroughFaults(t: TestContext, start: StartApplication
   const busy = await BusyEnsemble.start({ load: LOAD, incidents: [], ...threads });
   assertLoopbackOnly(busy.members.map(({ pid }) => pid));
   const processes: AppProcess[] = [];
-  const other = await Ensemble.make({ 1: OKAPI, 2: OKAPI, 3: OKAPI });
+  const other = await Ensemble.make(
+    { 1: OKAPI, 2: OKAPI, 3: OKAPI },
+    { config: { maxSessionTimeout: '30000' } },
+  );
   try {
     await busy.run(async (signal) => {
       const application = await start(busy.connectString, async (starting) => {
@@ -55,6 +64,7 @@ export async function writeThroughFaults(t: TestContext, start: StartApplication
       const all = await runFaults(busy, application);
       await other.startAll();
       await copyAndSwitch(application, { from: busy.connectString, to: other.connectString }, all);
+      await restoreAndGoOn(application, other, all);
       for (const records of all) t.diagnostic(records.summary);
     });
   } catch (error) {

@@ -13,7 +13,7 @@ import { eventually } from './numbered-records.ts';
 
 const skip = skipWithoutClickHouse() || enterLoopbackOnly();
 
-test('ClickHouse keeps each acknowledged row through kills, undo and copy', { skip }, (t) =>
+test('ClickHouse keeps each acknowledged row through kills, undo, copy, restore', { skip }, (t) =>
   writeThroughFaults(t, async (connectString, own) => {
     const servers = await Promise.all(
       ['a', 'b'].map((replica) => own(startClickHouse({ connectString, replica }))),

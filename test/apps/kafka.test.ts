@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { numbersIn, skipWithoutModule } from './app-process.ts';
 import { writeThroughFaults } from './app-scenario.ts';
@@ -7,7 +8,7 @@ import { eventually, type RecordStore } from './numbered-records.ts';
 
 const skip = skipWithoutModule('kafka') || enterLoopbackOnly();
 
-test('Kafka keeps each acknowledged record through kills, undo and copy', { skip }, (t) =>
+test('Kafka keeps each acknowledged record through kills, undo, copy, restore', { skip }, (t) =>
   writeThroughFaults(t, async (connectString, own) => {
     const brokers = await Promise.all([0, 1].map((id) => own(startBroker(connectString, id))));
     const clients = await own(startClients(brokers));
@@ -15,6 +16,15 @@ test('Kafka keeps each acknowledged record through kills, undo and copy', { skip
       top: '/kafka',
       servers: brokers,
       create: (name) => createTopic(clients, name),
+      announce: async (serial) => {
+        const limit = 1000 + serial;
+        await eventually(() => clients.run('limit', limit));
+        await eventually(async () => {
+          for (const { id } of brokers) {
+            assert.equal(Number(await clients.run('limit-of', id)), limit);
+          }
+        });
+      },
       killLeaderOf: async ({ name }) => {
         // So the other broker must become the controller before it can lead the partition.
         const controller = await eventually(async () => {

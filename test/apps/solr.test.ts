@@ -16,19 +16,31 @@ type Replica = {
 
 const skip = skipWithoutModule('solr') || enterLoopbackOnly();
 
-test('Solr keeps each acknowledged document through kills, undo and copy', { skip }, (t) =>
+test('Solr keeps each acknowledged document through kills, undo, copy, restore', { skip }, (t) =>
   writeThroughFaults(t, async (connectString, own) => {
     // The first node creates the chroot and uploads the configset.
     const nodes = [
       await own(startSolr(connectString, 'a')),
       await own(startSolr(connectString, 'b')),
     ];
+    const stores: string[] = [];
     return {
       top: '/solr',
       servers: nodes,
       // A running node deletes the index of a collection whose state.json is gone.
       losable: '/solr/configs',
-      create: (name) => createCollection(nodes, name),
+      create: async (name) => {
+        const store = await createCollection(nodes, name);
+        stores.push(name);
+        return store;
+      },
+      // The overseer reads its requests from a queue of sequential znodes.
+      announce: (serial) =>
+        eventually(() =>
+          nodes[0]!.request(
+            `admin/collections?action=CREATEALIAS&name=a${serial}&collections=${stores[0]}`,
+          ),
+        ),
       killLeaderOf: async ({ name }) => {
         const leader = await eventually(async () => {
           const replicas = await Promise.all(nodes.map((node) => activeReplicaOn(node, name)));

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -28,6 +31,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * and its arguments. A failure has the status 500. Each topic has one partition, with a replica on each broker.
  */
 public final class KafkaClients {
+  private static final String LIMIT = "max.connections";
+
   private final Map<String, Object> config;
   private final short brokerCount;
   private final KafkaProducer<String, String> producer;
@@ -84,6 +89,14 @@ public final class KafkaClients {
       case "create":
         admin.createTopics(List.of(new NewTopic(words[1], 1, brokerCount))).all().get();
         return "";
+      case "limit":
+        // A sequential znode in /config/changes tells the brokers. They skip numbers that they have seen.
+        AlterConfigOp change = new AlterConfigOp(new ConfigEntry(LIMIT, words[1]), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), List.of(change))).all().get();
+        return "";
+      case "limit-of":
+        ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, words[1]);
+        return admin.describeConfigs(List.of(broker)).all().get().get(broker).get(LIMIT).value();
       case "lead":
         lead(admin, new TopicPartition(words[1], 0), Integer.parseInt(words[2]));
         return "";

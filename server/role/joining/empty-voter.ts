@@ -1,4 +1,4 @@
-import { RECOVERY_EPOCH_STEP } from '../../../election/lineage.ts';
+import { isFencedOff, RECOVERY_EPOCH_STEP } from '../../../election/lineage.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { Candidate } from '../../../election/vote/vote.ts';
 import { epochOf } from '../../../protocol/zxid.ts';
@@ -50,7 +50,12 @@ export class EmptyVoter {
   onReplies(replies: readonly PeerReport[]): boolean {
     const [wasInDoubt, declined] = [this.#isInDoubt, this.#declined];
     for (const it of replies) this.#replies.set(it.id, it);
-    this.#isInDoubt = [...this.#replies.values()].some((it) => {
+    const all = [...this.#replies.values()];
+    this.#isInDoubt = all.some((it) => {
+      // An operator has given up a history that a restore or recovery has replaced.
+      if (all.some(({ lineage }) => it.lineage && lineage && isFencedOff(it.lineage, lineage))) {
+        return false;
+      }
       if (it.position !== null) return this.#showsHistory(it.position, it);
       return isOfEnsemble(it.voteEpoch ?? 0) && this.#isNamedBy(it);
     });

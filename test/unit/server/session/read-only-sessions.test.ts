@@ -20,9 +20,10 @@ async function alone(): Promise<{ script: EnsembleScript; before: ScriptClient }
 
 test('a server without a quorum serves read-only clients from its own tree', async () => {
   const { script, before } = await alone();
-  assert.equal(before.isClosed, true);
   const client = script.client(1);
   const response = await client.handshake({ readOnly: true });
+  // The close was on its way when the mode began.
+  assert.equal(before.isClosed, true);
   assert.ok(response !== null && response.timeOut > 0);
   assert.equal(response.readOnly, true);
   assert.equal(await client.errorOf(read(OpCode.getData, '/a', true)), ErrorCode.OK);

@@ -350,6 +350,7 @@ export class QuorumPeer {
           diskProblem: this.progress.logProblem,
           commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
+          restoreWaitSeconds: this.#clients.current?.restoreWaitSeconds,
         }),
       metrics: this.#prometheus,
       insecureAdminCount: this.metrics.insecureAdminCount,

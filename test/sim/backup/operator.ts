@@ -175,7 +175,10 @@ export class Operator {
       this.#jobs.isSuspended = true;
       this.#jobs.killAll();
       await this.#restore();
-      await site.sleep(5000);
+      await site.until('ClientsGoOn', () =>
+        site.histories.current.hasOpenedSession ? null : 'no session opens',
+      );
+      await site.sleep(2000);
       site.note('operator', 'same backup restored twice');
       site.stop(site.members);
       for (const member of site.members) site.wipe(member, new SimHistory());
@@ -250,7 +253,11 @@ export class Operator {
     );
     site.start(site.members);
     await site.untilServing(members);
-    if (forgotten === null) return;
+    if (forgotten === null) {
+      // These faults fall into the wait for earlier clients.
+      if (this.#random.chance(50)) await this.#sufferFaults();
+      return;
+    }
     site.note(forgotten.name, 'forgotten member');
     await this.#sufferFaults();
     await site.untilServing(members);

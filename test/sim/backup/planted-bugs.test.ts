@@ -44,7 +44,8 @@ const { load, write, replace } = BackupWriter.prototype;
 const { copyLogs } = Shipment.prototype;
 const { apply } = Database.prototype;
 const { add } = LogSegment.prototype;
-const { start, stop } = RestoreWait.prototype;
+const { start } = RestoreWait.prototype;
+const { setSequence } = DataTree.prototype;
 type Start = Parameters<typeof start>;
 
 const BUGS: readonly PlantedBug[] = [
@@ -159,13 +160,14 @@ const BUGS: readonly PlantedBug[] = [
     property: 'OneHolder',
     profile: { accidents: ['all disks lost'] },
     plant: (mock) => {
-      let isStopped = false;
-      mock.method(RestoreWait.prototype, 'stop', function (this: RestoreWait) {
-        isStopped = this.holds;
-        stop.call(this);
-      });
+      let leaderCount = 0;
+      // Only a restore calls this.
+      mock.method(DataTree.prototype, 'setSequence', function (this: DataTree, node, next) {
+        leaderCount = 0;
+        setSequence.call(this, node, next);
+      } as typeof setSequence);
       mock.method(RestoreWait.prototype, 'start', function (this: RestoreWait, ...args: Start) {
-        if (isStopped) args[1]();
+        if (++leaderCount > 1) args[1]();
         else start.apply(this, args);
       });
     },
@@ -179,6 +181,7 @@ const BUGS: readonly PlantedBug[] = [
   {
     what: 'a member that is cut off confirms that its directory is current',
     property: 'SuccessIsTrue',
+    first: 28,
     profile: { faults: ['cut leader'], thinkMs: 100 },
     plant: (mock) => mock.method(ServerBackups.prototype, 'confirm', async () => INT64_ZERO),
   },

@@ -52,26 +52,27 @@ async function findCurrency(source: DataSource, ports: DiskPorts): Promise<Curre
   const mayBeMember =
     (await readMyid(source.dataDir, ports.disk)) !== null &&
     (await readEpochs(snapDir, ports.disk)).current !== null;
+  // A directory that no server uses may be a copy, or one that its server has left.
+  const hasOnlyWriter = async (): Promise<boolean> =>
+    !mayBeMember &&
+    ((await ports.directoryUser(logDir)) ?? (await ports.javaWriter(logDir))) !== null;
   if (source.config === null) {
     if (isLogDirUnknown(source) && (await findDataFiles(directories, ports.disk)).logs.length === 0)
       return { doubt: NO_LOGS_TEXT };
-    // A directory that no server uses may be a copy, or one that its server has left.
-    const user = (await ports.directoryUser(logDir)) ?? (await ports.javaWriter(logDir));
-    if (user !== null && !mayBeMember) return { zxid: null };
+    if (await hasOnlyWriter()) return { zxid: null };
     return { doubt: 'no server confirms it; name the zoo.cfg of its server, or use --server' };
   }
-  // No other server can be ahead of a standalone one, even if that is stopped.
   const isStandalone = source.config.ensemble === null;
-  if (isStandalone && !mayBeMember) return { zxid: null };
+  if (isStandalone && (await hasOnlyWriter())) return { zxid: null };
   const place = await clientAddressOf(source, ports);
   if (place === null) {
     return { doubt: 'it names no client port on this machine; run the job there, or use --server' };
   }
   const answer = await askServer(place, ports);
   if (answer.kind === 'unavailable') {
-    return { doubt: `the server does not serve (${answer.why}), so others may have later txns` };
+    return { doubt: `the server does not serve (${answer.why}), so later txns may be elsewhere` };
   }
-  if (isStandalone && answer.facts.role === 'standalone') return { zxid: null };
+  if (isStandalone && answer.facts.role === 'standalone') return { zxid: answer.facts.zxid };
   const zxid = await ports.machine.passQuorum(place);
   return zxid === null ? { doubt: 'no quorum confirms that its server is up to date' } : { zxid };
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Currency } from '../../../../../backup/ports.ts';
 import { newestZxid } from '../../../../../backup/store/manifest.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
-import { incrementInt64 } from '../../../../../protocol/int64.ts';
+import { incrementInt64, int64ToHex } from '../../../../../protocol/int64.ts';
 import { KeptOutput } from '../../../../support/tool-run.ts';
 import {
   backUp,
@@ -49,7 +49,14 @@ const CASES: Readonly<Record<string, Case>> = {
   "the directory of Apache's member": { isOfMember: true, hasWriter: true, fails: /zoo.cfg/ },
   'a directory without logs': { hasNoLogs: true, hasWriter: true, fails: /sets dataLogDir/ },
   'a directory whose newer logs are elsewhere': { told: 'ahead', fails: /its logs end before/ },
-  'a stopped standalone server': { config: 'standalone' },
+  'a stopped standalone server': { config: 'standalone', fails: /does not serve/ },
+  "Apache's standalone server": { config: 'standalone', hasWriter: true },
+  'a standalone server whose logs are elsewhere': {
+    config: 'standalone',
+    mode: 'standalone',
+    session: 'ahead',
+    fails: /its logs end before/,
+  },
   'a stopped member with a zoo.cfg that omits the others': {
     config: 'standalone',
     isOfMember: true,
@@ -98,7 +105,8 @@ for (const [name, it] of Object.entries(CASES)) {
           ? { zxid: zxids[it.told] }
           : null;
     const { machine, time } = simPorts(disk, new KeptOutput());
-    machine.askWord = async () => (it.mode ? `Zxid: 0x1\nMode: ${it.mode}\n` : null);
+    const srvr = `Zxid: 0x${int64ToHex(zxids[it.session ?? 'current'])}\nMode: ${it.mode}\n`;
+    machine.askWord = async () => (it.mode ? srvr : null);
     machine.passQuorum = async () => (it.session ? zxids[it.session] : null);
     const ports: Partial<DiskPorts> = {
       machine,

@@ -121,7 +121,9 @@ export class Barrier {
   async #stat(method: string): Promise<NodeStat | null> {
     const [client, path] = [this.#client, this.#path];
     const stat = await client.exists(path);
-    if (stat === null || stat.cversion === 0 || stat.version === 0) return stat;
+    if (stat === null || stat.version === 0) return stat;
+    // `cversion` is no sign of a child, because a restore raises it.
+    if (int64ToHex(stat.pzxid) === idOf(stat)) return stat;
     throw new Error(
       `${method} ${path}: the znode is in use as a parent or a counter, so it always looks like a barrier that is set; give the barrier a path of its own, with nothing below it`,
     );

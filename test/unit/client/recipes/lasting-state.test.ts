@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { skipSequences } from '../../../../backup/restore/skip-sequences.ts';
 import {
   CreateMode,
   ErrorCode,
@@ -208,6 +209,18 @@ stageTest('a barrier refuses the znode of a counter, but may have children', asy
   await barrier.set();
   await client.delete(await client.create('/gate/seen'));
   await Promise.all([barrier.wait(), barrier.remove()]);
+});
+
+stageTest('a barrier with changed data can be removed after a restore', async (stage) => {
+  const client = stage.client();
+  const barrier = new Barrier(client, '/gate');
+  await barrier.set();
+  await client.setData('/gate', 'maintenance');
+  const { tree } = stage.server.peer.replica.database;
+  skipSequences(tree, { known: new Map(), lostHistoryCount: 0, replaced: null });
+  await barrier.set();
+  await Promise.all([barrier.wait(), barrier.remove()]);
+  assert.equal(await client.exists('/gate'), null);
 });
 
 stageTest('a counter that was deleted is an error until set or forget', async (stage) => {

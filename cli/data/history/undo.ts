@@ -169,7 +169,8 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   }
   if (tally.steps === 0) return endWithoutWrites(proposal, printed, context);
   if (args.flag('dry-run')) return Exit.FINE;
-  const isAnnounced = printed.otherCount > 0 || lacksZnodes(proposal.missing);
+  const differing = plan.live.of('unfilled').count + plan.limits.of('otherKind').count;
+  const isAnnounced = printed.otherCount + differing > 0 || lacksZnodes(proposal.missing);
   const what = isAnnounced ? 'Undo only a part' : 'Undo';
   await requireConsent(`${what}: ${countsText(countsOf(plan), 'plan')}?`, args, context);
   progress.begin('undoing', tally.steps, 'steps');
@@ -239,7 +240,10 @@ type Ending = Printed & {
 
 function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Context): Exit {
   const { changed, differences, missing, isPart, otherCount, isAccepted } = ending;
-  const isWhole = otherCount === 0 && !lacksZnodes(missing);
+  const lacksState = differences.some(
+    ({ reason, count }) => count > 0 && (reason === 'unfilled' || reason === 'otherKind'),
+  );
+  const isWhole = otherCount === 0 && !lacksZnodes(missing) && !lacksState;
   const whole = missingCommand(missing, args);
   if (args.flag('json')) {
     const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));

@@ -36,9 +36,10 @@ test('--missing-since restores the last values, and changes nothing that exists'
   for (const path of ['/a/chosen', '/a/new']) await client.create(path, 'newer');
   const texts = async () => (await treeOf(client, '/a')).map(([, data]) => data).join();
   const line = `undo /a --missing-since ${zxid} --yes`;
-  assertRun(await run(line), 0, /With --fill[\s\S]*Done: created 2 .*made again .*1 znode kept/);
+  assertRun(await run(line), 1, /With --fill[\s\S]*Done: created 2 .*made again .*1 znode kept/);
   assert.equal(await texts(), '/a,,/a/blank/x,newer,last,newer,last');
-  assertRun(await run(line), 0, /Nothing to do.*1 znode kept.*1 znode made again/);
+  assertRun(await run(line), 1, /Nothing to do.*1 znode kept.*1 znode made again/);
+  assertRun(await run(`${line} --partial`), 0, /Nothing to do/);
   assertRun(await run(`${line} --fill`), 0, /Done: changed 1 znode; 1 znode kept/);
   assert.equal(await texts(), '/a,/a/blank,/a/blank/x,newer,last,newer,last');
 });

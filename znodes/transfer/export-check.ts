@@ -1,5 +1,6 @@
 import { parentPath } from '../../protocol/path.ts';
 import { NO_COUNTERS, sequenceByName } from '../tree/counters.ts';
+import { walkedNote } from '../tree/open-subtree.ts';
 import { aclBytes } from '../tree/tree-walk.ts';
 import { UNKNOWN_KINDS } from './copy-source.ts';
 import type { ExportSummary, SourceNode } from './export-reader.ts';
@@ -49,7 +50,7 @@ export async function checkExport(
     if (sequence > (sequences.get(parent) ?? 0)) sequences.set(parent, sequence);
   }
   const again = (): ReturnType<CheckedExport['read']> => held ?? read();
-  const { hasKinds } = step.value;
+  const { hasKinds, isWalked } = step.value;
   async function* completed(): AsyncGenerator<SourceNode> {
     for await (const read of again()) {
       // Only the last line says whether a znode without a mark is known to be persistent.
@@ -62,7 +63,11 @@ export async function checkExport(
   }
   return {
     ...step.value,
-    notes: [...(hasCounters ? [] : [NO_COUNTERS_NOTE]), ...(hasKinds ? [] : [UNKNOWN_KINDS])],
+    notes: [
+      !hasCounters && NO_COUNTERS_NOTE,
+      !hasKinds && UNKNOWN_KINDS,
+      isWalked && walkedNote('the export says so'),
+    ].filter((it) => it !== false),
     read: completed,
   };
 }

@@ -25,6 +25,7 @@ export type ExportSummary = {
   readonly path: string;
   readonly deniedCount: number;
   readonly hasKinds: boolean;
+  readonly isWalked: boolean;
 };
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -53,6 +54,7 @@ export async function* readExport(
   let order: NodeOrder | null = null;
   let deniedCount: number | null = null;
   let hasKinds = true;
+  let isWalked = false;
   let count = 0;
   let lastNumber = 0;
   for await (const { number, text } of lines) {
@@ -70,6 +72,7 @@ export async function* readExport(
       else if (fields['end'] === true) {
         deniedCount = readEnd(fields, count);
         hasKinds = fields['kinds'] !== false;
+        isWalked = fields['consistent'] === false;
       } else {
         node = readNode(fields);
         order.add(node);
@@ -92,7 +95,7 @@ export async function* readExport(
       'copy or export it again',
     );
   }
-  return { path: order.top, deniedCount, hasKinds };
+  return { path: order.top, deniedCount, hasKinds, isWalked };
 }
 
 /** Returns the path that a znode of the subtree `from` has in the subtree `to`. */

@@ -97,7 +97,10 @@ export class Spool<Item> {
     const batch: Item[] = [];
     for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
       // Runs rarely overlap, so one key usually shows that a whole block comes next.
-      const isNext = cursor.lastKey < (cursors.at(-1)?.key ?? '') || cursors.length === 0;
+      const other = cursors.at(-1);
+      const isNext =
+        other === undefined ||
+        (cursor.lastKey === other.key ? cursor.rank < other.rank : cursor.lastKey < other.key);
       do batch.push(cursor.items.pop()!);
       while (isNext && cursor.items.length > 0);
       if (cursor.items.length > 0) place(cursor);

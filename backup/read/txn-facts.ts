@@ -5,6 +5,7 @@ import { adler32 } from '../../storage/adler32.ts';
 import { TXN_TIME_OFFSET, TXN_TYPE_OFFSET } from '../../storage/log/txn-log-format.ts';
 import { UnsupportedTxnError } from '../../storage/txn/txn-codec.ts';
 import { TxnScanner } from '../../storage/txn/txn-scanner.ts';
+import { RESTORE_SESSION } from '../restore/restore-session.ts';
 
 /** Returns the time of an encoded txn, in ms since 1970. */
 export function timeOf(txn: Buffer): number {
@@ -31,7 +32,11 @@ export function digestAfter(txn: Buffer): Int64 | null {
 
 /** Returns the digest of the tree before a txn; null if it does not show it. */
 export function digestBefore(txn: Buffer): Int64 | null {
-  return txn.readInt32BE(TXN_TYPE_OFFSET) === OpCode.createSession ? digestAfter(txn) : null;
+  const type = txn.readInt32BE(TXN_TYPE_OFFSET);
+  // A restored history begins with the end of a session that has no znodes.
+  const session = { hi: txn.readInt32BE(0), lo: txn.readInt32BE(4) };
+  const endsWait = type === OpCode.closeSession && equalInt64(session, RESTORE_SESSION);
+  return type === OpCode.createSession || endsWait ? digestAfter(txn) : null;
 }
 
 /** Returns whether two digests are known, and equal. */

@@ -1,4 +1,5 @@
 import type { ServerId } from '../election/server-id.ts';
+import { restoreWaitText } from '../protocol/word-replies.ts';
 import { addressText } from './address.ts';
 import { declaredSizeOf, waitsOf } from './declared-state.ts';
 import { toleratedFailureCount } from './fault-tolerance.ts';
@@ -43,10 +44,20 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
     const text = `${verdict.text} The declared size is ${declaredSize ?? 'unknown'}.`;
     verdict = { ...verdict, text, declaredSize };
   }
-  const waitsFor = waitsOf(ensemble);
+  const waitsFor = [...waitsOf(ensemble), ...restoreWaitOf(ensemble)];
   return waitsFor.length === 0
     ? verdict
     : withFailure({ ...verdict, waitsFor }, `${waitsFor.join('. ')}.`);
+}
+
+function restoreWaitOf({ members, others }: LearnedEnsemble): readonly string[] {
+  const waits = (members.length > 0 ? members : others).flatMap(({ probeResult: seen }) =>
+    seen?.answer.kind === 'serves' ? (seen.answer.facts.restoreWaitSeconds ?? []) : [],
+  );
+  // A member that has joined late overestimates the time.
+  return waits.length === 0
+    ? []
+    : [`The data was restored: ${restoreWaitText(Math.min(...waits))}`];
 }
 
 function judgeMembers(ensemble: LearnedEnsemble): Verdict {

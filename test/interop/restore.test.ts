@@ -166,6 +166,9 @@ it('a holder that cannot reach a restored server has lost its lock before a riva
   ]);
   assert.equal(held.signal.aborted, true);
   assert.equal(run.exitCode, 0, run.stderr);
+  assert.equal(status.exitCode, 3);
+  const again = await runOkapi(['backup', `${temp.path}/new`, `${temp.path}/again`]);
+  assert.deepEqual([again.exitCode, /gap/.test(again.stdout)], [0, false], again.stdout);
   for (const text of [status.stdout, run.stderr]) assert.match(text, /no sessions for about \d+ s/);
 });
 

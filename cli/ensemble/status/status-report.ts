@@ -114,8 +114,8 @@ function successorOf(
 export function reportText(report: StatusReport, style?: TextStyle): readonly string[] {
   const lines = modeLines(report);
   const isSingle = report.rows.length === 1 && report.hints.possible === undefined;
-  if (lines.length > 0 && isSingle && report.rows[0]!.reason === undefined)
-    return [...lines, ...repairLines(report)];
+  const isPlain = report.rows[0]?.reason === undefined && report.verdict.waitsFor === undefined;
+  if (lines.length > 0 && isSingle && isPlain) return [...lines, ...repairLines(report)];
   const table = membersTable(report.rows, { hasHeading: true, style });
   return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
 }

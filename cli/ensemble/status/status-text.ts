@@ -18,7 +18,7 @@ export const statusText: CommandText = {
     'not being committed, counts as not serving. If that blocks writes, the exit code is 4, or 0 ' +
     'with --own.\n\n' +
     'With declaredSize, the table is followed by that size and by what the ensemble is waiting ' +
-    'for. While it is serving but still waiting, the exit code is 3.\n\n' +
+    'for. While it is serving but still waiting, as also after a restore, the exit code is 3.\n\n' +
     'The table is also followed by the reason of each member that is not serving, and by the ' +
     'repairs of the last 24 hours, which do not change the exit code. With --json, a server has ' +
     'these in reason, waitsFor and repairs.',

@@ -155,17 +155,14 @@ function withoutStored(
   const chosen = chooseMembers({ ...sources, membersFile: null }, settings, findings);
   const isDamaged = typeof content === 'string' ? !isLaterFormat(content) : isLostContent(content);
   const isRepairable = isDamaged && settings.boolean('selfRepair');
-  const isCopy =
-    settings.boolean('reconfigEnabled') &&
-    sources.dynamicText !== null &&
-    !equalInt64(chosen.quorum?.version ?? INT64_ZERO, INT64_ZERO);
+  const isCopy = settings.boolean('reconfigEnabled') && chosen.quorum !== null;
   if (!isRepairable || !(chosen.declared || isCopy)) {
     findings.error('UNREADABLE', place, 'server.N', refusal);
     return chosen;
   }
   const source = chosen.declared
     ? 'the other servers'
-    : 'dynamicConfigFile, unless that is outdated';
+    : 'the server lines, unless those are outdated';
   const text = `${problem}; it takes them from ${source}; check its disk`;
   findings.warn('STORED_MEMBERS', place, 'server.N', text);
   return chosen.declared ? chosen : { ...chosen, damagedMembers: `${path}: ${refusal}` };

@@ -1,4 +1,9 @@
-import { type EpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/lineage.ts';
+import {
+  type EpochIds,
+  isAcrossRecovery,
+  NO_EPOCH_IDS,
+  parseEpochIds,
+} from '../../election/lineage.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { EpochFileError, startEpochs } from '../../storage/metadata/epoch-files.ts';
@@ -92,7 +97,7 @@ export function lossOf(inspection: Inspection): string | null {
 /**
  * Returns how an epoch file contradicts the epoch record; null if neither does. A crash before the
  * record is written, or a run of another server, can have raised both. A higher `acceptedEpoch`
- * is only a further promise, and is kept.
+ * is only a further promise, and is kept, unless it would fence off its own ensemble.
  */
 function changedEpochOf(inspection: Inspection): string | null {
   const { metadata } = inspection;
@@ -107,9 +112,23 @@ function changedEpochOf(inspection: Inspection): string | null {
       return `${name} is ${epoch ?? 'missing'}, but this server has written ${least} into it`;
     }
   }
+  if (isAcceptedAstray(metadata)) {
+    return `acceptedEpoch is ${validValue(metadata.acceptedEpoch)}, but this server has written ${record.accepted} into it`;
+  }
   return isCurrentUnearned(inspection)
     ? `currentEpoch is ${validValue(metadata.currentEpoch)}, but this server lacks the history of that epoch`
     : null;
+}
+
+/**
+ * Whether `acceptedEpoch` alone is beyond a restore. A flipped bit adds no digit, so it can do that
+ * only to an epoch that is of a restored history already.
+ */
+function isAcceptedAstray(metadata: ReplicaMetadata): boolean {
+  const [record, accepted] = [validValue(metadata.epochs), validValue(metadata.acceptedEpoch)];
+  if (record === null || accepted === null || !isAcrossRecovery(record.accepted, 0)) return false;
+  const isOfCurrent = !isAcrossRecovery(accepted, validValue(metadata.currentEpoch) ?? 0);
+  return !isOfCurrent && isAcrossRecovery(accepted, record.accepted);
 }
 
 /** Whether `currentEpoch` is beyond the record, at an epoch to which the log does not lead. */
@@ -150,10 +169,8 @@ export function salvaged(inspection: Inspection): ReplicaMetadata {
   const { found, metadata, writes } = inspection;
   const ids = idsOf(metadata);
   const logged = Math.max(0, epochOf(found.zxid));
-  const [accepted, stored] = [
-    validValue(metadata.acceptedEpoch),
-    validValue(metadata.currentEpoch),
-  ];
+  const accepted = isAcceptedAstray(metadata) ? null : validValue(metadata.acceptedEpoch);
+  const stored = validValue(metadata.currentEpoch);
   const record = validValue(metadata.epochs) ?? { accepted: 0, current: 0 };
   const promised = Math.max(accepted ?? stored ?? 0, record.accepted);
   const isPlausible = stored !== null && stored <= promised && !isCurrentUnearned(inspection);

@@ -218,7 +218,9 @@ export class Epochs {
 
   #writeRecord(): void {
     if (this.#recorded === null) return;
-    const record = encodeEpochRecord(this);
+    // An epoch that is derived from the data is not in `currentEpoch` yet.
+    const current = this.#source === 'stored' ? this.#current : 0;
+    const record = encodeEpochRecord({ accepted: this.#accepted, current });
     this.#recorded = this.#recorded
       .then(() => this.#record.write(record))
       .catch((error: unknown) =>

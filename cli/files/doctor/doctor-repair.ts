@@ -13,13 +13,13 @@ const REPAIRS =
 
 /**
  * Reports lost writes, a pending repair, and what a member would do about damage. Resolves with
- * whether it has reported damage; `found.error` is left to the caller if the start would fail with
+ * whether it has reported damage; `loaded.error` is left to the caller if the start would fail with
  * it.
  *
- * @param found null if a running server writes the files, which then need not fit together
+ * @param loaded null if a running server writes the files, which then need not fit together
  */
 export async function examineRepair(
-  found: FoundData | null,
+  loaded: FoundData | null,
   source: DataSource,
   { disk, time, log }: DiskPorts,
   diagnosis: Diagnosis,
@@ -27,10 +27,10 @@ export async function examineRepair(
   const { config } = source;
   if (!config) return false;
   const directories = dataDirectoriesOf(source);
+  const found = loaded && { ...loaded, isLogDirNew: await lacksLogDir(directories, disk) };
   if (found !== null) {
-    const isLogDirNew = await lacksLogDir(directories, disk);
     try {
-      await checkStandaloneCommits(config, { ...found, isLogDirNew }, { disk, log });
+      await checkStandaloneCommits(config, found, { disk, log });
     } catch (error) {
       diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
       return true;

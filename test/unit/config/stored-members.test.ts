@@ -174,8 +174,8 @@ for (const [title, given, expected] of [
     /^error: .*may be that of another ensemble/,
   ],
   [
-    'a damaged file prevents the start',
-    { cfg: FIRST, stored: '{"form' },
+    'a damaged file prevents the start without reconfigEnabled',
+    { cfg: lines([1, 2, 3]), stored: '{"form' },
     /^error: \/data\/version-2\/members: cannot read the members .*; copy the file/,
   ],
   [
@@ -193,11 +193,11 @@ for (const [title, given, expected] of [
   [
     'a dynamicConfigFile with a version stands in for a damaged file',
     { cfg: dynamic('200000007'), dynamicText: lines([3, 4, 5]), stored: '' },
-    /^3,4,5@200000007\n.* from dynamicConfigFile/,
+    /^3,4,5@200000007\n.* from the server lines/,
   ],
   [
-    'one without a version does not',
-    { cfg: `${ON}dynamicConfigFile=first`, dynamicText: lines([1, 2, 3]), stored: '' },
+    'but no zoo.cfg of a standalone server',
+    { cfg: `${ON}clientPort=2181`, stored: '' },
     /^error: .*; copy the file/,
   ],
 ] as const) {

@@ -62,6 +62,21 @@ test('a member that is restored late receives the writes, even if its backup has
   await untilServed(script, [1, 3], 'new saved');
 });
 
+test('a flipped bit in acceptedEpoch does not fence off a restored ensemble', async () => {
+  const script = EnsembleScript.make();
+  await restore(script, ALL);
+  await write(script, 1, '/new');
+  await untilServed(script, ALL, 'new saved');
+  await script.run(1000);
+  const member = script.ensemble.member(script.inMode('follower'));
+  member.stop('kill');
+  const path = '/data/version-2/acceptedEpoch';
+  member.disk.putFile(path, Buffer.from(`${member.disk.contentOf(path)}`.replace(/^2/, '3')));
+  member.start();
+  await untilServed(script, ALL, 'new saved');
+  assert.match(member.peer!.member!.repair.recent[0]!.problem, /^acceptedEpoch is 3\d{5}, but/);
+});
+
 test('a member that is restored to another state of the same zxid does not serve', async () => {
   const script = EnsembleScript.make();
   await restore(script, [3], { state: () => stateWith('/other') });

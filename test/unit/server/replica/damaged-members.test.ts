@@ -1,6 +1,6 @@
 import { throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseConfig } from '../../../../config/config.ts';
+import { parseConfig, withMyid } from '../../../../config/config.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { checkDamagedMembers } from '../../../../server/replica/damaged-members.ts';
 
@@ -20,4 +20,23 @@ test('dynamicConfigFile replaces damaged members only if intact data has no late
   for (const inData of [null, QuorumConfig.parse(`${LINES}version=200000008`)]) {
     throws(() => checkDamagedMembers(config, inData), /members: cannot read .*; copy the file/);
   }
+});
+
+test('lines without a version replace them only if the data has the same, and no change', () => {
+  const parse = (more: string, myid: string) =>
+    withMyid(
+      parseConfig(`dataDir=/d\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true\n${LINES}${more}`, {
+        file: 'zoo.cfg',
+        systemProperties: new Map(),
+        membersFile: { path: '/d/version-2/members', content: '' },
+      }).config,
+      myid,
+    );
+  const first = QuorumConfig.parse(`${LINES}version=100000000`);
+  checkDamagedMembers(parse('', '1'), first);
+  const changed = QuorumConfig.parse(`${LINES}version=100000005`);
+  const others = QuorumConfig.parse(`${LINES.replace('zk3', 'zk4')}version=100000000`);
+  for (const inData of [null, changed, others])
+    throws(() => checkDamagedMembers(parse('', '1'), inData), /copy the file/);
+  throws(() => checkDamagedMembers(parse('witness=3', '3'), first), /copy the file/);
 });

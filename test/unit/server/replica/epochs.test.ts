@@ -8,7 +8,9 @@ import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 import { Random } from '../../../support/random.ts';
 
-async function start(): Promise<{ disk: SimDisk; epochs: Epochs; errors: Error[] }> {
+async function start(
+  opened: { readonly source?: 'files' } = {},
+): Promise<{ disk: SimDisk; epochs: Epochs; errors: Error[] }> {
   const disk = new SimDisk({ random: new Random(1) });
   await disk.run(disk.makeDirectory('/data/version-2'));
   const errors: Error[] = [];
@@ -16,7 +18,7 @@ async function start(): Promise<{ disk: SimDisk; epochs: Epochs; errors: Error[]
     errors.push(error);
   };
   const ports = { disk, onFatal, clock: new SimClock(), log: new SimLog() };
-  const epochs = new Epochs('/data/version-2', { accepted: 1, current: 1 }, ports);
+  const epochs = new Epochs('/data/version-2', { accepted: 1, current: 1, ...opened }, ports);
   return { disk, epochs, errors };
 }
 
@@ -85,4 +87,11 @@ test('the epoch record is never above the epoch files, wherever a power failure 
     seen.add(`${record.accepted} ${record.current}`);
   } while (disk.step());
   assert.equal([...seen].at(-1), '3 2');
+});
+
+test('the epoch record lacks a current epoch that is only derived from copied data', async () => {
+  const { disk, epochs } = await start({ source: 'files' });
+  epochs.accept(2, NO_EPOCH_IDS, () => {});
+  await disk.run(epochs.settled().then(() => epochs.close()));
+  assert.deepEqual(await readValue('/data/version-2', 'epochs', disk), { accepted: 2, current: 0 });
 });

@@ -29,6 +29,14 @@ export function isLostContent(error: unknown): boolean {
   return (error as NodeJS.ErrnoException | null)?.code === 'EIO';
 }
 
+/** A file that the disk cannot read must not stop the snapshots and purges that replace it. */
+export function ifLost<T>(instead: T): (error: unknown) => T {
+  return (error) => {
+    if (!isLostContent(error)) throw error;
+    return instead;
+  };
+}
+
 /** Returns whether an error on a directory means that its volume is damaged, read-only or gone. */
 export function isVolumeFailure(error: Error): boolean {
   const { code = '' } = error as NodeJS.ErrnoException;

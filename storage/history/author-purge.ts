@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
+import { ifLost } from '../disk/disk-full.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import type { Disk } from '../ports.ts';
 import { findAuthorFiles, parseLastThrough } from './authors.ts';
@@ -15,6 +16,8 @@ export type AuthorRetention = {
 
 /** Enough for the last line of a file that was closed in order. */
 const TAIL_BYTES = 64;
+/** A file whose end is lost. It stays until the next file shows that it is unused. */
+const UNREADABLE = { bytes: 1, through: null };
 
 /**
  * Removes the files of authors that are empty, that only concern transactions before the oldest log
@@ -31,7 +34,7 @@ export async function purgeAuthors(
   /** From this zxid on, a reader uses later files. */
   let next: Int64 | null = null;
   for (const { path, zxid } of (await findAuthorFiles(dir, disk)).reverse()) {
-    const { bytes, through } = await readEnd(path, disk);
+    const { bytes, through } = await readEnd(path, disk).catch(ifLost(UNREADABLE));
     const isUnused =
       bytes === 0 ||
       (through !== null && compareInt64(through, firstZxid) < 0) ||

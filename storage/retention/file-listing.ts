@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
-import { isLostContent } from '../disk/disk-full.ts';
+import { ifLost } from '../disk/disk-full.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
 import type { Disk, ReadableFile } from '../ports.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
@@ -43,14 +43,6 @@ export async function listFileSizes(
     if (seen !== null) snapshots.push({ ...file, ...seen });
   }
   return { logs, snapshots };
-}
-
-/** A file that the disk cannot read must not stop the snapshots and purges that replace it. */
-function ifLost<T>(instead: T): (error: unknown) => T {
-  return (error) => {
-    if (!isLostContent(error)) throw error;
-    return instead;
-  };
 }
 
 /** The newest snapshot from which the logs continue. */

@@ -1,6 +1,7 @@
 /** Decides which logs and snapshots are kept for the history, beyond those that a server needs. */
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
+import { ifLost } from '../disk/disk-full.ts';
 import { defaultLowWaterBytes } from '../disk/disk-space.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import { ENTRY_PREFIX_BYTES, LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from '../log/txn-log-format.ts';
@@ -23,8 +24,8 @@ const RESERVE_SHARE = 0.2;
 const FIRST_TIME_AT = LOG_HEADER_BYTES + ENTRY_PREFIX_BYTES + TXN_ZXID_OFFSET + 8;
 
 /**
- * Returns the time of the first transaction of a log, in ms since 1970; null if it has none. Unlike
- * the time of the file, it survives a copy.
+ * Returns the time of the first transaction of a log, in ms since 1970; null if it has none, or
+ * that is lost. Unlike the time of the file, it survives a copy.
  *
  * @throws the disk's errors
  */
@@ -33,7 +34,7 @@ export function firstTimeOf(log: SizedFile, disk: Disk): Promise<number | null> 
     const time = Buffer.alloc(8);
     if ((await file.read(time, 0, 8, FIRST_TIME_AT)) < 8) return null;
     return Number(time.readBigInt64BE()) || null;
-  });
+  }).catch(ifLost(null));
 }
 
 /**

@@ -75,6 +75,7 @@ test('a purge removes the files before the oldest log, and the oldest above the 
       'authors.3.ff': 'of a replaced history',
       'authors.4.20': FILE.replace('"8"', '"28"'),
     });
+    disk.spoil(`${AUTHORS}/authors.2.10`, 0);
     await disk.run(purgeAuthors(AUTHORS, { firstZxid: at(first), maxBytes, openPath: null }, disk));
     return (await findAuthorFiles(AUTHORS, disk)).map(({ number }) => number);
   };

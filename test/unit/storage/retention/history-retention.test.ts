@@ -84,3 +84,9 @@ test('the history yields to a disk that fills up, as far as necessary', async ()
   disk.putFile('/data/more', Buffer.alloc(disk.freeBytes - 2000));
   deepEqual([await purge(rule), purger.hasHistoryFiles], [5, false]);
 });
+
+test('a log that cannot be read stops no purge', async () => {
+  const { disk, purge } = scene([50, 40, 30, 20, 10]);
+  disk.spoil(`${DIR}/log.01`, 48);
+  equal(await purge(ruleWith()), 2);
+});

@@ -1,5 +1,5 @@
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
-import { compareInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { epochOf } from '../../protocol/zxid.ts';
 import {
@@ -13,9 +13,11 @@ import {
 } from '../lineage.ts';
 import type { LearnerOptions } from './learner-effects.ts';
 
+type Own = Pick<LearnerOptions, 'lineage' | 'currentEpoch' | 'lastZxid'>;
+
 /** Tells a learner whether its history and that of its leader are from the same ensemble. */
 export class LeaderLineage {
-  readonly #own: Pick<LearnerOptions, 'lineage' | 'currentEpoch'>;
+  readonly #own: Own;
   #leader: Lineage | null = null;
   /**
    * Reason for which this server does not replace its history with the leader's. Null if there is
@@ -28,7 +30,7 @@ export class LeaderLineage {
    */
   discardsHistory = false;
 
-  constructor(own: Pick<LearnerOptions, 'lineage' | 'currentEpoch'>) {
+  constructor(own: Own) {
     this.#own = own;
   }
 
@@ -57,13 +59,16 @@ export class LeaderLineage {
 
   /**
    * Whether the leader is known to have each committed write of this server: it continues this
-   * server's epoch, and its bases have been compared with the commit record.
+   * server's epoch, and its bases have been compared with the commit record. A server that has just
+   * been restored has no such record, so one of the bases must be its last zxid.
    */
   get hasCommittedWrites(): boolean {
     const { hasZnodes, committed } = this.#own.lineage;
     if (!hasZnodes) return true;
-    if (this.#leader === null || this.conflict !== null || committed === undefined) return false;
-    return this.#hasOwnEpoch(this.#leader);
+    const leader = this.#leader;
+    if (leader === null || this.conflict !== null || !this.#hasOwnEpoch(leader)) return false;
+    const bases = [...(leader.epochIds.bases?.values() ?? [])];
+    return committed !== undefined || bases.some((it) => equalInt64(it, this.#own.lastZxid));
   }
 
   /** Ids of the epochs in the leader's history. */

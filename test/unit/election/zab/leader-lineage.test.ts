@@ -20,13 +20,14 @@ const CASES: readonly (readonly [string, own: Lineage, leader: Lineage | null, b
   ['does not know the epoch of the learner', OWN, leaderFrom(5, NO_EPOCH_IDS), false],
   ['is Apache ZooKeeper', OWN, null, false],
   ['has a learner without a commit record', { ...OWN, committed: undefined }, leaderFrom(5), false],
+  ['continues all of a learner without one', { ...OWN, committed: undefined }, leaderFrom(7), true],
   ['has a learner without ids', { ...OWN, epochIds: NO_EPOCH_IDS }, leaderFrom(5), false],
   ['has a learner without znodes', { hasZnodes: false, epochIds: FIRST }, null, true],
 ];
 
 for (const [what, lineage, leader, expected] of CASES) {
   test(`hasCommittedWrites is ${expected} for a leader that ${what}`, () => {
-    const compared = new LeaderLineage({ lineage, currentEpoch: 1 });
+    const compared = new LeaderLineage({ lineage, currentEpoch: 1, lastZxid: { hi: 1, lo: 7 } });
     compared.compare(leader);
     equal(compared.hasCommittedWrites, expected);
   });

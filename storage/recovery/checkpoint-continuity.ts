@@ -53,7 +53,7 @@ export function checkContinuity(
   throw checkpointMismatch(
     store,
     `the checkpoint ends at zxid ${zxidToString(zxid)}, but the logs in ${logDir} ${end}: files are missing`,
-    `restore the newest log files; if they are lost or were truncated, keep all writes up to the checkpoint: create the file ${snapDir}/${METADATA.snapDir.useCheckpoint}`,
+    `mount the disk of the logs, correct dataLogDir, or restore the newest log files; if they are lost or were truncated, keep all writes up to the checkpoint: create the file ${snapDir}/${METADATA.snapDir.useCheckpoint}`,
   );
 }
 
@@ -78,9 +78,9 @@ export function compareLastTxn(store: CheckpointStore, meta: CheckpointMeta, txn
 export function checkpointMismatch(
   { path }: CheckpointStore,
   problem: string,
-  otherwise: string = 'restore the logs that belong to it',
+  first: string = 'restore the logs that belong to it',
 ): RecoveryError {
-  const remedy = `if you have restored or removed snapshots and logs on purpose, remove the directory ${path}, which still has the previous data; otherwise ${otherwise}`;
+  const remedy = `${first}; if you have restored or removed snapshots and logs on purpose, remove the directory ${path}, which still has the previous data, and any file ${METADATA.snapDir.committed} beside it`;
   return new RecoveryError({
     code: 'CHECKPOINT_MISMATCH',
     file: path,

@@ -186,7 +186,7 @@ test('logs that end before the checkpoint are refused, until the operator choose
       match(error.problem, text);
       match(
         error.remedy,
-        /remove the directory \S+checkpoint, .* create the file \S+use-checkpoint/,
+        /^mount the disk .* create the file \S+use-checkpoint; .* remove the directory \S+checkpoint/,
       );
     }
     const disk = diskWith({ ...files, 'use-checkpoint': Buffer.alloc(0) });

@@ -23,24 +23,15 @@ test('Solr keeps each acknowledged document through kills, undo, copy, restore',
       await own(startSolr(connectString, 'a')),
       await own(startSolr(connectString, 'b')),
     ];
-    const stores: string[] = [];
     return {
       top: '/solr',
       servers: nodes,
       // A running node deletes the index of a collection whose state.json is gone.
       losable: '/solr/configs',
-      create: async (name) => {
-        const store = await createCollection(nodes, name);
-        stores.push(name);
-        return store;
-      },
+      create: (name) => createCollection(nodes, name),
       // The overseer reads its requests from a queue of sequential znodes.
-      announce: (serial) =>
-        eventually(() =>
-          nodes[0]!.request(
-            `admin/collections?action=CREATEALIAS&name=a${serial}&collections=${stores[0]}`,
-          ),
-        ),
+      announce: () =>
+        eventually(() => nodes[0]!.request('admin/collections?action=OVERSEERSTATUS')),
       killLeaderOf: async ({ name }) => {
         const leader = await eventually(async () => {
           const replicas = await Promise.all(nodes.map((node) => activeReplicaOn(node, name)));

@@ -185,7 +185,7 @@ test('CVE-2026-115448: a very deep tree is written to a snapshot, and loaded', a
   await first.server.stop();
 
   const second = await start(t, options);
-  const restore = `http://${second.address}/commands/restore`;
+  const restore = `http://${second.address}/commands/restore?clients_stopped=true`;
   assert.equal((await fetch(restore, { method: 'POST', headers, body })).status, 200);
   const reader = await connect(second.address);
   t.after(() => reader.close());

@@ -114,5 +114,5 @@ test('after the eleventh restore, okapi lock fails with a remedy, and runs nothi
   ]);
   assert.match(stderr, /^okapi lock: no fencing token: .* new ensemble with okapi cp, .*\n$/);
   assert.deepEqual([exitCode, stdout], [1, '']);
-  assert.equal(await okapiOutput(['ls', '/l', ...address]), '');
+  assert.equal(await okapiOutput(['ls', '/', ...address]), 'app\nzookeeper\n');
 });

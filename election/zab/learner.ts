@@ -27,7 +27,7 @@ import {
 import { encodePacket, encodePingReply, encodeQuorumPacket } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { parseLineage } from '../lineage.ts';
+import { isAcrossRecovery, parseLineage } from '../lineage.ts';
 import { serverIdToInt64 } from '../server-id.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { LeaderLineage } from './leader-lineage.ts';
@@ -365,8 +365,12 @@ export class Learner {
       throw invalidPacket('the leader', packet, 'expected LEADERINFO');
     }
     const epoch = epochOf(packet.zxid);
-    const { acceptedEpoch } = this.#options;
-    if (epoch < acceptedEpoch) {
+    const { acceptedEpoch, kind } = this.#options;
+    // No leader steps down for an observer, so its promise would keep it out for good. It only
+    // learns what a quorum has committed, and keeps the promise for the time when it votes.
+    const isExempt =
+      kind === 'observer' && this.#historyEpoch <= epoch && !isAcrossRecovery(acceptedEpoch, epoch);
+    if (epoch < acceptedEpoch && !isExempt) {
       if (this.#historyEpoch > epoch) this.#reject('later epoch', epoch);
       this.end(`the leader's epoch is ${epoch}, but this server has accepted ${acceptedEpoch}`);
       return;

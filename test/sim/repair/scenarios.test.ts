@@ -169,14 +169,16 @@ for (const file of ['acceptedEpoch', 'currentEpoch']) {
   });
 }
 
-test('a member whose acceptedEpoch has risen rejoins', async () => {
-  const site = await started();
-  const member = site.voters.find((it) => it !== site.leader)!;
-  member.stop('kill');
-  await damageUntil(site, member, toNewest(member, 'acceptedEpoch', 'flipped bit'), 'harmless');
-  member.start();
-  await site.converge();
-});
+for (const role of ['follower', 'observer'] as const) {
+  test(`a member whose acceptedEpoch has risen rejoins as ${role}`, async () => {
+    const site = await started({ layout: { kind: 'with an observer' } });
+    const member = site.ensemble.members.find((it) => it.peer?.mode === role)!;
+    member.stop('kill');
+    await damageUntil(site, member, toNewest(member, 'acceptedEpoch', 'flipped bit'), 'harmless');
+    member.start();
+    await site.converge();
+  });
+}
 
 test('a damaged standaloneEpoch is repaired once', async () => {
   const site = await started();

@@ -87,6 +87,7 @@ export class ZabPromises {
     const { learner } = role;
     this.#watched.add(learner);
     const promised = acceptedEpochOf(server);
+    const isObserver = server.peer!.member!.learnerType === 'observer';
     let syncCount = 0;
     this.#before(learner, 'request', ({ type }) => {
       if (type === OpCode.sync) syncCount += 1;
@@ -102,7 +103,9 @@ export class ZabPromises {
       if (isChecked || learner.isDiscovering || learner.wants !== 'packets') return;
       isChecked = true;
       const stored = acceptedEpochOf(server);
-      if (learner.epoch >= promised && learner.epoch <= stored) return;
+      // The promise of an observer binds it only when it votes.
+      const isKept = learner.epoch >= promised || isObserver;
+      if (isKept && learner.epoch <= stored) return;
       const what = `acknowledges ${learner.epoch}, has promised ${promised}, and has stored ${stored}`;
       this.#world.fail(new Violation('EpochPromise', `${server.name} ${what}`));
     };

@@ -52,6 +52,7 @@ async function setUp(t: TestContext, kind: 'standalone' | 'member' | 'dataLogDir
     dataDir,
     server,
     checkpoint: path.join(dataDir, 'version-2/checkpoint'),
+    commitRecord: path.join(dataDir, 'version-2/committed'),
     filesOf,
     files: async () => [...(await filesOf('log')), ...(await filesOf('snapshot'))],
     /** Resolves when a snapshot replaces all logs but the newest. */
@@ -111,7 +112,8 @@ for (const kind of ['member', 'dataLogDir'] as const) {
         for (const [file, bytes] of files) await writeFile(file, bytes);
         const output = await it.refusal();
         ok(output.includes(`remove the directory ${it.checkpoint},`), output);
-        await removeAll([it.checkpoint]);
+        ok(output.includes('and any file committed beside it'), output);
+        await removeAll([it.checkpoint, it.commitRecord]);
         deepEqual(await it.live([]), names);
       }
     },
@@ -161,7 +163,7 @@ test(
     await removeAll((await it.filesOf('log')).slice(0, 1));
     equal(isReported(), true);
     await rename(it.checkpoint, `${it.dataDir}/away`);
-    match(await it.refusal(), /txns are missing between zxid 0x0 and 0x200000001/);
+    match(await it.refusal(), /txns are missing: epoch 2 continues .* end at 0x0;/);
     await rm(it.checkpoint, { recursive: true, force: true });
     await rename(`${it.dataDir}/away`, it.checkpoint);
     deepEqual(

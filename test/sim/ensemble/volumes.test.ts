@@ -38,7 +38,6 @@ async function startOnStray(script: EnsembleScript, isOld: boolean): Promise<Vol
   await script.until(serves(script, 1, 2));
   const own = third.mount(await makeVolume({ starts: 9, isOld, paths: ['/theirs'] }));
   third.start();
-  await script.run(60_000);
   return own;
 }
 
@@ -48,6 +47,7 @@ for (const isOld of [false, true]) {
     const script = await EnsembleScript.start();
     await write(script, 1, '/ours');
     const own = await startOnStray(script, isOld);
+    await script.run(60_000);
     deepEqual(pathsOn(script, 1), ['/ours']);
     deepEqual(pathsOn(script, 2), ['/ours']);
     deepEqual(pathsOn(script, 3), ['/theirs'], 'nor does it lose its own');
@@ -68,7 +68,9 @@ test('planted: a leader that takes every later epoch for a promise makes way for
     if (peer?.member) peer.member.historyEpochOf = () => 0;
   }
   await startOnStray(script, true);
-  equal(script.modeOf(3), 'leader');
+  // It leads only until the other two outvote its digest.
+  await script.until(() => script.modeOf(3) === 'leader');
+  deepEqual(pathsOn(script, 3), ['/theirs']);
 });
 
 test('two of three keep their data when all start together, one on a volume of another ensemble', async () => {

@@ -161,8 +161,8 @@ for (const { version, directory, states } of VECTORS.filter(({ name }) => name =
       const [copy, source] = ['continued', 'source'].map((it) => path.join(temp.path, version, it));
       await cp(directory, copy!, { recursive: true });
       await cp(path.join(directory, '../stopped'), source!, { recursive: true });
-      for (const first of [source!, '--verify']) {
-        const { exitCode, errors, out } = await runOkapiTool(['backup', first, copy!]);
+      for (const first of [['--allow-stale', source!], ['--verify']]) {
+        const { exitCode, errors, out } = await runOkapiTool(['backup', ...first, copy!]);
         assert.deepEqual([exitCode, errors], [0, []]);
         assert.match(
           out.filter((it) => it.startsWith('restorable')).join(),

@@ -36,6 +36,8 @@ export type ConnectionInput =
   | { readonly kind: 'send'; readonly to: ServerId; readonly body: Buffer }
   /** Dials every server that has a message waiting. */
   | { readonly kind: 'connectAll' }
+  /** Dials a member, even if nothing has been sent to it. */
+  | { readonly kind: 'connect'; readonly to: ServerId }
   /** A server has connected; the id of the connection is `nextLink()`. */
   | { readonly kind: 'accepted'; readonly link: LinkId; readonly remote: string }
   /** A dialled connection is open. */

@@ -145,6 +145,11 @@ export class ConnectionManager {
       case 'connectAll':
         for (const peer of this.#peers.values()) this.#dial(now, peer, out);
         break;
+      case 'connect': {
+        const peer = this.#recipient(input.to);
+        if (peer !== undefined) this.#dial(now, peer, out);
+        break;
+      }
       case 'accepted':
         this.#onAccepted(now, input.link, input.remote, out);
         break;
@@ -189,7 +194,7 @@ export class ConnectionManager {
       out.push({ kind: 'received', from: to, body });
       return;
     }
-    const peer = this.#peers.get(to) ?? (this.#members.has(to) ? this.#addPeer(to) : undefined);
+    const peer = this.#recipient(to);
     if (peer === undefined) {
       this.#trace.warn(
         { sid: to },
@@ -455,6 +460,11 @@ export class ConnectionManager {
   #drop(link: LinkId, out: ConnectionOutput[]): void {
     this.#links.delete(link);
     out.push({ kind: 'destroy', link });
+  }
+
+  /** Returns undefined for an unknown server that is not a member. */
+  #recipient(id: ServerId): Peer | undefined {
+    return this.#peers.get(id) ?? (this.#members.has(id) ? this.#addPeer(id) : undefined);
   }
 
   #addPeer(id: ServerId): Peer {

@@ -193,6 +193,11 @@ export class ElectionService {
     this.#stepConnections({ kind: 'connectAll' });
   }
 
+  /** Dials a member without a connection, which then repeats its last vote. */
+  connect(to: ServerId): void {
+    this.#stepConnections({ kind: 'connect', to });
+  }
+
   /** Stops taking part in elections until the next `look`. */
   pause(): void {
     this.#stepElection({ kind: 'pause' });

@@ -44,8 +44,8 @@ export type JoiningMember = {
   readonly lineageOf: (id: ServerId) => Lineage | undefined;
   /** Returns the candidate that a voter has last proposed; undefined if there is none. */
   readonly proposalOf: (id: ServerId) => Candidate | undefined;
-  /** Dials the servers without a connection, which then repeat their last vote. */
-  readonly reconnect: () => void;
+  /** Makes a voter repeat its last vote. By itself, Apache's server can take a minute. */
+  readonly connect: (id: ServerId) => void;
   /** Ends a running election, because `limits` is about to change. */
   readonly lookAgain: () => void;
   /** Ends the role of this server if it leads. */
@@ -396,7 +396,7 @@ export class Joining {
     if (proposal !== undefined && proposal.peerEpoch.lo >= (report.voteEpoch ?? 0)) {
       return { ...report, position: { peerEpoch: proposal.peerEpoch, zxid: proposal.zxid } };
     }
-    if (!isIntact(this.#own)) member.reconnect();
+    if (!isIntact(this.#own)) member.connect(report.id);
     return report;
   }
 

@@ -242,7 +242,7 @@ export class Member implements RoleHost {
         leader: () => (this.state === 'established' ? this.leaderId : null),
         lineageOf: (id) => this.#election.lineageOf(id),
         proposalOf: (id) => this.#election.proposalOf(id),
-        reconnect: () => this.reconnect(),
+        connect: (id) => this.#election.connect(id),
         lookAgain: () => this.#lookAgain(),
         stepDown: (why) => {
           if (this.role instanceof LeadingRole) this.role.leader.end(why);

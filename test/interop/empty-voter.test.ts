@@ -64,3 +64,14 @@ test('two of them elect the voter of Apache that has the data', { skip }, async 
   await ensemble.whenWhole();
   for (const it of ensemble.running) assert.deepEqual(await namesOn(it), ['kept', 'zookeeper']);
 });
+
+test('it elects the only other voter, one of Apache', { skip }, async (t) => {
+  const ensemble = await make(t, 'apache', 'okapi');
+  await ensemble.startAll();
+  await namesOn(ensemble.member(1), '/kept');
+  await ensemble.member(2).end('SIGKILL');
+  await empty(ensemble.member(2));
+  await ensemble.start(2);
+  await ensemble.whenWhole();
+  for (const it of ensemble.running) assert.deepEqual(await namesOn(it), ['kept', 'zookeeper']);
+});

@@ -3,7 +3,11 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { readInitialMessage } from '../../../protocol/election-handshake.ts';
 import { FrameReader } from '../../../protocol/framing.ts';
 import { int64FromNumber } from '../../../protocol/int64.ts';
-import { decodeNotification, encodeNotification } from '../../../protocol/notification.ts';
+import {
+  decodeNotification,
+  encodeNotification,
+  type Notification,
+} from '../../../protocol/notification.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 
 /** The server to be elected, and its history. */
@@ -19,7 +23,8 @@ const MAX_FRAME_BYTES = 524_288;
 
 /**
  * Listens on the election port of the server to be elected, and replies to each looking server with
- * a vote for it. It has the smallest sid, so that all others connect to it.
+ * a vote for it. It has the smallest sid, so that all others connect to it. As Apache's server, it
+ * also sends its vote on each new connection; an empty voter waits for that.
  */
 export class ScriptedElection {
   readonly #candidate: Candidate;
@@ -56,6 +61,7 @@ export class ScriptedElection {
         if (reading.kind !== 'message') return;
         frames.push(greeting.subarray(reading.bytes));
         greeting = null;
+        this.#vote(socket, { electionEpoch: int64FromNumber(1), config: '' });
       }
       while (frames.next() === 'frame') {
         this.#onNotification(socket, frames.buffer.subarray(frames.start, frames.end));
@@ -65,7 +71,10 @@ export class ScriptedElection {
 
   #onNotification(socket: Socket, body: Buffer): void {
     const heard = decodeNotification(body);
-    if (heard?.state !== 'LOOKING') return;
+    if (heard?.state === 'LOOKING') this.#vote(socket, heard);
+  }
+
+  #vote(socket: Socket, heard: Pick<Notification, 'electionEpoch' | 'config'>): void {
     const { sid, zxid, epoch, isLeading } = this.#candidate;
     const vote = encodeNotification({
       state: isLeading() ? 'LEADING' : 'LOOKING',

@@ -270,6 +270,14 @@ test('a message that the network has accepted is sent again only when the connec
   deepEqual(m.written(2), ['write 2 b']);
 });
 
+test('a member to which nothing was sent is dialled on request, and once', () => {
+  const m = new Manager();
+  const connect = (id: number) => m.step({ kind: 'connect', to: toServerId(id) });
+  deepEqual(connect(1), ['dial 1 zk1:3888']);
+  deepEqual(connect(1), []);
+  deepEqual(connect(99), []);
+});
+
 test('the manager reconnects for the next message when a peer is silent for five seconds after a write', () => {
   const m = new Manager();
   m.send(1, 'a');

@@ -24,8 +24,8 @@ const MAX_SEQUENCE = 0x7fff_ffff;
  */
 export function skipSequences(tree: DataTree, issued: IssuedSequences): void {
   const { known, lostHistoryCount, replaced } = issued;
-  const root = tree.find('/');
-  for (let node = root; node >= 0; node = tree.nextInSubtree(node, root)) {
+  // Most nodes move to a larger block. In this order, they reuse the memory that others have left.
+  for (const node of tree.nodes()) {
     const own = tree.cversion(node);
     // Apache's server can have let the counter overflow.
     if (own < 0 || isExcluded(tree.pathBytes(node))) continue;

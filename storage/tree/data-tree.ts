@@ -504,6 +504,13 @@ export class DataTree {
     this.#applier.killSession(session, zxid);
   }
 
+  /** Returns all nodes, roughly in the order of their memory. */
+  *nodes(): Generator<number> {
+    for (let slot = 0; slot < this.#store.slots; slot++) {
+      if (this.#store.nodeId(slot) > 0) yield slot;
+    }
+  }
+
   /** Sets `cversion` without a transaction, in the first state of a new history. */
   setSequence(node: number, next: number): void {
     this.#sharing?.beforeChange();

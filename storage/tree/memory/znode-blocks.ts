@@ -20,6 +20,11 @@ import { BlockForm, ZnodeField, type ZnodeTable } from './znode-table.ts';
 const LENGTH_BYTES = 4;
 /** czxid and ctime, in the place of a Stat. */
 const SHORT_STAT_BYTES = 16;
+/**
+ * Path and data of the largest short block. A first change copies the block, and only the garbage
+ * collector frees the largest ones, so a change of all znodes would need twice their memory.
+ */
+const MAX_SHORT_BYTES = 4096;
 /** The raw owner and the links of an OwnedList, after a Stat. */
 const OWNER_BYTES = 16;
 const PREVIOUS_OWNED = STAT_BYTES + 8;
@@ -41,7 +46,7 @@ export type NewStat = {
  *           ephemeralOwner:long (raw), and the links of an OwnedList: previous:int, next:int
  *   short = path bytes, data:buffer, czxid:long, ctime:long
  *
- * The Stat is the one that clients see. A node without an owner has a short block until its data,
+ * The Stat is the one that clients see. A small node without an owner has a short block until its data,
  * ACL or children change for the first time: the rest of its Stat follows from these two numbers.
  * Most znodes are never changed, and need 52 bytes less.
  */
@@ -263,20 +268,22 @@ export class ZnodeBlocks {
   create(slot: number, op: EncodedOp, { shownOwner, zxid, time }: NewStat): void {
     const { pathBytes, dataLength: dataBytes, owner } = op;
     const isOwned = owner.hi !== 0 || owner.lo !== 0;
-    const statBytes = isOwned ? STAT_BYTES + OWNER_BYTES : SHORT_STAT_BYTES;
+    const contentBytes = pathBytes + LENGTH_BYTES + dataBytes;
+    const form = isOwned ? BlockForm.OWNED : unchangedForm(contentBytes);
     const arena = this.#arena;
-    const address = arena.allocate(pathBytes + LENGTH_BYTES + dataBytes + statBytes);
+    const address = arena.allocate(contentBytes + statBytesOf(form));
     this.#table.set(slot, ZnodeField.ADDRESS, address);
     this.#table.set(slot, ZnodeField.PATH_BYTES, pathBytes);
-    this.#table.setForm(slot, isOwned ? BlockForm.OWNED : BlockForm.SHORT);
+    this.#table.setForm(slot, form);
     const view = arena.view(address);
     const pathAt = arena.offset(address);
-    const statAt = pathAt + pathBytes + LENGTH_BYTES + dataBytes;
+    const statAt = pathAt + contentBytes;
     this.#copyFrom(op, op.pathAt, address, pathAt, statAt - pathAt);
     setLong(view, statAt, zxid);
     setLong(view, statAt + 8, time);
-    if (!isOwned) return;
+    if (form === BlockForm.SHORT) return;
     copyWords(this.#shortStat(slot), 0, view, statAt, STAT_BYTES);
+    if (!isOwned) return;
     setLong(view, statAt + StatOffset.EPHEMERAL_OWNER, shownOwner);
     setLong(view, statAt + STAT_BYTES, owner);
   }
@@ -291,7 +298,7 @@ export class ZnodeBlocks {
     const arena = this.#arena;
     const dataBytes = Math.max(node.dataBytes, 0);
     const contentBytes = pathBytes + LENGTH_BYTES + dataBytes;
-    const form = formOf(stat, statAt);
+    const form = formOf(stat, statAt, contentBytes);
     const address = arena.allocate(contentBytes + statBytesOf(form));
     this.#table.set(slot, ZnodeField.ADDRESS, address);
     this.#table.set(slot, ZnodeField.PATH_BYTES, pathBytes);
@@ -405,7 +412,7 @@ function statBytesOf(form: number): number {
 }
 
 /** Returns the form of the block of a node with this StatPersisted. */
-function formOf(stat: DataView, at: number): number {
+function formOf(stat: DataView, at: number, contentBytes: number): number {
   const { CZXID, MZXID, CTIME, MTIME, VERSION } = StatOffset;
   const { CVERSION, AVERSION, EPHEMERAL_OWNER, PZXID } = PersistedOffset;
   const zxidHi = stat.getInt32(at + CZXID);
@@ -422,5 +429,10 @@ function formOf(stat: DataView, at: number): number {
     stat.getInt32(at + VERSION) |
     stat.getInt32(at + CVERSION) |
     stat.getInt32(at + AVERSION);
-  return differences === 0 ? BlockForm.SHORT : BlockForm.FULL;
+  return differences === 0 ? unchangedForm(contentBytes) : BlockForm.FULL;
+}
+
+/** Returns the form of the block of a node that has no owner, and was never changed. */
+function unchangedForm(contentBytes: number): number {
+  return contentBytes <= MAX_SHORT_BYTES ? BlockForm.SHORT : BlockForm.FULL;
 }

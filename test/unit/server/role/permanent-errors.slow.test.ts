@@ -84,6 +84,10 @@ test('servers retry at long intervals when none can lead, and serve when one of 
 
 test('a follower retries at long intervals when another program listens on the port of its leader', async () => {
   const script = EnsembleScript.make({ configOf: { 1: withQuorumPortOf(3, 2999) } });
+  // A server that has never had the history of its ensemble would have no vote.
+  for (const earlier of (await EnsembleScript.start()).ensemble.members) {
+    script.ensemble.member(earlier.sid).mount(earlier.copyVolume());
+  }
   script.ensemble.start();
   occupy(hostOf(script, 3), 2999);
   await script.until(() => script.modeOf(3) === 'leader' && script.modeOf(2) !== null);

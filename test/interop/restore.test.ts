@@ -160,16 +160,19 @@ it('a holder that cannot reach a restored server has lost its lock before a riva
   await server.stop();
   server = await startOkapi({ dataDir: `${temp.path}/new`, port, config });
   const rival = ['--server', `127.0.0.1:${port}`];
-  const [status, run] = await Promise.all([
+  const [probe, status, run] = await Promise.all([
     runOkapi(['status', ...rival]),
+    runOkapi(['status', '--all', ...rival]),
     runOkapi(['lock', '/lock', ...rival, '--', process.execPath, '-e', '']),
   ]);
   assert.equal(held.signal.aborted, true);
   assert.equal(run.exitCode, 0, run.stderr);
-  assert.equal(status.exitCode, 3);
+  // A probe that failed would restart the server, and with it the wait.
+  assert.deepEqual([probe.exitCode, status.exitCode], [0, 3], status.stdout);
   const again = await runOkapi(['backup', `${temp.path}/new`, `${temp.path}/again`]);
   assert.deepEqual([again.exitCode, /gap/.test(again.stdout)], [0, false], again.stdout);
-  for (const text of [status.stdout, run.stderr]) assert.match(text, /no sessions for about \d+ s/);
+  for (const text of [probe.stdout, status.stdout, run.stderr])
+    assert.match(text, /no sessions for about \d+ s/);
 });
 
 it("a restored leader holds the sessions of Apache's followers", {

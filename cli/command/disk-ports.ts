@@ -43,6 +43,8 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   javaWriter(directory: string): Promise<number | null>;
   /** Asks the Okapi server that uses a `version-2` directory; null if none answers there. */
   askCommits(snapDir: string): Promise<Currency | null>;
+  /** Returns when a file was last written, in ms since 1970; null if it does not exist. */
+  modifiedMs(path: string): number | null;
   readonly hostName: string;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */

@@ -1,6 +1,6 @@
 /** A standalone server does not serve without writes that it has acknowledged. */
 import assert from 'node:assert/strict';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -49,6 +49,10 @@ class Standalone {
     for (const file of dataFiles(`${this.dataDir}/version-2`, 'snapshot')) {
       if (!file.endsWith('.0')) await rm(file);
     }
+  }
+
+  async backUp(): Promise<number | null> {
+    return (await runOkapi(['backup', this.#server!.configFile, makeFolder('backup')])).exitCode;
   }
 
   async assertRefused(why: RegExp): Promise<void> {
@@ -114,3 +118,14 @@ for (const way of ['forceSync=no', 'use-checkpoint']) {
     await server.start();
   });
 }
+
+test('a backup of a server that has stopped succeeds only for a moment', async (t) => {
+  const server = new Standalone(t);
+  await server.start();
+  await server.write('/a');
+  await server.end('SIGTERM');
+  assert.equal(await server.backUp(), 0);
+  const anHourAgo = new Date(Date.now() - 3_600_000);
+  await utimes(`${server.dataDir}/version-2/committed`, anHourAgo, anHourAgo);
+  assert.equal(await server.backUp(), 1);
+});

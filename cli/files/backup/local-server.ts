@@ -3,7 +3,13 @@ import { directoryServer } from '../../../backup/source/directory-server.ts';
 import { examineMember, type MemberAnswer } from '../../../health/member-answer.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { checkpointDirectory, findDataFiles } from '../../../storage/files/data-directories.ts';
-import { readEpochs, readMyid } from '../../../storage/metadata/replica-metadata.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
+import {
+  readCommitRecord,
+  readEpochs,
+  readMyid,
+} from '../../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
 import type { ClientEndpoint, DiskPorts } from '../../command/disk-ports.ts';
 import { clientAddressOf } from '../client-address.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
@@ -12,6 +18,9 @@ import { NO_LOGS_TEXT } from '../origin-text.ts';
 
 /** Roles in which a server reports only committed zxids. */
 const COMMITTED_ROLES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
+
+/** Time for which a stopped standalone server counts as current. Later, it may have moved. */
+const JUST_STOPPED_MS = 5 * 60_000;
 
 /** Returns a data directory of this machine as the source of a backup. */
 export function localServer(source: DataSource, ports: DiskPorts): SourceServer {
@@ -70,11 +79,21 @@ async function findCurrency(source: DataSource, ports: DiskPorts): Promise<Curre
   }
   const answer = await askServer(place, ports);
   if (answer.kind === 'unavailable') {
+    const last = isStandalone ? await lastWriteIfJustStopped(snapDir, ports) : null;
+    if (last !== null) return { zxid: last };
     return { doubt: `the server does not serve (${answer.why}), so later txns may be elsewhere` };
   }
   if (isStandalone && answer.facts.role === 'standalone') return { zxid: answer.facts.zxid };
   const zxid = await ports.machine.passQuorum(place);
   return zxid === null ? { doubt: 'no quorum confirms that its server is up to date' } : { zxid };
+}
+
+/** Returns null unless a standalone server has stopped in order a moment ago. */
+async function lastWriteIfJustStopped(snapDir: string, ports: DiskPorts): Promise<Zxid | null> {
+  const record = validValue(await readCommitRecord(snapDir, ports.disk));
+  if (record?.kind !== 'stopped') return null;
+  const stoppedMs = ports.modifiedMs(`${snapDir}/${METADATA.snapDir.committed}`) ?? 0;
+  return Math.abs(ports.time.nowMs() - stoppedMs) <= JUST_STOPPED_MS ? record.zxid : null;
 }
 
 async function askCommitted(source: DataSource, ports: DiskPorts): Promise<Zxid | null> {

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { openScratchFile } from '../../../lib/io/scratch-file.ts';
 import { setV8Flags } from '../../../lib/io/v8-flags.ts';
@@ -49,6 +50,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
       }),
     javaWriter: findJavaWriter,
     askCommits,
+    modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? null,
     hostName: hostname(),
     machine: new NodeMachine(),
     readText: readTextFile,

@@ -166,6 +166,7 @@ export class Commands {
       hashSeed: process.random.next(),
       checkpoints: (path) => member.checkpoints.storeAt(path),
       directoryUser: async () => null,
+      modifiedMs: () => null,
       environmentVariable: () => undefined,
       readText: async (path) => {
         const bytes = member.disk.contentOf(path);

@@ -186,6 +186,7 @@ export function simPorts(
     time: { ...system.time, nowMs: () => FIRST_MS + 1_000_000 },
     checkpoints: () => NO_CHECKPOINT,
     directoryUser: async () => null,
+    modifiedMs: () => null,
     javaWriter: async () => null,
     askCommits: async () => ({ zxid: null }),
     readText: async (path) => {

@@ -5,6 +5,7 @@ import type { Currency } from '../../../../../backup/ports.ts';
 import { newestZxid } from '../../../../../backup/store/manifest.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { incrementInt64, int64ToHex } from '../../../../../protocol/int64.ts';
+import { encodeCommitRecord } from '../../../../../storage/metadata/commit-record.ts';
 import { KeptOutput } from '../../../../support/tool-run.ts';
 import {
   backUp,
@@ -37,6 +38,8 @@ type Case = {
   /** What the local socket tells, or else a session. */
   readonly told?: 'current' | 'ahead' | 'doubt';
   readonly session?: 'current' | 'ahead';
+  /** The commit record: its kind, its zxid, and its age in ms. */
+  readonly record?: readonly ['running' | 'stopped', 'current' | 'ahead', number];
   readonly fails?: RegExp;
 };
 
@@ -50,6 +53,30 @@ const CASES: Readonly<Record<string, Case>> = {
   'a directory without logs': { hasNoLogs: true, hasWriter: true, fails: /sets dataLogDir/ },
   'a directory whose newer logs are elsewhere': { told: 'ahead', fails: /its logs end before/ },
   'a stopped standalone server': { config: 'standalone', fails: /does not serve/ },
+  'a standalone server that has just stopped': {
+    config: 'standalone',
+    record: ['stopped', 'current', 299_000],
+  },
+  'a standalone server that has stopped long ago': {
+    config: 'standalone',
+    record: ['stopped', 'current', 301_000],
+    fails: /does not serve/,
+  },
+  'a standalone server that has just crashed': {
+    config: 'standalone',
+    record: ['running', 'current', 0],
+    fails: /does not serve/,
+  },
+  'a standalone server that has just stopped, and lacks logs': {
+    config: 'standalone',
+    record: ['stopped', 'ahead', 0],
+    fails: /its logs end before/,
+  },
+  'a member that has just stopped as a standalone server': {
+    ...MEMBER,
+    record: ['stopped', 'current', 0],
+    fails: /does not serve/,
+  },
   "Apache's standalone server": { config: 'standalone', hasWriter: true },
   'a standalone server whose logs are elsewhere': {
     config: 'standalone',
@@ -98,6 +125,10 @@ for (const [name, it] of Object.entries(CASES)) {
     const place = it.config === undefined ? SOURCE : `${SOURCE}/zoo.cfg`;
     if (it.config !== undefined) disk.putFile(place, Buffer.from(CONFIGS[it.config].join('\n')));
     const zxids = { current: server.last, ahead: incrementInt64(server.last) };
+    if (it.record !== undefined) {
+      const record = { kind: it.record[0], epoch: 0, id: undefined, zxid: zxids[it.record[1]] };
+      disk.putFile(`${SOURCE_VERSION}/committed`, encodeCommitRecord(record));
+    }
     const told: Currency | null =
       it.told === 'doubt'
         ? { doubt: 'it has no quorum' }
@@ -121,6 +152,7 @@ for (const [name, it] of Object.entries(CASES)) {
         },
       },
       askCommits: async () => told,
+      modifiedMs: () => FIRST_MS + 2_000_000 - it.record![2],
       javaWriter: async () => (it.hasWriter ? 7 : null),
     };
     const line = ['backup', place, FOLDER, '--metrics-file', METRICS];

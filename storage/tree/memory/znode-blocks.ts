@@ -46,9 +46,9 @@ export type NewStat = {
  *           ephemeralOwner:long (raw), and the links of an OwnedList: previous:int, next:int
  *   short = path bytes, data:buffer, czxid:long, ctime:long
  *
- * The Stat is the one that clients see. A small node without an owner has a short block until its data,
- * ACL or children change for the first time: the rest of its Stat follows from these two numbers.
- * Most znodes are never changed, and need 52 bytes less.
+ * The Stat is the one that clients see. A small node without an owner has a short block until its
+ * data, ACL or children change for the first time: the rest of its Stat follows from these two
+ * numbers. Most znodes are never changed, and need 52 bytes less.
  */
 export class ZnodeBlocks {
   readonly #arena: Arena;

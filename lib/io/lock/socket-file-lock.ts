@@ -49,12 +49,12 @@ async function findHolder(name: string, ownPath?: string): Promise<LockHolder | 
   const wanted = digestOf(name);
   for (const { path, digest, pid } of await listFiles()) {
     if (digest !== wanted || path === ownPath) continue;
-    const isHeld = await ask(path).then(Boolean, (error: unknown) => {
+    const holder = await ask(path).catch((error: unknown) => {
       // Another user has not yet made the file writable.
-      if (hasCode(error, 'EACCES')) return isRunning(pid);
+      if (hasCode(error, 'EACCES')) return isRunning(pid) ? {} : null;
       throw error;
     });
-    if (isHeld) return { kind: 'holder', pid };
+    if (holder !== null) return { ...holder, kind: 'holder', pid };
   }
   return null;
 }

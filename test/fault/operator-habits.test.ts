@@ -163,7 +163,10 @@ test(
     await removeAll((await it.filesOf('log')).slice(0, 1));
     equal(isReported(), true);
     await rename(it.checkpoint, `${it.dataDir}/away`);
-    match(await it.refusal(), /txns are missing: epoch 2 continues .* end at 0x0;/);
+    match(
+      await it.refusal(),
+      /log\.200000001: txns are missing: epoch 2 continues from zxid 0x100000003, but the files before it end at 0x0;/,
+    );
     await rm(it.checkpoint, { recursive: true, force: true });
     await rename(`${it.dataDir}/away`, it.checkpoint);
     deepEqual(

@@ -1,3 +1,5 @@
+import type { ACL } from '../protocol/generated/data.ts';
+import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { parseConnectString, type Servers, toConnectString } from './connect-string.ts';
 import type { Credentials } from './credentials.ts';
 import type { SaslOptions } from './sasl-options.ts';
@@ -30,6 +32,11 @@ export type ClientOptions<S extends Servers = string> = {
    * If the servers reject it, the session ends (`authFailed`).
    */
   readonly sasl?: SaslOptions;
+  /**
+   * ACL of every znode that this client or one of its recipes creates without the option `acl`.
+   * Default: everybody has all permissions.
+   */
+  readonly defaultAcl?: readonly ACL[] | undefined;
   /** Requested session timeout; the server grants one within its limits. Default 30 000. */
   readonly sessionTimeoutMs?: number;
   /** Time until a request without a reply fails with REQUESTTIMEOUT; default no limit. */
@@ -86,6 +93,7 @@ export type ResolvedOptions = {
   readonly chroot: string;
   /** Longest request, without its length prefix. */
   readonly maxFrameBytes: number;
+  readonly defaultAcl: readonly ACL[];
 };
 
 /** @throws ConnectStringError */
@@ -96,6 +104,7 @@ export function resolveOptions(options: ClientOptions<Servers>): ResolvedOptions
   return {
     chroot,
     maxFrameBytes,
+    defaultAcl: options.defaultAcl === undefined ? OPEN_ACL_UNSAFE : frozenCopy(options.defaultAcl),
     session: {
       endpoints,
       sessionTimeoutMs: options.sessionTimeoutMs ?? 30_000,
@@ -113,6 +122,14 @@ export function resolveOptions(options: ClientOptions<Servers>): ResolvedOptions
       resume: options.resume ? revive(options.resume) : null,
     },
   };
+}
+
+/** The ACL was checked once, so the caller must not be able to change it afterwards. */
+function frozenCopy(acl: readonly ACL[]): readonly ACL[] {
+  const { freeze } = Object;
+  return freeze(
+    acl.map(({ perms, id: { scheme, id } }) => freeze({ perms, id: freeze({ scheme, id }) })),
+  );
 }
 
 /** An identity that was stored as JSON has texts for its numbers. */

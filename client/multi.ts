@@ -100,12 +100,13 @@ export type MultiReadResult =
 export function multi(
   ops: readonly MultiOp[],
   chroot: Chroot,
+  defaultAcl: readonly ACL[] = OPEN_ACL_UNSAFE,
 ): Request<readonly MultiResult[] | MultiError> {
   const isRaising = ops.some(raises);
   return request('multi', null, {
     frame: encodeOps(
       isRaising ? OpCode.raisingMulti : OpCode.multi,
-      ops.map((op) => (isRaising ? toRaisingWire : toWire)(op, chroot)),
+      ops.map((op) => (isRaising ? toRaisingWire : toWire)(op, chroot, defaultAcl)),
     ),
     decode: (r) => decodeResults(r, ops, chroot),
   });
@@ -147,8 +148,8 @@ function encodeOps(type: OpCode, ops: readonly WireOp[]): Buffer {
   });
 }
 
-function toRaisingWire(op: MultiOp, chroot: Chroot): WireOp {
-  const plain = toWire(op, chroot);
+function toRaisingWire(op: MultiOp, chroot: Chroot, defaultAcl: readonly ACL[]): WireOp {
+  const plain = toWire(op, chroot, defaultAcl);
   if (op.kind === 'delete' || op.kind === 'check') return plain;
   return {
     type: plain.type,
@@ -160,11 +161,11 @@ function toRaisingWire(op: MultiOp, chroot: Chroot): WireOp {
   };
 }
 
-function toWire(op: MultiOp, chroot: Chroot): WireOp {
+function toWire(op: MultiOp, chroot: Chroot, defaultAcl: readonly ACL[]): WireOp {
   const path = chroot.toServer(op.path);
   switch (op.kind) {
     case 'create':
-      return createToWire(op, path);
+      return createToWire(op, path, op.acl ?? defaultAcl);
     case 'delete': {
       const record = { path, version: op.version ?? -1 };
       return {
@@ -198,10 +199,14 @@ function toWire(op: MultiOp, chroot: Chroot): WireOp {
   }
 }
 
-function createToWire(op: Extract<MultiOp, { kind: 'create' }>, path: string): WireOp {
+function createToWire(
+  op: Extract<MultiOp, { kind: 'create' }>,
+  path: string,
+  acl: readonly ACL[],
+): WireOp {
   const flags = op.mode ?? CreateMode.PERSISTENT;
   const type = createOpCode(flags, op.withStat === true);
-  const record = { path, data: bytesOf(op.data ?? null), acl: op.acl ?? OPEN_ACL_UNSAFE, flags };
+  const record = { path, data: bytesOf(op.data ?? null), acl, flags };
   if (type === OpCode.createTTL) {
     const withTtl = { ...record, ttl: int64FromNumber(op.ttlMs ?? 0) };
     return {

@@ -10,7 +10,6 @@ import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
 import { KEEPER_PATH } from '../protocol/keeper.ts';
 import type { NodeLifetime } from '../protocol/lifetimes.ts';
 import { CONFIG_PATH } from '../protocol/path.ts';
-import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../protocol/watch-event.ts';
 import { AbortError } from './abort-error.ts';
 import {
@@ -87,7 +86,7 @@ export type FailureListener = (reason: string, isPresent: boolean) => void;
 export type CreateOptions = RequestOptions & {
   /** Default PERSISTENT. */
   readonly mode?: CreateMode;
-  /** Default: everybody has all permissions. */
+  /** Default: the client's `defaultAcl`. */
   readonly acl?: readonly ACL[];
   /**
    * Time to live for the TTL modes: the server deletes the node after this time without children
@@ -118,6 +117,7 @@ type Call = Request<unknown> & {
 export class OkapiClient {
   readonly #driver: SessionDriver<Call>;
   readonly #chroot: Chroot;
+  readonly #defaultAcl: readonly ACL[];
   readonly #maxFrameBytes: number;
   readonly #maxPendingCount: number;
   readonly #stateListeners: Listeners<Parameters<StateListener>>;
@@ -144,7 +144,8 @@ export class OkapiClient {
    * @throws ConnectStringError
    */
   constructor(options: ClientOptions<Servers>, ports: ClientPorts) {
-    const { session, chroot, maxFrameBytes } = resolveOptions(options);
+    const { session, chroot, maxFrameBytes, defaultAcl } = resolveOptions(options);
+    this.#defaultAcl = defaultAcl;
     this.#ports = ports;
     this.#chroot = new Chroot(chroot);
     this.#emptyWrite = new EmptyWrite(this.#chroot);
@@ -200,6 +201,11 @@ export class OkapiClient {
   /** Whether the client accepts no more requests: it is closed, or its last session has ended. */
   get hasEnded(): boolean {
     return this.#isClosing || (isFinal(this.state) && !this.#driver.session.awaitsReopen);
+  }
+
+  /** ACL of the znodes that are created without one. */
+  get defaultAcl(): readonly ACL[] {
+    return this.#defaultAcl;
   }
 
   /** Monotonic time and timers of this client, which a simulation can replace. */
@@ -331,7 +337,7 @@ export class OkapiClient {
     STRING(path, 'create: path');
     DATA(data, 'create: data');
     CREATE_OPTIONS(options, 'create: options');
-    const facts = createFacts(data, options);
+    const facts = createFacts(data, options, this.#defaultAcl);
     try {
       return this.#chroot.toClient(await this.#create(operations.create, path, facts, options));
     } catch (error) {
@@ -349,7 +355,7 @@ export class OkapiClient {
     STRING(path, 'createWithStat: path');
     DATA(data, 'createWithStat: data');
     CREATE_OPTIONS(options, 'createWithStat: options');
-    const facts = createFacts(data, options);
+    const facts = createFacts(data, options, this.#defaultAcl);
     try {
       const node = await this.#create(operations.createWithStat, path, facts, options);
       return { path: this.#chroot.toClient(node.path), stat: node.stat };
@@ -579,7 +585,7 @@ export class OkapiClient {
     MULTI_OPS(ops, 'multi: ops');
     for (const op of ops) this.#path(op.path);
     try {
-      const results = await this.#call(multi(ops, this.#chroot), options);
+      const results = await this.#call(multi(ops, this.#chroot, this.#defaultAcl), options);
       if (results instanceof MultiError) throw results;
       return results;
     } catch (error) {
@@ -1136,10 +1142,14 @@ function abortError(
   return new AbortError({ operation, path, mayHaveBeenExecuted, cause });
 }
 
-function createFacts(data: Data, options: CreateOptions | undefined): operations.CreateFacts {
+function createFacts(
+  data: Data,
+  options: CreateOptions | undefined,
+  defaultAcl: readonly ACL[],
+): operations.CreateFacts {
   return {
     data: bytesOf(data),
-    acl: options?.acl ?? OPEN_ACL_UNSAFE,
+    acl: options?.acl ?? defaultAcl,
     mode: options?.mode ?? CreateMode.PERSISTENT,
     ttlMs: options?.ttlMs ?? 0,
   };

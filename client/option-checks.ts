@@ -1,4 +1,7 @@
 /** What `connect` and `openClient` accept as options. */
+
+import type { ACL } from '../protocol/generated/data.ts';
+import { Permission } from '../protocol/permission.ts';
 import {
   arrayOf,
   BOOLEAN,
@@ -15,7 +18,7 @@ import {
   STRING,
   STRING_OR_BYTES,
 } from './argument-checks.ts';
-import { SIGNAL } from './request-checks.ts';
+import { ACL_LIST, SIGNAL } from './request-checks.ts';
 import { ZXID_LIKE } from './zxid.ts';
 
 /** The protocol and the timers of Node.js have 32 bits. */
@@ -129,12 +132,36 @@ const CREDENTIALS: Check = (value, name) => {
 const AUTH: Check = (value, name) =>
   (Array.isArray(value) ? arrayOf(CREDENTIALS) : CREDENTIALS)(value, name);
 
+const PERMISSIONS: Check = expecting(
+  'a combination of the values of Permission',
+  (value) => ((value as number) & ~Permission.ALL) === 0,
+);
+
+/** Refuses what would otherwise fail each create with INVALIDACL, long after the start. */
+const DEFAULT_ACL: Check = (value, name) => {
+  ACL_LIST(value, name);
+  const acl = value as readonly ACL[];
+  if (acl.length === 0) throw new TypeError(`${name} is empty; add an entry, or omit the option`);
+  for (const [index, { perms, id }] of acl.entries()) {
+    PERMISSIONS(perms, `${name}[${index}].perms`);
+    const idName = `${name}[${index}].id.id`;
+    if (id.scheme !== 'auth') STRING(id.id, idName);
+    if (id.scheme === 'world' && id.id !== 'anyone') {
+      throw new TypeError(`${idName} must be 'anyone' for the scheme world`);
+    }
+    if (id.scheme === 'digest' && !/^[^:]*:[^:]+:*$/.test(id.id ?? '')) {
+      throw new TypeError(`${idName} is not a digest id; write digestId(user, password)`);
+    }
+  }
+};
+
 export const CONNECT_OPTIONS: Check = optionsOf(
   {
     servers: SERVERS,
     auth: optional(AUTH),
     tls: omissible(TLS),
     sasl: omissible(SASL),
+    defaultAcl: omissible(DEFAULT_ACL),
     sessionTimeoutMs: optional(
       expecting(
         `a number from 0 to ${MAX_TIMEOUT_MS}`,
@@ -164,5 +191,10 @@ export const CONNECT_OPTIONS: Check = optionsOf(
     reopenSession: optional(BOOLEAN),
     signal: SIGNAL,
   },
-  new Map([['ssl', 'tls']]),
+  new Map([
+    ['ssl', 'tls'],
+    ['acl', 'defaultAcl'],
+    ['aclProvider', 'defaultAcl'],
+    ['default_acl', 'defaultAcl'],
+  ]),
 );

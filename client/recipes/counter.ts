@@ -7,7 +7,6 @@ import {
   type NodeData,
   type NodeStat,
   type OkapiClient,
-  OPEN_ACL_UNSAFE,
 } from '../index.ts';
 import { createdChildCount, pinContainer, REMOVABLE, readLifetime } from './lifetime.ts';
 import { RememberedPerPath } from './per-path.ts';
@@ -28,7 +27,7 @@ export type CounterFormat = 'text' | 'int64' | 'int32';
 export type CounterOptions = {
   /** Default `text`. It is not guessed, because eight digits are also an `int64`. */
   readonly format?: CounterFormat | undefined;
-  /** ACL of the znodes that are created. Default: everybody has all permissions. */
+  /** ACL of the znodes that are created. Default: the client's `defaultAcl`. */
   readonly acl?: readonly ACL[] | undefined;
 };
 
@@ -84,7 +83,7 @@ export class Counter {
     this.#client = client;
     this.#path = path;
     this.#format = options.format ?? 'text';
-    this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
+    this.#acl = options.acl ?? client.defaultAcl;
     this.#memory = MEMORIES.get(client, path, () => ({
       turns: new Turns(),
       seen: null,

@@ -1,12 +1,5 @@
 import { type Check, omissible, optionsOf } from '../argument-checks.ts';
-import {
-  type ACL,
-  type Data,
-  int64ToHex,
-  isEphemeralNode,
-  type OkapiClient,
-  OPEN_ACL_UNSAFE,
-} from '../index.ts';
+import { type ACL, type Data, int64ToHex, isEphemeralNode, type OkapiClient } from '../index.ts';
 import { DATA } from '../request-checks.ts';
 import { PersistentNode } from './persistent-node.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from './recipe-checks.ts';
@@ -42,7 +35,7 @@ export class EphemeralNode {
     PATH(path, 'EphemeralNode: path');
     OPTIONS(options, 'EphemeralNode: options');
     if (path === '/') throw new TypeError('EphemeralNode: path must not be the root');
-    const { data = '', acl = OPEN_ACL_UNSAFE, takeOver = false } = options;
+    const { data = '', acl = client.defaultAcl, takeOver = false } = options;
     this.path = path;
     this.#client = client;
     this.#persistentNode = new PersistentNode(client, {

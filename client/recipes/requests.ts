@@ -6,7 +6,6 @@ import {
   ErrorCode,
   isZkError,
   type OkapiClient,
-  OPEN_ACL_UNSAFE,
   Permission,
   WatcherType,
   type WatchListener,
@@ -103,13 +102,13 @@ export async function ensurePath(
   path: string,
   options: PathOptions = {},
 ): Promise<boolean> {
-  const { acl = OPEN_ACL_UNSAFE, data = '', signal } = options;
+  const { acl = client.defaultAcl, data = '', signal } = options;
   const mode = path === '/' ? CreateMode.PERSISTENT : (options.mode ?? CreateMode.PERSISTENT);
   const parents = acl.some(({ perms }) => (perms & Permission.CREATE) !== 0) && { data: '' };
   // A parent with such an ACL would be useless, and would stay.
   const refusal = (): ZkError => {
     const reason =
-      'a parent is missing, and the option acl allows no children; create the parents first, or add Permission.CREATE';
+      'a parent is missing, and the ACL allows no children; create the parents first, or add Permission.CREATE';
     return new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create', reason });
   };
   try {

@@ -8,7 +8,6 @@ import {
   int64ToHex,
   isZkError,
   type OkapiClient,
-  OPEN_ACL_UNSAFE,
 } from '../index.ts';
 import {
   childPath,
@@ -72,7 +71,7 @@ export async function createUniqueNode(
 
 /** Observes the signal only while it is certain that no znode exists. */
 async function createOrFind(client: OkapiClient, options: UniqueNodeOptions): Promise<CreatedNode> {
-  const { parent, prefix, data = '', acl = OPEN_ACL_UNSAFE, createParent, signal } = options;
+  const { parent, prefix, data = '', acl = client.defaultAcl, createParent, signal } = options;
   const mode = CreateMode.EPHEMERAL_SEQUENTIAL;
   const attempt = async (): Promise<CreatedNode | null> => {
     signal?.throwIfAborted();

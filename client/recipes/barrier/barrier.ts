@@ -16,7 +16,7 @@ import { abortable, type WaitOptions } from '../waiting.ts';
 import { Watching } from '../watching.ts';
 
 export type BarrierOptions = {
-  /** ACL of the znodes that are created. Default: everybody has all permissions. */
+  /** ACL of the znodes that are created. Default: the client's `defaultAcl`. */
   readonly acl?: readonly ACL[] | undefined;
 };
 

@@ -1,11 +1,5 @@
 import { optionsOf } from '../../argument-checks.ts';
-import {
-  type ACL,
-  type CreateMode,
-  ErrorCode,
-  type OkapiClient,
-  OPEN_ACL_UNSAFE,
-} from '../../index.ts';
+import { type ACL, type CreateMode, ErrorCode, type OkapiClient } from '../../index.ts';
 import { CachedTree } from '../cache/cached-tree.ts';
 import { TreeCache } from '../cache/tree-cache.ts';
 import { TreeReader } from '../cache/tree-reader.ts';
@@ -52,7 +46,7 @@ export class ServiceRegistry<Payload = unknown> {
     REGISTRY_OPTIONS(options, 'ServiceRegistry: options');
     this.path = path;
     this.#client = client;
-    this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
+    this.#acl = options.acl ?? client.defaultAcl;
     this.#parentMode = modeOf(options);
   }
 

@@ -6,6 +6,7 @@ import {
   isZkError,
   type MultiOp,
   type OkapiClient,
+  OPEN_ACL_UNSAFE,
   type WatchEvent,
 } from '../../index.ts';
 import { checkedSignal } from '../checked-signal.ts';
@@ -155,7 +156,7 @@ export class Candidacy {
       this.#watching = this.#watchOwnNode();
       this.#watching.catch((error) => this.#onWatchFailure(error));
       // Only an ACL can forbid the watch, and the caller must learn that before it enters.
-      if (acl !== undefined) await this.#watching;
+      if ((acl ?? client.defaultAcl) !== OPEN_ACL_UNSAFE) await this.#watching;
       if (!(await rules.awaitTurn(this))) {
         this.#end(RELEASED, 'withdrawn');
         await abortable(this.#removal, callerSignal);

@@ -3,14 +3,7 @@
  * both. A contender whose turn has come and that finds such a znode waits for the time in its name.
  * The name has no sequence number, so kazoo ignores it, and Curator sorts it after all contenders.
  */
-import {
-  ErrorCode,
-  isZkError,
-  MultiError,
-  type MultiOp,
-  type NodeStat,
-  OPEN_ACL_UNSAFE,
-} from '../../index.ts';
+import { ErrorCode, isZkError, MultiError, type MultiOp, type NodeStat } from '../../index.ts';
 import { childPath, nullIf, repeat } from '../requests.ts';
 import { sleep } from '../waiting.ts';
 import type { Candidacy } from './candidacy.ts';
@@ -28,7 +21,7 @@ export async function announceDelay(candidacy: Candidacy, delayMs: number): Prom
   const path = childPath(rules.path, `delay-${kind}-${candidacy.id}-${delayMs}ms`);
   const ops: readonly MultiOp[] = [
     { kind: 'check', path: candidacy.node.path },
-    { kind: 'create', path, data: '', acl: rules.acl ?? OPEN_ACL_UNSAFE },
+    { kind: 'create', path, data: '', acl: rules.acl ?? client.defaultAcl },
   ];
   candidacy.delayNode = path;
   try {

@@ -1,10 +1,4 @@
-import {
-  type ACL,
-  CreateMode,
-  type MultiOp,
-  type OkapiClient,
-  OPEN_ACL_UNSAFE,
-} from '../../index.ts';
+import { type ACL, CreateMode, type MultiOp, type OkapiClient } from '../../index.ts';
 import { createdChildCount, pinContainer, readLifetime } from '../lifetime.ts';
 import { RememberedPerPath } from '../per-path.ts';
 import { ensurePath, isSessionOver, modeOf, repeat } from '../requests.ts';
@@ -36,7 +30,7 @@ export class LockPath {
   ) {
     this.#client = client;
     this.#path = path;
-    this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
+    this.#acl = options.acl ?? client.defaultAcl;
     this.#mode = modeOf(options);
     this.#mayRemove = options.container === undefined && path !== '/';
   }

@@ -24,7 +24,7 @@ import type { Lockable } from './lockable.ts';
 export type ContenderOptions = {
   /** Data of this contender's znode, such as a host name or an address. Default: empty. */
   readonly data?: Data | undefined;
-  /** ACL of all znodes that the recipe creates. Default: everybody has all permissions. */
+  /** ACL of all znodes that the recipe creates. Default: the client's `defaultAcl`. */
   readonly acl?: readonly ACL[] | undefined;
   /**
    * Time for which the lock stays free after this holder has lost it without a release, so that its

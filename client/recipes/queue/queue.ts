@@ -6,7 +6,6 @@ import {
   type MultiOp,
   type NodeStat,
   type OkapiClient,
-  OPEN_ACL_UNSAFE,
 } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
 import { createdChildCount } from '../lifetime.ts';
@@ -32,7 +31,7 @@ import { ReleasedItems } from './released-items.ts';
 export type QueueOptions = {
   /** Number of items, whether free or not, at which `put` is refused. Default 40 000. */
   readonly maxLength?: number | undefined;
-  /** ACL of the znodes that are created. Default: everybody has all permissions. */
+  /** ACL of the znodes that are created. Default: the client's `defaultAcl`. */
   readonly acl?: readonly ACL[] | undefined;
 };
 
@@ -98,7 +97,7 @@ export class Queue {
     this.#client = client;
     this.#path = path;
     this.#layout = layoutOf(path);
-    this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
+    this.#acl = options.acl ?? client.defaultAcl;
     this.#maxLength = options.maxLength ?? DEFAULT_MAX_LENGTH;
   }
 

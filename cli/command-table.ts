@@ -278,6 +278,11 @@ export const COMMAND_TABLE: CommandTable = {
           'distribute clients evenly across the servers',
           () => import('./ensemble/maintenance/rebalance.ts'),
         ),
+        row(
+          'token',
+          'print the admin token of the server on this machine',
+          () => import('./ensemble/maintenance/io/token.ts'),
+        ),
       ],
     },
     {

@@ -23,11 +23,11 @@ export const SERVER_OPTIONS: readonly CommandOption[] = [
   {
     name: 'token-file',
     value: 'file',
-    describe: 'file containing the server’s token; default $OKAPI_TOKEN',
+    describe: 'file with the admin token; default $OKAPI_TOKEN, or that of a local member',
   },
 ];
 
 /** Text about the authorization of such commands. */
 export const NEEDS_AUTHORIZATION: string =
-  'It needs --token-file with the token from the server’s http.tokenFile, or --auth as ' +
-  'the super user.';
+  'It needs the admin token, which it finds on a member’s machine. Elsewhere, pass ' +
+  '--token-file, or --auth as the super user.';

@@ -4,6 +4,7 @@ import type { Config } from '../../config/config-type.ts';
 import { possibleClientTls } from '../../config/secure-port.ts';
 import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
+import { MEMBERS } from '../../protocol/admin-words.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
 import { type FirstRun, recordFirstRun } from '../../storage/history/first-run.ts';
@@ -31,6 +32,7 @@ import { openAccessText, portsOpenToNetwork } from '../startup/open-access.ts';
 import { openCAllocator } from './c-allocator.ts';
 import { declaredSizeReader } from './declared-size.ts';
 import type { MemberLink } from './http/member-link.ts';
+import { TokenOffers } from './http/offer-token.ts';
 import { startHttp } from './http/start-http.ts';
 import { openAudit } from './log/audit-output.ts';
 import type { ServerLog } from './log/log.ts';
@@ -190,6 +192,9 @@ export async function startServer(
   facts.port = port ?? NO_PORT;
   facts.securePort = securePort;
   loading.start();
+  const offers = new TokenOffers(config, { memberReport: () => backend.vitals.word(MEMBERS), log });
+  const offerToken = async (): Promise<void> => offers.setPorts(http === null ? [] : ports.open);
+  await offerToken();
   const reportLoading = (): void => onState({ kind: 'loading', what: loading.progressText });
   reportLoading();
   const progress = setInterval(reportLoading, PROGRESS_INTERVAL_MS);
@@ -244,6 +249,7 @@ export async function startServer(
         const isSecure = kind === 'secure';
         ports.move(kind, address).then(
           (moved) => {
+            void offerToken();
             if (isSecure) facts.securePort = moved;
             else facts.port = moved ?? NO_PORT;
             if (moved !== null) log.info({ port: moved }, 'waiting for clients at another address');
@@ -325,6 +331,7 @@ export async function startServer(
       limit.waitingFor = 'stopDelayMs';
       await Promise.all([delay(config.stopDelayMs), peer.prepareStop(), recorded]);
       ports.close();
+      await offerToken();
       await peer.stop(limit);
       (await answering)?.();
       http?.close();

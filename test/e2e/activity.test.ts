@@ -55,10 +55,10 @@ describe('with three members', () => {
       [0, 0, 0],
     );
     assert.equal(paths[0].path, '/lock');
-    const { stdout } = await succeed({}, 'top', '-s', servers[0]!);
+    const { stdout } = await succeed({ OKAPI_TOKEN: 'wrong' }, 'top', '-s', servers[0]!);
     assert.match(
       stdout,
-      /^not shown: paths and users; pass --token-file, or --auth digest:super$/m,
+      /^not shown: paths and users; .*; pass --token-file, or --auth digest:super$/m,
     );
   });
 

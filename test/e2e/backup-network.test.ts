@@ -12,6 +12,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
 import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
+import { TcpProxy } from '../support/tcp-proxy.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
@@ -74,16 +75,19 @@ test('a backup needs admin rights, is audited once, and causes no transaction', 
   const zxid = async () => /^Zxid: .*/m.exec(await fourLetterWord(server.port, 'srvr'))![0];
   const before = await zxid();
   const backup = ['backup', at('backup'), ...address];
+  // Through a tunnel, the command does not use the token of this machine.
+  const tunnel = await TcpProxy.start({ port: server.port });
+  t.after(() => tunnel.stop());
   for (const [login, reason] of [
     [[], /needs authorization.*--token-file/],
     [['--auth', 'digest:bob:secret'], /not those of the super user/],
   ] as const) {
-    const { exitCode, stderr } = await runOkapi([...backup, ...login]);
+    const { exitCode, stderr } = await runOkapi([...backup.with(-1, tunnel.address), ...login]);
     assert.equal(exitCode, 1);
     assert.match(stderr, reason);
   }
   assert.equal(await secondsOf(server.port, TIME), Number.NaN);
-  await okapiOutput([...backup, '--token-file', at('token')]);
+  await okapiOutput(backup);
   await okapiOutput([...backup, '--auth', 'digest:super:secret']);
   assert.equal(await zxid(), before);
   assert.equal(await secondsOf(server.port, 'max_age'), Number.NaN);

@@ -3,8 +3,9 @@
  * own sockets. Its disk is simulated, and its clock follows the real one.
  */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseConfig } from '../../config/config.ts';
@@ -16,6 +17,7 @@ import { treeRoutes } from '../../server/http/api/tree/tree-routes.ts';
 import { speaksHttp } from '../../server/http/first-bytes.ts';
 import { HttpRouter } from '../../server/http/http-router.ts';
 import { HttpPort } from '../../server/io/http/http-port.ts';
+import { TokenOffers } from '../../server/io/http/offer-token.ts';
 import { ServerTree } from '../../server/management/server-tree.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { AuthorReader } from '../../storage/history/authors.ts';
@@ -28,6 +30,7 @@ import type { SimConnection } from '../sim/network.ts';
 import { SimScratch } from '../sim/scratch.ts';
 import { SIM_GZIP } from '../sim/sim-gzip.ts';
 import { consolePorts } from '../unit/server/http/sim-router.ts';
+import { makeFolder } from './temp-dir.ts';
 import type { ServerOptions } from './test-server.ts';
 
 const HOST = '127.0.0.1';
@@ -36,7 +39,9 @@ const IDLE_TURN_MS = 5;
 
 export class InProcessPort {
   readonly server: InProcessServer;
+  readonly tokenFile: string;
   readonly #http: HttpPort;
+  readonly #offers: TokenOffers;
   readonly #listener = createServer({ noDelay: true, allowHalfOpen: true });
   readonly #sockets = new Map<Socket, SimConnection | null>();
   readonly #timer = setInterval(() => this.#run(), IDLE_TURN_MS).unref();
@@ -44,7 +49,13 @@ export class InProcessPort {
 
   private constructor(server: InProcessServer) {
     this.server = server;
-    this.#http = httpPortOf(server);
+    // Commands read the token from the real disk.
+    const dataDir = makeFolder('token');
+    const { config, log } = server;
+    this.tokenFile = config.http?.tokenFile ?? `${dataDir}/admin.token`;
+    writeFileSync(`${dataDir}/admin.token`, randomUUID());
+    this.#offers = new TokenOffers({ ...config, dataDir }, { memberReport: () => '', log });
+    this.#http = httpPortOf(server, this.tokenFile);
     this.#listener.on('connection', (socket) => this.#accept(socket));
   }
 
@@ -61,7 +72,13 @@ export class InProcessPort {
     });
     const port = new InProcessPort(server);
     await once(port.#listener.listen(0, HOST), 'listening');
+    await port.#offers.setPorts([{ host: HOST, port: port.port }]);
     return port;
+  }
+
+  /** From now on, commands do not find the token, as on another machine. */
+  hideToken(): Promise<void> {
+    return this.#offers.setPorts([]);
   }
 
   get port(): number {
@@ -79,6 +96,7 @@ export class InProcessPort {
     this.#listener.close();
     this.#http.close();
     for (const socket of this.#sockets.keys()) socket.destroy();
+    await this.hideToken();
     assert.deepEqual(this.server.fatals, []);
   }
 
@@ -119,9 +137,8 @@ export class InProcessPort {
 }
 
 /** Returns the HTTP routes of a server, without those of its console. */
-function httpPortOf(server: InProcessServer): HttpPort {
+function httpPortOf(server: InProcessServer, tokenFile: string): HttpPort {
   const { config, log, peer, clock } = server;
-  const tokenFile = config.http?.tokenFile ?? null;
   const backend = peer.http;
   const cache = new HistoryCache();
   const treeOf = ({ caller }: ApiRequest): ServerTree => new ServerTree(peer.consoleParts, caller);
@@ -129,7 +146,7 @@ function httpPortOf(server: InProcessServer): HttpPort {
   const router = new HttpRouter({
     config,
     hostNames: { own: [], allowed: [] },
-    token: () => (tokenFile === null ? null : readFileSync(tokenFile, 'utf8').trim()),
+    token: () => readFileSync(tokenFile, 'utf8').trim(),
     backend: () => backend,
     history: { run: (job) => readHistory(server, job, cache) },
     ...consolePorts({ 'GET subtree': routes['GET subtree']! }, clock),

@@ -178,7 +178,7 @@ async function readToken(source: Secret, ports: LoginPorts): Promise<string> {
   if (token !== '' && !/[\r\n]/.test(token)) return token;
   const where = 'file' in source ? `${source.file} (${source.origin})` : source.origin;
   throw new InvocationError(
-    `${where} is not a token: it must have one line; copy the file that http.tokenFile names`,
+    `${where} is not a token: it must have one line; copy what okapi token prints on a member’s machine`,
   );
 }
 

@@ -34,7 +34,7 @@ export const blame: Command = {
     operands: [PATH_OPERAND],
     options: SERVER_OPTIONS,
     examples: [
-      ['blame /locks/report --token-file token', 'the holder and waiters'],
+      ['blame /locks/report', 'the holder and waiters'],
       ['blame /app/config --json', 'the watchers and last writer'],
     ],
   },

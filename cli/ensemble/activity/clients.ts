@@ -31,7 +31,7 @@ export const clients: Command = {
     operands: [],
     options: SERVER_OPTIONS,
     examples: [
-      ['clients -s zk1 --token-file token', 'all sessions in zk1’s ensemble'],
+      ['clients -s zk1', 'all sessions in zk1’s ensemble'],
       ['clients | grep 10.0.0.7', 'sessions from one machine'],
     ],
   },

@@ -15,9 +15,10 @@ type SampledTarget = Pick<Target, 'connectString' | 'auth' | 'http' | 'servers'>
 
 /** Describes what the commands that use a survey need. */
 export const NEEDS_ADMIN: string =
-  'The full report requires Okapi servers, and either --token-file with the token from their ' +
-  'http.tokenFile or --auth as the super user. Otherwise, the command shows what the four-letter ' +
-  'words in 4lw.commands.whitelist provide, and notes what is missing.';
+  'The full report requires Okapi servers and the admin token, which the command finds on a ' +
+  'member’s machine. Elsewhere, pass --token-file, or --auth as the super user. Otherwise, the ' +
+  'command shows what the four-letter words in 4lw.commands.whitelist provide, and notes what ' +
+  'is missing.';
 
 const GIVE_CREDENTIALS = 'pass --token-file, or --auth digest:super';
 

@@ -52,7 +52,7 @@ export const authExplain: Command = {
     examples: [
       ['auth explain /app', 'for a client without credentials'],
       ['auth explain /app --auth digest:bob:secret', 'for this user'],
-      ['auth explain /app --session 0x100a3f20000 --token-file token', 'for a running client'],
+      ['auth explain /app --session 0x100a3f20000', 'for a running client'],
     ],
   },
   run,

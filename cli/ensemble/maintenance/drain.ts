@@ -37,8 +37,8 @@ export const drain: Command = {
       { name: 'undo', value: null, describe: 'accept clients again' },
     ],
     examples: [
-      ['drain --server zk2 --token-file token', 'move the clients of zk2 to the other members'],
-      ['drain --server zk2 --token-file token --undo', 'let clients connect to zk2 again'],
+      ['drain --server zk2', 'move the clients of zk2 to the other members'],
+      ['drain --server zk2 --undo', 'let clients connect to zk2 again'],
     ],
   },
   run,

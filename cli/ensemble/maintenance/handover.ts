@@ -27,8 +27,8 @@ export const handover: Command = {
       },
     ],
     examples: [
-      ['handover --server zk1 --token-file token', 'transfer leadership to any other voter'],
-      ['handover --server zk1 --token-file token --to 2', 'make server.2 the leader'],
+      ['handover --server zk1', 'transfer leadership to any other voter'],
+      ['handover --server zk1 --to 2', 'make server.2 the leader'],
     ],
   },
   run,

@@ -3,16 +3,16 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
-import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { addressedServer } from '../../connect/server-command.ts';
 
 export const logLevel: Command = {
   text: {
     name: 'log-level',
     description:
-      'Prints a server’s log level, or changes it until the next restart. Changing it requires ' +
-      '--token-file with the token from the server’s http.tokenFile, or --auth as the super ' +
-      'user. On the server’s machine, SIGUSR2 toggles between debug and the startup level.',
+      'Prints a server’s log level, or changes it until the next restart. ' +
+      `${NEEDS_AUTHORIZATION.replace('It', 'A change')} On the server’s machine, SIGUSR2 toggles ` +
+      'between debug and the startup level.',
     operands: [
       {
         name: 'level',

@@ -18,7 +18,7 @@ export const rebalance: Command = {
       `${NEEDS_AUTHORIZATION}`,
     operands: [],
     options: SERVER_OPTIONS,
-    examples: [['rebalance --server zk1 --token-file token', 'distribute the clients evenly']],
+    examples: [['rebalance --server zk1', 'distribute the clients evenly']],
   },
   run,
 };

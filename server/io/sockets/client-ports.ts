@@ -89,6 +89,11 @@ export class ClientPorts {
     return count === undefined ? 0 : Atomics.load(new Int32Array(count), 0);
   }
 
+  /** The addresses at which the server listens now. */
+  get open(): readonly ClientAddress[] {
+    return Object.values(this.#listeners ?? {}).flatMap((it) => it.open ?? []);
+  }
+
   /** Resolves when clients can connect. Rejects if an address cannot be opened. */
   async listen(): Promise<OpenPorts> {
     const port = (await this.#listeners?.plain.listen()) ?? null;

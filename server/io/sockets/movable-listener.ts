@@ -10,6 +10,7 @@ export class MovableListener {
   /** Listeners of earlier addresses, whose clients stay connected. */
   readonly #former: ClientListener[] = [];
   #isClosed = false;
+  #port: number | null = null;
 
   /** @param open creates the listener of an address */
   constructor(address: ClientAddress | null, open: (address: ClientAddress) => ClientListener) {
@@ -18,8 +19,16 @@ export class MovableListener {
     this.#current = address && open(address);
   }
 
+  /** The address at which it listens now, with the port that the system may have chosen. */
+  get open(): ClientAddress | null {
+    if (this.#isClosed || this.#address === null || this.#port === null) return null;
+    return { host: this.#address.host, port: this.#port };
+  }
+
   async listen(): Promise<number | null> {
-    return (await this.#current?.listen()) ?? null;
+    this.#port = null;
+    this.#port = (await this.#current?.listen()) ?? null;
+    return this.#port;
   }
 
   /**

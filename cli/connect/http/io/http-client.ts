@@ -6,8 +6,10 @@ import {
 } from '../../../../client/connect-string.ts';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { sendHttp } from '../../../../lib/io/send-http.ts';
+import { toRefusalHeader } from '../../../../server/http/refusal-header.ts';
 import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
+import { ConnectionCredentials } from '../../login/io/local-token.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
@@ -48,7 +50,7 @@ export async function readOverHttp<T>(
   const { endpoints } = parseConnectString(servers);
   const [endpoint] = (isSrvName(servers) && (await resolveServers(endpoints[0]!))) || endpoints;
   const { sockets, tls } = access;
-  const authorization = await login.authorization();
+  const credentials = new ConnectionCredentials(await login.authorization());
   const failure = (error: unknown, ifReset: string | null): CommandError => {
     const isReset = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
     const reason = (isReset && ifReset) || sockets.explain(error as Error, endpoint!);
@@ -59,10 +61,10 @@ export async function readOverHttp<T>(
     method,
     path,
     headers: {
-      ...(authorization === null ? {} : { authorization }),
       ...(body === null ? {} : { 'content-type': 'application/json' }),
       ...headers,
     },
+    authorize: credentials.authorize,
     body,
     silenceMs: timeoutMs ?? (method === 'POST' ? ACTION_TIMEOUT_MS : QUESTION_TIMEOUT_MS),
   }).catch((error: unknown) => {
@@ -77,11 +79,12 @@ export async function readOverHttp<T>(
   }
   try {
     const { statusCode: status = 0 } = message;
+    const denial = status === 401 ? credentials.denial : null;
     return await read({
       status,
-      headers: message.headers,
+      headers: denial === null ? message.headers : toRefusalHeader('REFUSED', denial),
       body: chunks(),
-      text: () => text(chunks()),
+      text: async () => denial ?? text(chunks()),
     });
   } finally {
     if (!message.readableEnded) message.destroy();

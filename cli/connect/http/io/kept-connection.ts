@@ -1,7 +1,9 @@
 import { Agent, request } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Endpoint } from '../../../../client/connect-string.ts';
+import { endAuthorized } from '../../../../lib/io/send-http.ts';
 import type { HttpLink, LinkReply } from '../../../command/context.ts';
+import { ConnectionCredentials } from '../../login/io/local-token.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
@@ -66,6 +68,7 @@ class Connection {
   readonly #access: ServerAccess;
   /** Its idle socket does not keep the process alive. */
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  readonly #local = new ConnectionCredentials(null);
   #socket: Socket | null = null;
 
   constructor(endpoint: Endpoint, access: ServerAccess) {
@@ -90,8 +93,8 @@ class Connection {
 
   post({ path, authorization, silenceMs }: Post): Promise<LinkReply> {
     const { tls } = this.#access;
-    const admin = authorization ?? (tls !== false && tls.cert !== undefined ? 'x509' : null);
-    const headers = { host: 'localhost', ...(admin === null ? {} : { authorization: admin }) };
+    const certificate = tls !== false && tls.cert !== undefined ? 'x509' : null;
+    const headers = { host: 'localhost' };
     let timer: NodeJS.Timeout | undefined;
     return new Promise<LinkReply>((resolve, reject) => {
       // Ticks are counted, so that a pause of this process is not taken for one of the server.
@@ -112,9 +115,15 @@ class Connection {
           if (bytes > MAX_REPLY_BYTES) reject(new Error('its reply is too long'));
         });
         const status = message.statusCode ?? 0;
-        message.on('end', () => resolve({ status, body: Buffer.concat(chunks) }));
+        const denial = status === 401 ? this.#local.denial : null;
+        message.on('end', () =>
+          resolve({ status, body: denial === null ? Buffer.concat(chunks) : Buffer.from(denial) }),
+        );
       });
-      sent.on('error', reject).end();
+      endAuthorized(
+        sent.on('error', reject),
+        async (socket) => authorization ?? (await this.#local.authorize(socket)) ?? certificate,
+      );
     }).finally(() => clearInterval(timer));
   }
 

@@ -2,11 +2,13 @@ import type { IncomingMessage } from 'node:http';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { type Address, addressText } from '../../../../health/address.ts';
-import { sendHttp } from '../../../../lib/io/send-http.ts';
+import { type Authorize, sendHttp } from '../../../../lib/io/send-http.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
-import { ApiClient, type LinesReply } from '../../../command/api-client.ts';
+import type { ApiProblem } from '../../../../znodes/api/api-types.ts';
+import { ApiClient, type LinesReply, objectIn } from '../../../command/api-client.ts';
 import { CommandError } from '../../../command/exit.ts';
+import { ConnectionCredentials } from '../../login/io/local-token.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
@@ -17,7 +19,7 @@ const FROM_FILES = 'read its data directory or a backup with --from';
 
 /**
  * Opens the API of the server to which a session is connected, with the identities of that
- * connection, the token of `login`, and the same TLS settings.
+ * connection, the token of `login` or of a local server, and the same TLS settings.
  *
  * @throws CommandError if the server has no API; ZkError
  */
@@ -28,20 +30,41 @@ export async function openApi(
   const token = await login.token();
   let held = await ticketOf(session, access);
   return new ApiClient(addressText(held.address), async (target) => {
-    const send = (): Promise<LinesReply> => {
-      const authorization = token === null ? {} : { authorization: `Bearer ${token}` };
-      const headers = { [TICKET_HEADER]: held.ticket, ...authorization };
-      return get(held.address, { target, headers, silenceMs: QUERY_SILENCE_MS }, access);
+    const send = async (): Promise<LinesReply> => {
+      const credentials = new ConnectionCredentials(token && `Bearer ${token}`);
+      const headers = { [TICKET_HEADER]: held.ticket };
+      const query = { target, headers, silenceMs: QUERY_SILENCE_MS };
+      const reply = await get(held.address, { ...query, authorize: credentials.authorize }, access);
+      const { denial, hasLocalToken } = credentials;
+      if (reply.status === 403 && denial !== null) return withRemedy(reply, denial);
+      if (reply.status !== 401 || !hasLocalToken) return reply;
+      // A member of an earlier release, or one that has had no leader yet, lacks this token.
+      await arrayOf(reply.lines);
+      return get(held.address, query, access);
     };
     const reply = await send();
     if (reply.status !== 401) return reply;
     // The session may have another connection by now.
     const { ticket } = held;
-    const lines: string[] = [];
-    for await (const line of reply.lines) lines.push(line);
+    const lines = await arrayOf(reply.lines);
     held = await ticketOf(session, access);
     return held.ticket === ticket ? { ...reply, lines } : send();
   });
+}
+
+/** Replaces the remedy of a refusal for which the token is missing. */
+async function withRemedy({ status, lines }: LinesReply, remedy: string): Promise<LinesReply> {
+  const replaced = (await arrayOf(lines)).map((line) => {
+    const problem = objectIn(line) as ApiProblem | null;
+    return problem?.code === 'NOT_ADMINISTRATOR' ? JSON.stringify({ ...problem, remedy }) : line;
+  });
+  return { status, lines: replaced };
+}
+
+async function arrayOf(lines: LinesReply['lines']): Promise<string[]> {
+  const all: string[] = [];
+  for await (const line of lines) all.push(line);
+  return all;
 }
 
 async function ticketOf(
@@ -86,11 +109,12 @@ type Get = {
   readonly target: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly silenceMs: number;
+  readonly authorize?: Authorize;
 };
 
 async function get(
   address: Address,
-  { target, headers, silenceMs }: Get,
+  { target, ...request }: Get,
   { sockets }: ServerAccess,
 ): Promise<LinesReply> {
   const failure = (error: unknown): CommandError =>
@@ -98,7 +122,7 @@ async function get(
       `cannot ask ${addressText(address)}: ${sockets.explain(error as Error, address)}`,
     );
   const connect = () => sockets.open(address);
-  const message = await sendHttp({ connect, path: target, headers, silenceMs }).catch((error) => {
+  const message = await sendHttp({ connect, path: target, ...request }).catch((error) => {
     throw failure(error);
   });
   return { status: message.statusCode ?? 0, lines: linesOf(message, failure) };

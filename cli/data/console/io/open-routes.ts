@@ -15,6 +15,7 @@ import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';
 import type { SystemTarget } from '../../../connect/io/open-target.ts';
+import { tokenOfAny } from '../../../connect/login/io/local-token.ts';
 import { explained, GIVE_CREDENTIALS } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
 import { ConsoleHistory } from '../console-history.ts';
@@ -40,8 +41,9 @@ export async function openRoutes(
   const name = target.connectString ?? DEFAULT_SERVER;
   const { endpoints: named, chroot } = parseConnectString(name);
   const current = (): OkapiClient | null => session.current;
-  const hasProof =
+  const isExplicit =
     (await login.token()) !== null || /^(digest:super|x509):/.test(target.auth ?? '');
+  const hasProof = isExplicit || (await tokenOfAny(named)).token !== null;
   const hasFiles = args.text('from') !== null;
   const treeOf = (): ClientTree =>
     new ClientTree({
@@ -60,7 +62,7 @@ export async function openRoutes(
     authorization: async (): Promise<string | null> => {
       const token = await login.token();
       if (token !== null) return `Bearer ${token}`;
-      return hasProof ? login.authorization() : null;
+      return isExplicit ? login.authorization() : null;
     },
   };
   const serverConsole = new ServerConsole({

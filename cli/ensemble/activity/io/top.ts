@@ -42,7 +42,7 @@ export const top: Command = {
       ...SERVER_OPTIONS,
     ],
     examples: [
-      ['top -s zk1 --token-file token', 'monitor zk1’s ensemble'],
+      ['top -s zk1', 'monitor zk1’s ensemble'],
       ['top --interval 10 --json', 'sample for ten seconds'],
     ],
   },

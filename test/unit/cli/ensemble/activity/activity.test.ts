@@ -9,6 +9,7 @@ import { sessionOf } from './activity-fixtures.ts';
 
 test('by default, the commands show what srvr and a session tell, and what to configure', async (t) => {
   const { okapi, client, port } = await startCli(t, { '4lw.commands.whitelist': 'srvr' });
+  await port.hideToken();
   await client.create('/leader', null, { mode: CreateMode.EPHEMERAL });
   const pause = async (ms: number) => port.server.advance(ms);
   for (const [line, shown] of [

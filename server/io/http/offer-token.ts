@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Config } from '../../../config/config-type.ts';
+import { type ListeningPort, parseMemberReport } from '../../../health/member-report.ts';
+import { serveLocally } from '../../../lib/io/local-service.ts';
+import type { Log } from '../../../lib/log.ts';
+import { PRIVATE_MODE } from '../../../storage/io/file-access.ts';
+import { memberPortsOf, OFFER_PREFIX, signOffer } from '../../http/token-offer.ts';
+import { readTokenFile } from './token-file.ts';
+
+export type TokenOffersPorts = {
+  /** Returns the server's reply to `memb`. */
+  readonly memberReport: () => string;
+  readonly log: Log;
+};
+
+/** Lets the commands on this machine find the admin token; see `token-offer.ts`. */
+export class TokenOffers {
+  readonly #tokenFile: string;
+  readonly #saltFile: string | null;
+  readonly #ports: TokenOffersPorts;
+  /** Resolves with the function that closes the socket. */
+  #open: Promise<(() => void) | undefined> = Promise.resolve(undefined);
+
+  constructor({ dataDir, http }: Pick<Config, 'dataDir' | 'http'>, ports: TokenOffersPorts) {
+    const configured = http?.tokenFile ?? null;
+    this.#tokenFile = resolve(configured ?? `${dataDir}/admin.token`);
+    this.#saltFile = configured === null ? null : resolve(dataDir, 'admin.salt');
+    this.#ports = ports;
+  }
+
+  /** Offers the token for these ports, instead of the earlier ones. Never rejects. */
+  async setPorts(own: readonly ListeningPort[]): Promise<void> {
+    this.#open = this.#open.then((close) => {
+      close?.();
+      return own.length === 0 ? undefined : this.#serve(own);
+    });
+    await this.#open;
+  }
+
+  async #serve(own: readonly ListeningPort[]): Promise<(() => void) | undefined> {
+    const { memberReport, log } = this.#ports;
+    const [tokenFile, saltFile] = [this.#tokenFile, this.#saltFile];
+    try {
+      const salt = saltFile === null ? '' : keptSalt(saltFile);
+      const prefix = OFFER_PREFIX + own.map(({ port }) => `${port}-`).join('');
+      return await serveLocally(prefix, (challenge) => {
+        const facts = readTokenFile(tokenFile);
+        if (!('token' in facts)) return '';
+        const report = parseMemberReport(memberReport());
+        const offer = { tokenFile, saltFile, own, members: report ? memberPortsOf(report) : [] };
+        return signOffer(offer, challenge, { token: facts.token, salt });
+      });
+    } catch (error) {
+      log.warn(
+        { reason: (error as Error).message, tokenFile },
+        'commands on this machine cannot find the admin token; pass its file with --token-file',
+      );
+      return undefined;
+    }
+  }
+}
+
+/** Returns the line of the file. Replaces a file that this user cannot use. */
+function keptSalt(file: string): string {
+  const kept = readTokenFile(file);
+  if ('token' in kept) return kept.token;
+  const salt = randomBytes(32).toString('base64url');
+  rmSync(file, { force: true });
+  writeFileSync(file, `${salt}\n`, { mode: PRIVATE_MODE, flag: 'wx' });
+  return salt;
+}

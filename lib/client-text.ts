@@ -1,9 +1,10 @@
-/** Control characters, and the separators at which some programs split lines. */
+/** Control characters, separators at which some programs split lines, and bidi controls. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are escaped
-const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
+const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 /**
- * Returns a text with escapes like `\u000a` for all that could end a line or control a terminal.
+ * Returns a text with escapes like `\u000a` for all that could end a line, control a terminal, or
+ * reorder what is shown. They are JSON's escapes, so JSON without line breaks keeps its value.
  */
 export function escapeUnprintable(text: string): string {
   return text.replace(

@@ -1,3 +1,5 @@
+import { escapeUnprintable } from '../../lib/client-text.ts';
+
 /** What an audit line can say, in the order of its fields (AuditEvent). Null: not in the line. */
 export type AuditEvent = {
   readonly session?: string | null;
@@ -45,7 +47,11 @@ export interface AuditOutput {
   write(event: AuditEvent): void;
 }
 
-/** Returns the text of an event as Apache ZooKeeper writes it: `key=value`, separated by tabs. */
+/**
+ * Returns the text of an event as Apache ZooKeeper writes it: `key=value`, separated by tabs.
+ * Control characters could forge a field or a line. They are escaped, because without them the
+ * line would name another znode or user.
+ */
 export function auditText(event: AuditEvent): string {
   const {
     session,
@@ -63,13 +69,9 @@ export function auditText(event: AuditEvent): string {
   const common = { session, user, ip, operation, znode, znode_type: znodeType, acl };
   return Object.entries({ ...common, version, aversion, sequence, result })
     .filter(([, value]) => value !== null && value !== undefined)
-    .map(([key, value]) => `${key}=${String(value).replace(CONTROL_CHARACTERS, '')}`)
+    .map(([key, value]) => `${key}=${escapeUnprintable(String(value))}`)
     .join('\t');
 }
-
-/** A path can contain them, and could otherwise forge a field or a line. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are removed
-const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 
 /** Name of the audit log in `log.dir`, as in Apache ZooKeeper's logback.xml. */
 export const AUDIT_FILE_NAME = 'zookeeper_audit.log';

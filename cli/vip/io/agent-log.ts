@@ -1,3 +1,4 @@
+import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { type Diagnostic, diagnosticText } from '../../../vip/config/diagnostic.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { InvocationError } from '../../command/exit.ts';
@@ -5,7 +6,10 @@ import type { Output } from '../../output/output.ts';
 import { diagnosticLines } from '../lint-text.ts';
 import { facilityOf, Syslog } from './syslog.ts';
 
-/** The log of `okapi vip`: standard output, syslog, or both. */
+/**
+ * The log of `okapi vip`: standard output, syslog, or both. Its lines quote znodes, peers and
+ * programs, so their control characters are escaped.
+ */
 export class AgentLog {
   readonly #out: Output;
   readonly #syslog: Syslog | null;
@@ -25,20 +29,20 @@ export class AgentLog {
   }
 
   line(text: string): void {
-    this.#syslog?.write(text);
-    if (this.#usesOutput) this.#print(text);
+    this.#toSyslog(text);
+    if (this.#usesOutput) this.#print([text]);
   }
 
   /** Explains a mistake in the configuration. */
   diagnostic(diagnostic: Diagnostic): void {
-    this.#syslog?.write(diagnosticText(diagnostic));
-    if (this.#usesOutput) this.#print(diagnosticLines([diagnostic]).join('\n'));
+    this.#toSyslog(diagnosticText(diagnostic));
+    if (this.#usesOutput) this.#print(diagnosticLines([diagnostic]));
   }
 
   /** Says why the program ends. */
   error(text: string): void {
-    this.#syslog?.write(text);
-    this.#out.error(`okapi vip: ${text}`);
+    this.#toSyslog(text);
+    this.#out.error(`okapi vip: ${escapeUnprintable(text)}`);
   }
 
   /** Resolves when everything is written. */
@@ -46,8 +50,12 @@ export class AgentLog {
     await this.#syslog?.close();
   }
 
-  #print(text: string): void {
-    this.#out.line(text);
+  #toSyslog(text: string): void {
+    this.#syslog?.write(escapeUnprintable(text));
+  }
+
+  #print(lines: readonly string[]): void {
+    for (const line of lines) this.#out.line(escapeUnprintable(line));
     this.#out.flush();
   }
 

@@ -1,4 +1,5 @@
 import { pino } from 'pino';
+import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { withSourceFrames } from '../../../lib/io/source-frames.ts';
 import type { Log } from '../../../lib/log.ts';
 import { type LogLevel, type LogLevelControl, toLogLevel } from '../../admin/log-level.ts';
@@ -36,6 +37,7 @@ export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog 
     onResumed: (lines) =>
       log.warn({ lines }, 'dropped log lines, because standard output did not accept them'),
   });
+  const toLine = format === 'json' ? jsonLogLine : textLogLine;
   const log = pino(
     {
       level,
@@ -44,7 +46,7 @@ export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog 
       serializers: { error: (it) => (typeof it === 'string' ? withSourceFrames(it) : it) },
       formatters: { level: (label) => ({ level: label }) },
     },
-    format === 'json' ? output : { write: (line) => output.write(textLogLine(line)) },
+    { write: (line) => output.write(toLine(line)) },
   );
   process.on('exit', () => output.flushNow());
   detachLostTerminals();
@@ -60,4 +62,9 @@ export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog 
       log.level = toLogLevel(name);
     },
   };
+}
+
+/** JSON escapes only C0 controls. Most lines are ASCII, and are passed on without a copy. */
+function jsonLogLine(json: string): string {
+  return /[\u007f-\uffff]/.test(json) ? `${escapeUnprintable(json.trimEnd())}\n` : json;
 }

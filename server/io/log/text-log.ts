@@ -13,14 +13,16 @@ export function textLogLine(json: string): string {
   const clock = String(time).slice(11, 19);
   const facts = Object.entries(fields)
     .filter(([name]) => !OWN_FIELDS.has(name))
-    .map(([name, value]) => `${name}=${valueText(value)}`);
-  return `${[`${clock} ${String(level).padEnd(5)} ${String(msg)}`, ...facts].join('  ')}\n`;
+    .map(([name, value]) => `${escapeUnprintable(name)}=${valueText(value)}`);
+  // The message of an audit line has tabs between its fields.
+  const message = String(msg).replace(/[^\t]+/g, escapeUnprintable);
+  return `${[`${clock} ${String(level).padEnd(5)} ${message}`, ...facts].join('  ')}\n`;
 }
 
 function valueText(value: unknown): string {
   if (typeof value !== 'string') return escapeUnprintable(JSON.stringify(value));
   const isPlain = /^[\x21-\x7e\u00a1-\uffff]+$/u.test(value) && !/^'|["\s]/.test(value);
-  if (isPlain) return value;
+  if (isPlain && escapeUnprintable(value) === value) return value;
   const quoted = escapeUnprintable(JSON.stringify(value));
   // Single quotes keep JSON readable. They are used only if nothing else needs an escape.
   const hasOnlyQuotes = value.includes('"') && quoted === `"${value.replaceAll('"', '\\"')}"`;

@@ -121,13 +121,16 @@ test('the audit log has a write whose client disconnects before the reply', asyn
   deepEqual(linesOf(server), ['operation=create znode=/a znode_type=persistent result=success']);
 });
 
-test('auditText removes characters that could forge a field or a line', () => {
+test('auditText escapes characters that could forge a field, a line or a path', () => {
   const text = auditText({
     operation: 'delete',
-    znode: '/a\tresult=x\n\u2028b',
+    znode: '/a\tresult=x\n\u2028\u009b\u202eb',
     result: 'failure',
   });
-  equal(text, 'operation=delete\tznode=/aresult=xb\tresult=failure');
+  equal(
+    text,
+    'operation=delete\tznode=/a\\u0009result=x\\u000a\\u2028\\u009b\\u202eb\tresult=failure',
+  );
 });
 
 test('the audit log has a write that the throttle refuses, but not such a read', async () => {

@@ -16,6 +16,8 @@ test('textLogLine shows time, level, message and fields in one line', () => {
     [{ data: "'a" }, `data="'a"`],
     [{ path: '/a\u009b2J' }, 'path="/a\\u009b2J"'],
     [{ path: '/a\u2028b' }, 'path="/a\\u2028b"'],
+    [{ path: '/a\u202eb' }, 'path="/a\\u202eb"'],
+    [{ '\u2066': 1 }, '\\u2066=1'],
     [{ path: '/ü' }, 'path=/ü'],
   ];
   for (const [fields, text] of cases) {

@@ -18,6 +18,7 @@ import { Repair } from './replica/repair.ts';
 import { checkStandaloneCommits, openStandaloneCommits } from './replica/standalone-commits.ts';
 import { forgetMembersIfLogLost } from './role/declared/lost-log.ts';
 import { configIn } from './role/membership.ts';
+import { SecretStore } from './secrets/secret-store.ts';
 
 export type CreatePeerOptions = {
   readonly config: Config;
@@ -119,6 +120,7 @@ async function recoverPeer(
   const history = { database: recovery.database, epoch: epochs.accepted };
   const standaloneCommits =
     config.ensemble === null ? await openStandaloneCommits(config, history, ports) : undefined;
+  const secrets = await SecretStore.open(config, ports);
   const peer = new QuorumPeer(
     {
       config: checked,
@@ -130,6 +132,7 @@ async function recoverPeer(
       standaloneCommits,
       position,
       configFiles,
+      secrets,
     },
     ports,
   );

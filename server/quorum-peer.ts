@@ -67,6 +67,7 @@ import { Member } from './role/member.ts';
 import { MemberDirectory } from './role/member-directory.ts';
 import type { MemberHost } from './role/member-host.ts';
 import type { Revocations } from './role/revocations.ts';
+import type { SecretStore } from './secrets/secret-store.ts';
 import type { ServerMode } from './server-mode.ts';
 import { ConnectionThrottle } from './session/connection-throttle.ts';
 import { SessionIds } from './session/session-tracker.ts';
@@ -126,6 +127,7 @@ export type QuorumPeerOptions = {
   readonly position: WitnessPosition | null;
   /** Files of a member whose ensemble can be changed while it runs; else null. */
   readonly configFiles: ConfigFiles | null;
+  readonly secrets: SecretStore;
 };
 
 /**
@@ -476,6 +478,7 @@ export class QuorumPeer {
     this.#ports.peerKerberos?.close();
     this.#memory?.stop();
     this.#largeNodes.stop();
+    this.#options.secrets.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
     const records = this.member?.epochs ?? this.#options.standaloneCommits;

@@ -1,5 +1,5 @@
 import { folderOf } from '../../lib/file-path.ts';
-import type { Disk } from '../ports.ts';
+import type { CreateFileOptions, Disk } from '../ports.ts';
 import { closeFile, createFile, removeIfThere, writeBytes } from './disk-promises.ts';
 
 /**
@@ -25,15 +25,29 @@ export const TEMPORARY_PREFIX = 'new.';
  * @param like file whose mode and owner the new one gets. If it does not exist, every user may read
  *   the new file.
  */
-export async function replaceFile(
+export function replaceFile(
   disk: Disk,
   path: string,
   bytes: Buffer,
   like: string = path,
 ): Promise<void> {
+  return replace(disk, path, bytes, { synchronous: true, like, isPublic: true });
+}
+
+/** As `replaceFile`, but only its owner may read the new file, whatever mode the old one has. */
+export function replacePrivateFile(disk: Disk, path: string, bytes: Buffer): Promise<void> {
+  return replace(disk, path, bytes, { synchronous: true, isPrivate: true });
+}
+
+async function replace(
+  disk: Disk,
+  path: string,
+  bytes: Buffer,
+  options: CreateFileOptions,
+): Promise<void> {
   const temporary = temporaryPath(path);
   await removeIfThere(disk, temporary);
-  const file = await createFile(disk, temporary, { synchronous: true, like, isPublic: true });
+  const file = await createFile(disk, temporary, options);
   try {
     await writeBytes(file, bytes, 0);
   } catch (error) {

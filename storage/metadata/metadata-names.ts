@@ -6,6 +6,7 @@
 export const METADATA = {
   dataDir: {
     myid: 'myid',
+    adminToken: 'admin.token',
     restoredFrom: 'restored-from',
     unfinishedRecovery: 'recovery.new',
     pendingRecovery: 'recovery.pending',
@@ -20,6 +21,7 @@ export const METADATA = {
     epochIds: 'epochIds',
     committed: 'committed',
     repairs: 'repairs',
+    sessionKeys: 'sessionKeys',
     standaloneEpoch: 'standaloneEpoch',
     members: 'members',
     witness: 'witness.',

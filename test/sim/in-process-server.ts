@@ -7,6 +7,7 @@ import type { SystemFacts } from '../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../server/memory/memory-levels.ts';
 import type { TreeReaders } from '../../server/ports.ts';
 import { QuorumPeer } from '../../server/quorum-peer.ts';
+import { SecretStore, type Secrets } from '../../server/secrets/secret-store.ts';
 import { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { type Recovery, recover } from '../../storage/recovery/recovery.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
@@ -81,6 +82,9 @@ export class SimLog implements Log {
 /** An error after which the server cannot continue. */
 export type Fatal = { readonly error: Error; readonly what: string };
 
+/** All these servers have the same key, so that a session survives a restart. */
+export const SIM_SECRETS: Secrets = { token: null, keys: ['5e'.repeat(32)], isInUse: true };
+
 /** Limit of turns in `settle`. If it is exceeded, the server or the test is in an endless loop. */
 const MAX_TURNS = 100_000;
 /** Number of turns without any activity after which a promise counts as never settled. */
@@ -148,6 +152,8 @@ export class InProcessServer {
     const fatals: Fatal[] = [];
     this.fatals = fatals;
     const { database, checkpoint, txnCount: replayedTxnCount } = recovery;
+    const newNonce = (): string => String(random.fraction());
+    const onFatal = (error: Error, what: string): void => void fatals.push({ error, what });
     this.peer = new QuorumPeer(
       {
         config,
@@ -157,6 +163,7 @@ export class InProcessServer {
         epochs: { accepted: 0, current: 0 },
         position: null,
         configFiles: null,
+        secrets: new SecretStore(config, SIM_SECRETS, { disk, clock, log, newNonce, onFatal }),
       },
       {
         clock,
@@ -165,7 +172,7 @@ export class InProcessServer {
         gzip: SIM_GZIP,
         log,
         random: () => random.fraction(),
-        newNonce: () => String(random.fraction()),
+        newNonce,
         network: null,
         memory: parts.memory,
         ...(parts.readers === undefined ? {} : { readers: parts.readers }),
@@ -175,7 +182,7 @@ export class InProcessServer {
           config.audit === null
             ? null
             : { output: { write: (event) => this.audited.push(event) }, serverUser: 'okapi' },
-        onFatal: (error, what) => fatals.push({ error, what }),
+        onFatal,
       },
     );
     this.network = new SimNetwork((transport) => this.peer.accept(transport));

@@ -28,6 +28,7 @@ export const SERVER_ORDER: readonly string[] = [
   'memory/',
   'write-path/',
   'session/',
+  'secrets/',
   'request/',
   'watch/',
   'auth/',

@@ -20,6 +20,7 @@ import type { HttpRequest } from '../../http/http-message.ts';
 import { HttpRouter } from '../../http/http-router.ts';
 import type { ConsoleParts } from '../../management/console-parts.ts';
 import type { TlsFamilies } from '../../metrics/tls-families.ts';
+import { generatedTokenFile } from '../../secrets/secret-store.ts';
 import { SystemClock } from '../system-clock.ts';
 import { isTrustedAsClient } from './client-trust.ts';
 import { consoleFiles } from './console-files.ts';
@@ -76,7 +77,7 @@ export async function startHttp(
       ],
       allowed: http.allowedHosts,
     },
-    token: () => readToken(http.tokenFile, clientLog),
+    token: () => readToken(http.tokenFile ?? generatedTokenFile(config), clientLog),
     backend,
     history,
     consoleRoutes: async () => {
@@ -164,6 +165,6 @@ function readToken(file: string | null, log: Log): string | null {
   if (file === null) return null;
   const facts = readTokenFile(file);
   if ('token' in facts) return facts.token;
-  log.error({ file, reason: facts.problem }, 'cannot use http.tokenFile; no token is valid');
+  log.error({ file, reason: facts.problem }, 'cannot use the token file; no token is valid');
   return null;
 }

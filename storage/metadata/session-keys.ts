@@ -1,0 +1,50 @@
+import { hasWrongChecksum, withChecksum } from './checksum.ts';
+import type { Stored } from './stored.ts';
+
+/**
+ * The secrets from which the passwords of sessions derive, in `version-2/sessionKeys`. Apache's
+ * server and earlier releases ignore it. It is JSON:
+ *
+ *   { "format": 1, "keys": [64 hexadecimal digits...], "isInUse": boolean,
+ *     "checksum": see `withChecksum` }
+ */
+export type SessionKeys = {
+  /**
+   * New sessions use the first key. There are several only if leaders that did not know of each
+   * other have each generated one. No key is ever removed, because a session may depend on it.
+   */
+  readonly keys: readonly string[];
+  /** Whether the last leader has found that no member needs Apache's passwords. */
+  readonly isInUse: boolean;
+};
+
+const FORMAT = 1;
+
+export function encodeSessionKeys({ keys, isInUse }: SessionKeys): Buffer {
+  return Buffer.from(`${JSON.stringify(withChecksum({ format: FORMAT, keys, isInUse }))}\n`);
+}
+
+/** A file of a later format has an error, and a damaged one has none. */
+export function decodeSessionKeys(bytes: Buffer, path: string): Stored<SessionKeys> {
+  let fields: Record<string, unknown>;
+  try {
+    fields = JSON.parse(bytes.toString()) ?? {};
+  } catch {
+    return { kind: 'invalid', error: null };
+  }
+  const { format, keys, isInUse, checksum } = fields;
+  if (checksum === undefined || hasWrongChecksum(fields)) return { kind: 'invalid', error: null };
+  if (typeof format === 'number' && format > FORMAT) {
+    const text = `cannot read ${path}: it has format ${format}; start the later release of Okapi that has written it`;
+    return { kind: 'invalid', error: new Error(text) };
+  }
+  return format === FORMAT && areKeys(keys) && typeof isInUse === 'boolean'
+    ? { kind: 'valid', value: { keys, isInUse } }
+    : { kind: 'invalid', error: null };
+}
+
+export function areKeys(keys: unknown): keys is readonly string[] {
+  return Array.isArray(keys) && keys.every((it) => typeof it === 'string' && KEY.test(it));
+}
+
+const KEY = /^[\da-f]{64}$/;

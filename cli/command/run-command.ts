@@ -8,6 +8,7 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
+import type { ApiChangeDetails } from '../../znodes/api/tree-types.ts';
 import { ExportError } from '../../znodes/transfer/export-lines.ts';
 import { OutputClosedError } from '../output/output.ts';
 import type { Arguments } from './arguments.ts';
@@ -22,7 +23,6 @@ const INVALID = [InvocationError, ConnectStringError, ConfigError];
 const EXPLAINED = [
   ...INVALID,
   CommandError,
-  ApiError,
   ExportError,
   ZkError,
   TokenRangeError,
@@ -67,8 +67,17 @@ function explain(error: unknown): string {
   const { message, stack } = error;
   const remedy = isZkError(error) ? REMEDIES.get(error.code) : undefined;
   if (remedy !== undefined) return `${message}; ${remedy}`;
+  if (error instanceof ApiError) return explainProblem(error);
   if (error instanceof ConfigError) return `the configuration is invalid:\n${message}`;
   if (EXPLAINED.some((it) => error instanceof it)) return message;
   // Any other error is a bug, and its report needs the stack.
   return explainSystemError(error) ?? `unexpected error; please report it: ${stack}`;
+}
+
+/** Gives the errors of `inheritedAcl` the remedies of a command. */
+function explainProblem({ message, problem }: ApiError): string {
+  if (problem.code === 'ACL_REQUIRED') return `${message} with --acl, as in --acl auth`;
+  const { error, path }: ApiChangeDetails = problem.details ?? {};
+  if (error !== 'NOAUTH' || path === undefined) return message;
+  return explain(new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create' }));
 }

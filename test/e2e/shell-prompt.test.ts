@@ -115,7 +115,7 @@ test('the prompt has a directory, completion, both kinds of commands, and a hist
   await screen.enter('addauth digest bob:hush-2');
   await screen.enter('create /own mine auth::cdrwa');
   assert.equal(await screen.enter('okapi get /own'), 'mine');
-  assert.match(await screen.enter('okapi create /own/open {}'), /does not protect \/own\/open/);
+  assert.equal(await screen.enter('okapi create /own/open {}'), '/own/open');
   assert.match(await screen.enter('set /own/open {"a": 1}'), /was not run/);
   for (const line of [
     'deleteall /own',

@@ -114,7 +114,12 @@ describe('a standalone server', () => {
       ...['old', 'none/x', 'one', 'two'].map(
         (name): Pair => [
           async (c, p) => void (await c.create(`${p}/${name}`)),
-          async (v, p) => void (await v.change({ op: 'create', path: `${p}/${name}` })),
+          async (v, p) =>
+            void (await v.change({
+              op: 'create',
+              path: `${p}/${name}`,
+              acl: toApiAcl([world(ALL)], 'whole'),
+            })),
         ],
       ),
       [

@@ -21,6 +21,7 @@ export const STATUS_OF: Readonly<Record<ApiErrorCode, number>> = {
   NOT_EMPTY: 409,
   REFUSED: 409,
   COUNTERS: 409,
+  ACL_REQUIRED: 409,
   LAST_MEMBER: 409,
   BEFORE_REACH: 410,
   IN_GAP: 410,

@@ -422,6 +422,8 @@ export type ApiErrorCode =
   | 'REFUSED'
   /** 409: counters would go back. `details` has `count` and the first `paths`. */
   | 'COUNTERS'
+  /** 409: a new znode has no stated ACL, and cannot take that of its parent. */
+  | 'ACL_REQUIRED'
   /** 409: no other member is known to accept the clients of a member that is to be drained. */
   | 'LAST_MEMBER'
   /** 404 */

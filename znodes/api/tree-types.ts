@@ -136,7 +136,8 @@ export type ApiStateStart = { readonly kind: 'start'; readonly zxid: Hex };
 export type ApiWalked = (ApiNode | ApiDenied) & { readonly depth: number };
 
 // `download?path&at` replies with the file of `okapi export` as an attachment. Its last line is
-// `{"end":true,"count":N,"denied":N}`; a file without that line is incomplete.
+// `{"end":true,"count":N,"denied":N}`, with `"masked":N` if so many ACLs lack their hashes. A file
+// without that line is incomplete.
 
 // -- events ---------------------------------------------------------------------------------------
 
@@ -173,7 +174,7 @@ export type ApiEdit =
       readonly path: string;
       /** Default: empty. */
       readonly data?: ApiData;
-      /** Default: open to all. `auth` stands for the caller's users. */
+      /** Default: that of the parent, or 409 ACL_REQUIRED. `auth` stands for the caller's users. */
       readonly acl?: readonly ApiAclEntry[];
       /** Default: persistent. An ephemeral znode would end with the request. */
       readonly mode?: 'persistent' | 'container' | 'ttl';
@@ -222,6 +223,9 @@ export type ApiChangeDetails = {
   /** Position of the change that has failed, and the znode at which it has. */
   readonly index?: number;
   readonly path?: string;
+  /** With ACL_REQUIRED: the parent, and why its ACL cannot be taken. */
+  readonly parent?: string;
+  readonly reason?: 'unreadable' | 'masked' | 'unwritable';
   /** ZooKeeper's name of the error, as in `BADVERSION`. */
   readonly error?: string;
   /** With 409: the znode as it is now; null if it is gone, or may not be read. */
@@ -236,10 +240,12 @@ export type ImportBody = {
   readonly file: NonNullable<ApiData>;
   /** Where its top goes. Default: where it was. */
   readonly path?: string;
-  /** What happens to znodes that exist. Default: 'refuse', with 409 before any change. */
+  /** For znodes that exist with other data or another ACL. Default: 409 before any change. */
   readonly existing?: 'refuse' | 'keep' | 'overwrite';
-  /** Whether new znodes get the ACLs of the file, or are open to all. Default: true. */
+  /** False ignores the ACLs of the file: new znodes take their parent's. Default: true. */
   readonly acls?: boolean;
+  /** The ACL for all znodes, instead of their own. */
+  readonly acl?: readonly ApiAclEntry[];
   /** False goes on although some counters cannot be kept. Default: 409 COUNTERS. */
   readonly counters?: boolean;
   /** Only counts what would be done; existing znodes are then no error. */
@@ -251,7 +257,7 @@ export type ApiImported = {
   readonly source: string;
   readonly path: string;
   readonly created: number;
-  /** Znodes that were there already, and those of them whose data was replaced. */
+  /** Znodes that were there already, and those of them whose data or ACL was replaced. */
   readonly existing: number;
   readonly overwritten: number;
   /** Ephemeral znodes of the file, which are left out. */
@@ -265,14 +271,14 @@ export type ApiImported = {
 };
 
 /** Body of `POST copy`. The destination must not exist. */
-export type CopyBody = Pick<ImportBody, 'counters' | 'dryRun'> & {
+export type CopyBody = Pick<ImportBody, 'acl' | 'counters' | 'dryRun'> & {
   readonly from: string;
   readonly to: string;
   /** Deletes the source, which must have no ephemeral znodes. */
   readonly move?: boolean;
   /** Whether the descendants are copied. Default true, which a move needs. */
   readonly recursive?: boolean;
-  /** Creates the missing parents of `to`, open to all. */
+  /** Creates the missing parents of `to`, with the ACL of the nearest ancestor. */
   readonly parents?: boolean;
 };
 

@@ -1,9 +1,8 @@
-/** Executes `POST import` and `POST copy`. Both compare all with the tree before they write. */
+/** `POST import` and `POST copy`: the JSON around the `TreeCopy` that the commands run, too. */
 
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isSystemPath, parentPath } from '../../protocol/path.ts';
-import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiCopied, ApiImported } from '../api/tree-types.ts';
 import type { Finding } from '../tree/findings.ts';
@@ -16,65 +15,61 @@ import { afterPart, RefusedWrite, refusalError } from '../write/write-refusal.ts
 import { CopySource } from './copy-source.ts';
 import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
 import type { CheckedExport } from './export-check.ts';
-import { checkExport } from './export-check.ts';
+import { checkExport, deniedText } from './export-check.ts';
 import { ExportError, readLines } from './export-lines.ts';
 import { readExport, type SourceNode } from './export-reader.ts';
 import { Originals } from './originals.ts';
 import type { CopyOptions, CopyResult } from './tree-copy.ts';
-import { OTHER_KIND, TreeCopy } from './tree-copy.ts';
+import { aboutFirst, OTHER_KIND, TreeCopy } from './tree-copy.ts';
 
-const RULES = {
-  chroot: '',
-  isMove: false,
-  isDataOnly: true,
-  keepsKinds: true,
-  existing: 'skip',
-  acl: null,
-} as const;
+const RULES = { chroot: '', isMove: false, keepsKinds: true } as const;
 /** Bytes of the file that are parsed in a step. */
 const CHUNK_BYTES = 32 << 10;
 
 /** Limit of `POST copy`, which holds a slot for writes, and for a move the paths in memory. */
 const MAX_COPIED = { znodes: 100_000, bytes: 64 << 20 } as const;
 
-/** The ACLs of existing znodes stay as they are. @throws ApiError with `ApiChangeDetails` */
+/** @throws ApiError with `ApiChangeDetails` */
 export async function importFile(request: TreeRequest, body: unknown): Promise<ApiImported> {
   const fields = new JsonFields(body, 'the body', [
     'file',
     'path',
     'existing',
     'acls',
+    'acl',
     'counters',
     'dryRun',
   ]);
   const rule = fields.choice('existing', ['refuse', 'keep', 'overwrite']);
   const [hasAcls, isDryRun] = [fields.flag('acls', true), fields.flag('dryRun', false)];
-  const {
-    path: from,
-    read,
-    notes,
-  } = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
+  if (fields.has('acl') && fields.has('acls')) throw fields.invalid('acls', 'omit it, or acl');
+  const file = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
+  const { path: from, read, notes, deniedCount } = file;
   const to = fields.has('path') ? fields.path('path') : from;
   const job: CopyJob = {
     ...{ ...RULES, read, from, to },
-    existing: rule === 'overwrite' ? rule : 'skip',
-    acl: hasAcls ? null : OPEN_ACL_UNSAFE,
+    existing: rule === 'keep' || (rule === 'refuse' && isDryRun) ? 'skip' : rule,
+    acl: fields.has('acl') ? fields.acl('acl') : hasAcls ? 'source' : 'parent',
   };
-  const result = await execute(request, job, { fields, mayExist: rule !== 'refuse' || isDryRun });
+  const result = await execute(request, job, { fields, mayExist: true });
   const { created, overwritten, raised, unchanged } = result.counts;
   const skipped = (why: CopyObstacle): number => result.skipped.of(why).count;
   return {
     ...{ source: from, path: to, created, overwritten, raised },
     existing: overwritten + raised + unchanged + skipped('kept') + skipped('unreadable'),
     ephemeral: skipped('ephemeral'),
-    notes: [...notes, ...notesOf(result)],
+    notes: [
+      ...(deniedCount > 0 ? [`the file ${deniedText(deniedCount)}`] : []),
+      ...notes,
+      ...notesOf(result),
+    ],
     ...(result.warnings.length > 0 && { warnings: result.warnings }),
   };
 }
 
 /** @throws ApiError with `ApiChangeDetails` */
 export async function copySubtree(request: TreeRequest, body: unknown): Promise<ApiCopied> {
-  const known = ['from', 'to', 'move', 'recursive', 'parents', 'counters', 'dryRun'];
+  const known = ['from', 'to', 'move', 'recursive', 'parents', 'acl', 'counters', 'dryRun'];
   const fields = new JsonFields(body, 'the body', known);
   const [from, to] = [fields.path('from'), fields.path('to')];
   const [isMove, isRecursive] = [fields.flag('move', false), fields.flag('recursive', true)];
@@ -103,7 +98,11 @@ export async function copySubtree(request: TreeRequest, body: unknown): Promise<
       yield node;
     }
   }
-  const job = { ...RULES, read, from, to, isMove, lastZxid: () => request.tree.lastZxid() };
+  const job: CopyJob = {
+    ...{ ...RULES, read, from, to, isMove, existing: 'skip' },
+    acl: fields.has('acl') ? fields.acl('acl') : 'source',
+    lastZxid: () => request.tree.lastZxid(),
+  };
   const result = await execute(request, job, { fields, mayExist: false, originals }).finally(() =>
     source.close(),
   );
@@ -127,9 +126,10 @@ async function execute(
   const [needsCounters, isDryRun] = [fields.flag('counters', true), fields.flag('dryRun', false)];
   if (isSystemPath(job.to)) throw obstacleError(job.to, 'reserved');
   const onStep = async ({ outcome, path, why }: CopyStep): Promise<void> => {
-    if (outcome === 'refused') throw obstacleError(path, why!);
+    const isInTheWay = why === 'differs' || why === 'occupied';
+    if (outcome === 'refused' && !isInTheWay) throw obstacleError(path, why!);
     const isLeftOut = why === 'ephemeral' || why === 'reserved' || why === 'keeper';
-    if (mayExist || isLeftOut || outcome === 'created') return;
+    if ((mayExist && !isInTheWay) || isLeftOut || outcome === 'created') return;
     throw await refusalError(tree, { kind: 'create', path }, ErrorCode.NODEEXISTS);
   };
   // What has begun to write is completed, even if the caller goes away.
@@ -160,8 +160,8 @@ async function execute(
 }
 
 function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
-  const about = ({ count, named }: Finding<unknown>, text: string): string[] =>
-    count === 0 ? [] : [`${named[0]}${count > 1 ? ` (and ${count - 1} more)` : ''}: ${text}`];
+  const about = (found: Finding<unknown>, text: string): string[] =>
+    found.count === 0 ? [] : [aboutFirst(found, text)];
   return [
     ...behind.all.flatMap((it) => about(it, BEHIND_REASONS[it.reason])),
     ...about(otherKind, OTHER_KIND),
@@ -216,6 +216,6 @@ function obstacleError(path: string, why: CopyObstacle): ApiError {
     throw new ApiError('TOO_LARGE', problem, 'raise that limit, or remove the line from the file');
   }
   const problem = `cannot create ${path}: its ACL has a masked hash, which no password matches`;
-  const remedy = 'read it as a user with the ADMIN permission, or import it without ACLs';
+  const remedy = 'read it as a user with the ADMIN permission, or give it a new ACL';
   return new ApiError('BAD_REQUEST', problem, remedy, { path });
 }

@@ -3,7 +3,6 @@
 import { equalData } from '../../lib/text/equal-data.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { KEEPER_PATH } from '../../protocol/keeper.ts';
 import { isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
@@ -17,8 +16,9 @@ import type { TreePort, Unread } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isPlainInterim } from '../write/interim-acl.ts';
 import { IN_FLIGHT, opBytes, refusalOf } from '../write/multis.ts';
-import type { NodeChange, NodeCreation } from '../write/node-change.ts';
+import type { NodeCreation, NodeUpdate } from '../write/node-change.ts';
 import { opsOf, replacing } from '../write/node-change.ts';
+import { type AclRule, CopyAcls } from './copy-acls.ts';
 import { withoutKeeper } from './copy-source.ts';
 import type { SourceNode } from './export-reader.ts';
 import { movedPath } from './export-reader.ts';
@@ -36,10 +36,7 @@ export type CopyJob = {
   readonly isMove: boolean;
   /** What happens to a znode that exists and differs. */
   readonly existing: 'refuse' | 'overwrite' | 'skip';
-  /** Whether only the data of an existing znode counts, and its ACL and its owner stay. */
-  readonly isDataOnly: boolean;
-  /** Replaces the ACLs of the source; null keeps them. */
-  readonly acl: readonly ACL[] | null;
+  readonly acl: AclRule;
   /** Whether containers and znodes with a TTL stay such. */
   readonly keepsKinds: boolean;
 };
@@ -62,13 +59,15 @@ export type CopyStep = {
   readonly outcome: 'created' | 'overwritten' | 'raised' | 'unchanged' | 'skipped' | 'refused';
   /** At the destination, unless the obstacle lies in the source. */
   readonly path: string;
-  readonly change?: NodeChange;
+  readonly change?: NodeCreation | NodeUpdate;
   /** Present if it is skipped or refused. */
   readonly why?: CopyObstacle;
   /** Whether it exists, and stays of another kind than its original. */
   readonly hasOtherKind?: boolean;
   /** Whether it exists, and an ACL hides its counters. */
   readonly hidesCounters?: boolean;
+  /** Whether it is open to all in the source, and gets the stricter ACL of its new parent. */
+  readonly isRestricted?: boolean;
 };
 
 /** A znode with its path at the destination. */
@@ -82,18 +81,22 @@ const MULTI_OP_BYTES = 24;
 /**
  * Yields what a copy does, in bounded memory, beginning with the missing parents. Znodes that are
  * equal stay untouched, so a copy can be repeated.
+ *
+ * @throws ApiError as `inheritedAcl` does
  */
 export async function* copySteps(
   request: TreeRequest,
   job: CopyJob,
 ): AsyncGenerator<readonly CopyStep[]> {
   const { tree } = request;
-  const acl = job.acl ?? OPEN_ACL_UNSAFE;
-  yield (await missingParents(tree, job.to)).map((path) => ({
-    outcome: 'created',
-    path,
-    change: { kind: 'create', path, data: null, acl },
-  }));
+  const acls = new CopyAcls(tree, job);
+  const parents: CopyStep[] = [];
+  for (const path of await missingParents(tree, job.to)) {
+    const acl = typeof job.acl === 'string' ? await acls.unstated(path, 'missing') : job.acl;
+    acls.note(path, acl);
+    parents.push({ outcome: 'created', path, change: { kind: 'create', path, data: null, acl } });
+  }
+  yield parents;
   const present = new PresentNodes(request);
   const ofKeeper: CopyStep[] = [];
   const nodes =
@@ -109,11 +112,15 @@ export async function* copySteps(
   for await (const chunk of chunksOf(nodes, job)) {
     if (chunk.some(isInKeeper)) ownsKeeper ??= await refusesKeeper(tree);
     for await (const pairs of present.beside(chunk)) {
-      yield pairs.map(([wanted, node]) =>
-        ownsKeeper === true && isInKeeper(wanted)
-          ? { outcome, why: 'ownKeeper', path: wanted.path }
-          : stepFor(wanted, node, job, tree),
-      );
+      const steps: CopyStep[] = [];
+      for (const [wanted, node] of pairs) {
+        steps.push(
+          ownsKeeper === true && isInKeeper(wanted)
+            ? { outcome, why: 'ownKeeper', path: wanted.path }
+            : await stepFor(wanted, node, job, { tree, acls }),
+        );
+      }
+      yield steps;
     }
   }
   yield ofKeeper;
@@ -149,36 +156,39 @@ async function* chunksOf(
   yield chunk;
 }
 
-function stepFor(
+async function stepFor(
   wanted: Wanted,
   present: PresentNode | Unread,
   job: CopyJob,
-  { maxRequestBytes }: TreePort,
-): CopyStep {
+  { tree, acls }: { readonly tree: TreePort; readonly acls: CopyAcls },
+): Promise<CopyStep> {
   const { node, path } = wanted;
   const { data, counters } = node;
-  const acl = job.acl ?? node.acl;
   const omitted = job.isMove ? 'refused' : 'skipped';
   if (isSystemPath(job.chroot + path)) return { outcome: omitted, why: 'reserved', path };
   if (node.isEphemeral) return { outcome: omitted, why: 'ephemeral', path: node.path };
-  if (isMaskedAcl(acl) && (present === 'missing' || !job.isDataOnly)) {
+  const stated = acls.stated(node, present);
+  if (stated !== null && isMaskedAcl(stated))
     return { outcome: 'refused', why: 'masked', path: node.path };
-  }
+  const acl = stated ?? (await acls.unstated(path, present));
+  const isRestricted = stated === null && job.acl === 'source' && !permitsAll(acl, Permission.ALL);
   const lifetime = job.keepsKinds ? node.lifetime : undefined;
   const change = { kind: 'create', path, data, acl, lifetime, counters } as const;
   const step =
     present === 'missing'
-      ? ({ outcome: 'created', path, change } as const)
+      ? ({ outcome: 'created', path, change, isRestricted } as const)
       : stepForExisting({ creation: change, hasChildren: wanted.hasChildren }, present, job);
+  const presentAcl = typeof present === 'string' ? 'denied' : present.acl;
+  acls.note(path, step.change?.acl ?? presentAcl);
   const isTooLong =
-    step.change !== undefined && opBytes(opsOf(change)[0]!) - MULTI_OP_BYTES > maxRequestBytes;
+    step.change !== undefined && opBytes(opsOf(change)[0]!) - MULTI_OP_BYTES > tree.maxRequestBytes;
   return isTooLong ? { outcome: 'refused', why: 'tooLong', path: node.path } : step;
 }
 
 function stepForExisting(
   { creation, hasChildren }: { readonly creation: NodeCreation; readonly hasChildren: boolean },
   present: PresentNode | 'denied',
-  { existing, isMove, isDataOnly }: CopyJob,
+  { existing, isMove }: CopyJob,
 ): CopyStep {
   const { path, data, acl, lifetime, counters = NO_COUNTERS } = creation;
   const unreadable = {
@@ -186,18 +196,16 @@ function stepForExisting(
     why: 'unreadable',
     path,
   } as const;
-  if (present === 'denied' || (isDataOnly && present.data === 'unknown'))
-    return { ...unreadable, hidesCounters: counters.sequence !== 0 };
+  if (present === 'denied') return { ...unreadable, hidesCounters: counters.sequence !== 0 };
   const { stat } = present;
-  if (hasOwner(stat) && existing !== 'skip' && !isDataOnly)
-    return { outcome: 'refused', why: 'occupied', path };
+  if (hasOwner(stat) && existing !== 'skip') return { outcome: 'refused', why: 'occupied', path };
   const hasData = present.data !== 'unknown' && equalData(present.data, data);
-  const hasAcl = isDataOnly || looksEqual(present.acl, acl);
+  const hasAcl = looksEqual(present.acl, acl);
   const hasOtherKind = isOtherKind(present.lifetime, lifetime);
   if (
     hasOtherKind &&
     existing === 'overwrite' &&
-    !isDataOnly &&
+    !isMaskedAcl(acl) &&
     stat.numChildren === 0 &&
     path !== ROOT_PATH
   ) {

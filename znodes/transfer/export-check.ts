@@ -1,3 +1,4 @@
+import { toPlural } from '../../lib/text/quantities.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { NO_COUNTERS, sequenceByName } from '../tree/counters.ts';
 import { walkedNote } from '../tree/open-subtree.ts';
@@ -20,6 +21,11 @@ const PERSISTENT = { kind: 'persistent' } as const;
 
 /** Memory of a parsed znode besides its path, data and ACL. */
 const NODE_BYTES = 400;
+
+/** Continues the name of a file whose last line counts unreadable subtrees. */
+export function deniedText(count: number): string {
+  return `lacks ${toPlural(count, 'subtree')} that the export was not permitted to read`;
+}
 
 /**
  * Reads a whole export.

@@ -47,6 +47,8 @@ export type ExportEnd = {
   readonly count: number;
   /** Number of znodes that are missing with their subtrees, because they may not be read. */
   readonly denied: number;
+  /** Number of znodes whose ACL has a masked hash. Absent if there are none. */
+  readonly masked?: number;
   /** Present if the server did not show containers and TTLs. */
   readonly kinds?: false;
   /** Present if the znodes can be of several states. Releases up to 0.5.0 never wrote it. */

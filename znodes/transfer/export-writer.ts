@@ -53,6 +53,7 @@ export class ExportWriter {
       end: true,
       count: this.count,
       denied: deniedCount,
+      ...(this.maskedCount > 0 && { masked: this.maskedCount }),
       ...(!this.hasKinds && { kinds: false }),
       ...(isWalked && { consistent: false }),
     } satisfies ExportEnd);

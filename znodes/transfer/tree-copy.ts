@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { escapeUnprintable } from '../../lib/client-text.ts';
 import { STOP_APPLICATION } from '../../lib/text/partial-tree.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -48,6 +49,8 @@ const IN_PARTS = `This takes several transactions. ${STOP_APPLICATION}`;
 export const OTHER_KIND: string =
   'it already exists, and keeps a type (persistent, container or TTL) that differs from the source';
 
+const RESTRICTED = 'it is open to all in the source, and takes the ACL of its new parent';
+
 const NAMED_ZNODES = 10;
 /** Znodes by which a source can grow between the passes, besides doubling. */
 const MAX_GROWTH_COUNT = 10_000;
@@ -84,8 +87,10 @@ export class TreeCopy {
     const { originals } = this.#options;
     await tree.sync();
     const writer = new NodeWriter(tree, REHEARSAL, this.#options);
+    const restricted = new Findings<'restricted'>(1);
     const result = await this.#pass(writer, (step) => {
       const { change } = step;
+      if (step.isRestricted === true) restricted.add('restricted', step.path);
       this.totalCount += 1;
       if (change?.kind === 'create' && change.lifetime?.kind === 'ttl') this.#withTtl ??= change;
       return onStep(step);
@@ -98,6 +103,7 @@ export class TreeCopy {
     const withTtl = this.#withTtl;
     if (withTtl !== null && !(await hasKind(tree, withTtl)))
       result.refused.add('noTtl', withTtl.path);
+    for (const it of restricted.all) this.warnings.push(aboutFirst(it, RESTRICTED));
     const writeCount = writer.tally.multis + writer.tally.acls;
     // New znodes of one multi appear together, even if their final ACLs follow.
     const partCount = result.counts.overwritten > 0 ? writeCount : writer.tally.multis;
@@ -176,6 +182,11 @@ export class TreeCopy {
     }
     return { counts, ...found, otherKind: kinds.of('otherKind'), behind: writer.behind };
   }
+}
+
+/** Returns a sentence about the first znode of a finding that is not empty. */
+export function aboutFirst({ count, named }: Finding<unknown>, text: string): string {
+  return `${escapeUnprintable(named[0]!)}${count > 1 ? ` (and ${count - 1} more)` : ''}: ${text}`;
 }
 
 /** Asks whether the server has this kind of znode, by a multi that cannot succeed. */

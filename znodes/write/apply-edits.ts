@@ -1,6 +1,8 @@
-import { CreateMode } from '../../protocol/create-mode.ts';
+import { CreateMode, isSequential } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { toApiStat, toHex } from '../api/api-json.ts';
 import type { ApiChanged } from '../api/tree-types.ts';
@@ -15,6 +17,7 @@ import {
   withoutAbort,
 } from '../tree/tree-walk.ts';
 import type { Edit } from './edits.ts';
+import { inheritedAcl } from './inherited-acl.ts';
 import { divided, opBytes, SHORT_MULTI_BYTES } from './multis.ts';
 import { setSubtreeAcl } from './subtree-acl.ts';
 import { afterPart, refusalError } from './write-refusal.ts';
@@ -72,10 +75,15 @@ class EditRun {
     const steps: Step[] = [];
     /** Whether a znode exists after the steps so far. */
     const exists = new Map<string, boolean>();
+    /** The ACLs of the znodes that the steps create, and of the parents that were read. */
+    const acls = new Map<string, readonly ACL[]>();
+    const { tree } = this.#request;
     let [bytes, characters] = [0, 0];
     const add = (step: Step): void => {
       steps.push(step);
       exists.set(step.path, step.kind !== 'delete');
+      // The path of a sequential znode is only a prefix, and can name another znode.
+      if (step.kind === 'create' && !isSequential(step.mode)) acls.set(step.path, step.acl);
       bytes += opBytes(step);
       characters += step.path.length;
       if (steps.length > MAX_DELETED || characters > MAX_DELETED_CHARACTERS) throw tooMany();
@@ -85,20 +93,26 @@ class EditRun {
       if (edit.kind === 'setAcl' || this.#done.has(index)) continue;
       await pace.step();
       const { path } = edit;
-      if (edit.kind === 'create' && edit.createsParents) {
-        const parent = { ...edit, data: Buffer.alloc(0), mode: CreateMode.PERSISTENT };
-        for (const it of await missingParents(this.#request.tree, path, exists)) {
-          add({ ...parent, path: it, index, isOwn: false });
-        }
-      } else if (edit.kind === 'delete' && edit.isRecursive) {
+      if (edit.kind === 'create') {
+        const parents = edit.createsParents ? await missingParents(tree, path, exists) : [];
+        const top = parents[0] ?? path;
+        const parentAcl = acls.get(parentPath(top));
+        const acl = edit.acl ?? (await inheritedAcl(tree, top, { parentAcl, index }));
+        if (edit.acl === null) acls.set(parentPath(top), acl);
+        const parent = { ...edit, acl, data: Buffer.alloc(0), mode: CreateMode.PERSISTENT };
+        for (const it of parents) add({ ...parent, path: it, index, isOwn: false });
+        add({ ...edit, acl, withStat: true, index, isOwn: true });
+        continue;
+      }
+      if (edit.kind === 'delete' && edit.isRecursive) {
         for (const it of await this.#descendants(edit, index)) {
           if (exists.get(it) !== false)
             add({ kind: 'delete', path: it, version: -1, index, isOwn: false });
         }
       }
-      add({ ...edit, ...(edit.kind === 'create' && { withStat: true }), index, isOwn: true });
+      add({ ...edit, index, isOwn: true });
     }
-    const { maxRequestBytes } = this.#request.tree;
+    const { maxRequestBytes } = tree;
     // The port knows the exact size of a single operation.
     if (steps.length <= 1 || bytes <= maxRequestBytes) return [steps];
     if (steps.every(({ kind }) => kind === 'delete')) {

@@ -4,7 +4,7 @@ import { DIGEST_REMEDY, lacksHash } from '../../lib/text/digest-form.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { isSpecialPath, validatePath } from '../../protocol/path.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
+import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -14,7 +14,11 @@ import type { WriteOp } from '../tree/tree-port.ts';
 
 /** A valid `ApiEdit`. */
 export type Edit =
-  | (Extract<WriteOp, { kind: 'create' }> & { readonly createsParents: boolean })
+  | (Omit<Extract<WriteOp, { kind: 'create' }>, 'acl'> & {
+      /** Null for that of the parent. */
+      readonly acl: readonly ACL[] | null;
+      readonly createsParents: boolean;
+    })
   | (Seen & { readonly kind: 'setData'; readonly data: Buffer | null })
   | (Seen & { readonly kind: 'delete'; readonly isRecursive: boolean; readonly maxCount: number })
   | (Seen & {
@@ -85,7 +89,7 @@ function parseCreate(fields: JsonFields): Edit {
     kind: 'create',
     path: fields.path('path', isSequential ? '0' : ''),
     data: fields.has('data') ? fields.data('data') : Buffer.alloc(0),
-    acl: fields.has('acl') ? fields.acl('acl') : OPEN_ACL_UNSAFE,
+    acl: fields.has('acl') ? fields.acl('acl') : null,
     mode: modes[lifetime],
     ...(lifetime === 'ttl' ? { ttlMs: fields.integer('ttlMs', 1, MAX_TTL_MS) } : {}),
     createsParents: fields.flag('parents', false),

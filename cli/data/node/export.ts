@@ -1,5 +1,5 @@
 import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
-import { toPlural } from '../../../lib/text/quantities.ts';
+import { maskedExportText } from '../../../lib/text/masked-export.ts';
 import {
   isKeepersOwn,
   KEEPER_LEFT_OUT,
@@ -67,8 +67,8 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const isWhole = visit.end() === Exit.FINE && maskedCount === 0;
   if (maskedCount > 0) {
     out.error(
-      `the result is partial: the ACLs of ${toPlural(maskedCount, 'znode')} lack the hashes of ` +
-        `digests; log in with --auth as a user who may administer them; ${LOCKED_OUT}`,
+      `the result is partial: ${maskedExportText(maskedCount)}; log in with --auth as a ` +
+        `user who may administer them; ${LOCKED_OUT}`,
     );
   }
   return isWhole ? Exit.FINE : partialExit(args, context);

@@ -4,7 +4,6 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { ACL } from '../../../protocol/generated/data.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { CopyJob, CopyObstacle, CopyStep } from '../../../znodes/transfer/copy-steps.ts';
 import type { CopyOptions, CopyResult } from '../../../znodes/transfer/tree-copy.ts';
@@ -35,13 +34,9 @@ export type CopyOrder = Pick<CopyJob, 'read' | 'lastZxid' | 'from' | 'to' | 'isM
   };
 
 /** What the options {@link COPY_OPTIONS} say. */
-export type CopyRules = {
-  readonly existing: 'refuse' | 'overwrite' | 'skip';
-  /** Replaces the ACLs of the source; null keeps them. */
-  readonly acl: readonly ACL[] | null;
+export type CopyRules = Pick<CopyJob, 'existing' | 'acl' | 'keepsKinds'> & {
   /** Limit of a multi. */
   readonly maxBytes: number;
-  readonly keepsKinds: boolean;
   readonly needsCounters: boolean;
   readonly acceptsPart: boolean;
   readonly isDryRun: boolean;
@@ -63,7 +58,7 @@ export const DRY_RUN_OPTION: CommandOption = {
 export const NEW_ACL_OPTION: CommandOption = {
   name: 'acl',
   value: 'acl',
-  describe: `give all znodes this ACL instead of their own, ${ACL_FORM}`,
+  describe: `give all znodes this ACL instead of their own, ${ACL_FORM}; with parent, new znodes take their parent’s, and existing ones keep theirs`,
 };
 
 export const MAX_BYTES_OPTION: CommandOption = {
@@ -111,7 +106,7 @@ export function copyRules(args: Arguments): CopyRules {
   const otherwise = args.flag('skip-existing') ? 'skip' : 'refuse';
   return {
     existing: args.flag('overwrite') ? 'overwrite' : otherwise,
-    acl: acl === null ? null : parseAcl(acl),
+    acl: acl === null ? 'source' : acl === 'parent' ? acl : parseAcl(acl),
     maxBytes: Math.min(args.count('max-bytes') ?? MAX_MULTI_BYTES, MAX_MULTI_BYTES),
     keepsKinds: !args.flag('persistent'),
     needsCounters: !args.flag('without-counters'),
@@ -153,7 +148,7 @@ export class CopyCommand {
     this.#order = order;
     this.#rules = rules;
     this.#ports = ports;
-    const job = { ...order, ...rules, chroot: chrootOf(order), isDataOnly: false };
+    const job = { ...order, ...rules, chroot: chrootOf(order) };
     this.copy = new TreeCopy(requestOn(order.tree), job, {
       maxBytes: rules.maxBytes,
       originals: order.originals,

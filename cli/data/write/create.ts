@@ -1,12 +1,13 @@
-import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import { missingParents } from '../../../znodes/tree/present-nodes.ts';
-import type { NodeChange } from '../../../znodes/write/node-change.ts';
+import type { TreePort } from '../../../znodes/tree/tree-port.ts';
+import { inheritedAcl } from '../../../znodes/write/inherited-acl.ts';
+import type { NodeCreation } from '../../../znodes/write/node-change.ts';
 import { writeNodes } from '../../../znodes/write/node-writer.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
@@ -19,14 +20,13 @@ import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
-import { openChildWarning } from './warnings.ts';
 
 export const create: Command = {
   text: {
     name: 'create',
     description:
-      'Creates a persistent znode and prints its path. Without --acl, all clients can read and ' +
-      'change the znode. The parent’s ACL determines who can delete it.',
+      'Creates a persistent znode and prints its path. Without --acl, it takes the ACL of its ' +
+      'parent. The parent’s ACL also determines who can delete it.',
     operands: [
       PATH_OPERAND,
       {
@@ -59,50 +59,60 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const path = isSequential && word.endsWith('/') && resolved !== '/' ? `${resolved}/` : resolved;
   if (path === '/' && !isSequential) throw new InvocationError('/ exists on every server');
   const aclOption = args.text('acl');
-  const acl = aclOption === null ? OPEN_ACL_UNSAFE : parseAcl(aclOption);
+  const stated = aclOption === null ? null : parseAcl(aclOption);
   const value = args.optionalOperand(1);
   const data = value === null ? null : await valueOperand(value, context);
   const client = await connect(args, context);
+  const tree = ClientTree.of(client);
+  // The server of the session may not have the latest ACL of the parent yet.
+  if (stated === null) await tree.sync();
+  const aclOf = async (it: string): Promise<readonly ACL[]> => stated ?? inheritedAcl(tree, it);
+  const hasParents = args.flag('parents');
+  if (hasParents)
+    await createParents(
+      tree,
+      path,
+      aclOf,
+      isSequential ? [] : [{ path, data: data && asBuffer(data) }],
+    );
+  const mode = isSequential ? CreateMode.PERSISTENT_SEQUENTIAL : CreateMode.PERSISTENT;
   let created = path;
-  if (isSequential) {
-    if (args.flag('parents')) await createParents(client, path, acl, []);
-    created = await client.create(path, data, { mode: CreateMode.PERSISTENT_SEQUENTIAL, acl });
-  } else if (args.flag('parents')) {
-    await createParents(client, path, acl, [
-      { kind: 'create', path, data: data && asBuffer(data), acl },
-    ]);
-  } else {
-    await client.create(path, data, { acl }).catch((error: unknown) => {
-      if (!isZkError(error, ErrorCode.NONODE)) throw error;
-      throw new CommandError(
-        `cannot create ${lineText(path)}: its parent does not exist; -p creates the missing parents`,
-      );
-    });
+  try {
+    if (isSequential || !hasParents)
+      created = await client.create(path, data, { mode, acl: await aclOf(path) });
+  } catch (error) {
+    const isOfParent = error instanceof ApiError && error.problem.code === 'NO_NODE';
+    if (!isOfParent && !isZkError(error, ErrorCode.NONODE)) throw error;
+    throw new CommandError(
+      `cannot create ${lineText(path)}: its parent does not exist; -p creates the missing parents`,
+    );
   }
   if (args.flag('json')) context.out.json({ path: created });
   else context.out.line(lineText(created));
-  const warning =
-    aclOption === null && context.canAsk() && (await openChildWarning(client, created));
-  if (warning) context.out.error(warning);
   return Exit.FINE;
 }
 
 /** Creates the missing parents of `path`, which other clients can create meanwhile, and `rest`. */
 async function createParents(
-  client: OkapiClient,
+  tree: TreePort,
   path: string,
-  acl: readonly ACL[],
-  rest: readonly NodeChange[],
+  aclOf: (top: string) => Promise<readonly ACL[]>,
+  rest: readonly Pick<NodeCreation, 'path' | 'data'>[],
 ): Promise<void> {
   for (let attemptsLeft = path.split('/').length; ; attemptsLeft--) {
-    const parents = await missingParents(ClientTree.of(client), path);
-    const writes = parents.map((it): NodeChange => ({ kind: 'create', path: it, data: null, acl }));
+    const parents = (await missingParents(tree, path)).map((it) => ({ path: it, data: null }));
+    const nodes = [...parents, ...rest];
+    if (nodes.length === 0) return;
+    const acl = await aclOf(nodes[0]!.path);
     try {
-      return await writeNodes(ClientTree.of(client), [...writes, ...rest]);
+      return await writeNodes(
+        tree,
+        nodes.map((it) => ({ kind: 'create', ...it, acl })),
+      );
     } catch (error) {
       const isRace = isZkError(error, ErrorCode.NODEEXISTS) && error.path !== path;
       if (!isRace || attemptsLeft === 0) throw error;
-      await client.sync('/');
+      await tree.sync();
     }
   }
 }

@@ -3,11 +3,9 @@ import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { isJson } from '../../../lib/text/is-json.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { parentPath } from '../../../protocol/path.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { Target } from '../../command/context.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
-import { lineText } from '../../output/value-text.ts';
 
 export const LOCK_OUT = 'this ACL may lock you out: no entry is known to give you r, or a';
 export const BROKEN_JSON = 'the old value is valid JSON, and the new one is not';
@@ -47,14 +45,6 @@ export function breaksJson(before: Uint8Array | null, after: Uint8Array | string
 /** Returns the data of a znode; null if it cannot be read, which must not prevent a write. */
 export async function dataIfReadable(client: OkapiClient, path: string): Promise<Buffer | null> {
   return (await client.getData(path).catch(unread))?.data ?? null;
-}
-
-/** Returns a warning about a znode that is open to all, if its parent is not; else null. */
-export async function openChildWarning(client: OkapiClient, path: string): Promise<string | null> {
-  const parent = await client.getACL(parentPath(path)).catch(unread);
-  const isOpen = ({ perms, id }: ACL): boolean => id.scheme === 'world' && perms === Permission.ALL;
-  if (parent === null || parent.acl.some(isOpen)) return null;
-  return `warning: the ACL of the parent does not protect ${lineText(path)}; acl --set gives it its own`;
 }
 
 function unread(error: unknown): null {

@@ -1,6 +1,5 @@
-import { toPlural } from '../../../../lib/text/quantities.ts';
 import { validatePath } from '../../../../protocol/path.ts';
-import { checkExport } from '../../../../znodes/transfer/export-check.ts';
+import { checkExport, deniedText } from '../../../../znodes/transfer/export-check.ts';
 import { readLines } from '../../../../znodes/transfer/export-lines.ts';
 import { readExport } from '../../../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../../../command/arguments.ts';
@@ -72,11 +71,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
         `cannot write ${lineText(to)}: /zookeeper belongs to the server; name another path after the file`,
       );
     }
-    if (deniedCount > 0) {
-      context.out.error(
-        `${name} lacks ${toPlural(deniedCount, 'subtree')} that the export was not permitted to read`,
-      );
-    }
+    if (deniedCount > 0) context.out.error(`${name} ${deniedText(deniedCount)}`);
     const { connectString } = target;
     const tree = ClientTree.of(await target.connect(), target);
     const source = {

@@ -14,7 +14,9 @@ test('only a write of several transactions says to stop the application', async 
   const input = (await okapi('export /app')).out;
   for (const [at, line] of ['cp -r /app', 'import -', 'mv /app'].entries()) {
     assert.doesNotMatch((await okapi(`${line} /to${at} --dry-run`, { input })).err, /Stop/);
-    const refused = await okapi(`${line} /closed/app --max-bytes 500`, { input });
+    const refused = await okapi(`${line} /closed/app --max-bytes 500 --acl world:anyone:cdrwa`, {
+      input,
+    });
     assert.match(refused.err, /Stop the application first.*\n.*not permitted/s);
     for (const more of [' --dry-run', '']) {
       const run = await okapi(`${line} /to${at} --max-bytes 500 --json${more}`, { input });

@@ -462,7 +462,8 @@ export function writingCases(kind: CaseServer): void {
       await fail(line, /not permitted by the ACL/);
       const { err } = await succeed([...line, '--to-auth', 'digest:eve:x']);
       assert.match(err, /skipping 1 znode: ephemeral.*\n {2}\/m\/lock/);
-      assert.deepEqual(await otherClient.getChildren(`/eve/m`), ['a']);
+      const listed = await succeed(['ls', '/eve/m', '-s', other.address, '--auth', 'digest:eve:x']);
+      assert.equal(listed.out, 'a');
     });
 
     test('another ensemble gets the password of the source only if the user says so', async () => {
@@ -571,7 +572,7 @@ export function writingCases(kind: CaseServer): void {
     test('cp puts no children below a znode whose counters it cannot read', async () => {
       const dropBox = create('/box', parseAcl('world:anyone:cdw'));
       await writeNodes(ClientTree.of(client), [dropBox, create('/mail'), create('/mail/a')]);
-      const line = ['cp', '-r', '/mail', '/box'];
+      const line = ['cp', '-r', '/mail', '/box', '--acl', 'world:anyone:cdrwa'];
       await fail(line, /cannot keep the counters.*\n {2}\/box\n[\s\S]*Nothing was changed/);
       await succeed([...line, '--without-counters', '--partial']);
       await fail(line, /may not be read[\s\S]*--partial accepts that/);

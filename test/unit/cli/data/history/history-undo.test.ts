@@ -40,7 +40,7 @@ describe('on a default installation', () => {
     await deleteTree(client, '/a');
     for (const line of ['/a', '/a/b/c', '-r /a/b', '-r /']) {
       const history = await run(`history ${line}`);
-      assertRun(history, 0, /^.*deleted 4 znodes[\s\S]*To see who[\s\S]*reaches back to/);
+      assertRun(history, 0, /^.*deleted 4 znodes.* by 127\.0\.0\.1:[\s\S]*reaches back to/);
       assert.equal(history.out.match(/deleted/g)?.length, 1);
     }
     assertRun(await run('undo /a'), 1, /create {2}\/a\/b\/c[\s\S]*no terminal.*--yes/);
@@ -377,7 +377,7 @@ describe('on a default installation', () => {
     for (let i = 0; i < 6; i++) await client.setData('/h', String(i));
     assertRun(await run('history /h --fold'), 0, /last of 6 such changes[\s\S]*\+5[\s\S]*--unfold/);
     assert.equal((await run('history /h')).out.match(/^ +\+\d$/gm)?.length, 6);
-    assertRun(await run('history /h --author eve'), 1, /need an administrator/);
+    assertRun(await run('history /h --author eve'), 0, /created \/h +by digest:eve/);
     assertRun(await run('history /h --kind moves'), 2, /no such kind/);
     for (const [options, count] of [
       ['--json', 7],

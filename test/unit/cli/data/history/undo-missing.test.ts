@@ -50,7 +50,7 @@ test('the plan names each deleter, and --except leaves out a session or a subtre
   await app.delete('/b/item');
   await deleteTree(culprit, '/b');
   const line = `undo /b --missing-since ${zxid}`;
-  const deleters = `4 znodes in /b  by session ${idOf(culprit)}\n.*/b/item  by session ${idOf(app)}`;
+  const deleters = `4 znodes in /b  by \\S+, session ${idOf(culprit)}\n.*/b/item  by \\S+, session ${idOf(app)}`;
   assertRun(await run(`${line} --dry-run`), 0, new RegExp(`Deleted by:\n.*${deleters}`));
   assertRun(await run(`${line} --yes --except 0x1234`), 1, /that session has deleted nothing/);
   assertRun(await run(`${line} --yes --except /b/typo`), 1, /\/b has no such znode/);

@@ -70,8 +70,7 @@ export async function recordBackup(
   // A backup by hand must not switch off the alert for a job that is dead.
   const maxAgeMs = report.maxAgeMs ?? last?.maxAgeMs ?? null;
   const text = JSON.stringify({ version: VERSION, ...toRecord({ ...report, maxAgeMs }, nowMs) });
-  // With the directory's owner and mode, the server can read it whatever the job's user and umask.
-  await replaceFile(disk, path, Buffer.from(`${text}\n`), snapDir);
+  await replaceFile(disk, path, Buffer.from(`${text}\n`));
   if (last !== null) return;
   // Backups without a limit go first: they must not displace one that an alert watches.
   const others = (await readBackupRecords(snapDir, disk))

@@ -126,7 +126,9 @@ export type CreateFileOptions = {
    * as this user may, its owner and group, and is never more open than it.
    */
   readonly like?: string;
-  /** Present if the file has no data of znodes and no secret, so that every user may read it. */
+  /** Present if the file has no data of znodes and no secret, so that its group may read it. */
+  readonly isShared?: true;
+  /** Present if the file is meant for a program of another user, so that every user may read it. */
   readonly isPublic?: true;
   /** Present if only its owner may read the file, whatever the mode of its directory is. */
   readonly isPrivate?: true;

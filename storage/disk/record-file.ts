@@ -27,7 +27,7 @@ export class RecordFile {
     const disk = this.#disk;
     const temporary = temporaryPath(this.path);
     await removeIfThere(disk, temporary);
-    const file = await createFile(disk, temporary, { synchronous: false, isPublic: true });
+    const file = await createFile(disk, temporary, { synchronous: false, isShared: true });
     try {
       await writeBytes(file, record, 0);
       await disk.syncFile(temporary);

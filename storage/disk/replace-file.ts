@@ -22,7 +22,7 @@ export const TEMPORARY_PREFIX = 'new.';
  * old or the new file, complete. Rejects with the disk's errors; the old file then remains. One
  * call at a time for each path.
  *
- * @param like file whose mode and owner the new one gets. If it does not exist, every user may read
+ * @param like file whose mode and owner the new one gets. If it does not exist, the group may read
  *   the new file.
  */
 export function replaceFile(
@@ -31,7 +31,7 @@ export function replaceFile(
   bytes: Buffer,
   like: string = path,
 ): Promise<void> {
-  return replace(disk, path, bytes, { synchronous: true, like, isPublic: true });
+  return replace(disk, path, bytes, { synchronous: true, like, isShared: true });
 }
 
 /** As `replaceFile`, but only its owner may read the new file, whatever mode the old one has. */

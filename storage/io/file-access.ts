@@ -1,8 +1,18 @@
 import { fchmod, fchown, fstat, promises } from 'node:fs';
+import path from 'node:path';
 import { promisify } from 'node:util';
 
 /** Mode of a file that only its owner can use. */
 export const PRIVATE_MODE = 0o600;
+
+/**
+ * Modes of all that a server or a command creates for data or logs, which the umask can only
+ * narrow. Other users get nothing, because the files have the values that ACLs protect.
+ */
+export const FILE_MODE = 0o640;
+export const DIRECTORY_MODE = 0o750;
+
+const DATA_FILE = /(^|\.)(log|snapshot)\.[\da-f]+(\.|$)|^data\.mdb$/;
 
 /** Who may use a file. */
 export type FileAccess = { readonly mode: number; readonly uid: number; readonly gid: number };
@@ -16,6 +26,33 @@ export async function accessOf(path: string): Promise<FileAccess | null> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
+}
+
+/**
+ * Creates a directory for data that root may give to another user, who must then pass its parents.
+ * Resolves with false if it exists.
+ */
+export async function makeDirectoryForOther(directory: string): Promise<boolean> {
+  await promises.mkdir(path.dirname(directory), { recursive: true });
+  return (await promises.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })) !== undefined;
+}
+
+/**
+ * Returns a log, snapshot or checkpoint below a directory that every user who reaches that
+ * directory can read; null if none is found.
+ */
+export async function findOpenData(directory: string): Promise<string | null> {
+  const allowsOthers = async (file: string, bit: number): Promise<boolean> =>
+    (((await accessOf(file).catch(() => null))?.mode ?? 0) & bit) !== 0;
+  // Windows has no such modes.
+  if (process.platform === 'win32' || !(await allowsOthers(directory, 0o1))) return null;
+  for (const entry of await promises.readdir(directory, { withFileTypes: true }).catch(() => [])) {
+    const file = `${directory}/${entry.name}`;
+    const found = entry.isDirectory() ? await findOpenData(file) : null;
+    if (found !== null) return found;
+    if (DATA_FILE.test(entry.name) && (await allowsOthers(file, 0o4))) return file;
+  }
+  return null;
 }
 
 /**

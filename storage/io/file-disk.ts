@@ -24,7 +24,14 @@ import type {
 } from '../ports.ts';
 import { blockBytesOf } from './block-size.ts';
 import { DirectoryLock } from './directory-lock.ts';
-import { accessOf, applyAccess, type FileAccess, PRIVATE_MODE } from './file-access.ts';
+import {
+  accessOf,
+  applyAccess,
+  DIRECTORY_MODE,
+  FILE_MODE,
+  type FileAccess,
+  PRIVATE_MODE,
+} from './file-access.ts';
 import { renameFile, syncDirectory, syncFile } from './file-system.ts';
 
 /**
@@ -51,7 +58,7 @@ export type FileDiskOptions = {
  */
 const DEFAULT_SYNC_METHOD: SyncMethod = process.platform === 'linux' ? 'o_dsync' : 'fdatasync';
 
-const FILE_MODE = 0o644;
+const PUBLIC_MODE = 0o644;
 
 /** Implements Disk with the files of this machine, through Node's `fs`. */
 export class FileDisk implements Disk {
@@ -75,13 +82,15 @@ export class FileDisk implements Disk {
         if (access === null) done(null, opened);
         else void applyAccess(fd, access).then(() => done(null, opened));
       });
-    const isPrivate = options.isPrivate ?? (this.#isPrivate && options.isPublic !== true);
-    if (options.like === undefined && !isPrivate && !this.#isPrivate) {
-      create(FILE_MODE, null);
+    const isPrivate = options.isPrivate ?? (this.#isPrivate && options.isShared !== true);
+    const mode = options.isPublic ? PUBLIC_MODE : isPrivate ? PRIVATE_MODE : FILE_MODE;
+    const inheritsOwner = isPrivate || this.#isPrivate;
+    if (options.like === undefined && !inheritsOwner) {
+      create(mode, null);
       return;
     }
-    accessForNew(file, { ...options, isPrivate, inheritsOwner: isPrivate || this.#isPrivate }).then(
-      (access) => create(access === null && !isPrivate ? FILE_MODE : PRIVATE_MODE, access),
+    accessForNew(file, { ...options, mode, inheritsOwner }).then(
+      (access) => create(access === null ? mode : PRIVATE_MODE, access),
       (error: Error) => done(error, null),
     );
   }
@@ -100,7 +109,7 @@ export class FileDisk implements Disk {
 
   async makeDirectory(directory: string): Promise<void> {
     const absolute = path.resolve(directory);
-    const firstMade = await makeDirectories(absolute, { recursive: true });
+    const firstMade = await makeDirectories(absolute, { recursive: true, mode: DIRECTORY_MODE });
     if (firstMade === undefined) return;
     const isRoot = this.#isPrivate && process.getuid?.() === 0;
     if (isRoot) await inheritOwners(absolute, firstMade);
@@ -221,19 +230,23 @@ async function inheritOwners(last: string, first: string): Promise<void> {
 }
 
 type NewFile = Pick<CreateFileOptions, 'like'> & {
-  readonly isPrivate: boolean;
+  readonly mode: number;
   readonly inheritsOwner: boolean;
 };
 
 /** Returns the access that a new file gets after its creation; null if it needs no change. */
 async function accessForNew(
   file: string,
-  { like, isPrivate, inheritsOwner }: NewFile,
+  { like, mode, inheritsOwner }: NewFile,
 ): Promise<FileAccess | null> {
   const access = like === undefined ? null : await accessOf(like);
-  if (access !== null || !inheritsOwner || process.getuid?.() !== 0) return access;
+  if (access !== null || !inheritsOwner) return access;
+  const uid = process.getuid?.();
   const directory = await accessOf(path.dirname(file));
-  return directory === null ? null : { ...directory, mode: isPrivate ? PRIVATE_MODE : FILE_MODE };
+  if (directory === null || uid === undefined) return null;
+  // The server must read what another user of its group writes for it, such as a hold of a backup.
+  const isForServer = mode === FILE_MODE && uid !== directory.uid;
+  return uid === 0 || isForServer ? { ...directory, mode } : null;
 }
 
 function kindOf(entry: { isFile(): boolean; isDirectory(): boolean }): DirectoryEntry['kind'] {

@@ -1,4 +1,5 @@
 import { appendFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { FILE_MODE } from './file-access.ts';
 
 /**
  * Contains one byte for each operation during which a process ended. It is beside `data.mdb`, so
@@ -36,7 +37,7 @@ export class LmdbCrashGuard {
 
   /** Runs an operation that may end the process. */
   run<T>(work: () => T): T {
-    this.#try(() => appendFileSync(this.#file, '.'));
+    this.#try(() => appendFileSync(this.#file, '.', { mode: FILE_MODE }));
     try {
       return work();
     } finally {

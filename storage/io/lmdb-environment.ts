@@ -2,6 +2,7 @@ import { closeSync, openSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
+import { FILE_MODE } from './file-access.ts';
 import { systemCodeOf } from './lmdb-error.ts';
 import { readMetaPage } from './lmdb-file.ts';
 
@@ -104,6 +105,8 @@ export class LmdbEnvironment {
 
   #open(mapSize: number): LmdbDatabase {
     return open<Buffer, Buffer>({
+      // The types of the package lack this option, which applies to the data and the lock file.
+      ...{ permissionsMode: FILE_MODE },
       path: this.#directory,
       encoding: 'binary',
       keyEncoding: 'binary',

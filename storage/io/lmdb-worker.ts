@@ -12,6 +12,7 @@ import { DamagedPackError } from '../checkpoint/checkpoint-block.ts';
 import { isListIntact } from '../checkpoint/record-checksum.ts';
 import { isDiskFull, isLostContent } from '../disk/disk-full.ts';
 import type { CheckpointTable } from '../ports.ts';
+import { DIRECTORY_MODE } from './file-access.ts';
 import { syncDirectorySync } from './file-system.ts';
 import { createGarbagePolicy } from './garbage-collector.ts';
 import { ListMemory } from './list-memory.ts';
@@ -160,7 +161,7 @@ class LmdbWorker {
       this.#checkCrashes();
       const isNew = !this.#isThere;
       this.#records = openRecords(() => {
-        mkdirSync(this.#directory, { recursive: true });
+        mkdirSync(this.#directory, { recursive: true, mode: DIRECTORY_MODE });
         return this.#guarded(() => new LmdbRecords(this.#directory, this.#listOptions));
       });
       if (isNew) {

@@ -7,6 +7,7 @@ export const METADATA = {
   dataDir: {
     myid: 'myid',
     adminToken: 'admin.token',
+    adminSalt: 'admin.salt',
     restoredFrom: 'restored-from',
     unfinishedRecovery: 'recovery.new',
     pendingRecovery: 'recovery.pending',

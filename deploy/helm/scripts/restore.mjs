@@ -81,7 +81,7 @@ async function receive(socket) {
   const staging = `${dataDir}/incoming`;
   const folder = `${staging}/version-2`;
   fs.rmSync(staging, { recursive: true, force: true });
-  fs.mkdirSync(staging, { recursive: true });
+  fs.mkdirSync(staging, { recursive: true, mode: 0o750 });
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
   const tar = spawn('tar', ['-xzf', '-', '-C', staging, 'version-2'], { stdio: ['pipe', 1, 2] });
   await Promise.allSettled([once(tar, 'exit'), pipeline(socket, tar.stdin)]);

@@ -6,6 +6,7 @@ import { type ListeningPort, parseMemberReport } from '../../../health/member-re
 import { serveLocally } from '../../../lib/io/local-service.ts';
 import type { Log } from '../../../lib/log.ts';
 import { PRIVATE_MODE } from '../../../storage/io/file-access.ts';
+import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { memberPortsOf, OFFER_PREFIX, signOffer } from '../../http/token-offer.ts';
 import { readTokenFile } from './token-file.ts';
 
@@ -25,8 +26,8 @@ export class TokenOffers {
 
   constructor({ dataDir, http }: Pick<Config, 'dataDir' | 'http'>, ports: TokenOffersPorts) {
     const configured = http?.tokenFile ?? null;
-    this.#tokenFile = resolve(configured ?? `${dataDir}/admin.token`);
-    this.#saltFile = configured === null ? null : resolve(dataDir, 'admin.salt');
+    this.#tokenFile = resolve(configured ?? `${dataDir}/${METADATA.dataDir.adminToken}`);
+    this.#saltFile = configured === null ? null : resolve(dataDir, METADATA.dataDir.adminSalt);
     this.#ports = ports;
   }
 

@@ -1,7 +1,13 @@
 import { appendFileSync, writeSync } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import path from 'node:path';
-import { accessOf, applyAccess, PRIVATE_MODE } from '../../../storage/io/file-access.ts';
+import {
+  accessOf,
+  applyAccess,
+  DIRECTORY_MODE,
+  FILE_MODE,
+  PRIVATE_MODE,
+} from '../../../storage/io/file-access.ts';
 import { renameFile } from '../../../storage/io/file-system.ts';
 import type { LogSink, LogSinkDone } from './log-sink.ts';
 
@@ -12,9 +18,6 @@ export type RollingFileOptions = {
   /** Number of renamed files to keep, `<file>.1` being the newest. */
   readonly keptCount: number;
 };
-
-/** The lines name users, addresses and ACLs. A collector of logs can be in the group. */
-const FILE_MODE = 0o640;
 
 /**
  * A log file of limited size. Its directory is created if it is missing. A new file has the mode
@@ -32,7 +35,7 @@ export class RollingFile implements LogSink {
   /** Opens the file. @throws the system's errors */
   async open(): Promise<void> {
     const { file } = this.#options;
-    await mkdir(path.dirname(file), { recursive: true });
+    await mkdir(path.dirname(file), { recursive: true, mode: DIRECTORY_MODE });
     const before = (await accessOf(file)) === null ? await accessOf(`${file}.1`) : null;
     this.#handle = await open(file, 'a', before === null ? FILE_MODE : PRIVATE_MODE);
     if (before !== null) await applyAccess(this.#handle.fd, before);

@@ -1,4 +1,4 @@
-import { mkdir, rm, symlink } from 'node:fs/promises';
+import { rm, symlink } from 'node:fs/promises';
 import { ConfigError } from '../../../../config/config-error.ts';
 import { JVM_FLAG_VARIABLES } from '../../../../config/flags/jvm-flags.ts';
 import { hasSecret } from '../../../../config/given-settings.ts';
@@ -6,6 +6,7 @@ import { JAAS_FILE } from '../../../../config/sasl/build-sasl.ts';
 import { exists } from '../../../../lib/io/exists.ts';
 import { ProcessMemory } from '../../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
+import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
@@ -103,7 +104,7 @@ async function writeDraft(facts: ContainerFacts): Promise<number> {
 async function writeFiles(configFile: string, plan: ContainerPlan): Promise<void> {
   const { config, jaas, dataDirs, newId } = plan;
   for (const directory of dataDirs) {
-    await mkdir(directory, { recursive: true }).catch((error: Error) => {
+    await makeDirectoryForOther(directory).catch((error: Error) => {
       throw new Error(`cannot create ${directory}: ${error.message}; mount a volume there`);
     });
   }

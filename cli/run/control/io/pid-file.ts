@@ -4,6 +4,7 @@ import { parseProperties } from '../../../../config/properties.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';
+import { DIRECTORY_MODE, FILE_MODE } from '../../../../storage/io/file-access.ts';
 import { CommandError } from '../../../command/exit.ts';
 import { type FoundProcess, lookUpProcess, realPath } from './process-lookup.ts';
 
@@ -95,8 +96,8 @@ export class PidFile {
 
   /** Writes the number without a newline, as zkServer.sh does. */
   async write(pid: number): Promise<void> {
-    await mkdir(path.dirname(this.path), { recursive: true });
-    await writeFile(this.path, String(pid));
+    await mkdir(path.dirname(this.path), { recursive: true, mode: DIRECTORY_MODE });
+    await writeFile(this.path, String(pid), { mode: FILE_MODE });
   }
 
   /** Removes the file, unless another server has written it meanwhile. */

@@ -4,6 +4,7 @@ import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import path from 'node:path';
 import type { SystemProperties } from '../../../../config/config.ts';
+import { DIRECTORY_MODE, FILE_MODE } from '../../../../storage/io/file-access.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
 import { archiveFolder } from '../../../connect/config/io/archive-folders.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
@@ -44,8 +45,8 @@ async function start(
     return 1;
   }
   const logFile = logFileOf({ ...place, logDir: place.logDir ?? (await archiveFolder('logs')) });
-  await mkdir(path.dirname(logFile), { recursive: true });
-  const log = await open(logFile, 'a+');
+  await mkdir(path.dirname(logFile), { recursive: true, mode: DIRECTORY_MODE });
+  const log = await open(logFile, 'a+', FILE_MODE);
   try {
     const { size: logStart } = await log.stat();
     const child = spawnServer(place, systemProperties, log);

@@ -1,9 +1,10 @@
-import { chown, mkdir, realpath, stat } from 'node:fs/promises';
+import { chown, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import {
   checkpointDirectory,
   dataDirectories,
 } from '../../../../storage/files/data-directories.ts';
+import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
@@ -135,8 +136,7 @@ async function ownerOf(directory: string): Promise<string> {
 
 /** Creates a directory for the user of the service, unless it exists. */
 async function makeDirectory(directory: string, { uid, gid }: UserIds): Promise<void> {
-  const first = await mkdir(directory, { recursive: true });
-  if (first !== undefined) await chown(directory, uid, gid);
+  if (await makeDirectoryForOther(directory)) await chown(directory, uid, gid);
 }
 
 /** Describes a server that runs with this configuration; null if there is none. */

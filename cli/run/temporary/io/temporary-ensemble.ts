@@ -18,6 +18,7 @@ import timers from 'node:timers';
 import { fileURLToPath } from 'node:url';
 import { siblingModule } from '../../../../lib/io/sibling-module.ts';
 import type { ServerState } from '../../../../server/server-state.ts';
+import { DIRECTORY_MODE, FILE_MODE } from '../../../../storage/io/file-access.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
 import { SWEEP_REFUSED } from '../sweep-refused.ts';
@@ -109,7 +110,7 @@ export class TemporaryEnsemble {
       const layout = temporaryLayout(makeDirectory(), ports, password, options.settings);
       ensemble = new TemporaryEnsemble(layout, options, reserved);
       for (const [file, text] of layout.files) {
-        mkdirSync(path.dirname(file), { recursive: true });
+        mkdirSync(path.dirname(file), { recursive: true, mode: DIRECTORY_MODE });
         writeFileSync(file, text, { mode: 0o600 });
       }
       for (const member of layout.members) ensemble.#spawn(member);
@@ -226,7 +227,7 @@ export class TemporaryEnsemble {
   #spawn({ id, configFile, logFile }: TemporaryServer): void {
     assert(!this.#running.has(id), 'a member has one process');
     const { program, serverOptions, environment = process.env } = this.#options;
-    const log = openSync(logFile, 'a');
+    const log = openSync(logFile, 'a', FILE_MODE);
     // In a session of its own, Ctrl-C does not reach it, and its end is never reported as a fault.
     const child = spawn(process.execPath, [...program, 'server', ...serverOptions, configFile], {
       detached: true,

@@ -46,7 +46,7 @@ test('new files with data are private on a private disk, and a new log is closed
   await log.open();
   await log.close();
   const modes = await Promise.all(['data', 'myid', 'log'].map((it) => modeOf(`${path}/${it}`)));
-  assert.deepEqual(modes, [0o600, 0o644, 0o640]);
+  assert.deepEqual(modes, [0o600, 0o640, 0o640]);
 });
 
 test('root retains the owner of a replaced file, and gives a private file to that of its directory', {

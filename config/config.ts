@@ -131,10 +131,12 @@ export function configFromArguments(
 export const QUICK_START_DATA_DIR = './data';
 /** Client port of a server without configuration. */
 export const QUICK_START_CLIENT_PORT = 2181;
+/** Such a server has no zoo.cfg to be compatible with, so it need not serve other machines. */
+const QUICK_START_ADDRESS = '127.0.0.1';
 
 /**
- * Returns the configuration of a server without arguments: port 2181 and `./data`, unless `-D` sets
- * them.
+ * Returns the configuration of a server without arguments: 127.0.0.1:2181 and `./data`, unless `-D`
+ * sets them.
  */
 export function quickStartConfig(
   systemProperties: SystemProperties,
@@ -145,6 +147,7 @@ export function quickStartConfig(
   return parsedFrom(
     {
       ...(given('clientPort') ? {} : { clientPort: QUICK_START_CLIENT_PORT }),
+      ...(given('clientPortAddress') ? {} : { clientPortAddress: QUICK_START_ADDRESS }),
       ...(given('dataDir') ? {} : { dataDir: QUICK_START_DATA_DIR }),
     },
     systemProperties,

@@ -4,8 +4,9 @@ export const serverText: CommandText = {
   name: 'server',
   description:
     'Runs a server in the foreground until it receives SIGTERM or SIGINT. Without arguments, the ' +
-    'server listens on port 2181 and keeps its data in ./data. zoo.cfg.example explains the ' +
-    'configuration file.\n\n' +
+    'server listens on 127.0.0.1:2181, keeps its data in ./data, and prints a link that logs a ' +
+    'browser in to its console; -DclientPortAddress=0.0.0.0 lets other machines connect. ' +
+    'zoo.cfg.example explains the configuration file.\n\n' +
     'With --temporary, it runs a throwaway server or ensemble, on 127.0.0.1 and in a temporary ' +
     'directory, and removes both on Ctrl-C. It prints a line that you can paste into another ' +
     'terminal to use these servers as the super user.',

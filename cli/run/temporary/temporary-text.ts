@@ -13,7 +13,8 @@ export type TemporaryFacts = {
   readonly firstPort: number | null;
   /** Variables of the environment that take precedence over the client configuration. */
   readonly overriding: readonly string[];
-  readonly hasConsole: boolean;
+  /** Logs a browser in to the console of the first member; null without a console. */
+  readonly consoleLink: string | null;
 };
 
 /** Returns what a person needs when a temporary ensemble serves. */
@@ -41,7 +42,7 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
   return [
     `A temporary ${spare === null ? 'server' : 'ensemble'} serves clients at ${connectString}`,
     ...(isMoved ? [`${wanted} is in use, so free ports were chosen.`] : []),
-    ...(facts.hasConsole ? [`The console is at http://${members[0]!.address}/ui/`] : []),
+    ...(facts.consoleLink === null ? [] : [`The console is at ${facts.consoleLink}`]),
     '',
     ...members.map(({ id, address }, index) => {
       const { role, pid } = facts.members[index]!;

@@ -16,6 +16,8 @@ if [ $# -eq 0 ]; then
     'runs the server' >&2
   exec node "$okapi" container-start --prepare
 fi
+# Without a file, a server listens on the loopback address, which no published port reaches.
+[ "$*" = 'okapi server' ] && set -- "$@" -DclientPortAddress=0.0.0.0
 case $1 in
   zkServer.sh | zkCli.sh | okapi) ;;
   # The command may need no server, or set the missing variables. A start repeats all checks.

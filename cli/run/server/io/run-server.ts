@@ -136,7 +136,6 @@ async function serve(
       warnings.map(({ message }) => message),
     );
     describe = server.describe;
-    if (logFormat === 'text') welcome(server, { config, options }, serverLog);
     let isStopping = false;
     const stop = async (signal: NodeJS.Signals): Promise<void> => {
       if (isStopping) return;
@@ -166,6 +165,7 @@ async function serve(
       onceSignal(signal, stop);
     }
     if (isAttached) process.once('SIGHUP', stop);
+    if (logFormat === 'text') await welcome(server, { config, options }, serverLog);
   } catch (error) {
     const { message } = error as Error;
     printError(`okapi: ${explainSystemError(error as Error) ?? message}`);

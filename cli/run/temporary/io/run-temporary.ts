@@ -3,6 +3,7 @@ import type { Arguments } from '../../../command/arguments.ts';
 import type { Environment } from '../../../command/environment.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { SYSTEM_SHELL } from '../../../output/io/system-shell.ts';
+import { loginLink } from '../../server/io/login-link.ts';
 import { MAX_MEMBERS } from '../temporary-layout.ts';
 import { welcomeLines } from '../temporary-text.ts';
 import { type MemberState, TemporaryEnsemble } from './temporary-ensemble.ts';
@@ -67,6 +68,10 @@ export async function runTemporary(args: Arguments, environment: Environment): P
   const hasConsole = ![...args.systemProperties].some(([key, value]) =>
     /^(zookeeper\.)?http\.(console|enabled)=false$/i.test(`${key}=${value}`),
   );
+  // Not the token, which the first leader may still replace on this member.
+  const login = { user: 'super', password: layout.auth.split(':').at(-1)! };
+  const page = `http://${layout.members[0]!.address}/ui/`;
+  const consoleLink = hasConsole ? await loginLink(page, login) : null;
   print(
     welcomeLines(layout, {
       shell: SYSTEM_SHELL,
@@ -74,7 +79,7 @@ export async function runTemporary(args: Arguments, environment: Environment): P
       members,
       firstPort,
       overriding,
-      hasConsole,
+      consoleLink,
     }),
   );
   const idle = setInterval(() => {}, IDLE_MS);

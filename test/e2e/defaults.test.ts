@@ -93,11 +93,7 @@ test('under any umask, other users get no access to what servers and commands wr
 }, async (t) => {
   const umask = process.umask(0);
   t.after(() => void process.umask(umask));
-  const { cwd, port, server, okapi } = await quickStart(
-    t,
-    '-Daudit.enable=true',
-    '-Dlog.dir=log',
-  );
+  const { cwd, port, server, okapi } = await quickStart(t, '-Daudit.enable=true', '-Dlog.dir=log');
   await okapi('create', '/a');
   await okapi('backup', 'backups/one', '-s', `127.0.0.1:${port}`);
   await okapi('backup', 'data', 'backups/two');

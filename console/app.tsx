@@ -2,6 +2,7 @@ import type { ComponentType, VNode } from 'preact';
 import { useEffect, useErrorBoundary } from 'preact/hooks';
 import { useQuery } from './api/use-query.ts';
 import { DataScreen } from './data/data-screen.tsx';
+import { screenKey } from './forget-login.ts';
 import { Frame } from './frame/frame.tsx';
 import { route, type Screen } from './frame/router.ts';
 import { Loading, Problem } from './ui/notices.tsx';
@@ -18,7 +19,7 @@ const ON_DEMAND: Record<Exclude<Screen, 'data'>, () => Promise<ComponentType>> =
 export function App(): VNode {
   return (
     <Frame>
-      <PresentScreen />
+      <PresentScreen key={screenKey.value} />
     </Frame>
   );
 }

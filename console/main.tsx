@@ -5,6 +5,7 @@ import { logIn, watchServer } from './api/caller.ts';
 import { hasLoginEnded } from './api/client.ts';
 import { startEvents } from './api/events.ts';
 import { App } from './app.tsx';
+import { forgetEndedLogins } from './forget-login.ts';
 import { startRouter, takeCode } from './frame/router.ts';
 import { startTheme } from './frame/theme.tsx';
 import { startClock } from './ui/time.tsx';
@@ -16,6 +17,7 @@ startTheme();
 startRouter();
 startClock();
 startEvents();
+forgetEndedLogins();
 hasLoginEnded.subscribe((hasEnded) =>
   hasEnded ? toast(LOGIN_ENDED, { tone: 'warn' }) : withdrawToast(LOGIN_ENDED),
 );

@@ -16,6 +16,8 @@ export const meFailure: Signal<ApiFailure | undefined> = signal(undefined);
 export const isVisible: Signal<boolean> = signal(!document.hidden);
 /** Whether the frame shows the login dialog. */
 export const isLoginOpen: Signal<boolean> = signal(false);
+/** Grows with each logout, but not if the server ends a login. */
+export const logoutCount: Signal<number> = signal(0);
 
 export function openLogin(): void {
   isLoginOpen.value = true;
@@ -38,11 +40,10 @@ export async function logIn(request: ApiLoginRequest | { readonly code: string }
 
 /** Ends the login. The tab forgets its ticket even if the server does not answer. */
 export async function logOut(): Promise<void> {
-  try {
-    await post('logout');
-  } finally {
-    setTicket(undefined);
-  }
+  const ended = post('logout');
+  logoutCount.value += 1;
+  setTicket(undefined);
+  await ended;
 }
 
 /** Keeps `me` and `lostSinceMs` up to date, for the life of the page. */

@@ -1,7 +1,5 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
-import { PERMISSIONS } from '../../lib/text/permission-letters.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import { me } from '../api/caller.ts';
 import { formatCount } from '../text/format.ts';
@@ -9,25 +7,9 @@ import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
+import { AclFields } from './acl-fields.tsx';
 import { ADMIN, certainPermissions, READ, toOperand } from './acl-words.ts';
-import { Action } from './action.tsx';
 import { sendChanges } from './requests.ts';
-
-/** For each scheme, what it means and an example of an id. */
-const SCHEMES: Readonly<Record<string, readonly [label: string, example?: string]>> = {
-  world: ['Everyone'],
-  auth: ['My login'],
-  digest: ['digest', 'user:hash'],
-  ip: ['ip', '10.0.0.0/8'],
-  sasl: ['sasl', 'user'],
-  x509: ['x509', 'CN=app'],
-};
-
-/** A password in the place of its hash would match no login, and be readable in the ACL. */
-const DIGEST_ID = {
-  pattern: DIGEST_ID_PATTERN,
-  title: 'A user name and password hash, as shown in another ACL; not the password itself',
-};
 
 type AclDialogProps = { readonly node: ApiNode; readonly onClose: () => void };
 
@@ -63,22 +45,7 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
         toast(`Changed the ACL of ${formatCount(results[0]!.count, 'znode')}`);
       }}
     >
-      {acl.map((entry, index) => (
-        <EntryFields
-          entry={entry}
-          number={index + 1}
-          isNew={!node.acl.some((it) => it.id === entry.id)}
-          onChange={(changed) => setAcl(acl.toSpliced(index, 1, ...(changed ? [changed] : [])))}
-        />
-      ))}
-      <div class="row">
-        <Action
-          icon="plus"
-          label="Add entry"
-          onClick={() => setAcl([...acl, { scheme: 'digest', id: '', perms: READ }])}
-        />
-        <span class="muted">Create and delete apply to children. ACLs are not inherited.</span>
-      </div>
+      <AclFields acl={acl} stored={node.acl} onChange={setAcl} />
       {stat.numChildren > 0 && (
         <label class="check">
           <input
@@ -117,60 +84,5 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
         </Notice>
       )}
     </Confirm>
-  );
-}
-
-type EntryProps = {
-  readonly entry: ApiAclEntry;
-  readonly number: number;
-  /** Whether the caller has typed the id. */
-  readonly isNew: boolean;
-  /** Is given undefined to remove the entry. */
-  readonly onChange: (entry: ApiAclEntry | undefined) => void;
-};
-
-function EntryFields({ entry, number, isNew, onChange }: EntryProps): VNode {
-  const { perms } = entry;
-  const scheme = entry.scheme ?? '';
-  const schemes = { [scheme]: [scheme], ...SCHEMES };
-  const hasId = scheme !== 'world' && scheme !== 'auth';
-  return (
-    <fieldset class="acl-entry row" aria-label={`Entry ${number}`}>
-      <select
-        aria-label="Scheme"
-        value={scheme}
-        onChange={({ currentTarget: { value } }) =>
-          onChange({ scheme: value, id: value === 'world' ? 'anyone' : '', perms })
-        }
-      >
-        {Object.entries(schemes).map(([value, [label]]) => (
-          <option key={value} value={value}>
-            {label}
-          </option>
-        ))}
-      </select>
-      <input
-        class="mono grow"
-        aria-label="Id"
-        required
-        disabled={!hasId}
-        {...(scheme === 'digest' && isNew && DIGEST_ID)}
-        spellcheck={false}
-        placeholder={SCHEMES[scheme]?.[1] ?? ''}
-        value={entry.id ?? ''}
-        onInput={(event) => onChange({ scheme, id: event.currentTarget.value, perms })}
-      />
-      {PERMISSIONS.map(({ bit, word }) => (
-        <label class="check" key={word}>
-          <input
-            type="checkbox"
-            checked={(perms & bit) !== 0}
-            onChange={() => onChange({ ...entry, perms: perms ^ bit })}
-          />
-          {word}
-        </label>
-      ))}
-      <Action icon="close" label="Remove entry" isIcon onClick={() => onChange(undefined)} />
-    </fieldset>
   );
 }

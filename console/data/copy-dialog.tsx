@@ -6,6 +6,7 @@ import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Name } from '../ui/text.tsx';
 import { go } from './data-route.ts';
+import { useAccess } from './use-access.tsx';
 import { useTransfer } from './use-transfer.tsx';
 
 type CopyDialogProps = {
@@ -20,10 +21,13 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
   const [to, setTo] = useState(isMove ? from : `${from}-copy`);
   const [recursive, setRecursive] = useState(true);
   const isComplete = to !== from && to !== '' && !to.endsWith('/');
-  const body: CopyBody = { from, to, move: isMove, recursive, parents: true };
+  const access = useAccess({ path: to, defaults: { source: 'Same as the original' } }, [recursive]);
+  const body: CopyBody = { from, to, move: isMove, recursive, parents: true, ...access.body };
   const transfer = useTransfer<ApiCopied>(
-    isComplete ? (options, abort) => post('copy', { ...body, ...options }, abort) : undefined,
-    [to, recursive],
+    isComplete
+      ? (options, abort) => access.guard(post('copy', { ...body, ...options }, abort))
+      : undefined,
+    [to, recursive, access.option],
   );
   const action = isMove ? 'Rename' : 'Copy';
   const planned = transfer.plan.data;
@@ -35,19 +39,24 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
         </>
       }
       action={action}
-      isDisabled={!isComplete || transfer.isBlocked}
+      isDisabled={!isComplete || transfer.isBlocked || access.isBlocked}
       command={[
         isMove ? 'mv' : 'cp',
         !isMove && recursive && '-r',
         '-p',
+        access.option,
         transfer.option,
         from,
         to,
       ]}
       onClose={onClose}
-      run={async () => {
-        const done = await transfer.run((it) => `${isMove ? 'Moved' : 'Copied'} ${counts(it)}`);
-        return done ? go({ path: done.to, filter: undefined, pane: 'node' }) : 'stay';
+      run={async (cancelled) => {
+        const done = await transfer.run(
+          (it) => `${isMove ? 'Moved' : 'Copied'} ${counts(it)}`,
+          cancelled,
+        );
+        if (done && !cancelled.aborted) go({ path: done.to, filter: undefined, pane: 'node' });
+        return done ?? 'stay';
       }}
     >
       <label class="field">
@@ -63,7 +72,7 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
           onInput={(event) => setTo(event.currentTarget.value)}
         />
       </label>
-      <p class="muted">ACLs are kept. Missing parents are created, open to everyone.</p>
+      {access.fields}
       {isMove && (
         <p class="muted">
           The znodes are created at the new path, and deleted here. Clients and their watches do not

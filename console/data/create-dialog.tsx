@@ -1,21 +1,12 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { childPath } from '../../lib/text/znode-path.ts';
-import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
-import { useQuery } from '../api/use-query.ts';
+import { identities } from '../api/viewer.ts';
 import { Confirm } from '../ui/confirm.tsx';
-import { Notice } from '../ui/notices.tsx';
-import { ALL, READ, toOperand } from './acl-words.ts';
 import { go } from './data-route.ts';
-import { readNode, sendChanges } from './requests.ts';
-
-const OPEN: ApiAclEntry = { scheme: 'world', id: 'anyone', perms: ALL };
-const OWN: ApiAclEntry = { scheme: 'auth', id: '', perms: ALL };
-const ACCESS: Readonly<Record<string, readonly ApiAclEntry[]>> = {
-  'Everyone has full access': [OPEN],
-  'Everyone can read; only my login can write': [OWN, { ...OPEN, perms: READ }],
-  'Only my login': [OWN],
-};
+import { keepNewDraft, takeNewDraft } from './drafts.ts';
+import { sendChanges } from './requests.ts';
+import { useAccess } from './use-access.tsx';
 
 type CreateDialogProps = {
   readonly path: string;
@@ -26,39 +17,46 @@ type CreateDialogProps = {
 
 /** Creates a persistent znode with its missing parents, and opens it. */
 export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialogProps): VNode {
-  const [path, setPath] = useState(isMissing ? selected : childPath(selected, ''));
-  const [text, setText] = useState('');
-  const [chosen, setChosen] = useState<string>();
+  const [kept] = useState(takeNewDraft);
+  const [path, setPath] = useState(kept?.path ?? (isMissing ? selected : childPath(selected, '')));
+  const [text, setText] = useState(kept?.text ?? '');
+  // The end of the login closes the dialog, and must not lose the value.
+  const typed = useRef<Parameters<typeof keepNewDraft> | undefined>(undefined);
+  useLayoutEffect(() => {
+    typed.current = text === '' ? undefined : [{ path, text }, identities.peek()];
+  }, [path, text]);
+  useLayoutEffect(() => () => typed.current && keepNewDraft(...typed.current), []);
   const [isSequential, setSequential] = useState(false);
-  const parentAcl = useQuery((abort) => readNode({ path: selected }, abort), []).data?.acl ?? [
-    OPEN,
-  ];
-  const isProtected = toOperand(parentAcl) !== toOperand([OPEN]);
-  const canCopy = isProtected && !parentAcl.some((it) => it.isMasked);
-  const choices = { ...ACCESS, ...(canCopy && { 'Same as the selected znode': parentAcl }) };
-  const access = chosen ?? Object.keys(ACCESS)[0]!;
-  const acl = (choices as typeof ACCESS)[access] ?? [OWN];
-  const isOpen = acl[0] === OPEN;
+  const access = useAccess({ path, defaults: { parent: 'Same as the parent' } }, []);
   const lacksName = path.endsWith('/') && !isSequential;
   return (
     <Confirm
       title="New znode"
       action="Create"
-      isDisabled={lacksName}
+      isDisabled={lacksName || access.isBlocked}
       command={[
         'create',
         '-p',
         isSequential && '--sequential',
-        ...(isOpen ? [] : ['--acl', toOperand(acl)]),
+        access.option,
         path,
         text.startsWith('-') && '--',
         text !== '' && (text.length > 100 || text.includes('\n') ? '-' : text),
       ]}
-      onClose={onClose}
-      run={async () => {
-        const options = { acl, sequential: isSequential, parents: true };
-        const { results } = await sendChanges([{ op: 'create', path, data: { text }, ...options }]);
-        go({ path: results[0]!.path, filter: undefined, pane: 'node' });
+      onClose={() => {
+        typed.current = undefined;
+        onClose();
+      }}
+      run={async (cancelled) => {
+        const options = { sequential: isSequential, parents: true, ...access.body };
+        const done = await access.guard(
+          sendChanges([{ op: 'create', path, data: { text }, ...options }]),
+        );
+        if (done === undefined) return 'stay';
+        typed.current = undefined;
+        if (!cancelled.aborted)
+          go({ path: done.results[0]!.path, filter: undefined, pane: 'node' });
+        return done;
       }}
     >
       <label class="field">
@@ -86,17 +84,7 @@ export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialo
           onInput={(event) => setText(event.currentTarget.value)}
         />
       </label>
-      <label class="field">
-        Access
-        <select value={access} onChange={(event) => setChosen(event.currentTarget.value)}>
-          {Object.keys(choices).map((label) => (
-            <option key={label}>{label}</option>
-          ))}
-        </select>
-      </label>
-      {isProtected && isOpen && (
-        <Notice tone="warn">The parent’s ACL does not protect the new znode.</Notice>
-      )}
+      {access.fields}
       <label class="check">
         <input
           type="checkbox"

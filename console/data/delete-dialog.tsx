@@ -23,6 +23,7 @@ type Subtree = {
   readonly stat: ApiStat;
   readonly count: number;
   readonly bytes: number;
+  readonly ephemeralCount: number;
   /** Whether a part of it could not be counted. */
   readonly isPartial: boolean;
 };
@@ -39,8 +40,9 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
   const counted = useQuery((abort) => countSubtrees(tops, abort), []);
   const subtrees = counted.data ?? [];
   const count = subtrees.reduce((sum, it) => sum + it.count, 0);
+  const ephemeralCount = subtrees.reduce((sum, it) => sum + it.ephemeralCount, 0);
   const isPartial = subtrees.some((it) => it.isPartial);
-  const run = async (): Promise<void> => {
+  const run = async (cancelled: AbortSignal): Promise<void> => {
     const changed = await sendChanges(
       subtrees.map((it) => ({
         op: 'delete',
@@ -52,9 +54,10 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
       if (hasCode(error, 'CONFLICT', 'NOT_EMPTY', 'NO_NODE')) counted.reload();
       throw error;
     });
+    reportDeletion(tops, changed);
+    if (cancelled.aborted) return;
     const shown = tops.find((it) => isBelow(readDataRoute().path, it));
     if (shown !== undefined) go({ path: parentOf(shown) });
-    reportDeletion(tops, changed);
     onDone?.();
   };
   return (
@@ -101,8 +104,9 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
           another login, or the command line.
         </Notice>
       )}
-      {subtrees.some((it) => it.stat.ephemeralOwner !== '0x0') && (
+      {ephemeralCount > 0 && (
         <Notice tone="warn">
+          {count > 1 && `This includes ${formatCount(ephemeralCount, 'ephemeral znode')}. `}
           An ephemeral znode cannot be restored, and its client may continue as if it still held it.
         </Notice>
       )}
@@ -128,7 +132,8 @@ async function countSubtrees(tops: readonly string[], abort: AbortSignal): Promi
       const sizes = stat.numChildren > 0 ? await readSizes({ path, limit: 1 }, abort) : undefined;
       const { count, bytes } = sizes?.total ?? { count: 1, bytes: stat.dataLength };
       const isPartial = sizes !== undefined && (sizes.denied > 0 || sizes.endedBy !== 'end');
-      subtrees.push({ path, stat, count, bytes, isPartial });
+      const ephemeralCount = sizes?.ephemeral ?? Number(stat.ephemeralOwner !== '0x0');
+      subtrees.push({ path, stat, count, bytes, ephemeralCount, isPartial });
     }
   }
   return subtrees;

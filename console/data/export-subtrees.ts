@@ -1,3 +1,4 @@
+import { maskedExportText } from '../../lib/text/masked-export.ts';
 import { toLetters } from '../../lib/text/permission-letters.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { send } from '../api/client.ts';
@@ -14,6 +15,7 @@ type Part = {
   readonly lines: string;
   readonly count: number;
   readonly denied: number;
+  readonly masked: number;
   readonly consistent?: false;
 };
 
@@ -32,23 +34,31 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
     }
     const count = parts.reduce((sum, it) => sum + it.count, 0);
     const denied = parts.reduce((sum, it) => sum + it.denied, 0);
+    const masked = parts.reduce((sum, it) => sum + it.masked, 0);
     // Each request without a point in time reads its own state.
     const isMixed = parts.some((it) => it.consistent === false) || (parts.length > 1 && !at);
     download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [
       toLine({ format: 'okapi-export', version: 1, path: top }),
       ...parts.map((it) => it.lines),
-      toLine({ end: true, count, denied, ...(isMixed && { consistent: false }) }),
+      toLine({
+        end: true,
+        count,
+        denied,
+        ...(masked > 0 && { masked }),
+        ...(isMixed && { consistent: false }),
+      }),
     ]);
     const ancestors = all.length - tops.length;
     const message = [
       `Exported ${formatCount(count, 'znode')}`,
       ancestors > 0 && `, including ${formatCount(ancestors, 'parent')}`,
       denied > 0 && `; skipped ${formatCount(denied, 'subtree')} that you cannot read`,
+      masked > 0 && `; ${maskedExportText(masked)}; log in as a user who may administer them`,
       isMixed && '; they were read in parts, so they can mix several states',
     ];
     const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
     toast(message.filter(Boolean).join(''), {
-      tone: denied > 0 ? 'warn' : 'ok',
+      tone: denied + masked > 0 ? 'warn' : 'ok',
       action: { label: 'Copy command', run: () => void copyText(command) },
     });
   } catch (error) {
@@ -62,7 +72,8 @@ async function readSubtree(path: string, at: string | undefined): Promise<Part> 
   const last = text.endsWith('}\n') ? JSON.parse(text.slice(lastStart)) : {};
   if (last.end !== true) throw new Error(`${last.message ?? 'the reply is truncated'}; try again`);
   const lines = text.slice(text.indexOf('}\n') + 2, lastStart);
-  return { lines, count: last.count, denied: last.denied, consistent: last.consistent };
+  const { count, denied, masked = 0, consistent } = last;
+  return { lines, count, denied, masked, consistent };
 }
 
 async function readAncestor(path: string, at: string | undefined): Promise<Part> {
@@ -73,7 +84,8 @@ async function readAncestor(path: string, at: string | undefined): Promise<Part>
     id: id ?? '',
     permissions: toLetters(perms),
   }));
-  return { lines: toLine({ path, value: node.data, acl }), count: 1, denied: 0 };
+  const masked = Number(node.acl.some((it) => it.isMasked));
+  return { lines: toLine({ path, value: node.data, acl }), count: 1, denied: 0, masked };
 }
 
 function toLine(fields: object): string {

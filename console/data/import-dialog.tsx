@@ -5,6 +5,7 @@ import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { go } from './data-route.ts';
+import { useAccess } from './use-access.tsx';
 import { useTransfer } from './use-transfer.tsx';
 import { toApiData } from './value-codec.ts';
 
@@ -17,31 +18,42 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
   const [file, setFile] = useState<File>();
   const [path, setPath] = useState('');
   const [existing, setExisting] = useState<Existing>('refuse');
-  const [acls, setAcls] = useState(true);
-  const send = async (more: Partial<ImportBody>, abort?: AbortSignal): Promise<ApiImported> => {
+  /** The path in the file, once the server has read it. */
+  const [source, setSource] = useState('');
+  const defaults = { source: 'As in the file', parent: 'Same as the parent' };
+  const access = useAccess({ path: path || source, defaults }, [file, existing]);
+  const send = async (
+    more: Partial<ImportBody>,
+    abort?: AbortSignal,
+  ): Promise<ApiImported | undefined> => {
     if (file!.size > MAX_FILE_BYTES) {
       throw new Error('cannot import the file: it is larger than 8 MiB; use the command line');
     }
     const data = toApiData(new Uint8Array(await file!.arrayBuffer()));
-    return post('import', { file: data, existing, acls, ...(path && { path }), ...more }, abort);
+    const acls = access.choice === 'parent' ? { acls: false } : access.body;
+    const body: ImportBody = { file: data, existing, ...acls, ...(path && { path }), ...more };
+    const reply = await access.guard(post<ApiImported>('import', body, abort));
+    if (reply !== undefined) setSource(reply.source);
+    return reply;
   };
-  const transfer = useTransfer(file && send, [file, path, existing, acls]);
+  const transfer = useTransfer(file && send, [file, path, existing, access.choice, access.option]);
   const { plan } = transfer;
-  const run = async (): Promise<unknown> => {
-    const done = await transfer.run(describeDone);
-    return done ? go({ path: done.path, filter: undefined }) : 'stay';
+  const run = async (cancelled: AbortSignal): Promise<unknown> => {
+    const done = await transfer.run(describeDone, cancelled);
+    if (done && !cancelled.aborted) go({ path: done.path, filter: undefined });
+    return done ?? 'stay';
   };
   return (
     <Confirm
       title="Import znodes"
       action="Import"
-      isDisabled={file === undefined || transfer.isBlocked}
+      isDisabled={file === undefined || transfer.isBlocked || access.isBlocked}
       command={[
         'import',
         file?.name ?? 'export.jsonl',
         path !== '' && path,
         { refuse: undefined, keep: '--skip-existing', overwrite: '--overwrite' }[existing],
-        !acls && '--acl=world:anyone:cdrwa',
+        access.choice === 'parent' ? '--acl=parent' : access.option,
         transfer.option,
       ]}
       onClose={onClose}
@@ -55,7 +67,7 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
         Destination path
         <input
           class="mono"
-          placeholder={plan.latest?.source ?? 'original path'}
+          placeholder={source || 'original path'}
           spellcheck={false}
           onInput={(event) => setPath(event.currentTarget.value)}
         />
@@ -66,15 +78,14 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
           value={existing}
           onChange={(event) => setExisting(event.currentTarget.value as Existing)}
         >
-          <option value="refuse">Import nothing</option>
+          <option value="refuse">Import nothing, unless it is identical</option>
           <option value="keep">Skip it</option>
-          <option value="overwrite">Replace its value</option>
+          <option value="overwrite">
+            {access.choice === 'parent' ? 'Replace its value' : 'Replace its value and ACL'}
+          </option>
         </select>
       </label>
-      <label class="check">
-        <input type="checkbox" checked={acls} onChange={() => setAcls(!acls)} />
-        Use the ACLs in the file; otherwise everyone has access
-      </label>
+      {access.fields}
       {transfer.notices}
       {/* The line is always there, so that the buttons do not move under the pointer. */}
       <p class="truncate muted" role="status">

@@ -13,6 +13,10 @@ export function putBack(target: UndoTarget): void {
   if (route.peek().screen !== 'data') navigate('data', { path: target.path });
 }
 
+export function closePutBack(): void {
+  asked.value = undefined;
+}
+
 /** The place of the dialog of {@link putBack}. */
 export function PutBack(): VNode | null {
   const target = asked.value;
@@ -22,9 +26,7 @@ export function PutBack(): VNode | null {
       load={async () => (await import('../history/put-back-dialog.tsx')).PutBackDialog}
       props={{
         target,
-        onClose: () => {
-          asked.value = undefined;
-        },
+        onClose: closePutBack,
         onDone: () => go({ path: target.path, at: undefined }),
       }}
     />

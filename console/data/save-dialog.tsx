@@ -12,6 +12,7 @@ import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toast } from '../ui/toast.tsx';
+import { toOperand } from './acl-words.ts';
 import { mergeTexts } from './merge-texts.ts';
 import { toGzip, unpacked } from './open-gzip.ts';
 import { readNode, seen, sendChanges } from './requests.ts';
@@ -26,7 +27,8 @@ type SaveDialogProps = {
   /** Whether the data above is the content of gzip, and is compressed for saving. */
   readonly isPacked?: boolean;
   readonly onClose: () => void;
-  readonly onSaved: () => void;
+  /** Is also called if the dialog was cancelled after the request. */
+  readonly onSaved: (cancelled: AbortSignal) => void;
 };
 
 /**
@@ -59,7 +61,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
   const result = choice === 'merge' ? merged! : mine;
   const isMasked = target === null && base.acl.some((it) => it.isMasked);
 
-  const run = async (): Promise<'stay' | undefined> => {
+  const run = async (cancelled: AbortSignal): Promise<'stay' | undefined> => {
     const written =
       choice === 'merge' ? fromEditable({ text: result, lineEnd: 'lf', encoding }) : bytes;
     const data = toApiData(isPacked ? await toGzip(written) : written);
@@ -86,7 +88,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
         Saved <Name text={path} />
       </>,
     );
-    onSaved();
+    onSaved(cancelled);
     return undefined;
   };
   const option = (value: 'merge' | 'will replace', label: string): VNode => (
@@ -114,7 +116,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
         isPacked
           ? ['edit', path]
           : target === null
-            ? ['create', path, '-']
+            ? ['create', '--acl', toOperand(base.acl), path, '-']
             : ['set', path, '-', '--version', `${target.stat.version}`]
       }
       onClose={onClose}

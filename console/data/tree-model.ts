@@ -144,6 +144,15 @@ export class TreeModel {
     }
   }
 
+  /** Drops all that was read, and loads the open parents again. */
+  forget(): void {
+    this.reload();
+    this.#listings.clear();
+    this.glowing.clear();
+    this.error = undefined;
+    this.#update();
+  }
+
   /** Names the row under the pointer, which live changes must not move. */
   hover(path: string | undefined): void {
     this.#hovered = path;

@@ -28,15 +28,15 @@ export type Transfer<Reply> = {
   /** The option of the command that stands for the answer. */
   readonly option: string | false;
   /** Writes, and reports the result. Resolves with undefined if a notice must be read first. */
-  run(describe: (reply: Reply) => string): Promise<Reply | undefined>;
+  run(describe: (reply: Reply) => string, cancelled: AbortSignal): Promise<Reply | undefined>;
 };
 
 /**
- * @param send undefined while the form is incomplete
+ * @param send undefined while the form is incomplete; resolves with undefined if the form asks
  * @param inputs what `send` depends on. The answer about counters is valid only for these.
  */
 export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'>>(
-  send: ((options: Options, abort?: AbortSignal) => Promise<Reply>) | undefined,
+  send: ((options: Options, abort?: AbortSignal) => Promise<Reply | undefined>) | undefined,
   inputs: readonly unknown[],
 ): Transfer<Reply> {
   const form = useMemo(() => ({}), inputs);
@@ -103,11 +103,11 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
     notices,
     isBlocked: lost !== undefined && counters,
     option: !counters && '--without-counters',
-    run: async (describe) => {
+    run: async (describe, cancelled) => {
       setSentForm(form);
       if (shown === undefined) {
         const checked = await attempt(true);
-        if (checked === undefined) return undefined;
+        if (checked === undefined || cancelled.aborted) return undefined;
         setLate({ form, plan: checked });
         if (checked.warnings !== undefined) return undefined;
       }

@@ -7,10 +7,9 @@ import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';
 import { Notice } from '../ui/notices.tsx';
-import { toast } from '../ui/toast.tsx';
 import { Action } from './action.tsx';
 import { type CodeEditor, openCodeEditor } from './code-editor.ts';
-import { type Draft, drafts, isUnsaved, setDraft } from './drafts.ts';
+import { continueDraft, type Draft, drafts, isUnsaved, replaceDraft, setDraft } from './drafts.ts';
 import { formatJson } from './json-format.ts';
 import { unpacked } from './open-gzip.ts';
 import { nameOf } from './paths.ts';
@@ -48,11 +47,8 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
     if (document.activeElement?.role !== 'tree') opened.focus();
     return () => opened.destroy();
   }, []);
-  const discard = (): void => {
-    setDraft(path, undefined);
-    const action = { label: 'Keep editing', run: () => setDraft(path, draft) };
-    if (isUnsaved(draft)) toast('Discarded your text', { action });
-  };
+  // What is saved is the draft, so the editor must show it also if it was replaced from outside.
+  useLayoutEffect(() => editor.current?.setText(text), [text]);
   const isOneLine = wasJson && !text.trimEnd().includes('\n');
   return (
     <section class="value card editing" aria-label="Editor">
@@ -76,7 +72,7 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
           isIcon
           onClick={() => download(nameOf(path), [fromEditable(draft)])}
         />
-        <Action label="Discard" onClick={discard} />
+        <Action label="Discard" onClick={() => replaceDraft(path, undefined)} />
         <button
           type="button"
           class="button primary"
@@ -102,8 +98,10 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
           present={isPacked ? content.data : present}
           isPacked={isPacked}
           onClose={() => setSaving(false)}
-          onSaved={() => {
-            setDraft(path, undefined);
+          onSaved={(cancelled) => {
+            const isTypingOn = cancelled.aborted || drafts.peek().get(path)?.text !== text;
+            if (isTypingOn) void continueDraft(draft);
+            else setDraft(path, undefined);
             onSaved();
           }}
         />

@@ -3,10 +3,12 @@ import { useState } from 'preact/hooks';
 import type { ApiMe } from '../../znodes/api/api-types.ts';
 import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/caller.ts';
 import { ticket } from '../api/client.ts';
+import { unsavedCount } from '../api/viewer.ts';
+import { formatCount } from '../text/format.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { LoginFields, logInWith } from '../ui/login-fields.tsx';
-import { Problem, Status } from '../ui/notices.tsx';
+import { Notice, Problem, Status } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 
@@ -42,6 +44,8 @@ export function LoginDialog(): VNode {
   const isIn = caller?.isLoggedIn === true;
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
+  const [wasAsked, setAsked] = useState(false);
+  const isAsking = wasAsked && unsavedCount.value > 0;
   const onClose = (): void => {
     isLoginOpen.value = false;
   };
@@ -50,6 +54,11 @@ export function LoginDialog(): VNode {
     setBusy(true);
     await step().then(onClose, setError);
     setBusy(false);
+  };
+  const onLogOut = ({ detail: clickCount }: MouseEvent): void => {
+    if (unsavedCount.peek() > 0 && !wasAsked) setAsked(true);
+    // The second half of a double click is no answer.
+    else if (clickCount < 2) void attempt(logOut);
   };
   const onSubmit = (event: Event): Promise<void> => {
     event.preventDefault();
@@ -77,13 +86,23 @@ export function LoginDialog(): VNode {
               This console uses the credentials of the <code>okapi console</code> that serves it.
             </p>
           )}
+          {isAsking && (
+            <Notice tone="warn">
+              You have unsaved text for {formatCount(unsavedCount.value, 'znode')}. A logout
+              discards it.
+            </Notice>
+          )}
           {error !== undefined && <Problem error={error} hasLogin={false} />}
         </div>
         {canLogIn() && (
           <div class="dialog-foot">
             {ticket.value !== undefined && (
-              <button type="button" class="button" onClick={() => attempt(logOut)}>
-                Log out
+              <button
+                type="button"
+                class={isAsking ? 'button danger' : 'button'}
+                onClick={onLogOut}
+              >
+                {isAsking ? 'Discard and log out' : 'Log out'}
               </button>
             )}
             <button type="submit" class="button primary" aria-busy={isBusy}>

@@ -78,7 +78,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
   const [progress, setProgress] = useState<number>();
   const plan = query.data;
   const partial = plan !== undefined && plan.conflicts.length > 0;
-  const run = async (): Promise<void> => {
+  const run = async (cancelled: AbortSignal): Promise<void> => {
     const { fingerprint, path } = plan!;
     try {
       const body = {
@@ -102,7 +102,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
     } finally {
       setProgress(undefined);
     }
-    onDone?.();
+    if (!cancelled.aborted) onDone?.();
   };
   const isRemoval = plan !== undefined && plan.counts.delete > 0;
   const verb = isRemoval && plan.counts.create + plan.counts.change === 0 ? 'Revert' : 'Restore';

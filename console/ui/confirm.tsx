@@ -1,12 +1,17 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { canLogIn, me } from '../api/caller.ts';
-import { isRefusal } from '../api/client.ts';
+import { ApiFailure, isRefusal } from '../api/client.ts';
+import { holdView } from '../api/viewer.ts';
+import { visible } from '../text/visible.ts';
 import { Command, type CommandArgs } from './command.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 import { LoginFields, logInWith } from './login-fields.tsx';
 import { Notice, Problem } from './notices.tsx';
+import { toast, withdrawToast } from './toast.tsx';
+
+const STILL_RUNNING = 'The request is already sent, and cannot be cancelled. Its outcome follows.';
 
 export type ConfirmProps = DialogProps & {
   /** Text of the button, as in "Delete 3 znodes". */
@@ -17,8 +22,11 @@ export type ConfirmProps = DialogProps & {
   readonly needsAdmin?: boolean;
   /** Arguments of the `okapi` command that does the same. */
   readonly command?: CommandArgs | undefined;
-  /** Makes the change. The dialog shows what it throws; otherwise it closes, unless told 'stay'. */
-  readonly run: () => Promise<unknown>;
+  /**
+   * Makes the change. The dialog shows what it throws; otherwise it closes, unless told 'stay'.
+   * Once `cancelled` aborts, the caller has moved on: send no further change, and keep the view.
+   */
+  readonly run: (cancelled: AbortSignal) => Promise<unknown>;
 };
 
 /**
@@ -35,24 +43,55 @@ export function Confirm(props: ConfirmProps): VNode {
   const lacksLogin = !(needsAdmin ? me.value?.hasProof : me.value?.isLoggedIn);
   const isFutile = isReadOnly || (needsAdmin && isDisabled);
   const hasLogin = canLogIn() && !isFutile && (lacksLogin || wasRefused);
+  const state = useRef({
+    cancel: new AbortController(),
+    isSent: false,
+    isGone: false,
+    release: undefined as (() => void) | undefined,
+  }).current;
+  useLayoutEffect(
+    () => () => {
+      state.isGone = true;
+      state.release?.();
+    },
+    [],
+  );
+  const onCancel = (): void => {
+    state.cancel.abort();
+    if (state.isSent) toast(STILL_RUNNING, { tone: 'warn' });
+    onClose();
+  };
   const onSubmit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (isBusy || isDisabled) return;
+    const cancelled = state.cancel.signal;
     setBusy(true);
     setError(undefined);
     try {
-      if (hasLogin) await logInWith(event.currentTarget as HTMLFormElement);
+      if (hasLogin) {
+        state.release ??= holdView();
+        await logInWith(event.currentTarget as HTMLFormElement);
+      }
+      if (cancelled.aborted) return;
       setRefused(false);
-      if ((await run()) !== 'stay') onClose();
+      state.isSent = true;
+      const isDone = (await run(cancelled)) !== 'stay';
+      if (cancelled.aborted)
+        toast(`“${action}” ${isDone ? 'was carried out' : 'changed nothing'}.`);
+      else if (isDone) onClose();
     } catch (thrown) {
+      if (state.isGone) toast(failureText(action, thrown), { tone: 'bad' });
       setError(thrown);
       if (isRefusal(thrown)) setRefused(true);
     }
+    if (cancelled.aborted) withdrawToast(STILL_RUNNING);
+    state.isSent = false;
     setBusy(false);
   };
   return (
-    <Dialog {...props}>
-      <form onSubmit={onSubmit}>
+    <Dialog {...props} onClose={onCancel}>
+      {/* Text that is typed after the request would be lost when the dialog closes. */}
+      <form onSubmit={onSubmit} onBeforeInput={(event) => isBusy && event.preventDefault()}>
         <div class="dialog-body">
           {children}
           {command && <Command args={command} />}
@@ -66,7 +105,7 @@ export function Confirm(props: ConfirmProps): VNode {
           )}
         </div>
         <div class="dialog-foot">
-          <button type="button" class="button" onClick={onClose}>
+          <button type="button" class="button" onClick={onCancel}>
             Cancel
           </button>
           <button
@@ -83,6 +122,11 @@ export function Confirm(props: ConfirmProps): VNode {
   );
 }
 
+function failureText(action: string, thrown: unknown): string {
+  const remedy = thrown instanceof ApiFailure && thrown.remedy !== null ? `; ${thrown.remedy}` : '';
+  return visible(`“${action}” failed: ${(thrown as Error).message}${remedy}`);
+}
+
 const asked = signal<ConfirmProps | undefined>(undefined);
 
 /** Opens a {@link Confirm} with a fixed body from an event handler. */
@@ -94,6 +138,10 @@ export function confirmChange(
   };
   const props: ConfirmProps = { ...options, children: options.body, onClose };
   asked.value = props;
+}
+
+export function closeConfirmation(): void {
+  asked.value = undefined;
 }
 
 /** The place of {@link confirmChange}; the frame has it. */

@@ -24,6 +24,10 @@ export function withdrawToast(message: string): void {
   toasts.value = toasts.value.filter((it) => it.message !== message);
 }
 
+export function clearToasts(): void {
+  toasts.value = [];
+}
+
 function dismiss(gone: Toast): void {
   toasts.value = toasts.value.filter((it) => it !== gone);
 }

@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { after, type TestContext } from 'node:test';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import type { ApiLoginRequest } from '../../znodes/api/api-types.ts';
 import { until } from '../support/until.ts';
 
 /** Time limit for what a page is expected to show, in ms. It allows for a busy machine. */
@@ -26,7 +27,10 @@ const LOST_SERVER = /net::ERR_(CONNECTION_\w+|EMPTY_RESPONSE|CONTENT_LENGTH_MISM
 /** axe-core reads a page in steps, so a live update can show it a state that never existed. */
 const AXE_RUNS = 3;
 
-export type PageOptions = BrowserContextOptions;
+export type PageOptions = BrowserContextOptions & {
+  /** The credentials with which the page is already logged in. */
+  readonly login?: ApiLoginRequest | undefined;
+};
 
 /** Opens an address in a new profile, which is closed and checked at the end of the test. */
 export type OpenPage = (t: TestContext, url: string, options?: PageOptions) => Promise<Page>;
@@ -53,9 +57,29 @@ export function useBrowser(flags: readonly string[] = []): OpenPage {
       await page.context().close();
       assert.deepEqual(problems, []);
     });
+    if (options?.login !== undefined) await storeLogin(page, url, options.login);
     await page.goto(url);
     return page;
   };
+}
+
+/** Logs in from a page without the console, so that its first view already has the login. */
+export async function storeLogin(page: Page, url: string, login: ApiLoginRequest): Promise<void> {
+  const blank = new URL('blank', url).href;
+  const html = '<link rel="icon" href="data:,">';
+  await page.route(blank, (route) => route.fulfill({ contentType: 'text/html', body: html }));
+  await page.goto(blank);
+  await page.evaluate(`(async () => {
+    const reply = await fetch('../api/v1/login', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'okapi-origin': location.origin },
+      body: ${JSON.stringify(JSON.stringify(login))},
+    });
+    if (!reply.ok) throw new Error(await reply.text());
+    const key = 'okapi-ticket ' + new URL('.', location).pathname;
+    sessionStorage.setItem(key, (await reply.json()).ticket);
+  })()`);
+  await page.unroute(blank);
 }
 
 /**
@@ -65,7 +89,7 @@ export function useBrowser(flags: readonly string[] = []): OpenPage {
 export async function watchedPage(
   browser: Browser,
   url: string,
-  options: PageOptions = {},
+  { login: _, ...options }: PageOptions = {},
 ): Promise<{ readonly page: Page; readonly problems: readonly string[] }> {
   const context = await browser.newContext({
     viewport: { width: 1440, height: 900 },

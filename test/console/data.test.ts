@@ -3,21 +3,16 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { Locator, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient, Permission } from '../../client/index.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
+import { button, editor, row, value } from './actions.ts';
 import { assertAccessible, type PageOptions, skipWithoutChromium, useBrowser } from './browser.ts';
 import { type ConsoleServers, startServers } from './servers.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const OF_ANN = [{ perms: Permission.ALL, id: { scheme: 'digest', id: digestId('ann', 'secret') } }];
 
-const button = (scope: Page | Locator, name: string): Locator =>
-  scope.getByRole('button', { name, exact: true });
-const row = (page: Page, name: string): Locator =>
-  page.getByRole('treeitem', { name, exact: true });
-const value = (page: Page): Locator => page.getByRole('region', { name: 'Value', exact: true });
-const editor = (page: Page): Locator => page.getByRole('textbox', { name: /^Value of/ });
 const selected = (page: Page, name: string): Promise<void> =>
   page.getByRole('treeitem', { name, exact: true, selected: true }).waitFor();
 

@@ -118,6 +118,8 @@ export type ApiSize = { readonly path: string; readonly count: number; readonly 
 export type ApiSizes = Omit<ApiSearchDone, 'kind' | 'unopened'> & {
   readonly kind: 'sizes';
   readonly total: ApiSize;
+  /** The ephemeral znodes among them. */
+  readonly ephemeral: number;
   /** The subtrees of the children with the most bytes, and with the most znodes; largest first. */
   readonly byBytes: readonly ApiSize[];
   readonly byCount: readonly ApiSize[];

@@ -6,6 +6,7 @@ import type * as Api from '../api/tree-types.ts';
 
 import { Pace } from '../tree/pace.ts';
 
+import { hasOwner } from '../tree/present-nodes.ts';
 import { foldCase, nameContains } from '../tree/sort-names.ts';
 import type { ReadParts, Walked } from '../tree/tree-port.ts';
 import { prefixOf, type TreeRequest, walkTree } from '../tree/tree-walk.ts';
@@ -71,6 +72,7 @@ export async function* sizes(
   const largest = new Largest<Api.ApiSizes['largest'][number]>(limit);
   const widest = new Largest<Api.ApiSizes['widest'][number]>(limit);
   const total = { path: top, count: 0, bytes: 0 };
+  let ephemeral = 0;
   const nameAt = prefixOf(top).length;
   let child = { ...total };
   const endChild = (): void => {
@@ -95,6 +97,7 @@ export async function* sizes(
         size.count += 1;
         size.bytes += bytes;
       }
+      if (hasOwner(entry.stat)) ephemeral += 1;
       if (bytes > 0) largest.add(bytes, { path, bytes });
       if (children > 0) widest.add(children, { path, children });
     }
@@ -105,6 +108,7 @@ export async function* sizes(
     ...timedWalk.counts,
     endedBy: timedWalk.endedBy,
     total,
+    ephemeral,
     byBytes: byBytes.items,
     byCount: byCount.items,
     largest: largest.items,

@@ -85,6 +85,8 @@ export type Config = {
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
+  /** Whether new sessions get Apache's public passwords, although no member needs them. */
+  readonly keepsApachePasswords: boolean;
   /** Sessions known to one server only. Without effect on a standalone server. */
   readonly localSessionsEnabled: boolean;
   readonly localSessionsUpgradingEnabled: boolean;

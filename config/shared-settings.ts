@@ -127,6 +127,7 @@ const NAME_RULES: Row = [
  */
 const OPEN_TO_CLIENTS: readonly Row[] = [
   ['4lw.commands.whitelist', '', (it) => (it.hasWordWhitelist ? listOf(it.fourLetterWords) : '')],
+  ['apacheSessionPasswords', 'false', (it) => it.keepsApachePasswords],
   ['allowSaslFailedClients', 'false', (it) => it.sasl.keepsFailedClients],
   ['http.enabled', 'true', (it) => it.http !== null],
   ['http.history', 'true', (it) => it.http?.hasHistory],

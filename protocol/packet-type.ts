@@ -71,6 +71,8 @@ export const PacketType = {
    * L→Ld: the observers of a follower have changed. Only for leaders that know large multis.
    */
   CAPABILITIES: 1012,
+  /** Both directions, from before NEWLEADER on: the admin token and the session keys. JSON. */
+  SECRETS: 1013,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

@@ -33,6 +33,8 @@ export const LEARNER_BITS = {
   knowsProgress: 256,
   /** Clients with pending requests may wait on it, whose outcome its history must show. */
   retainsClients: 2048,
+  /** It knows the packet SECRETS, and can check the session passwords that derive from its keys. */
+  knowsSecrets: 4096,
 } as const;
 
 /** The bits of a leader, in UPTODATE and CAPABILITIES. */

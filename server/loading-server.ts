@@ -104,6 +104,7 @@ export class LoadingServer implements Progress {
         setTraceMask: () => {},
         shedConnections: () => 0,
         endSession: async () => 'notLeader',
+        rotateToken: async () => 'notLeader',
         transfers: NO_TRANSFERS,
         maintenance: null,
       },

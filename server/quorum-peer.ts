@@ -70,7 +70,7 @@ import type { Revocations } from './role/revocations.ts';
 import type { SecretStore } from './secrets/secret-store.ts';
 import type { ServerMode } from './server-mode.ts';
 import { ConnectionThrottle } from './session/connection-throttle.ts';
-import { SessionIds } from './session/session-tracker.ts';
+import { SessionIdentities } from './session/session-identities.ts';
 import { WatchManager } from './watch/watch-manager.ts';
 import { watchMetricsOf } from './watch/watch-metrics.ts';
 
@@ -162,6 +162,7 @@ export class QuorumPeer {
   readonly progress: ProgressWatchdog;
   readonly backups: ServerBackups;
   readonly requestIds: RequestIds;
+  readonly secrets: SecretStore;
   /** Null for a standalone server. */
   readonly member: Member | null;
   /** What this server has acknowledged as a witness; null for a server with data. */
@@ -191,6 +192,7 @@ export class QuorumPeer {
     const { start, ...others } = options;
     this.#options = others;
     this.position = options.position;
+    this.secrets = options.secrets;
     this.#ports = ports;
     const { config } = options;
     const { clock, log, random, system, environment } = ports;
@@ -256,7 +258,12 @@ export class QuorumPeer {
       access: this.#access,
       tickets: new ConnectionTickets(ports.newNonce),
       throttle,
-      sessionIds: new SessionIds(markOfSessions, clock.wallMs()),
+      sessionIds: new SessionIdentities({
+        serverId: markOfSessions,
+        wallMs: clock.wallMs(),
+        keepsApachePasswords: config.keepsApachePasswords,
+        secrets: options.secrets,
+      }),
       requestIds: this.requestIds,
       growthLimit: new CombinedGrowthLimits([
         this.replica.diskSpace,
@@ -317,6 +324,7 @@ export class QuorumPeer {
       stats,
       clients: this.#clients,
       users: this.#users,
+      secrets: options.secrets,
       member,
       memberReport: () => (reported === null ? null : reportMember(reported, this.#clients)),
       audit: audit?.output ?? null,
@@ -478,7 +486,7 @@ export class QuorumPeer {
     this.#ports.peerKerberos?.close();
     this.#memory?.stop();
     this.#largeNodes.stop();
-    this.#options.secrets.stop();
+    this.secrets.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
     const records = this.member?.epochs ?? this.#options.standaloneCommits;
@@ -624,6 +632,7 @@ export class QuorumPeer {
       replica: this.replica,
       progress: this.progress,
       epochs,
+      secrets: this.secrets,
       repair,
       position: this.position,
       network: authenticated('quorum'),

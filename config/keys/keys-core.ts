@@ -57,6 +57,11 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     integer(-1, { min: -1 }),
     'maximum session timeout in ms; -1: 20 ticks',
   ),
+  own(
+    'apacheSessionPasswords',
+    boolean(false),
+    'give new sessions the passwords of Apache ZooKeeper, which any client can compute, so that they survive a rollback to it or to Okapi 0.5.0',
+  ),
   used(
     'maxClientCnxns',
     integer(60),

@@ -71,6 +71,7 @@ type Times = Pick<
   | 'tickTimeMs'
   | 'minSessionTimeoutMs'
   | 'maxSessionTimeoutMs'
+  | 'keepsApachePasswords'
   | 'localSessionsEnabled'
   | 'localSessionsUpgradingEnabled'
   | 'readOnlyModeEnabled'
@@ -100,6 +101,7 @@ function readTimes(file: string | null, settings: Settings, findings: Findings):
     tickTimeMs,
     minSessionTimeoutMs,
     maxSessionTimeoutMs,
+    keepsApachePasswords: settings.boolean('apacheSessionPasswords'),
     localSessionsEnabled: settings.boolean('localSessionsEnabled'),
     localSessionsUpgradingEnabled: settings.boolean('localSessionsUpgradingEnabled'),
     readOnlyModeEnabled: settings.boolean('readonlymode.enabled'),

@@ -109,7 +109,7 @@ export class HistorySync {
     if (!learner.isObserver) {
       for (const { packet, zxid } of source.outstanding()) learner.propose(packet, zxid);
     }
-    learner.send(source.newLeader);
+    learner.endHistory(source.newLeader);
   }
 
   /** Starts to synchronize the learners that wait. */

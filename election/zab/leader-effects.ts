@@ -185,6 +185,10 @@ export interface LeaderEffects<P extends LeaderProposal> {
   onClientCount(learner: LearnerHandler, count: number): void;
   /** Handles the data of a learner's PROFILE packet. */
   onProfile(learner: LearnerHandler, data: Buffer | null): void;
+  /** Reports that NEWLEADER is the next packet for a learner, unless the driver sends SECRETS. */
+  onHistorySent(learner: LearnerHandler): void;
+  /** Handles the data of a learner's SECRETS. Throws a QuorumPacketError if it is invalid. */
+  onSecrets(learner: LearnerHandler, data: Buffer | null): void;
   /** Returns what a learner that begins to serve clients may forward. */
   capabilities(): LeaderCapabilities;
   /** Reports that a learner has the history, and serves clients from now on. */

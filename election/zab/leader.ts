@@ -505,6 +505,10 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#start.onEpochAck(learner, currentEpoch);
   }
 
+  onHistorySent(learner: LearnerHandler): void {
+    this.#effects.onHistorySent(learner);
+  }
+
   onNewLeaderAck(learner: LearnerHandler): void {
     this.#sync.onSynchronized(learner);
     if (!this.isEstablished) {
@@ -564,6 +568,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     const data = asBuffer(packet.data);
     if (packet.type === PacketType.CLIENTS) this.#effects.onClientCount(learner, decodeInt(data));
     if (packet.type === PacketType.PROFILE) this.#effects.onProfile(learner, data);
+    if (packet.type === PacketType.SECRETS) this.#effects.onSecrets(learner, data);
     if (packet.type === PacketType.CAPABILITIES) {
       learner.relayed = decodeRelayedObservers(data);
       this.#effects.capabilities();

@@ -111,6 +111,8 @@ export interface LearnerEffects {
   onCapabilities(): void;
   /** Handles the data of a PROFILE packet. */
   onProfile(data: Buffer | null): void;
+  /** Handles the data of a SECRETS packet. Throws a QuorumPacketError if it is invalid. */
+  onSecrets(data: Buffer | null): void;
   /** Reports that the client of a session has connected to another server. */
   onMoved(sessionId: Int64): void;
   /** Completes the oldest pending sync. */

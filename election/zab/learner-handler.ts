@@ -88,6 +88,8 @@ export interface LearnerMaster {
    * leader.
    */
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void;
+  /** The learner's queue has its history, and NEWLEADER follows. */
+  onHistorySent(learner: LearnerHandler): void;
   onNewLeaderAck(learner: LearnerHandler): void;
   /** The learner has `zxid` and all earlier transactions on disk. */
   onAck(learner: LearnerHandler, zxid: Zxid): void;
@@ -101,7 +103,7 @@ export interface LearnerMaster {
   onTouched(sessionId: Int64, timeoutMs: number): void;
   /** A follower has answered a PING; see `answeredPing`. */
   onPingAnswered(learner: LearnerHandler): void;
-  /** A packet of Okapi's own, or of a later version. */
+  /** A packet of Okapi's own, or of a later version. Only SECRETS can precede NEWLEADER's ACK. */
   onOther(learner: LearnerHandler, packet: QuorumPacket): void;
   /** The learner's queue is not empty. */
   wake(learner: LearnerHandler): void;
@@ -290,6 +292,7 @@ export class LearnerHandler {
         break;
       case 'synchronizing':
         if (packet.type === PacketType.PROGRESS) this.#onProgress(packet);
+        else if (packet.type === PacketType.SECRETS) this.#master.onOther(this, packet);
         else this.#onNewLeaderAck(packet);
         break;
       case 'synchronized':
@@ -344,6 +347,12 @@ export class LearnerHandler {
   synchronize(): void {
     this.#state = 'synchronizing';
     if (this.#capabilities.knowsProgress) this.send(PROGRESS);
+  }
+
+  /** Ends the history with the encoded NEWLEADER. */
+  endHistory(newLeader: Buffer): void {
+    this.#master.onHistorySent(this);
+    this.send(newLeader);
   }
 
   /**

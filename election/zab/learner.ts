@@ -293,7 +293,7 @@ export class Learner {
 
   /** Sends a packet of Okapi's own, to a leader that knows it. */
   tell(
-    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'CAPABILITIES',
+    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'CAPABILITIES' | 'SECRETS',
     data: Buffer,
   ): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
@@ -336,6 +336,12 @@ export class Learner {
   // -- by state -----------------------------------------------------------------------------------
 
   #onPacket(packet: QuorumPacket): void {
+    // Secrets count only from a leader whose history this server has accepted.
+    const hasHistory = this.#state !== 'identifying' && this.#state !== 'accepted';
+    if (packet.type === PacketType.SECRETS && hasHistory) {
+      this.#effects.onSecrets(asBuffer(packet.data));
+      return;
+    }
     switch (this.#state) {
       case 'identifying':
         this.#onLeaderInfo(packet);
@@ -430,6 +436,7 @@ export class Learner {
       knowsHandOver: true,
       knowsProfiles: true,
       knowsProgress: true,
+      knowsSecrets: true,
       retainsClients: this.#options.retainsClients === true,
       ...(this.#options.keeper ?? NO_KEEPER),
       isWitness: this.#isWitness,

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
@@ -49,7 +50,14 @@ export type ObserverMasterOptions = Pick<
  */
 export type ObserverMasterEffects = Pick<
   LeaderEffects<LeaderProposal>,
-  'examineLog' | 'beginSnapshot' | 'onRequest' | 'onTouched' | 'wake' | 'close'
+  | 'examineLog'
+  | 'beginSnapshot'
+  | 'onRequest'
+  | 'onTouched'
+  | 'onHistorySent'
+  | 'onSecrets'
+  | 'wake'
+  | 'close'
 > & {
   /**
    * Asks the leader whether a session is alive. The driver replies with the observer's
@@ -149,8 +157,8 @@ export class ObserverMaster implements LearnerMaster {
     return observer;
   }
 
-  onOther(): void {
-    // Only a leader gets other packets.
+  onOther(observer: LearnerHandler, { type, data }: QuorumPacket): void {
+    if (type === PacketType.SECRETS) this.#effects.onSecrets(observer, asBuffer(data));
   }
 
   /** See `Leader.onPacket`. */
@@ -260,6 +268,10 @@ export class ObserverMaster implements LearnerMaster {
     this.#effects.onRelayed();
     this.#ahead.add(observer);
     this.#beginInTime(observer);
+  }
+
+  onHistorySent(observer: LearnerHandler): void {
+    this.#effects.onHistorySent(observer);
   }
 
   onNewLeaderAck(observer: LearnerHandler): void {

@@ -127,7 +127,7 @@ export class WitnessCalls {
     if (witness.sid !== null) this.#source.forgetAcks(witness.sid);
     witness.synchronize();
     witness.send(encodePacket(PacketType.DIFF, this.#options.lastZxid, WITNESS_DIFF));
-    witness.send(this.#source.newLeader);
+    witness.endHistory(this.#source.newLeader);
   }
 
   #ask(): void {

@@ -26,6 +26,8 @@ export interface CommandHost {
     by: Operator,
     options?: { readonly force?: boolean },
   ): Promise<SessionEnd>;
+  /** Replaces the generated admin token, and writes that to the log and the audit log. */
+  rotateToken(by: Operator): Promise<TokenRotation>;
   readonly transfers: DatabaseTransfers;
   /** Null while the data is loaded, and on a standalone server. */
   readonly maintenance: Maintenance | null;
@@ -36,6 +38,12 @@ export type Operator = { readonly user: string; readonly ip: string };
 
 /** `notLeader`: only the leader ends the sessions of the ensemble. */
 export type SessionEnd = 'ended' | 'unknown' | 'notLeader' | 'unconfirmed';
+
+/**
+ * `pending` lists the servers that may still accept the old token. `configured`: the server
+ * has `http.tokenFile`. `notLeader`: only the leader replaces a token that the members share.
+ */
+export type TokenRotation = { readonly pending: readonly number[] } | 'configured' | 'notLeader';
 
 /** Reason for which a command was not executed, and the HTTP status. */
 export type TransferRefusal = {

@@ -31,6 +31,7 @@ export type AuditOperation =
   | 'reconfig'
   /** Okapi's own: an operator ends the session of the line. */
   | 'endSession'
+  | 'rotateToken'
   /** Okapi's own: the next sequential number of a znode is raised. */
   | 'raise'
   /** Okapi's own: the actions of the console on members. */

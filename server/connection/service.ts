@@ -22,7 +22,7 @@ import type { ServerMode } from '../server-mode.ts';
 import type { ConnectionThrottle } from '../session/connection-throttle.ts';
 import type { HandshakeParts } from '../session/handshake.ts';
 import { LocalSessions } from '../session/local-sessions.ts';
-import type { SessionIds } from '../session/session-tracker.ts';
+import type { SessionIdentities } from '../session/session-identities.ts';
 import type { Sessions } from '../session/sessions.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
@@ -37,7 +37,7 @@ export type ServiceParts = {
   readonly access: AccessControl;
   readonly tickets: ConnectionTickets;
   readonly throttle: ConnectionThrottle;
-  readonly sessionIds: SessionIds;
+  readonly sessionIds: SessionIdentities;
   readonly requestIds: RequestIds;
   readonly growthLimit: GrowthLimit;
   /** Memory of this server; null if it is not limited. */
@@ -201,9 +201,9 @@ function withLocalSessions(config: Config, { mode, sessions, writes }: ServiceRo
 
 /** Returns the parts for the check of a client's first message. */
 export function handshakeParts(parts: ServiceParts): HandshakeParts {
-  const { config, database, throttle, clock, log, metrics } = parts;
+  const { config, database, sessionIds: ids, throttle, clock, log, metrics } = parts;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = config;
-  return { minSessionTimeoutMs, maxSessionTimeoutMs, database, throttle, clock, log, metrics };
+  return { minSessionTimeoutMs, maxSessionTimeoutMs, database, ids, throttle, clock, log, metrics };
 }
 
 export function newLocalSessions(parts: ServiceParts): LocalSessions {

@@ -181,6 +181,7 @@ export const COMMAND_ROUTES: readonly Route[] = [
   route('POST', 'end_session', MAINTENANCE),
   route('POST', 'handover', MAINTENANCE),
   route('POST', 'rebalance', MAINTENANCE),
+  route('POST', 'rotate_token', MAINTENANCE),
   route('POST', 'undrain', MAINTENANCE),
 ];
 

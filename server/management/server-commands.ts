@@ -12,6 +12,7 @@ import type {
   Maintenance,
   Operator,
   SessionEnd,
+  TokenRotation,
 } from '../admin/command-host.ts';
 import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { ServerStatus } from '../admin/server-status.ts';
@@ -22,6 +23,8 @@ import type { Users } from '../http/users.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
 import type { Member } from '../role/member.ts';
+import { isSharedToken } from '../secrets/admin-token.ts';
+import type { SecretStore } from '../secrets/secret-store.ts';
 import { MemberMaintenance } from './member-maintenance.ts';
 import type { StatusReporter } from './status-reporter.ts';
 
@@ -31,6 +34,7 @@ export type ServerCommandsParts = {
   readonly stats: ServerStats;
   readonly clients: ClientService;
   readonly users: Users;
+  readonly secrets: SecretStore;
   /** Null for a standalone server. */
   readonly member: Member | null;
   /** Returns the reply to `memb`; null for a standalone server. */
@@ -136,6 +140,25 @@ export class ServerCommands implements CommandHost {
       log.info({ session, ...by, result, force }, 'an operator ends a session');
     }
     return result;
+  }
+
+  async rotateToken(by: Operator): Promise<TokenRotation> {
+    const { config, secrets, member, audit, log } = this.#parts;
+    if (!secrets.usesToken) return 'configured';
+    let pending = await member?.rotateToken();
+    if (pending === undefined) {
+      if (member !== null && isSharedToken(secrets.value.token)) return 'notLeader';
+      const token = secrets.rotateToken(0);
+      await new Promise<void>((resolve) => secrets.whenStored(resolve));
+      pending = secrets.storedToken === token ? [] : [config.serverId ?? 1];
+    }
+    audit?.write({
+      ...by,
+      operation: 'rotateToken',
+      result: pending.length > 0 ? 'invoked' : 'success',
+    });
+    log.info({ ...by, pending }, 'an operator has rotated the admin token');
+    return { pending };
   }
 
   setTraceMask(mask: Int64): void {

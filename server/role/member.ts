@@ -344,6 +344,13 @@ export class Member implements RoleHost {
     return this.role instanceof LeadingRole ? this.role.balance.start() : null;
   }
 
+  /** As in LeaderSecrets. Returns undefined if this server does not lead. */
+  rotateToken(): Promise<readonly number[]> | undefined {
+    const { role } = this;
+    if (!(role instanceof LeadingRole && role.leader.isEstablished)) return undefined;
+    return role.secrets.rotateToken(role.leader.epoch);
+  }
+
   /** Keeps the others from depending on a disk that makes no progress. Called periodically. */
   checkDisk(): void {
     const { progress } = this.#parts;

@@ -18,6 +18,7 @@ import type { Epochs } from '../replica/epochs.ts';
 import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
 import type { ReplicaStore } from '../replica/replica-store.ts';
 import type { WitnessPosition } from '../replica/witness-position.ts';
+import type { SecretStore } from '../secrets/secret-store.ts';
 import type { MemberDirectory } from './member-directory.ts';
 import type { MemberHost } from './member-host.ts';
 import type { Membership } from './membership.ts';
@@ -50,6 +51,15 @@ export interface Role {
 /** Log message of each member when a change of the ensemble is committed. */
 export const ENSEMBLE_CHANGED = 'the members of the ensemble have changed';
 
+/** Calls `run` when the files that an acknowledgement of `zxid` implies are on disk. */
+export function whenStored(
+  { secrets, host }: Pick<RoleParts, 'secrets' | 'host'>,
+  zxid: Zxid,
+  run: () => void,
+): void {
+  secrets.whenStored(() => host.membership.whenStored(zxid, run));
+}
+
 /** Configuration and dependencies of a role. */
 export type RoleParts = {
   readonly config: Config;
@@ -58,6 +68,7 @@ export type RoleParts = {
   readonly replica: ReplicaStore;
   readonly progress: ProgressWatchdog;
   readonly epochs: Epochs;
+  readonly secrets: SecretStore;
   /** What this server has acknowledged as a witness; null for a server with data. */
   readonly position: WitnessPosition | null;
   readonly network: Network;

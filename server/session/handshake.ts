@@ -7,11 +7,13 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { SessionConnection } from '../request/request.ts';
 import type { ConnectionThrottle } from './connection-throttle.ts';
+import type { SessionIdentities } from './session-identities.ts';
 
 export type HandshakeParts = {
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
   readonly database: Database;
+  readonly ids: SessionIdentities;
   readonly throttle: ConnectionThrottle;
   readonly clock: Clock;
   readonly log: Log;

@@ -24,9 +24,15 @@ import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { RestoreWait } from './restore-wait.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
-import { sessionPassword } from './session-password.ts';
 import type { SessionExpiry, SessionTracker } from './session-tracker.ts';
-import { attach, type LeaseWait, openSession, refuseSession, type Sessions } from './sessions.ts';
+import {
+  attach,
+  checkPassword,
+  type LeaseWait,
+  openSession,
+  refuseSession,
+  type Sessions,
+} from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
 export type LeaderSessionsParts = HandshakeParts & {
@@ -206,7 +212,7 @@ export class LeaderSessions implements Sessions {
     // Its client could send nothing while the transaction waited.
     if (session?.connection != null && !session.closing)
       tracker.touch(session, clock.monotonicMs());
-    return openSession(session);
+    return openSession(session, this.#parts.ids);
   }
 
   onFenced(id: Int64): void {
@@ -366,16 +372,17 @@ export class LeaderSessions implements Sessions {
 
   #resume(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
     const { tracker, metrics, log } = this.#parts;
-    const session = tracker.get(request.sessionId);
-    // The client now uses the new connection, so the old one is closed. As in Apache's server, this
-    // happens before the password is checked.
-    session?.connection?.closeForSession();
     metrics.connectionRevalidateCount.add(1);
-    const password = sessionPassword(request.sessionId);
-    if (session === undefined || request.passwd === null || !password.equals(request.passwd)) {
+    // deviates: Apache's server closes the old connection before it checks the password.
+    const password = checkPassword(connection, request, this.#parts);
+    if (password === null) return;
+    const session = tracker.get(request.sessionId);
+    if (session === undefined) {
       refuseSession(connection, request, log);
       return;
     }
+    // The client now uses the new connection.
+    session.connection?.closeForSession();
     if (session.closing) {
       // The server reports the expiry only after the session's ephemeral nodes are deleted, because
       // the client may create the same nodes again at once (ZOOKEEPER-4837).

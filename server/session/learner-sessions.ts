@@ -13,12 +13,10 @@ import { LearnerLease } from './learner-lease.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease } from './session-lease.ts';
-import { sessionPassword } from './session-password.ts';
-import type { SessionExpiry, SessionIds } from './session-tracker.ts';
-import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
+import type { SessionExpiry } from './session-tracker.ts';
+import { attach, checkPassword, openSession, refuseSession, type Sessions } from './sessions.ts';
 
 export type LearnerSessionsParts = HandshakeParts & {
-  readonly ids: SessionIds;
   readonly leader: LeaderLink;
   readonly tickTimeMs: number;
   /** Null if all sessions are global. */
@@ -43,6 +41,7 @@ export interface LeaderLink {
 type Revalidation = {
   readonly connection: SessionConnection;
   readonly request: ConnectRequest;
+  readonly password: Buffer;
   readonly timeoutMs: number;
   /** Monotonic time in ms at which the leader was asked. */
   readonly askedMs: number;
@@ -109,10 +108,7 @@ export class LearnerSessions implements Sessions {
       role: 'other',
       creations: this.#creations,
       create: (timeoutMs) => this.#create(connection, timeoutMs),
-      resume: (timeoutMs) => {
-        const askedMs = this.#parts.clock.monotonicMs();
-        this.#revalidate({ connection, request, timeoutMs, askedMs });
-      },
+      resume: (timeoutMs) => this.#revalidate(connection, request, timeoutMs),
     });
   }
 
@@ -186,7 +182,7 @@ export class LearnerSessions implements Sessions {
   }
 
   onSessionCreated(id: Int64): SessionConnection | null {
-    return openSession(this.#sessions.get(int64Key(id)));
+    return openSession(this.#sessions.get(int64Key(id)), this.#parts.ids);
   }
 
   end(sessionId: Int64, onEnded: () => void): boolean {
@@ -217,7 +213,7 @@ export class LearnerSessions implements Sessions {
     const waiting = questions.shift();
     if (waiting === undefined) return;
     if (questions.length === 0) this.#revalidations.delete(key);
-    const { connection, timeoutMs, askedMs } = waiting;
+    const { connection, password, timeoutMs, askedMs } = waiting;
     if (!connection.isOpen) return;
     if (!isValid) {
       // A client whose session has expired may create the same nodes again at once, so its old ones
@@ -231,7 +227,7 @@ export class LearnerSessions implements Sessions {
     session.awaitsFence = this.#parts.leader.fencesSessions;
     session.pendingWriteCount = this.#sessions.get(key)?.pendingWriteCount ?? 0;
     this.#attach(session, connection);
-    connection.sessionOpened(session, sessionPassword(id));
+    connection.sessionOpened(session, password);
   }
 
   /** Returns the sessions that were active since the last call. */
@@ -274,17 +270,13 @@ export class LearnerSessions implements Sessions {
     this.#parts.leader.request(request, []);
   }
 
-  #revalidate(revalidation: Revalidation): void {
-    const { connection, request, timeoutMs } = revalidation;
-    const { metrics, leader, log } = this.#parts;
+  #revalidate(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
+    const { metrics, leader, clock } = this.#parts;
+    metrics.connectionRevalidateCount.add(1);
+    const password = checkPassword(connection, request, this.#parts);
+    if (password === null) return;
     const key = int64Key(request.sessionId);
     this.#sessions.get(key)?.connection?.closeForSession();
-    metrics.connectionRevalidateCount.add(1);
-    const password = sessionPassword(request.sessionId);
-    if (request.passwd === null || !password.equals(request.passwd)) {
-      refuseSession(connection, request, log);
-      return;
-    }
     // If a client connects twice, it has abandoned the first connection.
     const questions = this.#revalidations.get(key) ?? [];
     (questions.at(-1) ?? this.#refusals.get(key))?.connection.closeForSession();
@@ -293,7 +285,7 @@ export class LearnerSessions implements Sessions {
       return;
     }
     // An answer to an earlier question proves nothing about the time of this one.
-    questions.push(revalidation);
+    questions.push({ connection, request, password, timeoutMs, askedMs: clock.monotonicMs() });
     this.#revalidations.set(key, questions);
     leader.revalidate(request.sessionId, timeoutMs);
   }

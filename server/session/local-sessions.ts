@@ -9,14 +9,14 @@ import type { Clock } from '../ports.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts';
 import type { PendingCreations } from './pending-creations.ts';
-import { sessionPassword } from './session-password.ts';
-import { type SessionExpiry, type SessionIds, SessionTracker } from './session-tracker.ts';
+import type { SessionIdentities } from './session-identities.ts';
+import { type SessionExpiry, SessionTracker } from './session-tracker.ts';
 import { attach, refuseSession } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
 export type LocalSessionsParts = {
   readonly tickTimeMs: number;
-  readonly ids: SessionIds;
+  readonly ids: SessionIdentities;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: ServerMetrics;
@@ -74,8 +74,8 @@ export class LocalSessions {
   /** Resumes the session of a client. Returns false if this server has no such session. */
   resume(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): boolean {
     const session = this.#tracker.get(request.sessionId);
-    if (session === undefined || request.passwd === null) return false;
-    if (!sessionPassword(session.id).equals(request.passwd)) return false;
+    if (session === undefined) return false;
+    if (!this.#parts.ids.isPassword(session.id, request.passwd)) return false;
     session.connection?.closeForSession();
     session.timeoutMs = timeoutMs;
     this.touch(session);
@@ -111,7 +111,7 @@ export class LocalSessions {
 
   #open(session: Session, connection: SessionConnection): void {
     attach(session, connection);
-    connection.sessionOpened(session, sessionPassword(session.id));
+    connection.sessionOpened(session, this.#parts.ids.passwordOf(session.id));
   }
 
   #expire(heardUntilMs: number): void {

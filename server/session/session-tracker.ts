@@ -1,11 +1,12 @@
 import type { Int64 } from 'jute-ts';
-import { incrementInt64, int64Key } from '../../protocol/int64.ts';
+import { int64Key } from '../../protocol/int64.ts';
 import { Session } from '../request/request.ts';
 import { ExpiryQueue } from './expiry-queue.ts';
+import type { SessionIdentities } from './session-identities.ts';
 
 export type SessionTrackerOptions = {
   readonly tickTimeMs: number;
-  readonly ids: SessionIds;
+  readonly ids: SessionIdentities;
   readonly nowMs: number;
 };
 
@@ -16,7 +17,7 @@ export type SessionExpiry = readonly [expiresAtMs: number, sessions: ReadonlySet
 export class SessionTracker {
   readonly #sessions = new Map<string, Session>();
   readonly #expiry: ExpiryQueue<Session>;
-  readonly #ids: SessionIds;
+  readonly #ids: SessionIdentities;
   /** Total length of pauses of this process, which do not count towards timeouts. */
   #excludedMs = 0;
 
@@ -106,35 +107,4 @@ export class SessionTracker {
   expiryBuckets(): [number, ReadonlySet<Session>][] {
     return this.#expiry.entries().map(([atMs, sessions]) => [atMs + this.#excludedMs, sessions]);
   }
-}
-
-/** Generates session ids. There is one instance for the life of a server, so that no id repeats. */
-export class SessionIds {
-  #next: Int64;
-
-  /** @param serverId top byte of the ids, which identifies this server */
-  constructor(serverId: number, wallMs: number) {
-    this.#next = firstSessionId(serverId, wallMs);
-  }
-
-  next(): Int64 {
-    const id = this.#next;
-    this.#next = incrementInt64(id);
-    return id;
-  }
-}
-
-/**
- * Returns the first session id: the server id in the top byte, 40 bits of milliseconds, and 16 zero
- * bits. The top byte identifies the server that created the session.
- *
- * deviates: the milliseconds are wall-clock time. Apache's server uses the time since boot, which
- * repeats after a reboot.
- */
-export function firstSessionId(serverId: number, wallMs: number): Int64 {
-  const low16 = wallMs % 0x10000;
-  const high24 = Math.floor(wallMs / 0x10000) % 0x1000000;
-  const id = { hi: ((serverId & 0xff) << 24) | high24, lo: (low16 << 16) | 0 };
-  // ZOOKEEPER-2901: this value marks the owner of a container.
-  return id.hi === (0x80000000 | 0) && id.lo === 0 ? { hi: id.hi, lo: 1 } : id;
 }

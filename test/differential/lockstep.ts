@@ -248,6 +248,11 @@ export class Lockstep {
     if (typeof session !== 'number' || session !== this.#sessionOfSlot.get(slot)) {
       this.#both((side) => side.disconnect(slot, 'fin'));
     }
+    // After a wrong password, only Apache's server closes the connection of the session's owner.
+    for (const [owner, owned] of this.#sessionOfSlot) {
+      if (owned !== session || handshake.password === 'right') continue;
+      this.#both((side) => side.disconnect(owner, 'fin'));
+    }
     await Promise.all(
       this.#both((side) => {
         const id = typeof session === 'number' ? side.view.sessionId(session) : session;

@@ -95,7 +95,10 @@ async function start(kind: ServerKind, profile: Profile, before?: TestServer): P
   const place = before === undefined ? {} : { dataDir: before.dataDir, port: before.port };
   if (kind === 'okapi') {
     // Apache's server speaks no HTTP on this port.
-    return startOkapi({ config: { ...config, 'http.enabled': 'false' }, ...place });
+    return startOkapi({
+      config: { ...config, 'http.enabled': 'false', apacheSessionPasswords: 'true' },
+      ...place,
+    });
   }
   const server = await startApache({ config, javaProperties: commandLineKeys(config), ...place });
   const answer = await fourLetterWord(server.port, 'srvr');

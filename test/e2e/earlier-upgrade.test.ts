@@ -18,7 +18,12 @@ import { loadFrom } from '../vectors/public-interface.ts';
 const kind = 'okapi';
 const OPTIONS = {
   // Each program starts from checkpoints of the other one, and from its logs behind them.
-  config: { snapCount: '60', preAllocSize: '64', socketThreads: '0' },
+  config: {
+    snapCount: '60',
+    preAllocSize: '64',
+    socketThreads: '0',
+    apacheSessionPasswords: 'true',
+  },
   properties: {
     'zookeeper.extendedTypesEnabled': 'true',
     'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
@@ -91,6 +96,8 @@ async function upgradeAndDowngrade(
     { kind: 'create', path: '/raised', data: 'x', minVersion: 12 },
     { kind: 'raise', path: '/raised', sequence: 50_000 },
   ]);
+  const latest = await SessionHolder.begin(servers, '/after-the-upgrade');
+  t.after(() => latest.client.close());
   await moveTo(earlierMain);
   await writer.untilWritten(10);
   await writer.stop();
@@ -101,7 +108,8 @@ async function upgradeAndDowngrade(
   const { stat } = await ofEarlier.getData('/of-earlier');
   assert.deepEqual(stat.ephemeralOwner, ofEarlier.session?.id);
   await holder.check();
-  await Promise.all([ofEarlier.close(), holder.client.close()]);
+  await latest.check();
+  await Promise.all([ofEarlier.close(), holder.client.close(), latest.client.close()]);
   const trees = [];
   for (const member of ensemble.running) {
     // Each member gives that znode the time of its own start.

@@ -45,7 +45,10 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
     const apache = { kind: 'apache' } as const;
     ensemble = await Ensemble.make(
       { 1: apache, 2: apache, 3: apache },
-      { config: COMPARABLE_CONFIG, properties: { 'jute.maxbuffer': '4194304' } },
+      {
+        config: { ...COMPARABLE_CONFIG, apacheSessionPasswords: 'true' },
+        properties: { 'jute.maxbuffer': '4194304' },
+      },
     );
     await ensemble.startAll();
     const servers = ensemble.connectString;
@@ -131,6 +134,7 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
   });
 
   test('back: Apache ZooKeeper replaces the three servers again', async () => {
+    holders.push(await SessionHolder.begin(ensemble.connectString, '/worker-of-okapi'));
     await replaceAll('Rolling back');
     assert.deepEqual(
       ensemble.running.map(({ kind }) => kind),

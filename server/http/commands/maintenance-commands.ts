@@ -1,6 +1,7 @@
 import { addressText } from '../../../health/address.ts';
 import type { CommandHost, Maintenance } from '../../admin/command-host.ts';
 import type { ServerStatus } from '../../admin/server-status.ts';
+import { operatorOf } from '../credentials.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
@@ -55,7 +56,19 @@ export const MAINTENANCE_COMMANDS: readonly AdminCommand[] = [
     const { servers, target, moving } = result;
     return commandReply('rebalance', { fields: { servers, target, moving } });
   }),
+  { names: ['rotate_token'], needsServer: false, run: rotateToken },
 ];
+
+async function rotateToken(request: HttpRequest, host: CommandHost): Promise<HttpReply> {
+  const name = 'rotate_token';
+  const result = await host.rotateToken(operatorOf(request));
+  if (result === 'configured') {
+    return refuse(name, 'the server uses http.tokenFile; replace that file on each member', 400);
+  }
+  if (result !== 'notLeader') return commandReply(name, { fields: { pending: result.pending } });
+  const leader = host.maintenance === null ? {} : leaderOf(host.status(), host.maintenance);
+  return refuse(name, 'this server does not lead', CONFLICT, leader);
+}
 
 /** Returns a command that changes the place of the leadership or of clients. */
 function changing(

@@ -38,12 +38,13 @@ import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
 import { ClientBalance } from '../client-balance.ts';
-import type { Role, RoleParts } from '../role.ts';
+import { type Role, type RoleParts, whenStored } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { ForwardedRequests } from './forwarded-requests.ts';
 import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
 import { LeaderPace } from './leader-pace.ts';
+import { LeaderSecrets } from './leader-secrets.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
 import { Resignation } from './resignation.ts';
@@ -83,6 +84,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #timer: DeadlineTimer;
   readonly balance: ClientBalance;
   readonly resignation: Resignation;
+  readonly secrets: LeaderSecrets;
   #handOverLimit: Timer | null = null;
   /** Requests from observers behind followers whose own clients wait. */
   #late: (() => void)[] = [];
@@ -171,6 +173,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
         if (this.#service !== null) this.#updateCapabilities();
+        this.secrets.update();
       },
     );
     const { keeper } = parts.clients;
@@ -185,6 +188,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
             log: parts.log,
           });
     this.#followers = new FollowersMemory(parts);
+    this.secrets = new LeaderSecrets(parts, { isNew: epochs.current === 0 && !replica.hasZnodes });
     this.resignation = new Resignation(parts, this);
     this.balance = new ClientBalance({
       sid: serverId,
@@ -346,8 +350,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
         epochs.accept(epoch, ids, () => this.#leader.onAcceptedEpochWritten()),
       writeCurrentEpoch: (epoch, ids) => {
         this.#members.nameFirst(epoch);
+        this.#parts.secrets.lead(epoch);
         epochs.enter(epoch, ids, () =>
-          membership.whenStored(membership.proposed.version, () =>
+          whenStored(this.#parts, membership.proposed.version, () =>
             this.#leader.onCurrentEpochWritten(),
           ),
         );
@@ -399,6 +404,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
       onClientCount: (learner, count) => this.balance.onCount(learner, count),
       onProfile: (learner, data) =>
         this.#parts.directory.onProfile(learner, data, this.#leader.learners),
+      onHistorySent: (learner) => this.secrets.add(learner),
+      onSecrets: (learner, data) => this.secrets.onReport(learner, data),
       capabilities: () => this.#updateCapabilities(),
       onActive: (learner, joined) => {
         this.#parts.directory.onLearnerActive(learner);
@@ -529,6 +536,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     // The change that this leader has completed makes another server lead.
     if (this.#leader.isLeaving) return;
     this.#updateCapabilities();
+    this.secrets.onEstablished();
     const parts = serviceParts();
     const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.#followers]);
     const service = new LeaderService(
@@ -562,8 +570,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
     if (request.type === OpCode.reconfig) this.#updateCapabilities();
   }
 
-  readonly #recordChange = (request: Request): EnsembleChange | null =>
-    this.#members.propose(request);
+  readonly #recordChange = (request: Request): EnsembleChange | null => {
+    const change = this.#members.propose(request);
+    // A new member must have the session keys before it acknowledges the change.
+    if (change !== null) this.secrets.update();
+    return change;
+  };
 
   #expectPauseFor({ packet }: Request): void {
     if (packet.length > TurnBudget.STALLING_TXN_BYTES) this.expectPause();
@@ -578,11 +590,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   onDurable(zxid: Zxid): void {
-    const { clock, metrics, host } = this.#parts;
+    const { clock, metrics } = this.#parts;
     // The last transaction of each sync shows how long the sync took.
     const ms = this.#times.since(zxid, clock.wallMs());
     if (ms !== undefined) metrics.proposalAckCreationLatency.add(ms);
-    host.membership.whenStored(zxid, () => this.#leader.onDurable(zxid));
+    whenStored(this.#parts, zxid, () => this.#leader.onDurable(zxid));
   }
 
   /** @param why null if the host has stopped this role, and expects no call */

@@ -28,7 +28,6 @@ export class LearnerService {
     const local = parts.config.localSessionsEnabled ? newLocalSessions(parts) : null;
     const sessions = new LearnerSessions({
       ...handshakeParts(parts),
-      ids: parts.sessionIds,
       leader,
       tickTimeMs: parts.config.tickTimeMs,
       local,

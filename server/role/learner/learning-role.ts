@@ -15,7 +15,8 @@ import { NOT_RETAINED } from '../../connection/retained-clients.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
 import type { CommitListener } from '../../replica/live-database.ts';
 import type { LogListener } from '../../replica/replica-store.ts';
-import type { Role, RoleParts } from '../role.ts';
+import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { SecretReceiver } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
@@ -44,6 +45,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #isProfileWanted = false;
   readonly #times = new TxnTimes();
   readonly #members: LearnedMembers;
+  readonly #secrets: SecretReceiver;
 
   /** @param masters servers that send transactions, tried in this order */
   constructor(
@@ -54,6 +56,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#parts = parts;
     this.#kind = kind;
     this.#members = new LearnedMembers(parts, kind);
+    this.#secrets = new SecretReceiver(parts, (data) => {
+      if (!this.#isOver) this.#learner.tell('SECRETS', data);
+    });
     const { config, ensemble, serverId, replica, epochs, clock } = parts;
     const [master] = masters;
     this.#learner = new Learner(
@@ -133,7 +138,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   onDurable(zxid: Zxid): void {
-    this.#parts.host.membership.whenStored(zxid, () => {
+    whenStored(this.#parts, zxid, () => {
       this.#onAcknowledging(zxid);
       this.#connection.complete(() => this.#learner.onDurable(zxid));
     });
@@ -237,6 +242,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         this.#isProfileWanted = true;
         this.#learner.tell('PROFILE', reply);
       },
+      onSecrets: (data) => this.#secrets.onSecrets(data),
       onClientBalance: (target) => {
         if (target !== null) clients.moves.balance(target);
         else this.#learner.tell('CLIENTS', encodeInt(clients.moves.balancedCount));
@@ -300,6 +306,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endSnapshot();
     this.#endFor(this.#members.onUpToDate(replica.database.lastProcessedZxid));
     if (this.#isOver) return;
+    this.#secrets.onUpToDate();
     this.#parts.clients.keeper?.follow(this.#learner.leaderCapabilities);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
       ...this.#learner.leaderCapabilities,
@@ -323,6 +330,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         learner: this.#learner,
         service: this.#service,
         toLeader: this.#connection,
+        secrets: this.#secrets,
       });
     }
     host.serve(this.#service.service, epoch);

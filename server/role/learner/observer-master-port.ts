@@ -21,6 +21,7 @@ import {
 } from '../../../protocol/quorum-bodies.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
+import type { SecretReceiver } from '../secret-sharing.ts';
 import type { LeaderConnection } from './leader-connection.ts';
 import type { LearnerService } from './learner-service.ts';
 
@@ -31,6 +32,7 @@ export type Following = {
   readonly learner: Learner;
   readonly service: LearnerService;
   readonly toLeader: Pick<LeaderConnection, 'isFull' | 'onDrain'>;
+  readonly secrets: SecretReceiver;
 };
 
 /**
@@ -62,7 +64,7 @@ export class ObserverMasterPort {
   #listenTimer: Timer | null = null;
   readonly #listenDelay: RetryDelay = new RetryDelay({ firstMs: 1000, maxMs: 60_000 });
 
-  constructor(parts: RoleParts, port: number, { learner, service, toLeader }: Following) {
+  constructor(parts: RoleParts, port: number, { learner, service, toLeader, secrets }: Following) {
     this.#toLeader = toLeader;
     toLeader.onDrain = () => this.connections.resumeAll();
     this.#parts = parts;
@@ -96,7 +98,7 @@ export class ObserverMasterPort {
       },
       replica.live.window,
       replica.database.lastTxnZxid,
-      this.#effects(),
+      this.#effects(secrets),
       clock.monotonicMs(),
     );
     const host = this.#master;
@@ -108,6 +110,8 @@ export class ObserverMasterPort {
         if (!toLeader.isFull) this.connections.resumeAll();
         host.onTimeout(nowMs);
         this.#touchDelayed();
+        // A reconfig can have made an observer a member.
+        secrets.sender.update();
         this.connections.logProgress();
       },
     );
@@ -232,12 +236,21 @@ export class ObserverMasterPort {
     this.#leased.add(observer);
   }
 
-  #effects(): ObserverMasterEffects {
+  #effects(secrets: SecretReceiver): ObserverMasterEffects {
     const { log } = this.#parts;
     return {
       examineLog: (observer, zxid) => this.connections.examineLog(observer, zxid),
       beginSnapshot: (observer) => this.connections.beginSnapshot(observer),
+      onHistorySent: (observer) => {
+        secrets.sender.add(observer);
+        secrets.report();
+      },
+      onSecrets: (observer, data) => {
+        secrets.sender.onReport(observer, data);
+        secrets.report();
+      },
       onRelayed: () => {
+        secrets.report();
         if (!this.#learner.isServing || this.#learner.leaderCapabilities.largeMultis === 'none')
           return;
         this.#learner.tell('CAPABILITIES', encodeRelayedObservers(this.#master.relayed));

@@ -7,7 +7,8 @@ import type { ObserverStatus } from '../../admin/server-status.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
 import type { WitnessPosition } from '../../replica/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
-import type { Role, RoleParts } from '../role.ts';
+import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { SecretReceiver } from '../secret-sharing.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
 
@@ -21,6 +22,7 @@ export class WitnessRole implements Role {
   readonly #position: WitnessPosition;
   readonly #connection: LeaderConnection;
   readonly #members: LearnedMembers;
+  readonly #secrets: SecretReceiver;
   readonly learner: Learner;
   readonly gauges: Gauges = {};
   readonly proposalSizes: null = null;
@@ -37,6 +39,9 @@ export class WitnessRole implements Role {
     this.#parts = parts;
     this.#position = position;
     this.#members = new LearnedMembers(parts, 'follower');
+    this.#secrets = new SecretReceiver(parts, (data) => {
+      if (!this.#isOver) this.learner.tell('SECRETS', data);
+    });
     const { config, ensemble, serverId, epochs, clock, host } = parts;
     const { epoch, zxid } = position.current;
     this.learner = new Learner(
@@ -85,7 +90,6 @@ export class WitnessRole implements Role {
 
   #effects(): LearnerEffects {
     const { epochs, host } = this.#parts;
-    const { membership } = host;
     return {
       send: (packets) => this.#connection.send(packets),
       writeAcceptedEpoch: (epoch, ids) =>
@@ -106,7 +110,7 @@ export class WitnessRole implements Role {
           return;
         }
         this.#position.advance({ epoch: this.learner.epoch, zxid }, () =>
-          membership.whenStored(zxid, () =>
+          whenStored(this.#parts, zxid, () =>
             this.#connection.complete(() => this.learner.onDurable(zxid)),
           ),
         );
@@ -121,6 +125,7 @@ export class WitnessRole implements Role {
         this.#isProfileWanted = true;
         this.learner.tell('PROFILE', reply);
       },
+      onSecrets: (data) => this.#secrets.onSecrets(data),
       onClientBalance: (target) => {
         if (target === null) this.learner.tell('CLIENTS', encodeInt(-1));
       },

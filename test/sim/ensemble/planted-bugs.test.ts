@@ -99,6 +99,18 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     seeds: 20,
     firstSeed: 6,
   },
+  'each server derives passwords from a key of its own': {
+    sabotage: ({ secrets }) => {
+      secrets.merge = () => {};
+      secrets.follow = ({ isInUse }) => {
+        secrets.lead(1);
+        secrets.setInUse(isInUse);
+      };
+    },
+    properties: ['ExpiredIsOver'],
+    profile: { ...SAME_MEMBERS, faults: ['crash'] },
+    seeds: 5,
+  },
   'a witness can be elected': {
     sabotage: ({ member }) => {
       Object.defineProperty(member, 'mayBeCandidate', { value: true });

@@ -34,6 +34,7 @@ test('each capability of a learner has its released bits in ACKEPOCH', () => {
     [{ knowsSilenceLimit: true }, 0x80],
     [{ knowsProgress: true }, 0x100],
     [{ retainsClients: true }, 0x800],
+    [{ knowsSecrets: true }, 0x1000],
     ...OF_KEEPER,
   ] as const) {
     const data = Buffer.concat([encodeInt(7), encodeInt(bits)]);

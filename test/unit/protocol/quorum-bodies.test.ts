@@ -67,6 +67,7 @@ test('other bodies are decoded as they were encoded', () => {
       isWitness: (capabilities & 8) !== 0,
       storesHistory: (capabilities & 16) !== 0,
       knowsProfiles: (capabilities & 32) !== 0,
+      knowsSecrets: capabilities % 3 === 0,
       knowsProgress: (capabilities & 64) !== 0,
       retainsClients: (capabilities & 128) !== 0,
       keeper: (['none', 'withheld', 'announced'] as const)[capabilities % 3]!,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RESTORE_SESSION } from '../../../../backup/restore/restore-session.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
-import { sessionPassword } from '../../../../server/session/session-password.ts';
+import { apachePassword } from '../../../../server/session/apache-password.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
@@ -202,7 +202,7 @@ for (const localSessionsEnabled of [false, true]) {
     await serve(script, ALL);
     await script.run(WAIT_MS / 2);
     for (const sid of ALL) assert.equal(await opensSession(script, sid), false);
-    const credentials = { sessionId: RESTORE_SESSION, passwd: sessionPassword(RESTORE_SESSION) };
+    const credentials = { sessionId: RESTORE_SESSION, passwd: apachePassword(RESTORE_SESSION) };
     assert.equal((await script.client(3).handshake(credentials))?.timeOut, 0);
 
     const leader = script.inMode('leader');

@@ -92,6 +92,8 @@ export class LeaderScript {
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
         onProfile: () => {},
+        onHistorySent: () => {},
+        onSecrets: () => {},
         capabilities: () => ({
           canRaise: true,
           fencesSessions: true,
@@ -188,6 +190,7 @@ export class LeaderScript {
       knowsHandOver: isOkapi,
       knowsProfiles: isOkapi,
       knowsProgress: false,
+      knowsSecrets: false,
       retainsClients: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,

@@ -55,6 +55,7 @@ export class LearnerScript {
         onSynced: () => this.#note('synced'),
         onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),
         onProfile: () => {},
+        onSecrets: () => {},
         onCapabilities: () => this.#note(`abilities: ${this.learner.leaderCapabilities.keeper}`),
         onClientBalance: (target) => this.#note(`clients: ${target}`),
         onMoved: ({ lo }) => this.#note(`moved ${lo}`),

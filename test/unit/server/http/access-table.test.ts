@@ -53,7 +53,7 @@ const GUARDED: Readonly<Record<string, string>> = {
   system_properties: 'envi',
 };
 const ALL_DATA = ['GET snapshot', 'POST restore', 'POST shed_connections'];
-const MAINTENANCE = ['drain', 'end_session', 'handover', 'rebalance', 'undrain'];
+const MAINTENANCE = ['drain', 'end_session', 'handover', 'rebalance', 'rotate_token', 'undrain'];
 const BACKUP = ['survey', 'read', 'snapshot', 'report'].map((it) => `/backup/v1/${it}`);
 const PATHS = [
   '/',

@@ -61,6 +61,11 @@ export class SimCommandHost implements CommandHost {
     return 'unknown';
   }
 
+  async rotateToken(): Promise<{ readonly pending: readonly number[] }> {
+    this.done.push('rotateToken');
+    return { pending: [] };
+  }
+
   resetStats(): void {
     this.done.push('resetStats');
   }

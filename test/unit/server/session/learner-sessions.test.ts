@@ -8,7 +8,8 @@ import {
   LearnerSessions,
   type LearnerSessionsParts,
 } from '../../../../server/session/learner-sessions.ts';
-import { InProcessServer } from '../../../sim/in-process-server.ts';
+import { SessionIdentities } from '../../../../server/session/session-identities.ts';
+import { InProcessServer, SIM_SECRETS } from '../../../sim/in-process-server.ts';
 
 /** Returns the sessions of a learner whose database has the session that `request` resumes. */
 async function start() {
@@ -24,7 +25,12 @@ async function start() {
     log: server.log,
     metrics: server.peer.metrics,
     throttle: { deficit: 0, admit: () => true } as unknown as LearnerSessionsParts['throttle'],
-    ids: {} as LearnerSessionsParts['ids'],
+    ids: new SessionIdentities({
+      serverId: 2,
+      wallMs: 0,
+      keepsApachePasswords: false,
+      secrets: { value: SIM_SECRETS },
+    }),
     local: null,
     leader: {
       fencesSessions: true,

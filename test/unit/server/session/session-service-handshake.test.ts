@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { ConnectResponse } from '../../../../protocol/client-codec.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { sessionPassword } from '../../../../server/session/session-password.ts';
+import { apachePassword } from '../../../../server/session/apache-password.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { handshakeFrame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
 import { create, onPath, read } from '../../../vectors/requests.ts';
@@ -26,7 +26,7 @@ function credentials(response: ConnectResponse): {
 }
 
 test('the handshake returns an id of this server, the password and the timeout of a new session', async () => {
-  const server = await InProcessServer.start();
+  const server = await InProcessServer.start({ config: { keepsApachePasswords: true } });
   const response = server.client().handshake({ timeOutMs: 6000 });
   assert(response !== undefined);
   const { sessionId } = response;
@@ -34,7 +34,7 @@ test('the handshake returns an id of this server, the password and the timeout o
     protocolVersion: 0,
     timeOut: 6000,
     sessionId,
-    passwd: sessionPassword(sessionId),
+    passwd: apachePassword(sessionId),
     readOnly: false,
   });
   assert.match(int64ToHex(sessionId), /^1[0-9a-f]{14}$/, 'the top byte is 1');
@@ -188,7 +188,7 @@ const REFUSALS: Readonly<
   'no password': ({ sessionId }) => ({ sessionId, passwd: Buffer.alloc(0) }),
   'an unknown id with the password that belongs to it': () => {
     const sessionId = { hi: 0x0100_0000, lo: 12 };
-    return { sessionId, passwd: sessionPassword(sessionId) };
+    return { sessionId, passwd: apachePassword(sessionId) };
   },
 };
 

@@ -3,16 +3,21 @@ import { test } from 'node:test';
 import { int64FromHex, int64ToHex } from '../../../../protocol/int64.ts';
 import {
   firstSessionId,
-  SessionIds,
-  SessionTracker,
-} from '../../../../server/session/session-tracker.ts';
+  SessionIdentities,
+} from '../../../../server/session/session-identities.ts';
+import { SessionTracker } from '../../../../server/session/session-tracker.ts';
 
 const START_MS = 10_000;
 
 function newTracker(wallMs = 1_700_000_000_000): SessionTracker {
   return new SessionTracker({
     tickTimeMs: 1000,
-    ids: new SessionIds(1, wallMs),
+    ids: new SessionIdentities({
+      serverId: 1,
+      wallMs,
+      keepsApachePasswords: true,
+      secrets: { value: { keys: [], isInUse: false } },
+    }),
     nowMs: START_MS,
   });
 }

@@ -71,8 +71,7 @@ test('a server answers «expired» when the password is wrong or the session is 
       await script.until(() => client.isClosed);
     }
   }
-  // As in Apache’s server, a ConnectRequest with a wrong password closes the connection of the
-  // session, but not the session.
+  assert.equal(await owner.errorOf(create('/undisturbed')), ErrorCode.OK);
   const back = script.client(1);
   assert.notEqual((await back.handshake(owner.credentials))?.timeOut, 0);
 });

@@ -3,7 +3,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { firstSessionId } from '../../../../server/session/session-tracker.ts';
+import { firstSessionId } from '../../../../server/session/session-identities.ts';
 import { ttlKeyOf, ttlOwner } from '../../../../storage/txn/ephemeral-type.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { createTtl, read } from '../../../vectors/requests.ts';

@@ -37,7 +37,7 @@ test('every command and alias of Apache ZooKeeper exists, and those for maintena
     'conf config configuration connection_stat_reset connections cons crst dirs drain dump end_session env envi ' +
       'environment get_trace_mask gtmk handover hash icfg initial_configuration is_read_only isro ' +
       'last_snapshot lead leader lsnp mntr monitor observer_connection_stat_reset observers obsr ' +
-      'orst rebalance rest restore ruok server_stats set_trace_mask shed shed_connections snap snapshot srst srvr stat stat_reset ' +
+      'orst rebalance rest restore rotate_token ruok server_stats set_trace_mask shed shed_connections snap snapshot srst srvr stat stat_reset ' +
       'stats stmk sysp ' +
       'system_properties undrain voting_view watch_summary watches watches_by_path wchc wchp wchs zabstate',
   );

@@ -26,6 +26,7 @@ const MASTER: LearnerMaster = {
   onRequest: nothing,
   onRevalidate: nothing,
   onTouched: nothing,
+  onHistorySent: nothing,
   onPingAnswered: nothing,
   onOther: nothing,
   wake: nothing,

@@ -11,14 +11,13 @@ const HALF = 0x1000000;
 const SECRET = 0xb3415c00 | 0;
 
 /**
- * Returns the 16-byte password of a session. It is derived from the id, so that every server of the
- * ensemble can check it, including servers that have not seen the session before.
+ * Returns the 16-byte password that Apache's server gives a session. Everybody can compute it.
  *
  * The result is that of `new java.util.Random(id ^ secret).nextBytes`: each step of a 48-bit linear
  * congruential generator yields one 32-bit word, low byte first. The state is stored in two halves
  * of 24 bits, because a number cannot hold the product of two 48-bit numbers.
  */
-export function sessionPassword(sessionId: Int64): Buffer {
+export function apachePassword(sessionId: Int64): Buffer {
   const seedLo = (sessionId.lo ^ SECRET) >>> 0;
   const seedHi = sessionId.hi & 0xffff;
   // The low 48 bits of the seed, scrambled with the multiplier.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64FromHex } from '../../../../protocol/int64.ts';
-import { sessionPassword } from '../../../../server/session/session-password.ts';
+import { apachePassword } from '../../../../server/session/apache-password.ts';
 
 /** From a JVM: `new Random(id ^ 0xB3415C00L).nextBytes(new byte[16])`. */
 const VECTORS: readonly (readonly [id: string, password: string])[] = [
@@ -23,6 +23,6 @@ for (const [id, password] of VECTORS) {
   test(`the password of session 0x${id} is Java's`, () => {
     const sessionId = int64FromHex(id);
     assert(sessionId !== undefined);
-    assert.equal(sessionPassword(sessionId).toString('hex'), password);
+    assert.equal(apachePassword(sessionId).toString('hex'), password);
   });
 }

@@ -14,18 +14,21 @@ export type Features = {
   readonly canRaise: boolean;
   /** Whether it has `getLifetimes`. */
   readonly hasLifetimes: boolean;
+  /** The `enforceQuota` of this server; null if it does not tell it. */
+  readonly enforcesQuota: boolean | null;
 };
 
 /** Returns the entries of the reply. */
 export function featuresToAcl(features: Features): ACL[] {
-  return Object.entries(features)
+  return Object.entries({ ...features, ignoresQuota: features.enforcesQuota === false })
     .filter(([, isPresent]) => isPresent)
     .map(([id]) => ({ perms: 0, id: { scheme: SCHEME, id } }));
 }
 
 /** Returns the features that the entries of a reply name. */
 export function featuresFromAcl(acl: readonly ACL[]): Features {
-  const has = (name: keyof Features): boolean =>
+  const has = (name: keyof Features | 'ignoresQuota'): boolean =>
     acl.some(({ id }) => id.scheme === SCHEME && id.id === name);
-  return { canRaise: has('canRaise'), hasLifetimes: has('hasLifetimes') };
+  const enforcesQuota = has('enforcesQuota') || (has('ignoresQuota') ? false : null);
+  return { canRaise: has('canRaise'), hasLifetimes: has('hasLifetimes'), enforcesQuota };
 }

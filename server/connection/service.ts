@@ -102,6 +102,7 @@ export class Service implements PipelineOwner {
         maxBufferBytes,
         multiRead: config.multiRead,
         canRaise: role.canRaise,
+        enforcesQuota: config.enforceQuota,
         keeper: parts.keeper,
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,

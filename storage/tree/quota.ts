@@ -60,20 +60,27 @@ const WITHIN: QuotaVerdict = { kind: 'within' };
  * Returns whether a write fits into the quota that covers its path (ZooKeeperServer.checkQuota). A
  * hard limit replaces the soft one for the same resource. Call it only if `enforceQuota` is
  * enabled.
+ *
+ * @param pending what writes that the tree lacks will add to a quota
  */
-export function checkQuota(tree: QuotaTree, change: QuotaChange): QuotaVerdict {
+export function checkQuota(
+  tree: QuotaTree,
+  change: QuotaChange,
+  pending?: { of(prefix: string): { readonly count: number; readonly bytes: number } | undefined },
+): QuotaVerdict {
   const prefix = tree.quotaPrefix(change.path);
   if (prefix === null) return WITHIN;
   const limits = readStats(tree, limitsPath(prefix));
   const usage = readStats(tree, statsPath(prefix));
   if (limits === null || usage === null) return WITHIN;
+  const coming = pending?.of(prefix);
   const count = compare(
-    { prefix, resource: 'count', used: usage.count + change.countDiff },
+    { prefix, resource: 'count', used: usage.count + (coming?.count ?? 0) + change.countDiff },
     change.countDiff === 0 ? NO_LIMITS : { hard: limits.countHardLimit, soft: limits.count },
   );
   if (count.kind === 'hard') return count;
   const bytes = compare(
-    { prefix, resource: 'bytes', used: usage.bytes + change.bytesDiff },
+    { prefix, resource: 'bytes', used: usage.bytes + (coming?.bytes ?? 0) + change.bytesDiff },
     change.bytesDiff === 0 ? NO_LIMITS : { hard: limits.byteHardLimit, soft: limits.bytes },
   );
   return bytes.kind === 'hard' || count.kind === 'within' ? bytes : count;

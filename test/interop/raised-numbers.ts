@@ -48,7 +48,9 @@ export async function assertFeatures(
   client.onState((state) => states.push(state));
   try {
     const hasLifetimes = member.kind === 'okapi';
-    assert.deepEqual(await client.getFeatures(), { canRaise, hasLifetimes });
+    const { enforcesQuota, ...features } = await client.getFeatures();
+    assert.deepEqual(features, { canRaise, hasLifetimes });
+    assert.equal(enforcesQuota !== null, member.kind === 'okapi');
     if (canRaise) await writeRaised(client, '/');
     else if (hasLifetimes) {
       const refusal = { code: ErrorCode.UNIMPLEMENTED };

@@ -1,19 +1,20 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
-import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../storage/tree/stats-track.ts';
+import { isMaskedAcl } from '../../../znodes/tree/acls.ts';
 import { isPresent, missingParents } from '../../../znodes/tree/present-nodes.ts';
 import type { NodeChange } from '../../../znodes/write/node-change.ts';
 import { writeNodes } from '../../../znodes/write/node-writer.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { resolvePath } from '../../command/znode-path.ts';
@@ -23,6 +24,7 @@ import { ClientTree } from '../../connect/client-tree.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import { walkEntries } from '../node/read-tree.ts';
+import { type Unenforced, whyUnenforced } from './quota-enforcement.ts';
 
 /** The limits of a quota: the option, its letter in zkCli, and the key in `zookeeper_limits`. */
 const LIMITS = [
@@ -58,7 +60,8 @@ export const quotaSet: Command = {
     description:
       'Sets limits for a subtree; its other limits are unchanged. The count includes the znode ' +
       'itself. A server logs writes beyond a soft limit, and rejects writes beyond a hard limit, ' +
-      'both only with enforceQuota=true. Quotas cannot be nested.',
+      'both only with enforceQuota=true. The command refuses a hard limit if a member lacks that ' +
+      'setting, and warns if it cannot find out. Quotas cannot be nested.',
     operands: [PATH_OPERAND],
     options: [
       ...LIMITS.map(({ name, short, what }) =>
@@ -94,10 +97,10 @@ export const quotaDelete: Command = {
 
 async function show(args: Arguments, context: Context): Promise<Exit> {
   const path = resolvePath(args.optionalOperand(0) ?? '/', context);
-  const client = await connectToRoot(args, context);
+  const { client, target } = await connectToRoot(args, context);
   const paths = await relatedQuotas(client, path);
   if (paths.length === 0) context.out.error(`no quota concerns ${lineText(path)}`);
-  await print(client, paths, args, context);
+  if (await print(client, paths, args, context)) warn(await whyUnenforced(client, target), context);
   return Exit.FINE;
 }
 
@@ -119,7 +122,7 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
       fail('servers have no quotas on / and /zookeeper; name another znode'),
     );
   }
-  const client = await connectToRoot(args, context);
+  const { client, target } = await connectToRoot(args, context);
   if (!(await isPresent(ClientTree.of(client), path)))
     throw new CommandError(fail('it does not exist; create it first'));
   const related = await relatedQuotas(client, path);
@@ -129,13 +132,23 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
       fail(`${lineText(other)} has one, and quotas cannot be nested; delete that first`),
     );
   }
+  const isHard = given.countHardLimit !== undefined || given.byteHardLimit !== undefined;
+  const unenforced = isHard ? await whyUnenforced(client, target) : null;
+  if (unenforced?.isCertain === true)
+    throw new CommandError(fail(`a hard limit would have no effect: ${unenforced.text}`));
   if (related.length > 0) await changeLimits(client, path, given);
   else {
+    // Apache's server protects a quota only by the ACLs of its own znodes.
+    const top = (await ClientTree.of(client).read([QUOTA_PATH], 'head'))[0]!;
+    if (typeof top === 'string' || isMaskedAcl(top.acl)) {
+      const why = `its znodes take the ACL of ${QUOTA_PATH}, and reading all of that needs ADMIN`;
+      throw new CommandError(fail(`${why}; ${ACL_COMMAND_REMEDY}`));
+    }
     const create = (at: string, data: Buffer | null = null): NodeChange => ({
       kind: 'create',
       path: at,
       data,
-      acl: OPEN_ACL_UNSAFE,
+      acl: top.acl,
     });
     await writeNodes(ClientTree.of(client), [
       ...(await missingParents(ClientTree.of(client), limitsPath(path))).map((it) => create(it)),
@@ -145,12 +158,19 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
     ]);
   }
   await print(client, [path], args, context);
+  warn(unenforced, context);
   return Exit.FINE;
+}
+
+function warn(unenforced: Unenforced | null, { out }: Context): void {
+  if (unenforced === null) return;
+  const { isCertain, text } = unenforced;
+  out.error(`warning: hard limits ${isCertain ? 'are not' : 'may not be'} enforced: ${text}`);
 }
 
 async function remove(args: Arguments, context: Context): Promise<Exit> {
   const path = resolvePath(args.operand(0), context);
-  const client = await connectToRoot(args, context);
+  const { client } = await connectToRoot(args, context);
   if (path === '/' || !(await isPresent(ClientTree.of(client), limitsPath(path)))) {
     throw new CommandError(`${lineText(path)} has no quota; okapi quota lists all quotas`);
   }
@@ -174,9 +194,12 @@ async function remove(args: Arguments, context: Context): Promise<Exit> {
   return Exit.FINE;
 }
 
-async function connectToRoot(args: Arguments, context: Context): Promise<OkapiClient> {
+async function connectToRoot(
+  args: Arguments,
+  context: Context,
+): Promise<{ readonly client: OkapiClient; readonly target: Target }> {
   const target = await context.openTarget(args);
-  if (chrootOf(target) === '') return await target.connect();
+  if (chrootOf(target) === '') return { client: await target.connect(), target };
   throw new InvocationError(
     'cannot reach the quotas: they are outside of the chroot; name the servers without it, and give the whole path',
   );
@@ -209,15 +232,18 @@ async function changeLimits(
   );
 }
 
+/** Resolves with whether one of the quotas has a hard limit. */
 async function print(
   client: OkapiClient,
   paths: readonly string[],
   args: Arguments,
   { out }: Context,
-): Promise<void> {
+): Promise<boolean> {
+  let isHard = false;
   const rows = [['PATH', 'ZNODES', 'SOFT', 'HARD', 'BYTES', 'SOFT', 'HARD']];
   for (const path of paths) {
     const limits = limitsOf((await client.getData(limitsPath(path))).data);
+    isHard ||= limits.countHardLimit >= 0 || limits.byteHardLimit >= 0;
     const stats = await client.getData(statsPath(path)).catch((error: unknown) => {
       if (isZkError(error, ErrorCode.NONODE)) return null;
       throw error;
@@ -239,6 +265,7 @@ async function print(
       ]);
   }
   if (rows.length > 1) out.line(fittedTable(rows, { right: [1, 2, 3, 4, 5, 6] }).join('\n'));
+  return isHard;
 }
 
 function limitsOf(data: Uint8Array | null): Limits {

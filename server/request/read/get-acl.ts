@@ -22,8 +22,8 @@ export function getACL(read: ReadContext): ErrorCode {
   return ErrorCode.OK;
 }
 
-function getFeatures({ writer, canRaise }: ReadContext): ErrorCode {
-  const entries = featuresToAcl({ canRaise, hasLifetimes: true });
+function getFeatures({ writer, canRaise, enforcesQuota }: ReadContext): ErrorCode {
+  const entries = featuresToAcl({ canRaise, hasLifetimes: true, enforcesQuota });
   writer.writeCount(entries.length);
   for (const entry of entries) writeACL(writer, entry);
   writer.writeBytes(Buffer.alloc(STAT_BYTES));

@@ -42,6 +42,7 @@ export class ReadContext extends NodeRead {
   readonly multiRead: MultiReadLimits;
   /** As in Features. */
   readonly canRaise: boolean;
+  readonly enforcesQuota: boolean;
   /** Null without `clickhouse.enabled`. */
   readonly keeper: KeeperReads | null;
   watcher!: Watcher & Pick<Requester, 'shareBody'>;
@@ -56,6 +57,7 @@ export class ReadContext extends NodeRead {
       readonly maxBufferBytes: number;
       readonly multiRead: MultiReadLimits;
       readonly canRaise: boolean;
+      readonly enforcesQuota: boolean;
       readonly keeper: KeeperReads | null;
       /** Counts the reads. */
       readonly traffic: NamespaceTraffic;
@@ -68,6 +70,7 @@ export class ReadContext extends NodeRead {
     this.access = access;
     this.multiRead = options.multiRead;
     this.canRaise = options.canRaise;
+    this.enforcesQuota = options.enforcesQuota;
     this.keeper = options.keeper;
     this.traffic = options.traffic;
     this.tickets = options.tickets;

@@ -24,11 +24,12 @@ import {
   type PrepareContext,
   type Prepared,
   permits,
+  permitsQuota,
   requirePath,
   type WriteOrigin,
 } from './prepare-context.ts';
 import { MAX_CVERSION } from './sequence-numbers.ts';
-import { exceedsQuota, refusesGrowth, withTooManyChildren } from './write-limits.ts';
+import { countUsage, exceedsQuota, refusesGrowth, withTooManyChildren } from './write-limits.ts';
 
 /**
  * Prepares create, create2, createContainer and createTTL.
@@ -61,6 +62,7 @@ export function prepareCreate(
   const parent = pending.findParent(parentPath);
   if (parent === undefined) return missing(context, request);
   if (!permits(context, parent, Permission.CREATE, origin)) return ErrorCode.NOAUTH;
+  if (!permitsQuota(context, request, Permission.CREATE, origin)) return ErrorCode.NOAUTH;
   const sequence = isSequential(mode) ? context.sequences.next(parentPath, parent.cversion) : null;
   // With any number, a path is as valid as with this one.
   if (!isPlain && validatePath(pathText(request) + (sequence === null ? '' : '0')) !== null) {
@@ -93,6 +95,7 @@ export function prepareCreate(
   op.knownParent = parent;
   op.owner = ownerOf(request, mode, origin);
   pending.create(op, origin.zxid, origin.time);
+  countUsage(context, op, op.dataLength, 1, origin);
   return op;
 }
 

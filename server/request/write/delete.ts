@@ -19,11 +19,13 @@ import {
   type PrepareContext,
   type Prepared,
   permits,
+  permitsQuota,
   requirePath,
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
 import { isUnused } from './unused-node.ts';
+import { countUsage } from './write-limits.ts';
 
 const ZOOKEEPER_BYTES: PathBytes = encodePath(ZOOKEEPER_PATH);
 
@@ -45,6 +47,7 @@ export function prepareDelete(
   const parent = context.pending.findParent(parentPath);
   if (parent === undefined) return missing(context, request);
   if (!permits(context, parent, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
+  if (!permitsQuota(context, request, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
   const node = context.pending.find(request);
   if (node === undefined) return missing(context, request);
   if (isLostAcl(node.acl) && !permits(context, node, Permission.ADMIN, origin)) {
@@ -97,16 +100,15 @@ export type Removal = {
 };
 
 /** Deletes a node from the pending changes. */
-export function removeNode(
-  { pending }: PrepareContext,
-  removal: Removal,
-  { zxid }: WriteOrigin,
-): void {
+export function removeNode(context: PrepareContext, removal: Removal, origin: WriteOrigin): void {
+  const { pending } = context;
+  const { zxid } = origin;
   const { path, parentPath, node, parent } = removal;
   pending.change(parent, zxid);
   parent.pzxid = zxid;
   parent.childCount -= 1;
   parent.childrenBytes -= listedBytes(path, parentPath);
+  countUsage(context, path, -node.dataBytes, -1, origin);
   pending.remove(node, zxid);
 }
 

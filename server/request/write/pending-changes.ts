@@ -8,6 +8,7 @@ import { NodeState } from './node-state.ts';
 import { PendingChildren } from './pending-children.ts';
 import { PendingCreates } from './pending-creates.ts';
 import { PendingOwners } from './pending-owners.ts';
+import { PendingUsage } from './pending-usage.ts';
 
 /** Number of nodes without pending changes that are kept, because they are often written again. */
 const MAX_APPLIED = 2048;
@@ -38,6 +39,7 @@ export type Subtree = {
  * `rollBack`.
  */
 export class PendingChanges {
+  readonly usage: PendingUsage = new PendingUsage();
   readonly #tree: DataTree;
   readonly #digestEnabled: boolean;
   /**
@@ -134,6 +136,7 @@ export class PendingChanges {
 
   /** Starts a transaction. The one before can no longer be rolled back. */
   begin(): void {
+    this.usage.begin();
     this.#children = null;
     this.#changedCount = 0;
     this.#createdCount = 0;
@@ -208,6 +211,7 @@ export class PendingChanges {
    * or none (ZOOKEEPER-1624).
    */
   rollBack(): void {
+    this.usage.rollBack();
     for (; this.#createdCount > 0; this.#createdCount--) this.#owners.remove(this.#creates.pop());
     // In the order of the changes, but each node occurs once.
     for (let i = 0; i < this.#changedCount; i++) this.#changed[i]!.copy(this.#copies[i]!);
@@ -218,6 +222,7 @@ export class PendingChanges {
   /** Called when the tree contains all transactions up to `zxid`. */
   applied(zxid: Int64): void {
     this.#applied = zxid;
+    this.usage.applied(zxid);
     for (let op = this.#creates.first; op !== undefined; op = this.#creates.first) {
       const node = stateOf(op);
       if (this.#isAfterApplied(node.czxidHi, node.czxidLo)) break;

@@ -7,8 +7,8 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { isKeeperPath } from '../../../protocol/keeper.ts';
 import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
-import { validatePath } from '../../../protocol/path.ts';
-import { type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
+import { QUOTA_PATH, validatePath } from '../../../protocol/path.ts';
+import { encodePath, type PathBytes, pathText, startsWith } from '../../../protocol/path-bytes.ts';
 import type { Permission } from '../../../protocol/permission.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -22,6 +22,8 @@ import type { NewMembersOptions } from './new-members.ts';
 import type { NodeState } from './node-state.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { SequenceNumbers } from './sequence-numbers.ts';
+
+const QUOTA_BYTES: PathBytes = encodePath(QUOTA_PATH);
 
 export type PrepareOptions = {
   readonly extendedTypesEnabled: boolean;
@@ -168,6 +170,24 @@ export function permits(
   origin: WriteOrigin,
 ): boolean {
   return context.access.permits(state.acl, permission, origin.ids);
+}
+
+/**
+ * Whether `/zookeeper/quota` gives this permission, if `path` can belong to a quota. The tree also
+ * takes `/zookeeper/quotaapp` for the folder of the quota on `/app`, as Apache's does.
+ *
+ * deviates: Apache's server checks only the ACLs of a quota's own znodes. zkCli creates them open,
+ * so that the clients whom a quota limits can raise it.
+ */
+export function permitsQuota(
+  context: PrepareContext,
+  path: PathBytes,
+  permission: (typeof Permission)[keyof typeof Permission],
+  origin: WriteOrigin,
+): boolean {
+  if (!startsWith(path, QUOTA_BYTES)) return true;
+  const top = context.pending.find(QUOTA_BYTES);
+  return top === undefined || permits(context, top, permission, origin);
 }
 
 /** −1 matches every version. */

@@ -26,7 +26,7 @@ import {
   type WriteOrigin,
 } from './prepare-context.ts';
 import { prepareSetData, writeSetData } from './set-data.ts';
-import { exceedsQuota, isValidJump, refusesFirstChange } from './write-limits.ts';
+import { countUsage, exceedsQuota, isValidJump, refusesFirstChange } from './write-limits.ts';
 
 /** For each parent, the last create of a child in this multi. */
 type LastCreates = Map<EncodedOp['knownParent'], EncodedOp>;
@@ -179,6 +179,7 @@ function writeCounterChild(
   parent.childCount += 1;
   parent.childrenBytes += listedBytes(op, parentPath);
   pending.create(op, origin.zxid, origin.time);
+  countUsage(context, op, 0, 1, origin);
   addFirst(context, op);
   const removal = { path: child, parentPath, node: pending.find(op)!, parent };
   return writeDelete(context, OpCode.delete, removal, origin);

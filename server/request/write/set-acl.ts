@@ -11,6 +11,7 @@ import {
   type PrepareContext,
   type Prepared,
   permits,
+  permitsQuota,
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
@@ -34,6 +35,7 @@ export function prepareSetACL(
   const node = context.pending.find(request);
   if (node === undefined) return ErrorCode.NONODE;
   if (!permits(context, node, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
+  if (!permitsQuota(context, request, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.aversion)) return ErrorCode.BADVERSION;
   const aversion = nextVersion(node.aversion, request.minimum);
   if (aversion !== nextVersion(node.aversion, 0) && !isValidJump('aversion', request))

@@ -12,10 +12,11 @@ import {
   type PrepareContext,
   type Prepared,
   permits,
+  permitsQuota,
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { exceedsQuota, refusesFirstChange, refusesGrowth } from './write-limits.ts';
+import { countUsage, exceedsQuota, refusesFirstChange, refusesGrowth } from './write-limits.ts';
 
 export function prepareSetData(
   context: PrepareContext,
@@ -27,6 +28,7 @@ export function prepareSetData(
   const node = findNode(context, request);
   if (typeof node === 'number') return node;
   if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
+  if (!permitsQuota(context, request, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
   if (isMalformedQuota(request) || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
   const dataBytes = Math.max(request.dataBytes, 0);
   if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0)) {
@@ -47,6 +49,7 @@ export function writeSetData(
 ): EncodedOp {
   const version = nextVersion(node.version, request.minimum);
   const op = context.txn.setData(request, version);
+  countUsage(context, request, Math.max(request.dataBytes, 0) - node.dataBytes, 0, origin);
   context.pending.change(node, origin.zxid);
   node.mzxid = origin.zxid;
   node.mtime = origin.time;

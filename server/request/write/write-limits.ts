@@ -19,12 +19,25 @@ export function exceedsQuota(
 ): boolean {
   if (!context.options.enforceQuota || !context.tree.hasQuotas) return false;
   const path = pathText(node);
-  const verdict = checkQuota(context.tree, { path, bytesDiff, countDiff });
+  const verdict = checkQuota(context.tree, { path, bytesDiff, countDiff }, context.pending.usage);
   if (verdict.kind === 'within') return false;
   context.log.warn({ path, ...verdict }, 'quota exceeded');
   if (verdict.kind === 'soft') return false;
   context.onQuotaExceeded(path);
   return true;
+}
+
+/** Counts a prepared change of a node toward its quota, until the tree has applied it. */
+export function countUsage(
+  { options, tree, pending }: PrepareContext,
+  node: PathBytes,
+  bytes: number,
+  count: number,
+  { zxid }: WriteOrigin,
+): void {
+  if (!options.enforceQuota || !tree.hasQuotas) return;
+  const prefix = tree.quotaPrefix(pathText(node));
+  if (prefix !== null) pending.usage.add(prefix, { count, bytes }, zxid);
 }
 
 /**

@@ -166,7 +166,8 @@ export function setAcl(random: Random): Request {
   return request(OpCode.setACL, {
     record: 'SetACL',
     value: {
-      path: target,
+      // On Okapi that ACL also guards the quotas; see "Quota permissions" in compatibility.md.
+      path: target === '/zookeeper/quota' ? '/zookeeper' : target,
       acl: acls(random, depthOf(target) + (random.chance(10) ? 1 : 0)),
       version: version(random),
     },

@@ -15,6 +15,7 @@ import {
   type PrepareContext,
   type Prepared,
   permits,
+  permitsQuota,
   type WriteOrigin,
 } from '../../write/prepare-context.ts';
 import { writeNoChange } from './no-change.ts';
@@ -51,6 +52,7 @@ export function* prepareRemoveRecursive(
     return isReserved(context, request) ? ErrorCode.BADARGUMENTS : writeNoChange(context, request);
   }
   if (!permits(context, top, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
+  if (!permitsQuota(context, request, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
 
   // Keeper removes a node without children whatever the limit is.
   const limit = Math.max(request.version >>> 0, 1);

@@ -169,7 +169,7 @@ export function writingCases(kind: CaseServer): void {
       other = await InProcessPort.start({ config: { extendedTypesEnabled: 'true' } });
       otherClient = await connect(other.address);
       await otherClient.addAuth('digest', 'bob:pw');
-      server = await kind.start({});
+      server = await kind.start({ config: { enforceQuota: 'true' } });
       address = `127.0.0.1:${server.port}`;
       client = await connect({ servers: address });
       await client.addAuth('digest', 'bob:pw');
@@ -753,7 +753,9 @@ export function writingCases(kind: CaseServer): void {
     test('quota writes the znodes that zkCli writes', async () => {
       await succeed(['create', '-p', '/q/a/b', '123']);
       await succeed(['quota', 'set', '/q/a', '-n', '5']);
-      await succeed(['quota', 'set', '/q/a', '--hard-bytes', '1KiB']);
+      const { err } = await succeed(['quota', 'set', '/q/a', '--hard-bytes', '1KiB']);
+      const isOkapi = (await client.getFeatures()).hasLifetimes;
+      assert.match(err, isOkapi ? /^$/ : /may not be enforced: the setting of \S+ is unknown/);
       const limits = '/zookeeper/quota/q/a/zookeeper_limits';
       assert.equal(await textOf(limits), 'count=5,bytes=-1=;byteHardLimit=1024;countHardLimit=-1');
       assert.match((await succeed(['quota'])).out, /\n\/q\/a +2 +5 +- +3 +- +1,024$/);

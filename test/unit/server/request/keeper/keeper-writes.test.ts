@@ -6,9 +6,10 @@ import { OpCode } from '../../../../../protocol/op-code.ts';
 import { auditText } from '../../../../../server/audit/audit-event.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { encodeRequest } from '../../../../support/keeper-requests.ts';
-import { create, read } from '../../../../vectors/requests.ts';
+import { create, read, setAcl } from '../../../../vectors/requests.ts';
 import { EnsembleScript } from '../../ensemble-script.ts';
 import { ask, fill, startWithKey, WITH_KEY } from '../../keeper-fixture.ts';
+import { READ_ONLY_ACL } from '../write/prepare-fixture.ts';
 
 const removeAll = (path: string) => ({ kind: 'removeRecursive', path, limit: -1 }) as const;
 const ensure = (path: string, flags = 0) =>
@@ -23,6 +24,14 @@ test('without the key, they are unknown operations', async () => {
   assert.equal(client.request(create('/keeper')).err, ErrorCode.OK);
   assert.deepEqual(ask(client, ensure('/a')), { err: ErrorCode.UNIMPLEMENTED });
   assert.notEqual(client.ended, undefined);
+});
+
+test('a quota is removed only by those who may change /zookeeper/quota', async () => {
+  const client = (await startWithKey()).session();
+  for (const path of ['/zookeeper/quota/a', '/zookeeper/quota/a/b', '/zookeeper/quota/a/b/c'])
+    client.request(create(path));
+  assert.equal(client.request(setAcl('/zookeeper/quota', READ_ONLY_ACL)).err, ErrorCode.OK);
+  assert.equal(ask(client, removeAll('/zookeeper/quota/a/b')).err, ErrorCode.NOAUTH);
 });
 
 test('a subtree that does not fit into a transaction stays whole', async () => {

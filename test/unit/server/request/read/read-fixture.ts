@@ -42,6 +42,7 @@ export class ReadFixture implements Watcher {
     ]);
     this.#read = new ReadContext(this.tree, this.watches, access, {
       canRaise: true,
+      enforcesQuota: false,
       keeper: null,
       multiRead: { maxOps: null, maxResponseBytes: null },
       maxBufferBytes: 0xfffff,

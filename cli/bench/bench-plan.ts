@@ -6,7 +6,6 @@ import {
 import { addressText } from '../../health/address.ts';
 import { toCountText, toPlural } from '../../lib/text/quantities.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../data/node/acl-operand.ts';
@@ -42,10 +41,10 @@ export type BenchPlan = {
   /** Length of the data that clients read and change. */
   readonly dataBytes: number;
   /**
-   * ACL of the znodes with data. Their parents are open, so that any later run can delete what an
-   * interrupted one has left.
+   * ACL of the znodes with data; null for that of the root. Their parents take the root's if they
+   * can, so that any later run can delete what an interrupted one has left.
    */
-  readonly acl: readonly ACL[];
+  readonly acl: readonly ACL[] | null;
   readonly svgFile: string | null;
   readonly isJson: boolean;
   /** Whether to load a server that others use. */
@@ -92,7 +91,7 @@ export function benchPlan(args: Arguments, preset: string | null = null): BenchP
     rate,
     znodeCount: countOf(args, 'znodes', { least: MULTI_SIZE, most: MAX_ZNODES }) ?? DEFAULT_ZNODES,
     dataBytes: countOf(args, 'data-bytes', { least: 0, most: MAX_DATA_BYTES }) ?? DATA_BYTES,
-    acl: acl === null ? OPEN_ACL_UNSAFE : parseAcl(acl),
+    acl: acl === null ? null : parseAcl(acl),
     svgFile: args.text('svg'),
     isJson: args.flag('json'),
     isConfirmed: args.flag('yes'),

@@ -84,7 +84,7 @@ export const benchText: CommandText = {
       name: 'acl',
       value: 'acl',
       describe:
-        'ACL of the data znodes, in setAcl syntax; auth grants access only to your identities',
+        'ACL of the data znodes instead of the root’s, in setAcl syntax; auth grants access only to your identities',
     },
     { name: 'against', value: 'host:port', describe: 'a second server to compare with' },
     {

@@ -14,24 +14,28 @@ const BATCH_BYTES = 500_000;
 const BATCHES_AT_A_TIME = 8;
 
 /** Creates the znode of a run, and its ephemeral mark, both or none. */
-export async function createRoot(client: OkapiClient, root: string): Promise<void> {
+export async function createRoot(
+  client: OkapiClient,
+  root: string,
+  acl: readonly ACL[],
+): Promise<void> {
   await client.multi([
-    { kind: 'create', path: root, data: Buffer.from(ROOT_DATA) },
-    { kind: 'create', path: `${root}/${OWNER_NAME}`, mode: CreateMode.EPHEMERAL },
+    { kind: 'create', path: root, data: Buffer.from(ROOT_DATA), acl },
+    { kind: 'create', path: `${root}/${OWNER_NAME}`, mode: CreateMode.EPHEMERAL, acl },
   ]);
 }
 
-/** Creates a znode with an open ACL, and these children. */
+/** Creates a znode and these children. */
 export async function createParent(
   client: OkapiClient,
-  parent: string,
+  parent: { readonly path: string; readonly acl: readonly ACL[] },
   children: {
     readonly names: readonly string[];
     readonly data: Uint8Array | null;
     readonly acl: readonly ACL[];
   },
 ): Promise<void> {
-  await client.create(parent);
+  await client.create(parent.path, null, { acl: parent.acl });
   const dataBytes = children.data?.length || 1;
   const batchSize = Math.min(BATCH_SIZE, Math.floor(BATCH_BYTES / dataBytes));
   await inBatches(children.names, batchSize, async (batch) => {
@@ -39,7 +43,7 @@ export async function createParent(
       batch.map(
         (name): MultiOp => ({
           kind: 'create',
-          path: `${parent}/${name}`,
+          path: `${parent.path}/${name}`,
           data: children.data,
           acl: children.acl,
         }),

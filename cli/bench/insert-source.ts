@@ -38,13 +38,13 @@ export function tablePath(root: string, connection: number): string {
 }
 
 /** Returns the creates of a table as it is after many inserts. */
-export function tableOps(table: string): MultiOp[] {
+export function tableOps(table: string, acl: readonly ACL[]): MultiOp[] {
   const parents = ['metadata', 'block_numbers', 'blocks', 'log', 'parts', 'queue', 'log_pointer'];
   const kept = Array.from({ length: KEPT_COUNT }, (_, number) =>
     entriesOf(table, digitsOf(number)),
   );
   const paths = [table, ...parents.map((name) => `${table}/${name}`), ...kept.flat()];
-  return paths.map((path) => ({ kind: 'create', path }));
+  return paths.map((path) => ({ kind: 'create', path, acl }));
 }
 
 /**

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { GuardedProgram } from '../../cli/data/lock/io/guarded-program.ts';
 import { ProcessTree } from '../../cli/data/lock/io/process-tree.ts';
+import { parseAcl } from '../../cli/data/node/acl-operand.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { Lock, ReadWriteLock } from '../../client/recipes/index.ts';
 import { failReads } from '../support/fail-reads.ts';
@@ -38,6 +39,25 @@ describe('okapi lock', { skip: SKIP_LOCK, timeout: 120_000, concurrency: 3 }, ()
 
   test('a cut connection ends all processes before another client has the lock', (t) =>
     assertCutEndsAll(t, server, client));
+
+  test('its znodes take the ACL of the nearest ancestor, or that of --acl', async (t) => {
+    const shared = parseAcl('ip:127.0.0.1:cdrwa');
+    await client.create('/team', null, { acl: shared });
+    await client.create('/no-writer', null, { acl: parseAcl('world:anyone:cdr') });
+    const refused = await okapi(t, ['/no-writer/a', '--', 'true']).ended;
+    assert.equal(refused.code, 1);
+    assert.match(refused.errors, /nobody could write the new znode; .* with --acl/);
+    assert.deepEqual(await client.getChildren('/no-writer'), []);
+    for (const [top, ...more] of [['/team'], ['/no-writer', '--acl', 'ip:127.0.0.1:cdrwa']]) {
+      const script = 'echo "$OKAPI_LOCK_SEQUENCER."; exec sleep 60';
+      const run = okapi(t, [`${top}/a/b`, ...more, '--', 'sh', '-c', script]);
+      const holder = (await run.printed(/(\S+)\./))[1]!;
+      for (const path of [`${top}/a`, `${top}/a/b`, holder])
+        assert.deepEqual((await client.getACL(path)).acl, shared);
+      run.child.kill('SIGTERM');
+      await run.ended;
+    }
+  });
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     test(`the command ends in time after ${signal} to okapi`, async (t) => {

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
-import { ROOT_DATA } from '../../cli/bench/bench-paths.ts';
+import { KEYS, numberName, ROOT_DATA } from '../../cli/bench/bench-paths.ts';
 import { CASES } from '../../cli/bench/cases.ts';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
@@ -16,6 +16,7 @@ import { inRepository } from '../support/repository.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 const MAIN = inRepository('dist/cli/main.js');
 /** The shortest run of a case. */
@@ -94,6 +95,24 @@ for (const kind of SERVERS) {
       assert.match((await run([...args, 'ip:10.0.0.1:r'])).err, /replied NOAUTH/);
       assert.match((await run([...args, 'auth'])).err, /rejects --acl: .* add --auth/);
       await withClient(assertUnchanged);
+    });
+
+    test('the znodes of a run take the ACL of the root', async () => {
+      await withClient(async (zk) => {
+        const acl = [{ perms: 31, id: { scheme: 'ip', id: '127.0.0.1' } }];
+        await zk.create('/team', null, { acl });
+        const { child, result } = start([`${address}/team`, '--yes', '--case', 'get-1x1']);
+        let key = '';
+        await until(async () => {
+          key = `/team/${(await zk.getChildren('/team'))[0]}/${KEYS}/${numberName(0)}`;
+          return (await zk.exists(key)) !== null;
+        });
+        for (let it = key; it !== '/'; it = path.posix.dirname(it))
+          assert.deepEqual((await zk.getACL(it)).acl, acl);
+        child.kill('SIGINT');
+        await result;
+        await zk.delete('/team');
+      });
     });
 
     test('every case runs and leaves nothing behind', async () => {

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { parentPath } from '../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiChangeDetails } from '../api/tree-types.ts';
@@ -48,6 +48,17 @@ export async function inheritedAcl(
     'give it an ACL of its own',
     { ...(index !== undefined && { index }), path, parent, reason } satisfies ApiChangeDetails,
   );
+}
+
+/** As {@link inheritedAcl}, for a caller that creates the parents of `path` whenever they lack. */
+export async function nearestAcl(tree: TreePort, path: string): Promise<readonly ACL[]> {
+  await tree.sync();
+  for (let top = path; ; top = parentPath(top)) {
+    const parentAcl = await readAcl(tree, parentPath(top));
+    if (parentAcl !== 'missing') return inheritedAcl(tree, top, { parentAcl });
+    // The root of a chroot can be missing.
+    if (parentPath(top) === ROOT_PATH) return inheritedAcl(tree, top);
+  }
 }
 
 async function readAcl(tree: TreePort, path: string): Promise<readonly ACL[] | Unread> {

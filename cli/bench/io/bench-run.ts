@@ -172,8 +172,8 @@ export class BenchRun {
     target: BenchTarget,
     { hasKeeperRequests }: { readonly hasKeeperRequests: boolean },
   ): Promise<readonly Sample[]> {
-    const { rate, znodeCount, dataBytes, acl } = this.#plan;
-    const { address, root } = target;
+    const { rate, znodeCount, dataBytes } = this.#plan;
+    const { address, root, dataAcl: acl } = target;
     const context: LoadContext = {
       address,
       rate,

@@ -8,10 +8,13 @@ import { loginHostOf } from '../../../client/session/sasl-dialer.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { examineMember, type MemberAnswer } from '../../../health/member-answer.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import type { ACL } from '../../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { FEATURE_FLAGS_PATH } from '../../../protocol/keeper.ts';
-import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
+import { nearestAcl } from '../../../znodes/write/inherited-acl.ts';
 import { CommandError } from '../../command/exit.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
 import { openSession } from '../../connect/io/open-session.ts';
 import type { Login } from '../../connect/login/login.ts';
 import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
@@ -68,6 +71,9 @@ export class BenchTarget {
   readonly #client: OkapiClient;
   /** The same path below the chroot. */
   readonly #path: string;
+  /** ACL of the znodes with data, and of the others. `prepare` sets both. */
+  dataAcl: readonly ACL[] = [];
+  #acl: readonly ACL[] = [];
 
   private constructor(
     server: BenchServer,
@@ -135,14 +141,25 @@ export class BenchTarget {
       onLeftover(`${this.server.chroot}/${name}`);
       await deleteTree(this.#client, `/${name}`);
     }
-    await createRoot(this.#client, this.#path);
+    this.#acl = await nearestAcl(ClientTree.of(this.#client), this.#path).catch(
+      (error: unknown) => {
+        if (acl !== null && error instanceof ApiError) return acl;
+        throw error;
+      },
+    );
+    this.dataAcl = acl ?? this.#acl;
     const data = Buffer.alloc(dataBytes, 'x');
     try {
-      await createParent(this.#client, `${this.#path}/${KEYS}`, {
-        names: numbers(KEY_COUNT),
-        data,
-        acl,
-      });
+      await createRoot(this.#client, this.#path, this.#acl);
+      await createParent(
+        this.#client,
+        { path: `${this.#path}/${KEYS}`, acl: this.#acl },
+        {
+          names: numbers(KEY_COUNT),
+          data,
+          acl: this.dataAcl,
+        },
+      );
     } catch (error) {
       if (!isZkError(error, ErrorCode.INVALIDACL)) throw error;
       throw new CommandError(
@@ -162,7 +179,7 @@ export class BenchTarget {
     if (operations.includes('insert')) {
       await this.#createParent(TABLES, []);
       for (let table = 0; table < TABLE_COUNT; table++) {
-        await this.#client.multi(tableOps(tablePath(this.#path, table)));
+        await this.#client.multi(tableOps(tablePath(this.#path, table), this.#acl));
       }
     }
     if (operations.includes('createMany')) {
@@ -215,11 +232,12 @@ export class BenchTarget {
   }
 
   async #createParent(name: string, names: readonly string[]): Promise<void> {
-    await createParent(this.#client, `${this.#path}/${name}`, {
-      names,
-      data: null,
-      acl: OPEN_ACL_UNSAFE,
-    });
+    const acl = this.#acl;
+    await createParent(
+      this.#client,
+      { path: `${this.#path}/${name}`, acl },
+      { names, data: null, acl },
+    );
   }
 }
 

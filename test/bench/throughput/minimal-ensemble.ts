@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { PLAIN_SOCKETS } from '../../../client/io/sockets.ts';
+import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { freePort } from '../../support/free-port.ts';
 import { modulePath } from '../../support/repository.ts';
 import type { Contestant } from './rounds.ts';
@@ -34,7 +35,12 @@ export async function startMinimalEnsemble(
       pid: pid!,
     })),
     // As long as the root of a real run.
-    znodes: { root: '/okapi-bench-00000000', prepareCase: nothing, cleanUpCase: nothing },
+    znodes: {
+      root: '/okapi-bench-00000000',
+      dataAcl: OPEN_ACL_UNSAFE,
+      prepareCase: nothing,
+      cleanUpCase: nothing,
+    },
     async stop() {
       await Promise.all(children.map((child) => child.kill() && once(child, 'exit')));
     },

@@ -10,7 +10,7 @@ import { measureCase } from '../../../cli/bench/io/measure-case.ts';
 export type Contestant = {
   readonly name: string;
   readonly members: readonly { readonly address: LoadAddress; readonly pid: number }[];
-  readonly znodes: Pick<BenchTarget, 'root' | 'prepareCase' | 'cleanUpCase'>;
+  readonly znodes: Pick<BenchTarget, 'dataAcl' | 'root' | 'prepareCase' | 'cleanUpCase'>;
   stop(): Promise<void>;
 };
 
@@ -82,7 +82,8 @@ async function measureMembers(
   benchCase: BenchCase,
   plan: BenchPlan,
 ): Promise<readonly Sample[]> {
-  const { rate, znodeCount, dataBytes, acl } = plan;
+  const { rate, znodeCount, dataBytes } = plan;
+  const acl = znodes.dataAcl;
   const sources = { root: znodes.root, znodeCount, dataBytes, acl, hasKeeperRequests: false };
   const parts = await Promise.all(
     members.map(({ address, pid }, i) =>

@@ -11,8 +11,11 @@ import { Lock } from '../../../../client/recipes/locks/lock.ts';
 import { MAX_LOCK_DELAY_MS } from '../../../../client/recipes/locks/lock-delay.ts';
 import { ReadWriteLock } from '../../../../client/recipes/locks/read-write-lock.ts';
 import { PATH } from '../../../../client/recipes/recipe-checks.ts';
+import { repeat } from '../../../../client/recipes/requests.ts';
 import { abortable, Wakeup } from '../../../../client/recipes/waiting.ts';
 import { parseDuration } from '../../../../lib/text/moment.ts';
+import { childPath } from '../../../../lib/text/znode-path.ts';
+import { nearestAcl } from '../../../../znodes/write/inherited-acl.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import { type Command, type CommandOption, JSON_OPTION } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
@@ -21,7 +24,9 @@ import { expandShortOptions } from '../../../command/short-options.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { ClientTree } from '../../../connect/client-tree.ts';
 import { lineText } from '../../../output/value-text.ts';
+import { ACL_FORM, parseAcl } from '../../node/acl-operand.ts';
 import { timeoutOption } from '../../write/io/lasting-session.ts';
 import { causeOfLoss, ENDING_SIGNALS, GuardedProgram } from './guarded-program.ts';
 
@@ -88,6 +93,11 @@ const OPTIONS: readonly CommandOption[] = [
     value: 'duration',
     describe: 'how long the lock stays held after this machine fails; default 30s',
   },
+  {
+    name: 'acl',
+    value: 'acl',
+    describe: `the ACL of the znodes that it creates, instead of their parent’s, ${ACL_FORM}`,
+  },
   ...CLIENT_OPTIONS.filter((it) => it !== JSON_OPTION),
 ];
 
@@ -149,6 +159,8 @@ async function run(args: Arguments, context: Context): Promise<number> {
   if (conflictCode > 255) {
     throw new InvocationError(`--conflict-exit-code ${conflictCode}: expected 0 to 255`);
   }
+  const aclOption = args.text('acl');
+  const stated = aclOption === null ? null : parseAcl(aclOption);
   const lockDelayMs = durationOption(args, 'lock-delay', 0);
   const sessionTimeoutMs = durationOption(args, 'session-timeout', 1);
   const session = { reopenSession: timeoutMs !== 0, ...(sessionTimeoutMs && { sessionTimeoutMs }) };
@@ -171,14 +183,16 @@ async function run(args: Arguments, context: Context): Promise<number> {
     process.on(name, () => giveUp.abort(128 + constants.signals[name]));
   }
   const compatibleWith = LIBRARIES.find((it) => it === args.text('compatible-with'));
-  const options = { data: `${hostname()} ${process.pid}`, lockDelayMs, compatibleWith };
-  const side = args.flag('shared')
-    ? new ReadWriteLock(client, path, options).read
-    : new Lock(client, path, options);
   let held: Held | null = null;
   let program: GuardedProgram | null = null;
   try {
     const timer = timeoutMs ? setTimeout(() => giveUp.abort('timeout'), timeoutMs) : undefined;
+    const inherit = () => nearestAcl(ClientTree.of(client), childPath(path, 'lock-'));
+    const acl = stated ?? (await repeat(client, inherit, signal));
+    const options = { data: `${hostname()} ${process.pid}`, lockDelayMs, compatibleWith, acl };
+    const side = args.flag('shared')
+      ? new ReadWriteLock(client, path, options).read
+      : new Lock(client, path, options);
     held = await (timeoutMs === 0 ? side.tryAcquire({ signal }) : side.acquire({ signal }));
     clearTimeout(timer);
     if (held === null) return notAcquired();

@@ -11,6 +11,7 @@ import { isCreate } from '../../protocol/write-request.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import { TOKEN_ID } from '../auth/token-id.ts';
 import { matchKeeperOps } from '../request/keeper/write/keeper-results.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
@@ -155,7 +156,9 @@ export class AuditLog implements RequestObserver {
     const { access } = this.#parts;
     // Apache's server names the address last.
     const users = ids
-      .map(({ scheme, id }) => access.provider(scheme)?.userName(id ?? '') ?? '')
+      .map(({ scheme, id }) =>
+        scheme === TOKEN_ID.scheme ? scheme : (access.provider(scheme)?.userName(id ?? '') ?? ''),
+      )
       .filter((user) => user !== '')
       .reverse();
     const ip = connection?.transport.remoteAddress ?? null;

@@ -12,10 +12,17 @@ import { raises } from '../../protocol/raising.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import type { WriteOp, WriteOutcome, WriteSession } from '../../znodes/tree/tree-port.ts';
 import { isOfLength } from '../../znodes/write/multis.ts';
+import { TOKEN_ID } from '../auth/token-id.ts';
+import { canForward } from '../connection/authenticator.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 
 export type CallerSessionParts = {
-  readonly caller: { readonly address: string; readonly ids: readonly Id[] };
+  readonly caller: {
+    readonly address: string;
+    readonly ids: readonly Id[];
+    /** As in `Caller`. */
+    readonly authorization?: string | null;
+  };
   readonly accept: (transport: Transport) => TransportHandler | undefined;
   /** `jute.maxbuffer`. */
   readonly maxRequestBytes: number;
@@ -122,7 +129,7 @@ export class CallerSession implements WriteSession {
     this.#handler = accept({
       remoteAddress: caller.address,
       remotePort: 0,
-      ids: caller.ids,
+      ids: idsOf(caller),
       write: (bytes, done) => {
         this.#receive(Buffer.from(bytes));
         done();
@@ -216,6 +223,11 @@ export class CallerSession implements WriteSession {
     this.#handler?.onClose();
     for (const receive of this.#waiting.splice(0)) receive(null);
   }
+}
+
+function idsOf({ ids, authorization }: CallerSessionParts['caller']): readonly Id[] {
+  const marked = [...ids, TOKEN_ID];
+  return /^bearer/i.test(authorization ?? '') && canForward(marked) ? marked : ids;
 }
 
 function frame(write: (writer: JuteWriter) => void): Buffer {

@@ -53,13 +53,7 @@ export function shownPath(path: string, { isTerminal }: TextStyle): string {
   if (isTerminal !== true) return path.includes('\n') ? JSON.stringify(path) : path;
   // Spaces and invisible characters beyond ASCII would be lost or overlooked without quotes.
   if (!/[^\w@%+=:,./\u00a1-\uffff-]|[\s\u00ad\u061c\u200b-\u206f]|^=/.test(path)) return path;
-  if (visibleLine(path) === path) return shellWord(path);
-  return `$'${path.replace(/['\\]/g, '\\$&').replace(IN_LINE, byteEscapesOf)}'`;
-}
-
-/** The bash of macOS has no `\u`, and later versions need a UTF-8 locale for it. */
-function byteEscapesOf(character: string): string {
-  return SHORT_ESCAPES[character] ?? Buffer.from(character).toString('hex').replace(/../g, '\\x$&');
+  return shellWord(path);
 }
 
 function escapeOf(character: string): string {

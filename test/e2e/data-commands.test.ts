@@ -28,6 +28,18 @@ describe('commands on znodes', () => {
   });
   after(() => server?.stop());
 
+  test('bash runs the printed undo command on the deleted znode, whatever its name', async (t) => {
+    const client = await connect(address);
+    t.after(() => client.close());
+    for (const name of ['a\u202eb', "\u2066it's!\\n $x\u2069", '\u061c\u200f\u2028é']) {
+      const path = await client.create(`/${name}`, name);
+      const removed = await okapiOutput(['rm', '-r', path, '-s', address]);
+      await bash(/^to undo: (.*)$/m.exec(removed)![1]!);
+      assert.equal(String((await client.getData(path)).data), name);
+      await client.delete(path);
+    }
+  });
+
   test('each command runs, and ends by itself', async () => {
     const env = { OKAPI_SERVER: address, EDITOR: 'printf three >' };
     const run = (line: string, input = '') => okapiOutput(line.split(' '), { env, input });

@@ -1,7 +1,9 @@
 /**
  * The words of a line at the prompt. As in zkCli, quotes count only at the start of a word, so that
- * `set /a {"b":1}` needs none. A word that starts with a quote is read as sh reads it.
+ * `set /a {"b":1}` needs none. A word that starts with a quote is read as sh reads it, and so
+ * is a whole word in the form `$'…'`, in which commands print paths with control characters.
  */
+import { fromByteEscapes } from '../../../lib/text/shell-word.ts';
 
 export type PromptWord = {
   readonly text: string;
@@ -18,10 +20,11 @@ const PIECE = /'([^']*)('?)|"((?:\\["\\]|[^"])*)("?)|\\(.)|([^ \t])/suy;
 export function splitPromptLine(line: string): readonly PromptWord[] {
   const words: PromptWord[] = [];
   const piece = new RegExp(PIECE);
-  const first = /[^ \t'"][^ \t]*|['"]/g;
+  const first = /\$'([^']*)'(?![^ \t])|[^ \t'"][^ \t]*|['"]/g;
   for (let found = first.exec(line); found !== null; found = first.exec(line)) {
     const start = found.index;
-    let word = { text: found[0], start, end: first.lastIndex, isOpen: false };
+    const text = found[1] === undefined ? found[0] : fromByteEscapes(found[1]);
+    let word = { text, start, end: first.lastIndex, isOpen: false };
     if (/^['"]/.test(found[0])) {
       word = { ...word, text: '' };
       piece.lastIndex = start;
@@ -40,5 +43,5 @@ export function splitPromptLine(line: string): readonly PromptWord[] {
 
 /** Returns whether a word needs quotes at the prompt. */
 export function needsQuotes(text: string): boolean {
-  return /^$|^['"]|[ \t]/.test(text);
+  return /^$|^\$?['"]|[ \t]/.test(text);
 }

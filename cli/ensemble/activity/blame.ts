@@ -9,6 +9,7 @@ import { absentLine, shortNameOf } from '../../../health/activity/member-sampler
 import { type Owner, readOwners } from '../../../health/activity/read-owners.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
+import { pastedWord } from '../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../command/context.ts';
@@ -66,7 +67,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     throw new CommandError(
       read === null
         ? `cannot read ${path}: its ACL does not permit that; ${ACL_COMMAND_REMEDY}`
-        : `${path} does not exist; okapi history ${shownPath(path, context.style)} shows whether it did`,
+        : `${path} does not exist; okapi history ${pastedWord(path)} shows whether it did`,
     );
   }
   if (args.flag('json')) out.json(jsonOf(blamed, context));

@@ -20,7 +20,7 @@ function oddWords(): string[][] {
     seed = (seed * 48_271) % 2_147_483_647;
     return seed % limit;
   };
-  const letters = [...` \t'"\\--=svü😀/`];
+  const letters = [...` \t'"\\--=svü😀/$!\u202e\x9b`];
   const word = (): string =>
     Array.from({ length: below(6) }, () => letters[below(letters.length)]).join('');
   return Array.from({ length: 500 }, () => Array.from({ length: below(5) }, word));

@@ -50,7 +50,10 @@ export function useAccess({ path, defaults }: AccessOptions, inputs: readonly un
   const [custom, setCustom] = useState<Acl>([{ scheme: 'digest', id: '', perms: ALL }]);
   const acl = choice === CUSTOM ? custom : PRESETS[choice];
   const above = path.startsWith('/') ? parentOf(path) : undefined;
-  const parent = useQuery(async (abort) => above && findParent(above, abort), [above]).data;
+  const parent = useQuery(
+    async (abort) => (above ? findParent(above, abort) : undefined),
+    [above],
+  ).data;
 
   const form = [path, choice, generation.value, ...inputs];
   const [asked, setAsked] = useState<{ readonly form: unknown[]; readonly message: string }>();

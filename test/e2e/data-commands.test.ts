@@ -34,7 +34,7 @@ describe('commands on znodes', () => {
     for (const name of ['a\u202eb', "\u2066it's!\\n $x\u2069", '\u061c\u200f\u2028é']) {
       const path = await client.create(`/${name}`, name);
       const removed = await okapiOutput(['rm', '-r', path, '-s', address]);
-      await bash(/^to undo: (.*)$/m.exec(removed)![1]!);
+      await bash(`${/^to undo: (.*)$/m.exec(removed)![1]} --yes`);
       assert.equal(String((await client.getData(path)).data), name);
       await client.delete(path);
     }

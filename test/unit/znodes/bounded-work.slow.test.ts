@@ -21,9 +21,9 @@ test('many small recursive deletes are planned in slices', async () => {
 });
 
 test('an import compares existing data in slices', async () => {
-  const request = modelRequest(() => []);
-  const writer = new ExportWriter();
   const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
+  const request = modelRequest(() => [], acl);
+  const writer = new ExportWriter();
   const nodes = ['/a', ...PATHS].map((path) =>
     writer.node({ path, data: null, acl, isEphemeral: false }),
   );

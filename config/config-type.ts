@@ -279,7 +279,7 @@ export type AuditConfig = {
 
 /** Keys of HTTP: `http.*`, `admin.*` and `metricsProvider.*`. */
 export type HttpConfig = {
-  /** Names under which browsers may address the server, besides its own. */
+  /** Names under which callers may address the server, besides its own. */
   readonly allowedHosts: readonly string[];
   /** File with the token that authorizes requests; null if there is none. */
   readonly tokenFile: string | null;
@@ -289,6 +289,8 @@ export type HttpConfig = {
   readonly openHistoryHours: number;
   /** Whether the address of a request to the API is an identity of the scheme `ip`. */
   readonly hasIpAcls: boolean;
+  /** Whether `world:anyone` grants znodes and their history to callers without a proof. */
+  readonly isAnonymous: boolean;
   /** Whether `admin.enableServer` is set. Apache's default is false from 3.10 on. */
   readonly isAdminKeySet: boolean;
   /** Whether Apache's server would open the port of the metrics, too. */
@@ -509,8 +511,6 @@ export type SaslConfig = {
   readonly superPassword: string | null;
   /** Users that pass every ACL. */
   readonly superUsers: ReadonlySet<string>;
-  /** `fips-mode`, with which Apache ZooKeeper refuses DIGEST-MD5. */
-  readonly isFipsMode: boolean;
   /** Id in ACLs that stands for every user (`letAnySaslUserDoX`); null if there is none. */
   readonly anyUserId: string | null;
   /** Whether a client stays connected after its authentication has failed. */

@@ -1,13 +1,11 @@
 import type { Config } from './config-type.ts';
 
-/** What allows a word. The first three have an entry of their own in `4lw.commands.whitelist`. */
+/** What allows a word. The first two have an entry of their own in `4lw.commands.whitelist`. */
 type Allowed =
   | 'by default'
-  /** By default, unless clients must authenticate. */
-  | 'by default if open'
   | 'if listed'
   | 'with srvr'
-  /** With `srvr`; with `conf` if clients must authenticate. */
+  /** With `srvr`; if clients must authenticate, a whitelist must have `conf`. */
   | 'with srvr if open';
 
 type Row = {
@@ -18,19 +16,20 @@ type Row = {
 
 /**
  * Every four-letter word. `server/admin/four-letter-word.ts` has the replies. A word is allowed by
- * default if it only reads, and its cost does not grow with the data.
+ * default if it only reads, its cost does not grow with the data, and it shows only status
+ * information: no clients, paths or settings.
  *
  * deviates: the default of Apache ZooKeeper is `srvr` alone, with which the usual probes fail.
  */
 const TABLE = {
-  // Apache ZooKeeper 3.9. A server that requires authentication does not list its clients.
+  // Apache ZooKeeper 3.9. `stat` lists the clients only if a whitelist names it.
   ruok: { allowed: 'by default' },
   srvr: { allowed: 'by default' },
-  stat: { allowed: 'by default if open' },
+  stat: { allowed: 'by default' },
   mntr: { allowed: 'by default' },
-  conf: { allowed: 'by default' },
+  conf: { allowed: 'if listed' },
   isro: { allowed: 'by default' },
-  cons: { allowed: 'by default if open' },
+  cons: { allowed: 'if listed' },
   wchs: { allowed: 'by default' },
   dirs: { allowed: 'by default' },
   envi: { allowed: 'if listed' },
@@ -59,11 +58,7 @@ const ROWS: ReadonlyMap<string, Row> = new Map<string, Row>(Object.entries(TABLE
 export const ALL_WORDS: readonly FourLetterWord[] = Object.keys(TABLE) as FourLetterWord[];
 
 /** The words that `4lw.commands.whitelist` can name, and that `*` stands for. */
-export const FOUR_LETTER_WORDS: readonly FourLetterWord[] = wordsAllowed(
-  'by default',
-  'by default if open',
-  'if listed',
-);
+export const FOUR_LETTER_WORDS: readonly FourLetterWord[] = wordsAllowed('by default', 'if listed');
 
 /** Returns the words that are allowed in one of these ways, in the order of the table. */
 export function wordsAllowed(...ways: readonly Allowed[]): FourLetterWord[] {
@@ -75,7 +70,7 @@ export function argumentBytesOf(word: string): number {
   return ROWS.get(word)?.argumentBytes ?? 0;
 }
 
-type WordsConfig = Pick<Config, 'fourLetterWords' | 'enforceAuth'>;
+type WordsConfig = Pick<Config, 'fourLetterWords' | 'hasWordWhitelist' | 'enforceAuth'>;
 
 /** Returns whether a four-letter word is answered. */
 export function allowsWord(word: string, config: WordsConfig): boolean {
@@ -83,8 +78,9 @@ export function allowsWord(word: string, config: WordsConfig): boolean {
 }
 
 /** Returns the entry of `4lw.commands.whitelist` that allows a word. */
-export function whitelistEntryOf(word: string, { enforceAuth }: WordsConfig): string {
+export function whitelistEntryOf(word: string, config: WordsConfig): string {
   const allowed = ROWS.get(word)?.allowed;
-  if (allowed === 'with srvr if open') return enforceAuth.enabled ? 'conf' : 'srvr';
+  const isGuarded = config.enforceAuth.enabled && config.hasWordWhitelist;
+  if (allowed === 'with srvr if open') return isGuarded ? 'conf' : 'srvr';
   return allowed === 'with srvr' ? 'srvr' : word;
 }

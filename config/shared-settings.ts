@@ -132,6 +132,7 @@ const OPEN_TO_CLIENTS: readonly Row[] = [
   ['http.enabled', 'true', (it) => it.http !== null],
   ['http.history', 'true', (it) => it.http?.hasHistory],
   ['http.console', 'true', ({ http }) => (http ? CONSOLE_VALUES[http.console] : undefined)],
+  ['http.anonymous', 'false', (it) => it.http?.isAnonymous],
   ['http.ipAcls', 'false', (it) => it.http?.hasIpAcls],
   ['history.retainHours', '24', (it) => it.http?.openHistoryHours],
   ['history.authors', 'true', (it) => it.recordsAuthors],

@@ -146,3 +146,11 @@ export function parseMemberReport(text: string): MemberReport | null {
 export function listeningPort(host: string | null, port: number | null): ListeningPort | null {
   return port === null || port <= 0 ? null : { host, port };
 }
+
+/** What `/settings` tells an administrator. The words tell it only if the whitelist has `conf`. */
+export type MemberSettings = { readonly dataDir: string; readonly settings: SettingValues };
+
+/** Parses a reply of `/settings`; null if it is a refusal, or that of an earlier release. */
+export function parseMemberSettings(text: string): MemberSettings | null {
+  return parseShaped(text, objectOf<MemberSettings>({ dataDir: TEXT, settings: recordOf(TEXT) }));
+}

@@ -1,6 +1,7 @@
 import type { Bucket, Currency } from '../../backup/ports.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts';
 import type { Network } from '../../election/ports.ts';
+import type { MemberSettings } from '../../health/member-report.ts';
 import type { SrvrAnswer } from '../../health/srvr-answer.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
@@ -88,6 +89,8 @@ export interface ToolMachine extends StartMachine {
   passQuorum(place: ClientEndpoint): Promise<Zxid | null>;
   /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
   askWord(place: ClientEndpoint, word: string): Promise<string | null>;
+  /** Asks a member with the token of a server on this machine. Resolves with null if that fails. */
+  askSettings(place: ClientEndpoint): Promise<MemberSettings | null>;
   /**
    * Returns the reason why a server cannot make checkpoints in a directory, which need not exist
    * yet; null if none is found. Writes a small checkpoint to the temporary directory, and, if `dir`

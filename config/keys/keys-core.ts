@@ -186,7 +186,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     '4lw.commands.whitelist',
     text(),
-    'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, conf, isro, wchs and dirs; also cons and stat, unless clients must authenticate',
+    'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, isro, wchs, dirs, and stat without its list of clients',
   ),
   used('standaloneEnabled', boolean(true), 'false: run a single server as a one-member ensemble'),
   used(

@@ -49,6 +49,11 @@ export const OPERATION_KEYS: readonly ConfigKey[] = [
     'additional names accepted in the Host header, separated by commas; .example.org: any subdomain; *: any name',
   ),
   own(
+    'http.anonymous',
+    boolean(false),
+    'true: world:anyone ACL entries also apply to HTTP callers without credentials, and to old and deleted values',
+  ),
+  own(
     'http.ipAcls',
     boolean(false),
     'apply ip ACL entries to the source address of an HTTP request, even if it is a proxy',

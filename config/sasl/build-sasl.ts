@@ -62,7 +62,6 @@ export function readSasl(
     names: readKerberosNames(settings, findings),
     superPassword: settings.text('SASLAuthenticationProvider.superPassword'),
     superUsers: new Set(superUsers.filter((user): user is string => user !== null && user !== '')),
-    isFipsMode: settings.boolean('fips-mode'),
     anyUserId: settings.text('letAnySaslUserDoX'),
     keepsFailedClients: settings.boolean('allowSaslFailedClients'),
   };

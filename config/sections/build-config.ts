@@ -174,21 +174,13 @@ function readListener(
   };
 }
 
-function defaultWords(settings: Settings): ReadonlySet<string> {
-  const isRequired =
-    settings.boolean('sessionRequireClientSASLAuth') || settings.boolean('enforce.auth.enabled');
-  return new Set(
-    isRequired ? wordsAllowed('by default') : wordsAllowed('by default', 'by default if open'),
-  );
-}
-
 /**
  * Reads the allowed commands. `srvr` is always allowed, because zkServer.sh needs it, and `isro` if
  * clients can look for a writable server.
  */
 function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySet<string> {
   const setting = settings.get('4lw.commands.whitelist');
-  if (setting === undefined) return defaultWords(settings);
+  if (setting === undefined) return new Set(wordsAllowed('by default'));
   const words = new Set(['srvr']);
   if (settings.boolean('readonlymode.enabled')) words.add('isro');
   for (const word of namesIn(setting.text)) {

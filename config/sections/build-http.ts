@@ -18,6 +18,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     tokenFile: settings.text('http.tokenFile'),
     hasHistory: settings.boolean('http.history'),
     openHistoryHours: settings.number('history.retainHours'),
+    isAnonymous: settings.boolean('http.anonymous'),
     hasIpAcls: settings.boolean('http.ipAcls'),
     console: CONSOLE_MODES[settings.text('http.console') as keyof typeof CONSOLE_MODES],
     ...readAdmin(settings, findings),

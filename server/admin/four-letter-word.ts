@@ -69,7 +69,7 @@ export function fourLetterWordOfCode(code: number): Command | undefined {
  * This function only reads `status`. The caller executes `srst`, `crst` and `stmk` (whose mask
  * follows in eight more bytes) before.
  *
- * @param names what `mntr` may name
+ * @param names what `mntr` and `stat` may name
  */
 export function fourLetterWord(
   name: FourLetterWord,

@@ -1,5 +1,6 @@
 import { int64ToHex } from '../../protocol/int64.ts';
 import { restoreWaitText } from '../../protocol/word-replies.ts';
+import type { ShownNames } from '../metrics/shown-names.ts';
 import { javaDouble, javaSocketAddress } from './java-format.ts';
 import type { ConnectionSessionStatus, ConnectionStatus, ServingStatus } from './server-status.ts';
 
@@ -8,9 +9,10 @@ export function srvrWord(status: ServingStatus): string {
   return head(status) + body(status);
 }
 
-/** Renders `stat`: `srvr` with a line for each connection. */
-export function statWord(status: ServingStatus): string {
-  const clients = status.connections.map((connection) => `${connectionLine(connection, '')}\n`);
+/** Renders `stat`: `srvr` with a line for each connection, if the reader may see them. */
+export function statWord(status: ServingStatus, names: ShownNames): string {
+  const shown = names.clients ? status.connections : [];
+  const clients = shown.map((connection) => `${connectionLine(connection, '')}\n`);
   return `${head(status)}Clients:\n${clients.join('')}\n${body(status)}`;
 }
 

@@ -26,6 +26,7 @@ export class AccessControl {
   readonly #skipAcl: boolean;
   readonly #providers: ReadonlyMap<string, AuthenticationProvider>;
   readonly #indexes = new WeakMap<readonly ACL[], AclIndex>();
+  readonly #namedEntries = new WeakMap<readonly ACL[], readonly ACL[]>();
   /**
    * Permissions by identities and ACL, if one of the lists is long; neither is ever modified. One
    * multi can check the same pair 50,000 times.
@@ -91,6 +92,13 @@ export class AccessControl {
       if ((entry.perms & permissions) !== 0 && this.#applies(entry, ids)) return true;
     }
     return false;
+  }
+
+  /** As {@link permits}, but neither `world:anyone` nor `skipACL` grants anything. */
+  permitsByName(acl: readonly ACL[], permissions: number, ids: readonly Id[]): boolean {
+    const named = this.#namedEntries.get(acl) ?? acl.filter(({ id }) => !isWorld(id));
+    this.#namedEntries.set(acl, named);
+    return (this.#grantedTo(ids, named) & permissions) !== 0;
   }
 
   #applies(entry: ACL, ids: readonly Id[]): boolean {

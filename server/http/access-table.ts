@@ -10,20 +10,24 @@ export type HttpListenerKind = 'client' | 'secureClient' | 'admin' | 'metrics';
 
 /**
  * What a request needs. The *word* is the four-letter word of the route, which
- * `4lw.commands.whitelist` must allow. *Admin* credentials are those that the operator has
- * configured: the token of `http.tokenFile`, or the password or certificate of the super user.
+ * `4lw.commands.whitelist` must allow. *Admin* credentials are the admin token, or the password or
+ * certificate of the super user.
  */
 export type Need =
   | 'nothing'
   | 'word'
   | 'word or admin'
-  | 'word and admin'
-  | 'admin'
   /**
-   * As in Apache ZooKeeper: an identity with all permissions on `/`. Admin credentials pass, too.
+   * The word, from a caller that could send it, as the ticket of a ZooKeeper connection proves;
+   * `http.anonymous` waives the ticket. Admin credentials need neither.
    */
+  | 'word and ticket, or admin'
+  /** Nothing with `admin.enableServer=true`, without which Apache's port is closed. */
+  | 'enabled or admin'
+  | 'admin'
+  /** An identity with all permissions on `/`, unless that ACL is open; or admin credentials. */
   | 'root ACL'
-  /** What a ZooKeeper client needs: required authentication, and the ACLs of the znodes. */
+  /** Required authentication, and the ACL entries that count (`caller-access.ts`). */
   | 'ACLs'
   /** The same, with the ticket of a ZooKeeper connection: only a client can send the request. */
   | 'ticket'
@@ -34,6 +38,8 @@ export type Need =
 export type Access = Readonly<Record<HttpListenerKind, Need>> & {
   /** Whether the routes are those of Apache's AdminServer, which the keys `admin.*` govern. */
   readonly isAdminServer: boolean;
+  /** Whether the routes show only status information, and so answer under any host name. */
+  readonly isStatus: boolean;
 };
 
 /** One row of the table. */
@@ -45,8 +51,6 @@ export type Route = {
   readonly access: Access;
   /** The four-letter word that shows or does the same; null if there is none. */
   readonly word: FourLetterWord | null;
-  /** Whether a reply can have names or data of znodes, which a URL alone must not get. */
-  readonly hasZnodes: boolean;
 };
 
 /** What a route of the API is for. */
@@ -63,10 +67,10 @@ export type ApiRoute = Route & {
 };
 
 // Columns: both client ports, the port of the AdminServer, the port of the metrics.
-const PUBLIC = own('nothing', 'nothing', 'nothing');
-const INDEX = own('nothing', 'nothing', 'absent');
-const CLIENT_PORTS = own('nothing', 'absent', 'absent');
-const MONITORING = own('word or admin', 'nothing', 'nothing');
+const PUBLIC = status(own('nothing', 'nothing', 'nothing'));
+const INDEX = status(own('nothing', 'nothing', 'absent'));
+const VITALS = status(own('nothing', 'absent', 'absent'));
+const MONITORING = status(own('word or admin', 'nothing', 'nothing'));
 const OPERATOR = own('admin', 'admin', 'admin');
 const MAINTENANCE = own('admin', 'admin', 'absent');
 /** The other ports can be open to more than the clients, and lack their TLS. */
@@ -74,15 +78,16 @@ const AS_CLIENT = own('ACLs', 'absent', 'absent');
 const OF_SESSION = own('ticket', 'absent', 'absent');
 const CONSOLE = own('nothing', 'absent', 'absent');
 const OF_MEMBERS = own('word or admin', 'absent', 'absent');
+const OF_CLIENTS = own('word and ticket, or admin', 'absent', 'absent');
 const ADMINISTRATOR = own('admin', 'absent', 'absent');
-const LIST = adminServer('nothing', 'nothing');
-const READING = adminServer('word', 'nothing');
+const LIST = status(adminServer('nothing', 'nothing'));
+const STATUS = status(adminServer('word', 'nothing'));
+/** Commands that show clients, znodes, or details of the machine. */
+const DETAILS = adminServer('word and ticket, or admin', 'enabled or admin');
 /** Resets, which a foreign page could send, and commands that show more than their word. */
-const BEYOND_WORD = adminServer('word and admin', 'nothing');
+const BEYOND_WORD = adminServer('admin', 'enabled or admin');
 /** On a new server every client can set the ACL of `/`, so it proves nothing on a client port. */
 const ALL_DATA = adminServer('admin', 'root ACL');
-
-const WORDS_WITH_PATHS: readonly Route['word'][] = ['dump', 'wchc', 'wchp'];
 
 /** Who may call each path. The router finds a handler only through a row. */
 export const PATH_ROUTES: readonly Route[] = [
@@ -91,9 +96,10 @@ export const PATH_ROUTES: readonly Route[] = [
   route('GET', '/livez', PUBLIC),
   route('GET', '/readyz', PUBLIC),
   route('GET', '/metrics', MONITORING, 'mntr'),
-  route('GET', '/log-level', MONITORING, 'conf'),
+  route('GET', '/log-level', MONITORING, 'mntr'),
   route('POST', '/log-level', OPERATOR),
-  route('GET', '/vitals', CLIENT_PORTS),
+  route('GET', '/vitals', VITALS),
+  route('GET', '/settings', ADMINISTRATOR),
   route('GET', '/blame', OPERATOR),
   route('GET', '/top', OPERATOR),
   route('GET', '/explain', OPERATOR),
@@ -131,9 +137,9 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ofConsole('status', 'ensemble', OF_MEMBERS, 'memb'),
   ofConsole('status', 'series', OF_MEMBERS, 'memb'),
   ofConsole('status', 'advice', OF_MEMBERS, 'memb'),
-  ofConsole('sessions', 'top', OF_MEMBERS, 'memb'),
-  ofConsole('sessions', 'sessions', OF_MEMBERS, 'memb'),
-  ofConsole('sessions', 'session', OF_MEMBERS, 'memb'),
+  ofConsole('sessions', 'top', OF_CLIENTS, 'memb'),
+  ofConsole('sessions', 'sessions', OF_CLIENTS, 'memb'),
+  ofConsole('sessions', 'session', OF_CLIENTS, 'memb'),
   ofConsole('znodes', 'blame', AS_CLIENT),
   change('status', 'drain', ADMINISTRATOR),
   change('status', 'undrain', ADMINISTRATOR),
@@ -148,26 +154,26 @@ export const COMMAND_LIST = '';
 export const COMMAND_ROUTES: readonly Route[] = [
   route('GET', COMMAND_LIST, LIST),
   route('POST', COMMAND_LIST, LIST),
-  route('GET', 'configuration', READING, 'conf'),
-  route('GET', 'connections', READING, 'cons'),
-  route('GET', 'dirs', READING, 'dirs'),
-  route('GET', 'dump', READING, 'dump'),
-  route('GET', 'environment', READING, 'envi'),
-  route('GET', 'get_trace_mask', READING, 'gtmk'),
-  route('GET', 'hash', READING, 'hash'),
-  route('GET', 'is_read_only', READING, 'isro'),
-  route('GET', 'last_snapshot', READING, 'srvr'),
-  route('GET', 'leader', READING, 'memb'),
-  route('GET', 'monitor', READING, 'mntr'),
-  route('GET', 'observers', READING, 'cons'),
-  route('GET', 'ruok', READING, 'ruok'),
-  route('GET', 'server_stats', READING, 'srvr'),
-  route('GET', 'stats', READING, 'stat'),
-  route('GET', 'voting_view', READING, 'conf'),
-  route('GET', 'watch_summary', READING, 'wchs'),
-  route('GET', 'watches', READING, 'wchc'),
-  route('GET', 'watches_by_path', READING, 'wchp'),
-  route('GET', 'zabstate', READING, 'conf'),
+  route('GET', 'configuration', DETAILS, 'conf'),
+  route('GET', 'connections', DETAILS, 'cons'),
+  route('GET', 'dirs', STATUS, 'dirs'),
+  route('GET', 'dump', DETAILS, 'dump'),
+  route('GET', 'environment', DETAILS, 'envi'),
+  route('GET', 'get_trace_mask', STATUS, 'gtmk'),
+  route('GET', 'hash', DETAILS, 'hash'),
+  route('GET', 'is_read_only', STATUS, 'isro'),
+  route('GET', 'last_snapshot', STATUS, 'srvr'),
+  route('GET', 'leader', STATUS, 'memb'),
+  route('GET', 'monitor', STATUS, 'mntr'),
+  route('GET', 'observers', DETAILS, 'cons'),
+  route('GET', 'ruok', STATUS, 'ruok'),
+  route('GET', 'server_stats', STATUS, 'srvr'),
+  route('GET', 'stats', STATUS, 'stat'),
+  route('GET', 'voting_view', STATUS, 'memb'),
+  route('GET', 'watch_summary', STATUS, 'wchs'),
+  route('GET', 'watches', DETAILS, 'wchc'),
+  route('GET', 'watches_by_path', DETAILS, 'wchp'),
+  route('GET', 'zabstate', STATUS, 'memb'),
   route('GET', 'connection_stat_reset', BEYOND_WORD, 'crst'),
   route('GET', 'initial_configuration', BEYOND_WORD, 'conf'),
   route('GET', 'observer_connection_stat_reset', BEYOND_WORD, 'crst'),
@@ -186,11 +192,16 @@ export const COMMAND_ROUTES: readonly Route[] = [
 ];
 
 /** The parts of a configuration that decide about access. */
-export type AccessConfig = Pick<Config, 'http' | 'fourLetterWords' | 'enforceAuth'>;
+export type AccessConfig = Pick<
+  Config,
+  'http' | 'fourLetterWords' | 'hasWordWhitelist' | 'enforceAuth'
+>;
 
 /** What a request needs on a server with a given configuration. */
 export type Requirement =
   | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'ticket' | 'absent' }
+  /** The ticket of a connection, or admin credentials. */
+  | { readonly kind: 'client' }
   /** `missingWord` would make admin credentials unnecessary, if it were in the whitelist. */
   | { readonly kind: 'admin'; readonly missingWord: Route['word'] }
   | { readonly kind: 'missing word'; readonly word: NonNullable<Route['word']> }
@@ -224,10 +235,16 @@ export function requirementOf(
       return { kind: 'admin', missingWord: null };
     case 'word or admin':
       return missingWord === null ? { kind: 'nothing' } : { kind: 'admin', missingWord };
+    case 'word and ticket, or admin':
+      return missingWord === null ? { kind: 'client' } : { kind: 'admin', missingWord };
+    case 'enabled or admin':
+      return config.http?.isAdminKeySet
+        ? { kind: 'nothing' }
+        : { kind: 'admin', missingWord: null };
     case 'word':
-    case 'word and admin':
-      if (missingWord !== null) return { kind: 'missing word', word: missingWord };
-      return need === 'word' ? { kind: 'nothing' } : { kind: 'admin', missingWord: null };
+      return missingWord === null
+        ? { kind: 'nothing' }
+        : { kind: 'missing word', word: missingWord };
   }
 }
 
@@ -248,13 +265,12 @@ function route(
   access: Access,
   word: Route['word'] = null,
 ): Route {
-  return { name, method, access, word, hasZnodes: WORDS_WITH_PATHS.includes(word) };
+  return { name, method, access, word };
 }
 
 function api(topic: ApiTopic, name: string, access: Access): ApiRoute {
   const row = route('GET', `/api/v1/${name}`, access);
-  const hasZnodes = topic !== 'status' && topic !== 'login';
-  return { ...row, topic, hasZnodes, isConsole: false, isChange: false };
+  return { ...row, topic, isConsole: false, isChange: false };
 }
 
 function ofConsole(
@@ -275,7 +291,11 @@ function change(topic: ApiTopic, name: string, access: Access): ApiRoute {
 }
 
 function own(client: Need, admin: Need, metrics: Need): Access {
-  return { client, secureClient: client, admin, metrics, isAdminServer: false };
+  return { client, secureClient: client, admin, metrics, isAdminServer: false, isStatus: false };
+}
+
+function status(access: Access): Access {
+  return { ...access, isStatus: true };
 }
 
 function adminServer(client: Need, admin: Need): Access {

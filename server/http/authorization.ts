@@ -11,6 +11,7 @@ import { meetsRequirement } from '../connection/authenticator.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import {
   type AccessConfig,
+  type ApiRoute,
   type HttpListenerKind,
   type Route,
   requirementOf,
@@ -18,11 +19,12 @@ import {
 import type { ApiBackend } from './api/api-backend.ts';
 import type { Caller } from './api/api-handler.ts';
 import { type Login, Logins } from './api/logins.ts';
+import { accessOf } from './caller-access.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
 import type { HttpReply, HttpRequest } from './http-message.ts';
 import { type NamesConfig, publicNames } from './public-names.ts';
-import { type RefusalCode, toRefusalHeader } from './refusal-header.ts';
+import { ADMIN_REMEDY, type RefusalCode, toRefusalHeader } from './refusal-header.ts';
 import type { Users } from './users.ts';
 
 export type AuthorizerConfig = AccessConfig &
@@ -30,10 +32,12 @@ export type AuthorizerConfig = AccessConfig &
   Pick<Config, 'superDigest' | 'superCertificate'>;
 
 export type AuthorizerPorts = {
-  /** Returns the token of `http.tokenFile`; null if there is none. */
+  /** Returns the admin token; null if it cannot be read. */
   readonly token: () => string | null;
   /** Returns null while the data is loaded. */
   readonly users: () => Users | null;
+  /** Returns null while the data is loaded. */
+  readonly api: () => ApiBackend | null;
   readonly logins: Logins;
   readonly log: Log;
 };
@@ -48,9 +52,12 @@ export type Refusal = {
 export const LOADING_DATA = 'the server is loading its data';
 
 const URL_ALONE = {
-  problem: 'SSRF protection: a plain URL request cannot read znode names or data',
+  problem: 'SSRF protection: a plain URL request cannot read znodes or clients',
   remedy: "add a header, as in curl -H 'Okapi-Request: 1'",
 } as const;
+
+const LOG_IN =
+  'log in with the admin token or as a user that the ACL names, or run okapi console; http.anonymous=true opens znodes to everybody';
 
 const EACH_PERMISSION = [1, 2, 4, 8, 16].filter((bit) => (Permission.ALL & bit) !== 0);
 
@@ -69,10 +76,10 @@ export class Authorizer {
     const required = requirementOf(route, listener, this.#config);
     switch (required.kind) {
       case 'nothing':
-        // On the port of the AdminServer, Apache's server answers a URL alone, too.
-        if (listener === 'admin' || !route.hasZnodes || !mayBeUrlAlone(request)) return null;
-        if (this.#checkCredentials(request, 'admin') === null) return null;
-        return { status: 401, reason: `${URL_ALONE.problem}; ${URL_ALONE.remedy}` };
+        return null;
+      case 'client':
+        if (this.#isOfClient(request)) return null;
+        return this.#checkCredentials(request, 'admin');
       case 'ACLs':
       case 'ticket':
         return assert.fail('the routes of the API are checked by `admit`');
@@ -98,7 +105,7 @@ export class Authorizer {
    *
    * @throws ApiError if the credentials are invalid, or not those that the row requires
    */
-  admit(route: Route, request: HttpRequest, backend: ApiBackend): Caller {
+  admit(route: ApiRoute, request: HttpRequest, backend: ApiBackend): Caller {
     const { path, headers } = request;
     const required = requirementOf(route, 'client', this.#config);
     // An ended ticket, or the header of a proxy, must not prevent the next login.
@@ -113,7 +120,7 @@ export class Authorizer {
     if (required.kind === 'admin') {
       if (caller.isAdmin) return caller;
       const problem = `${path} needs the token, or the super user`;
-      throw new ApiError('NOT_ADMINISTRATOR', problem, this.adminRemedy());
+      throw new ApiError('NOT_ADMINISTRATOR', problem, ADMIN_REMEDY);
     }
     const isAsClient = required.kind === 'ACLs' || required.kind === 'ticket';
     if (isAsClient && !meetsRequirement(caller.ids, enforceAuth)) {
@@ -122,7 +129,21 @@ export class Authorizer {
       const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}${byAddress}`;
       throw new ApiError('UNAUTHENTICATED', problem, remedy);
     }
-    if (route.hasZnodes && !caller.isAdmin && mayBeUrlAlone(request)) {
+    if (route.topic === 'status' || route.topic === 'login' || caller.isAdmin) return caller;
+    if (required.kind === 'client' && caller.znodeAccess !== 'acls') {
+      const problem = `${path} needs admin credentials, or the ticket of a connection`;
+      throw new ApiError(
+        'LOGIN_REQUIRED',
+        problem,
+        'log in with the admin token, or run okapi console',
+      );
+    }
+    if (caller.znodeAccess === 'none') {
+      throw new ApiError('LOGIN_REQUIRED', 'znodes need a login over HTTP', LOG_IN);
+    }
+    // A program that fetches URLs for others gets znodes by `http.anonymous`, or by its own address
+    // or certificate.
+    if (mayBeUrlAlone(request)) {
       throw new ApiError('UNAUTHENTICATED', URL_ALONE.problem, URL_ALONE.remedy);
     }
     return caller;
@@ -156,14 +177,6 @@ export class Authorizer {
   /** Ends the login of the request's ticket, if there is one. */
   logOut({ headers }: HttpRequest): void {
     this.#ports.logins.delete(headers[TICKET_HEADER] ?? '');
-  }
-
-  /** Returns how to become an administrator, in a short line. */
-  adminRemedy(): string {
-    const { http, superDigest, superCertificate } = this.#config;
-    if (http?.tokenFile !== null) return 'pass the token of http.tokenFile (--token-file)';
-    if (superDigest !== null || superCertificate !== null) return 'log in as the super user';
-    return 'set http.tokenFile in zoo.cfg, and pass --token-file';
   }
 
   /** Returns which names the metrics in the reply to a permitted request may contain. */
@@ -232,8 +245,20 @@ export class Authorizer {
       users: access.usersOf(ids),
       isLoggedIn: login !== null || ticket !== undefined || headers['authorization'] !== undefined,
       isAdmin,
+      ...accessOf({
+        ids,
+        isTrusted: isAdmin || this.#config.http?.isAnonymous === true,
+        hasConnection: ticket !== undefined && !Logins.isTicket(ticket),
+      }),
       authorization: token ?? password ?? null,
     };
+  }
+
+  /** Returns whether a request counts as that of a caller who can send a four-letter word. */
+  #isOfClient(request: HttpRequest): boolean {
+    if (this.#config.http?.isAnonymous === true) return !mayBeUrlAlone(request);
+    const ticket = request.headers[TICKET_HEADER];
+    return ticket !== undefined && (this.#ports.api()?.idsOfTicket(ticket) ?? null) !== null;
   }
 
   #restricted({ path }: HttpRequest, { access, word }: Route, setting: string): Refusal {
@@ -294,7 +319,7 @@ export class Authorizer {
     }
     // Not `permits`, which everybody passes with `skipACL`.
     if (ids.some((id) => id.scheme === 'super')) return null;
-    if (need === 'root ACL') return this.#checkRootAcl(ids, users, request);
+    if (need === 'root ACL') return checkRootAcl(ids, users);
     const reason =
       'the credentials are not those of the super user, and no ACL authorizes this request';
     return { status: 403, reason };
@@ -305,29 +330,8 @@ export class Authorizer {
     if (token !== null) {
       return isSameSecret(given, token) ? null : { status: 401, reason: 'the token is invalid' };
     }
-    const why =
-      this.#config.http?.tokenFile === null
-        ? 'the server has no http.tokenFile'
-        : 'the server cannot use its http.tokenFile, as its log explains';
+    const why = 'the server cannot read its own, as its log explains';
     return { status: 401, reason: `the token is invalid: ${why}` };
-  }
-
-  #checkRootAcl(ids: readonly Id[], users: Users, { headers }: HttpRequest): Refusal | null {
-    const permits = (some: readonly Id[]): boolean => ownsRootBy(some, users);
-    if (!permits(ids)) return { status: 403, reason: 'the user lacks permissions on the znode /' };
-    // A URL can contain an invented password. Apache's server does not accept that header.
-    if (/^\s*basic/i.test(headers['authorization']!) && permits([])) {
-      const reason =
-        'Basic counts only for a user that the ACL of / needs, and not while it is open';
-      return { status: 403, reason };
-    }
-    // deviates: Apache's server sends all data to a client that may not even open a session.
-    const { enabled, schemes } = this.#config.enforceAuth;
-    if (!enabled || !permits([]) || ids.some(({ scheme }) => schemes.includes(scheme ?? ''))) {
-      return null;
-    }
-    const reason = `the server requires authentication by ${schemes.join(' or ')}, and any credentials would pass the ACL of /`;
-    return { status: 403, reason };
   }
 
   /** Any client can send `X-Forwarded-For`, so the operator must ask for it (CVE-2024-51504). */
@@ -341,18 +345,15 @@ export class Authorizer {
   }
 
   #withRemedy(refusal: Refusal, need: 'admin' | 'root ACL', code: RefusalCode): Refusal {
-    const { http, superDigest, superCertificate } = this.#config;
+    const { superDigest, superCertificate } = this.#config;
     const ways = [
-      ...(http?.tokenFile === null ? [] : ['the token of http.tokenFile (Bearer TOKEN)']),
+      "the admin token (Bearer TOKEN), which okapi token prints on a member's machine",
       ...(superDigest === null ? [] : ['the password of the super user (digest USER:PASSWORD)']),
       ...(superCertificate === null ? [] : ['the certificate of the super user (x509)']),
       ...(need === 'admin' ? [] : ['an identity that the ACL of / names (digest, x509 or ip)']),
     ];
-    const remedy =
-      ways.length === 0
-        ? 'the server has no token and no super user: set http.tokenFile or DigestAuthenticationProvider.superDigest, and restart it'
-        : `authorize with ${ways.join(', or ')}`;
-    const header = toRefusalHeader(ways.length === 0 ? 'NO_ADMINISTRATOR' : code, refusal.reason);
+    const remedy = `authorize with ${ways.join(', or ')}`;
+    const header = toRefusalHeader(code, refusal.reason);
     return {
       ...refusal,
       reason: `${refusal.reason}; ${remedy}`,
@@ -361,10 +362,20 @@ export class Authorizer {
   }
 }
 
-/** As Apache's `Commands.handleAuthorization`: each permission counts (CVE-2025-58457). */
-function ownsRootBy(ids: readonly Id[], { access, rootAcl }: Users): boolean {
+/**
+ * As Apache's `Commands.handleAuthorization`: each permission counts (CVE-2025-58457).
+ *
+ * deviates: Apache's server accepts any password while the ACL is open. An ACL that everybody may
+ * change proves nothing, also not for the users that it names.
+ */
+function checkRootAcl(ids: readonly Id[], { access, rootAcl }: Users): Refusal | null {
   const acl = rootAcl();
-  return EACH_PERMISSION.every((permission) => access.permits(acl, permission, ids));
+  if (access.permits(acl, Permission.ADMIN, [])) {
+    const why = access.skipsAcl ? 'the server has skipACL' : 'everybody may change it';
+    return { status: 403, reason: `the ACL of / authorizes nobody, because ${why}` };
+  }
+  if (EACH_PERMISSION.every((permission) => access.permits(acl, permission, ids))) return null;
+  return { status: 403, reason: 'the user lacks permissions on the znode /' };
 }
 
 /** Returns the headers with which a request has the rights of its session, and no others. */

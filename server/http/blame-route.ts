@@ -40,7 +40,7 @@ export function blameReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame):
   return jsonReply(blame.blame(znode.slice(0, end)));
 }
 
-function jsonReply(value: object, indent: number = 2): HttpReply {
+export function jsonReply(value: object, indent: number = 2): HttpReply {
   const headers = { 'content-type': 'application/json' };
   return { status: 200, headers, body: `${JSON.stringify(value, null, indent)}\n` };
 }

@@ -1,35 +1,9 @@
 import { REQUEST_HEADER, TICKET_HEADER } from '../../znodes/api/api-query.ts';
 import type { HttpRequest } from './http-message.ts';
 
-/**
- * Last labels of names that only private networks resolve, so that no foreign page can own them.
- */
-const PRIVATE_SUFFIXES: readonly string[] = [
-  'localhost',
-  'local',
-  'localdomain',
-  'internal',
-  'intranet',
-  'private',
-  'corp',
-  'lan',
-  'home',
-  'svc',
-  'home.arpa',
-];
-
 const IPV4_ADDRESS = /^\d+(\.\d+){3}$/;
 /** No host name has a colon. The first colon ends the first group, so the time is linear. */
 const IPV6_ADDRESS = /^[\da-f.]*:[\da-f:.]*(%.*)?$/;
-
-/** Headers that browsers send, and that programs for monitoring do not. */
-const BROWSER_HEADERS: readonly string[] = [
-  'accept-language',
-  'origin',
-  'referer',
-  'sec-fetch-mode',
-  'sec-fetch-site',
-];
 
 /** Host names under which a server may be addressed. */
 export type HostNames = {
@@ -44,18 +18,10 @@ export type HostNames = {
  *
  * A browser sends requests of any page to any address that it can reach, also to this port. The
  * page cannot read the replies, unless its own name resolves to this server (DNS rebinding). Then
- * `Host` has that name. Addresses are safe, and so are names that no public DNS server can have.
+ * `Host` has that name. Only addresses and the names that the operator has given are safe: a
+ * neighbour of the browser can answer for a private name (mDNS, LLMNR, DHCP).
  */
 export function unknownHostOf({ headers }: HttpRequest, names: HostNames): string | null {
-  const host = hostOf(headers['host'] ?? '');
-  return isPrivateHost(host) || isNamedHost(host, names) ? null : host;
-}
-
-/**
- * As `unknownHostOf`, but for a change. A neighbour of the browser can answer for a private name
- * (mDNS, LLMNR, DHCP), so only the names count that the operator has given.
- */
-export function unnamedHostOf({ headers }: HttpRequest, names: HostNames): string | null {
   const host = hostOf(headers['host'] ?? '');
   return isNamedHost(host, names) ? null : host;
 }
@@ -69,18 +35,6 @@ export function mayBeUrlAlone({ method, headers }: HttpRequest): boolean {
     method === 'GET' &&
     [REQUEST_HEADER, TICKET_HEADER, 'okapi-origin'].every((name) => headers[name] === undefined) &&
     !/^(digest |x509$)/.test(headers['authorization'] ?? '')
-  );
-}
-
-/**
- * Returns whether a browser may have sent a request. In some browsers a page can replace
- * `User-Agent`, but the browser adds `Accept-Language` to each request that has none (Fetch
- * Standard, section 4, "Fetching").
- */
-export function mayBeOfBrowser({ headers }: HttpRequest): boolean {
-  return (
-    BROWSER_HEADERS.some((name) => headers[name] !== undefined) ||
-    headers['user-agent']?.startsWith('Mozilla/') === true
   );
 }
 
@@ -114,10 +68,6 @@ export function whyForeignToPage(request: HttpRequest): string | null {
 function hostOf(header: string): string {
   const host = /^\[([^\]]*)\](:\d*)?$/.exec(header)?.[1] ?? header.replace(/:\d*$/, '');
   return host.replace(/\.$/, '').toLowerCase();
-}
-
-function isPrivateHost(host: string): boolean {
-  return !host.includes('.') || PRIVATE_SUFFIXES.some((suffix) => host.endsWith(`.${suffix}`));
 }
 
 function isNamedHost(host: string, { own, allowed }: HostNames): boolean {

@@ -1,10 +1,14 @@
 import { BACKUP_ACTIONS, BACKUP_PATH, type BackupAction } from '../../backup/network/messages.ts';
+import type { Config } from '../../config/config-type.ts';
+import { sharedSettingsOf } from '../../config/shared-settings.ts';
+import type { MemberSettings } from '../../health/member-report.ts';
 import type { Log } from '../../lib/log.ts';
 import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../znodes/api/api-query.ts';
 import type { LogLevelControl } from '../admin/log-level.ts';
 import type { Blame } from '../blame/blame.ts';
+import { NO_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import type { Clock } from '../ports.ts';
 import {
   API_ROUTES,
@@ -18,17 +22,15 @@ import type { HistoryRunner } from './api/api-backend.ts';
 import { problemReply } from './api/api-dispatch.ts';
 import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
-import { Authorizer, type AuthorizerConfig, LOADING_DATA, type Refusal } from './authorization.ts';
+import { Authorizer, LOADING_DATA, type Refusal } from './authorization.ts';
 import { backupReply } from './backup-route.ts';
-import { blameReply, topReply } from './blame-route.ts';
+import { blameReply, jsonReply, topReply } from './blame-route.ts';
 import { ADMIN_COMMANDS, commandList } from './commands/admin-commands.ts';
 import { commandReply } from './commands/command-reply.ts';
 import { explainReply } from './explain-route.ts';
 import {
   type HostNames,
-  mayBeOfBrowser,
   unknownHostOf,
-  unnamedHostOf,
   whyForeign,
   whyForeignToApi,
   whyForeignToPage,
@@ -41,9 +43,9 @@ import { CONSOLE_PATH, consoleReply, isForConsole, type StaticFiles } from './st
 import { vitalsReply } from './vitals-route.ts';
 
 export type HttpRouterOptions = {
-  readonly config: AuthorizerConfig & ApiRoutesParts['config'];
+  readonly config: Config;
   readonly hostNames: HostNames;
-  /** Returns the token of `http.tokenFile`; null if there is none. */
+  /** Returns the admin token; null if it cannot be read. */
   readonly token: () => string | null;
   readonly backend: () => HttpBackend;
   readonly history: HistoryRunner;
@@ -78,7 +80,7 @@ const INDEX = `Okapi, a server for ZooKeeper clients
 /top       the busiest clients and znodes
 /explain   what a session may do with a znode: /explain?path=/app&session=0x1f00
 /log-level the level of the log; POST /log-level?level=debug changes it
-/api/v1/   znodes and their past, as JSON: /api/v1/history?path=/app with the header Okapi-Request: 1
+/api/v1/   znodes and their past, as JSON: /api/v1/history?path=/app with the admin token
 `;
 
 /** Answers HTTP requests, as far as `access-table.ts` permits them. */
@@ -96,6 +98,7 @@ export class HttpRouter {
     ['/metrics', (request, listener) => this.#metrics(request, listener)],
     ['/log-level', (request) => logLevelReply(request, this.#options.logLevel)],
     ['/vitals', (request) => this.#vitals(request)],
+    ['/settings', () => this.#settings()],
     ['/blame', (request) => this.#report(request, blameReply)],
     ['/top', (request) => this.#report(request, topReply)],
     ['/explain', (request) => this.#explain(request)],
@@ -111,6 +114,7 @@ export class HttpRouter {
     this.#authorizer = new Authorizer(config, {
       token,
       users: () => backend().authorization,
+      api: () => backend().api,
       logins: new Logins(options),
       log,
     });
@@ -139,7 +143,7 @@ export class HttpRouter {
       const fields = { client: request.remoteAddress, path, reason: ofPage };
       this.#options.log.warn(fields, 'HTTP request of a foreign page refused');
     }
-    const foreign = ofPage ?? this.#whyHostRefused(request, listener);
+    const foreign = ofPage ?? (this.#isStatus(request) ? null : this.#whyHostRefused(request));
     if (foreign !== null && isApi) return problemReply(new ApiError('FOREIGN_REQUEST', foreign));
     if (foreign !== null) return textReply(403, `${foreign}\n`);
     try {
@@ -172,27 +176,37 @@ export class HttpRouter {
     return !isRow && url.startsWith(API_PREFIX) && `${path}/`.startsWith(url);
   }
 
+  /** Returns whether a request is for status information, which probes get under any name. */
+  #isStatus({ path, method }: HttpRequest): boolean {
+    const name = this.#commandNameOf(path);
+    const command = name === null ? null : (ADMIN_COMMANDS.get(name)?.names[0] ?? name);
+    const row =
+      [...PATH_ROUTES, ...API_ROUTES].find((it) => it.name === path && it.method === method) ??
+      COMMAND_ROUTES.find((it) => it.name === command);
+    return row?.access.isStatus === true;
+  }
+
+  /** Returns which names a reply with status information may contain. */
+  #namesFor(request: HttpRequest, listener: HttpListenerKind): ShownNames {
+    const names = this.#authorizer.namesFor(listener, request);
+    const hasNames = names.znodes || names.clients;
+    return hasNames && this.#whyHostRefused(request) !== null ? NO_NAMES : names;
+  }
+
   /** Returns why the host name of a request is refused, and logs that; null if it is accepted. */
-  #whyHostRefused(request: HttpRequest, listener: HttpListenerKind): string | null {
+  #whyHostRefused(request: HttpRequest): string | null {
     const { hostNames, log } = this.#options;
-    const isChange = rowsOf(API_ROUTES, request.path, listener).some(
-      (row) => row.isChange && row.method === request.method,
-    );
-    const host = (isChange ? unnamedHostOf : unknownHostOf)(request, hostNames)?.slice(
-      0,
-      MAX_HOST_LENGTH,
-    );
-    if (host === undefined || acceptsAnyHost(request, listener)) return null;
+    const host = unknownHostOf(request, hostNames)?.slice(0, MAX_HOST_LENGTH);
+    if (host === undefined) return null;
     const remedy = 'add the name to http.allowedHosts, or use an address';
     if (!this.#loggedHosts.has(host) && this.#loggedHosts.size < MAX_LOGGED_HOSTS) {
       this.#loggedHosts.add(host);
       log.warn(
         { host, client: request.remoteAddress },
-        `HTTP request refused: this server is not known by that host name; ${remedy}`,
+        `HTTP request gets no data: this server is not known by that host name; ${remedy}`,
       );
     }
-    const problem = isChange ? 'accepts no changes under the name' : 'is not known as';
-    return `this server ${problem} ${JSON.stringify(host)}; ${remedy}`;
+    return `this server is not known as ${JSON.stringify(host)}; ${remedy}`;
   }
 
   /** Answers a request for one of `PATH_ROUTES`; null if the port has no such path. */
@@ -226,7 +240,7 @@ export class HttpRouter {
     if (refusal !== null) return commandReply(name, { ...refusal, error: refusal.reason });
     if (!isServed) return commandReply(name, { error: NOT_SERVING });
     if (command !== undefined) {
-      return command.run(request, host, this.#authorizer.namesFor(listener, request));
+      return command.run(request, host, this.#namesFor(request, listener));
     }
     if (name === COMMAND_LIST) return commandList(this.#commandUrl);
     return commandReply(name, { error: `Unknown command: ${name}` });
@@ -279,6 +293,12 @@ export class HttpRouter {
       : vitalsReply(request, backend().vitals, config);
   }
 
+  #settings(): HttpReply {
+    const { config } = this.#options;
+    const settings = sharedSettingsOf(config);
+    return jsonReply({ dataDir: config.dataDir, settings } satisfies MemberSettings);
+  }
+
   #explain(request: HttpRequest): HttpReply {
     const { enforceAuth } = this.#options.config;
     return this.#report(request, (_, blame) => explainReply(request, blame, enforceAuth));
@@ -286,7 +306,7 @@ export class HttpRouter {
 
   async #metrics(request: HttpRequest, listener: HttpListenerKind): Promise<HttpReply> {
     const { metrics } = this.#options.backend();
-    const body = await metrics.render(this.#authorizer.namesFor(listener, request));
+    const body = await metrics.render(this.#namesFor(request, listener));
     return { status: 200, headers: { 'content-type': metrics.contentType }, body };
   }
 }
@@ -298,20 +318,6 @@ function rowsOf<R extends Route>(
   listener: HttpListenerKind,
 ): readonly R[] {
   return table.filter((row) => row.name === name && row.access[listener] !== 'absent');
-}
-
-/**
- * Returns whether a request may use any host name. The check of the name protects against browsers
- * only. Other programs are exempt on the ports that the operator has opened for them, where
- * Apache's server has no such check. On the client port, probes and scrapers that name themselves
- * are.
- */
-function acceptsAnyHost(request: HttpRequest, listener: HttpListenerKind): boolean {
-  if (mayBeOfBrowser(request)) return false;
-  const { path, headers } = request;
-  if (listener === 'admin' || listener === 'metrics' || path === '/livez' || path === '/readyz')
-    return true;
-  return path === '/metrics' && headers['user-agent'] !== undefined;
 }
 
 function notFound({ path }: HttpRequest): HttpReply {

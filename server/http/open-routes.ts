@@ -26,43 +26,36 @@ export type OpenRoutes = {
   readonly paths: readonly string[];
   /** The same for commands, such as `/commands/dump`. */
   readonly commands: readonly string[];
-  /** The routes of the API that need at most what a session needs. */
+  /** The same for the API. With `http.anonymous`, ACLs still apply. */
   readonly api: readonly ApiRoute[];
-  /**
-   * Paths that accept an invented password while the ACL of `/` gives everybody all permissions, as
-   * on a new server, and always with `skipACL`.
-   */
-  readonly openByRootAcl: readonly string[];
 };
 
 type Listener = Pick<OpenRoutes, 'listener' | 'port' | 'needsCertificate'>;
 
 /** Returns what is open to everybody, for each port on which a server answers HTTP. */
 export function openRoutes(config: Config): readonly OpenRoutes[] {
-  const { http, enforceAuth } = config;
+  const { http } = config;
   if (http === null) return [];
   const paths = PATH_ROUTES.filter(
     ({ name }) => ![CONSOLE_PATH, '/vitals'].includes(name) || http.console !== 'off',
   );
-  const commands = COMMAND_ROUTES.filter(({ name }) => isEnabled(name, http)).map((route) => ({
+  const commands = COMMAND_ROUTES.map((route) => ({
     ...route,
     name: route.name === COMMAND_LIST ? http.commandUrl || '/' : `${http.commandUrl}/${route.name}`,
   }));
   const api = API_ROUTES.filter((route) => isOffered(route, http));
-  // Neither of these schemes needs a secret.
-  const admitsAnybody =
-    !enforceAuth.enabled || enforceAuth.schemes.some((it) => it === 'digest' || it === 'ip');
+  const openKinds = http.isAnonymous ? ['nothing', 'client', 'ACLs'] : ['nothing'];
   return listenersOf(config, http).map((it) => {
-    const needOf = (route: Route): string => requirementOf(route, it.listener, config).kind;
-    const needing = (kind: 'nothing' | 'root ACL', routes: readonly Route[]): readonly string[] => [
-      ...new Set(routes.filter((route) => needOf(route) === kind).map(({ name }) => name)),
+    const isOpen = (route: Route): boolean =>
+      openKinds.includes(requirementOf(route, it.listener, config).kind);
+    const needing = (routes: readonly Route[]): readonly string[] => [
+      ...new Set(routes.filter(isOpen).map(({ name }) => name)),
     ];
     return {
       ...it,
-      paths: needing('nothing', paths),
-      commands: needing('nothing', commands),
-      api: api.filter((route) => ['nothing', 'ACLs'].includes(needOf(route))),
-      openByRootAcl: admitsAnybody ? needing('root ACL', commands) : [],
+      paths: needing(paths),
+      commands: needing(commands),
+      api: api.filter(isOpen),
     };
   });
 }
@@ -80,11 +73,6 @@ export function apiOfferOf(
     login: 'logins',
   };
   return isChange ? 'changing znodes' : offers[topic];
-}
-
-function isEnabled(command: string, http: HttpConfig): boolean {
-  if (command === 'snapshot') return http.snapshotEnabled;
-  return command !== 'restore' || http.restoreEnabled;
 }
 
 function listenersOf(

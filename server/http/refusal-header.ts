@@ -4,7 +4,10 @@
  */
 const HEADER = 'okapi-refusal';
 
-/** `NO_ADMINISTRATOR`: the server has neither a token nor a super user. */
+/** How to become an administrator, in a short line. */
+export const ADMIN_REMEDY = "use the admin token, which okapi token prints on a member's machine";
+
+/** `NO_ADMINISTRATOR`: a server up to 0.5.0 has neither a token nor a super user. */
 export type RefusalCode = 'NO_CREDENTIALS' | 'NO_ADMINISTRATOR' | 'REFUSED';
 
 export function toRefusalHeader(code: RefusalCode, reason: string): Record<string, string> {

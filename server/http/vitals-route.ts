@@ -47,7 +47,7 @@ export type Vitals = {
 export function vitalsReply(
   { query }: Pick<HttpRequest, 'query'>,
   source: VitalsSource,
-  config: Pick<Config, 'fourLetterWords' | 'enforceAuth'>,
+  config: Pick<Config, 'fourLetterWords' | 'hasWordWhitelist' | 'enforceAuth'>,
 ): HttpReply {
   const seconds = query.get('seconds') ?? '1';
   if (!/^\d{1,3}$/.test(seconds) || Number(seconds) > TRAFFIC_SECONDS) {

@@ -26,7 +26,6 @@ import type { ShutdownDeadline } from '../replica/shutdown-deadline.ts';
 import { Revocations } from '../role/revocations.ts';
 import type { StateListener } from '../server-state.ts';
 import { StartError } from '../start-error.ts';
-import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
 import { openAccessText, portsOpenToNetwork } from '../startup/open-access.ts';
 import { openCAllocator } from './c-allocator.ts';
@@ -300,8 +299,6 @@ export async function startServer(
   // A person at a terminal gets one warning instead, from `openPorts`.
   const level = serverLog.format === 'text' ? 'debug' : 'info';
   log[level]({ open: openAccessText(bound, peer.replica.database.tree) }, 'open to everybody');
-  for (const addition of beyondApache(bound))
-    log[level](addition, 'more open than Apache ZooKeeper');
   const url = consoleAddress(config, { port, securePort });
   if (url !== null) log.info({ url }, 'serving the console');
   log.info(

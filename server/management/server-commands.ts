@@ -18,7 +18,7 @@ import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { ServerStatus } from '../admin/server-status.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
 import type { ClientService } from '../connection/client-service.ts';
-import { publicNames } from '../http/public-names.ts';
+import { wordNames } from '../http/public-names.ts';
 import type { Users } from '../http/users.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
@@ -73,7 +73,7 @@ export class ServerCommands implements CommandHost {
       this.setTraceMask({ hi: argument.readInt32BE(0), lo: argument.readInt32BE(4) });
     }
     const { reporter, config, users } = this.#parts;
-    return fourLetterWord(word, reporter.status(), publicNames('client', config, users));
+    return fourLetterWord(word, reporter.status(), wordNames(config, users));
   }
 
   status(): ServerStatus {

@@ -9,6 +9,7 @@ import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { ApiBackend } from '../http/api/api-backend.ts';
 import { presentRights } from '../http/api/present-rights.ts';
+import type { ZnodeCaller } from '../http/caller-access.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { Clock } from '../ports.ts';
 import type { ReplicaStore } from '../replica/replica-store.ts';
@@ -46,7 +47,7 @@ export class ServerHistory implements ApiBackend {
     return settledInTime(replica.authors.flush(), 1000, clock).then(() => {});
   }
 
-  async committed(ids: readonly Id[], top: string): Promise<Zxid> {
+  async committed(caller: ZnodeCaller, top: string): Promise<Zxid> {
     const { replica, memory } = this.#parts;
     if (!replica.isLogging) {
       const why = 'it is a witness, or an observer with syncEnabled=false';
@@ -58,7 +59,7 @@ export class ServerHistory implements ApiBackend {
     await this.#inTime(this.#service().pipeline.sync(), 'the leader does not reply');
     const { lastProcessedZxid } = this.#service().database;
     // Not later: the logs of the query would lack a change that the caller has made meanwhile.
-    if (this.presentRights(ids, [top], lastProcessedZxid)[0] === 0) {
+    if (this.presentRights(caller, [top], lastProcessedZxid)[0] === 0) {
       throw new ApiError(
         'NO_AUTH',
         `cannot read the past of ${top}: today's ACL of it, or of its nearest ancestor, denies READ`,
@@ -70,10 +71,10 @@ export class ServerHistory implements ApiBackend {
     return lastProcessedZxid;
   }
 
-  presentRights(ids: readonly Id[], paths: readonly string[], since: Zxid): Uint8Array {
+  presentRights(caller: ZnodeCaller, paths: readonly string[], since: Zxid): Uint8Array {
     const { tree } = this.#service().database;
     return Uint8Array.from(paths, (path) =>
-      presentRights(tree, this.#parts.access, ids, path, since),
+      presentRights(tree, this.#parts.access, caller, path, since),
     );
   }
 

@@ -21,9 +21,11 @@ import type { AccessControl } from '../auth/access-control.ts';
 import { canForward } from '../connection/authenticator.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
+import { nearestAncestor, permitsCaller, type ZnodeCaller } from '../http/caller-access.ts';
 import type { Clock } from '../ports.ts';
 import { CallerSession, type CallerSessionParts } from './caller-session.ts';
 import { decodeNames, type EncodedNames } from './child-names.ts';
+import { namedWrites } from './named-writes.ts';
 
 export type ServerTreeParts = Pick<CallerSessionParts, 'accept'> & {
   readonly config: Pick<Config, 'juteMaxBufferBytes'>;
@@ -31,6 +33,8 @@ export type ServerTreeParts = Pick<CallerSessionParts, 'accept'> & {
   readonly access: AccessControl;
   readonly clock: Clock;
 };
+
+type TreeCaller = CallerSessionParts['caller'] & ZnodeCaller;
 
 /** A list of this port, with its bytes for the next listing. */
 type EncodedList = Port.ChildList & EncodedNames;
@@ -55,13 +59,13 @@ const ELSEWHERE = 'ask another member';
  */
 export class ServerTree implements Port.TreePort {
   readonly #parts: ServerTreeParts;
-  readonly #caller: CallerSessionParts['caller'];
+  readonly #caller: TreeCaller;
   readonly #statBytes = Buffer.allocUnsafe(STAT_BYTES);
   readonly #writer = new JuteWriter();
   readonly #reader = new JuteReader();
   readonly maxRequestBytes: number;
 
-  constructor(parts: ServerTreeParts, caller: CallerSessionParts['caller']) {
+  constructor(parts: ServerTreeParts, caller: TreeCaller) {
     this.#parts = parts;
     this.#caller = caller;
     this.maxRequestBytes = Math.min(parts.config.juteMaxBufferBytes, MAX_FRAME_BYTES);
@@ -194,7 +198,14 @@ export class ServerTree implements Port.TreePort {
     });
     if (session === null) throw this.#refusal();
     try {
-      return await work(session);
+      if (this.#caller.znodeAccess === 'acls') return await work(session);
+      const tree = async (): Promise<Nodes> => {
+        await this.#afterHandOver();
+        return this.#service().database.tree;
+      };
+      return await work(
+        namedWrites(session, { tree, access: this.#parts.access, ids: this.#caller.ids }),
+      );
     } finally {
       await session.close();
     }
@@ -234,12 +245,16 @@ export class ServerTree implements Port.TreePort {
 
   #find(tree: Nodes, path: string, permission: number = Permission.READ): number | Port.Unread {
     const node = tree.find(path);
-    if (node < 0) return 'missing';
-    return this.#permits(tree, node, permission) ? node : 'denied';
+    if (node >= 0) return this.#permits(tree, node, permission) ? node : 'denied';
+    // Every session can test whether a path exists, but a caller without one must not.
+    const mayKnow =
+      this.#caller.znodeAccess === 'acls' ||
+      this.#permits(tree, nearestAncestor(tree, path), Permission.ALL);
+    return mayKnow ? 'missing' : 'denied';
   }
 
   #permits(tree: Nodes, node: number, permission: number): boolean {
-    return this.#parts.access.permits(tree.acl(node), permission, this.#caller.ids);
+    return permitsCaller(this.#parts.access, tree.acl(node), permission, this.#caller);
   }
 
   #stat(tree: Nodes, node: number): Stat {

@@ -1,4 +1,4 @@
-/** Which names the metrics may contain for one reader. Metrics with other names are omitted. */
+/** Which names the metrics and `stat` may contain for one reader. Other lines are omitted. */
 export type ShownNames = {
   /** Names of the children of `/`, by which traffic and quotas are counted. */
   readonly znodes: boolean;
@@ -7,6 +7,7 @@ export type ShownNames = {
 };
 
 export const ALL_NAMES: ShownNames = { znodes: true, clients: true };
+export const NO_NAMES: ShownNames = { znodes: false, clients: false };
 
 /** Returns whether a metric may be shown. */
 export function isShown(metric: string, { znodes, clients }: ShownNames): boolean {

@@ -135,12 +135,7 @@ function httpOffers(config: Config, listener: HttpListenerKind, tree: AclSource 
   const api = routes.api.filter(({ access }) => hasSessions || access[listener] !== 'ACLs');
   const ofApi = new Set(api.map((route) => apiOfferOf(route, config.http!)));
   if (ofApi.size > 0) offers.push(`/api/v1 [${[...ofApi].join(', ')}]`);
-  const byAcl = routes.openByRootAcl.map(nameOf).join(' ');
-  if (byAcl === '') return offers;
-  if (openPermissions(config, tree, ROOT_PATH).length === PERMISSION_NAMES.length) {
-    return [...offers, `${byAcl} with any password`];
-  }
-  return tree === null ? [...offers, `${byAcl} if the ACL of / is open`] : offers;
+  return offers;
 }
 
 function peerPorts(config: Config): OpenPort[] {

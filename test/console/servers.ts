@@ -39,6 +39,8 @@ export async function startServers(
       config: {
         'http.tokenFile': tokenFile,
         'DigestAuthenticationProvider.superDigest': digestId('super', SUPER_PASSWORD),
+        // Most pages are opened by a visitor without a login.
+        'http.anonymous': 'true',
         ...config,
       },
     },

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Agent, get, type IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { connect } from '../../client/index.ts';
+import { adminHeaders } from '../support/admin-token.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 
 test('ten consoles at one address keep their streams, and leave room for its clients', async (t) => {
@@ -10,9 +11,10 @@ test('ten consoles at one address keep their streams, and leave room for its cli
   const agent = new Agent({ keepAlive: true });
   t.after(() => server.stop());
   t.after(() => agent.destroy());
+  const headers = await adminHeaders(server.port);
   const open = async (path: string): Promise<IncomingMessage> => {
     const [reply] = await once(
-      get({ host: server.host, port: server.port, path, agent, headers: { 'okapi-request': '1' } }),
+      get({ host: server.host, port: server.port, path, agent, headers }),
       'response',
     );
     assert.equal(reply.statusCode, 200, path);

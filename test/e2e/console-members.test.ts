@@ -98,6 +98,11 @@ describe('three members without client ports in their server lines', () => {
   let ids: string[];
   const get = <T>(route: string, as?: string): Promise<T> =>
     call<T>(own, route, as === undefined ? {} : { as });
+  /** Asks with the ticket of the client on that member. */
+  const asClient = async <T>(route: string): Promise<T> => {
+    const client = clients.find(({ endpoint }) => own.endsWith(`:${endpoint?.port}`))!;
+    return call<T>(own, route, { ticket: (await client.httpTicket())! });
+  };
   const post = (route: string, body: object, as: string = TOKEN): Promise<ApiProblem> =>
     call(own, route, { as, body });
   const ensembleWhen = (isSo: (it: ApiEnsemble) => unknown): Promise<ApiEnsemble> =>
@@ -174,7 +179,7 @@ describe('three members without client ports in their server lines', () => {
 
   it('the stream of events has the ensemble on request', async () => {
     const { body } = await fetch(`http://${own}/api/v1/events?ensemble=true`, {
-      headers: { 'okapi-request': '1' },
+      headers: { authorization: TOKEN },
     });
     let text = '';
     for await (const chunk of body!) {
@@ -196,14 +201,15 @@ describe('three members without client ports in their server lines', () => {
       assert.equal(hidden, null);
     }
     for (const as of [undefined, 'digest ann:secret']) {
-      const { sessions, hidden } = await get<ApiSessions>('sessions', as);
-      assert.deepEqual(
-        sessions.map(({ users }) => users),
-        [null, null, null],
-      );
-      assert.match(hidden!.remedy, /^log in with the token/);
-      assert.equal((await get<ApiSessions>('sessions?filter=bob', as)).matchCount, 0);
+      assert.equal((await get<ApiProblem>('sessions', as)).code, 'LOGIN_REQUIRED');
     }
+    const { sessions, hidden } = await asClient<ApiSessions>('sessions');
+    assert.deepEqual(
+      sessions.map(({ users }) => users),
+      [null, null, null],
+    );
+    assert.match(hidden!.remedy, /^use the admin token/);
+    assert.equal((await asClient<ApiSessions>('sessions?filter=bob')).matchCount, 0);
     const page = await get<ApiSessions>('sessions?sort=session&after=1&limit=1', TOKEN);
     assert.deepEqual([page.sessions[0]!.session, page.next], [ids[1], '2']);
     assert.equal((await get<ApiSessions>('sessions?filter=BOB', TOKEN)).matchCount, 1);
@@ -213,7 +219,7 @@ describe('three members without client ports in their server lines', () => {
     const top = await get<ApiTop>('top', TOKEN);
     assert(top.paths!.some((it) => it.path === '/lock'));
     assert(top.clients!.every(({ session }) => ids.includes(session)));
-    assert.equal((await get<ApiTop>('top')).paths, null);
+    assert.equal((await asClient<ApiTop>('top')).paths, null);
   });
 
   it('the queue of a lock needs READ, and its clients need a proof', async () => {
@@ -227,13 +233,13 @@ describe('three members without client ports in their server lines', () => {
       ],
     );
     assert.deepEqual([full.lastWrite!.client!.session, full.watchers![0]!.session], ids.slice(1));
-    const open = await get<ApiBlame>('blame?path=/lock');
+    const open = await asClient<ApiBlame>('blame?path=/lock');
     assert.deepEqual(
       open.owners.map(({ client }) => [client!.session, client!.address]),
       ids.map((id) => [id, null]),
     );
     assert.deepEqual([open.lastWrite!.client, open.watchers], [null, null]);
-    assert.equal((await get<ApiProblem>('blame?path=/private')).code, 'NO_AUTH');
+    assert.equal((await get<ApiProblem>('blame?path=/private', 'digest made:up')).code, 'NO_AUTH');
     assert.equal((await get<ApiBlame>('blame?path=/private', 'digest ann:secret')).exists, true);
   });
 
@@ -245,7 +251,7 @@ describe('three members without client ports in their server lines', () => {
       'blame',
       'series?x',
     ]) {
-      assert.equal((await get<ApiProblem>(route)).code, 'BAD_REQUEST', route);
+      assert.equal((await asClient<ApiProblem>(route)).code, 'BAD_REQUEST', route);
     }
     const unused = `127.0.0.1:${await freePort()}`;
     for (const body of [{ server: unused }, { server: own, seconds: -1 }, {}, []]) {
@@ -262,7 +268,7 @@ describe('three members without client ports in their server lines', () => {
       [detail.ephemerals, detail.watches],
       [['/lock/_c_1-lock-0000000002'], ['/lock']],
     );
-    assert.equal((await get<ApiSessionDetail>(`session?id=${ids[2]}`)).ephemerals, null);
+    assert.equal((await asClient<ApiSessionDetail>(`session?id=${ids[2]}`)).ephemerals, null);
     assert.match((await post('end-session', { session: ids[2] })).message, /has ended/);
     await clients[0]!.sync('/lock');
     assert.equal((await clients[0]!.getChildren('/lock')).length, 2);
@@ -349,9 +355,10 @@ it('a standalone server shows nothing beyond its whitelist without a proof', asy
     [verdict.summary, members[0]!.disk, members[0]!.restart.isSafe],
     ['standalone', null, false],
   );
-  const sessions = await call<ApiSessions>(address, 'sessions');
+  const ticket = (await client.httpTicket())!;
+  const sessions = await call<ApiSessions>(address, 'sessions', { ticket });
   assert.deepEqual([sessions.sessions, sessions.members[0]!.clientCount], [[], 1]);
-  assert.equal((await call<ApiTop>(address, 'top')).clients, null);
+  assert.equal((await call<ApiTop>(address, 'top', { ticket })).clients, null);
   const advice = await call<ApiAdvice>(address, 'advice');
   assert.deepEqual([advice.findings, advice.hidden === null], [[], false]);
   assert.match(JSON.stringify(await call(address, 'advice', { as: TOKEN })), /tickTme/);

@@ -1,9 +1,11 @@
 /** `okapi history` and `okapi undo` with real servers, their files and their backups. */
+
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { hexText } from '../../cli/output/value-text.ts';
+import { remotePort } from '../support/admin-token.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { type CliResult, runInProcess, withServer } from '../support/in-process-cli.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -13,6 +15,7 @@ import {
   assertRun,
   BOB,
   createApp,
+  ofBob,
   session,
   treeOf,
 } from '../unit/cli/data/history/history-fixtures.ts';
@@ -85,17 +88,44 @@ test('a backup has the past, and an undo reads it', async (t) => {
   assert.deepEqual([String(data), stat.version], ['saved', 3]);
 });
 
+test('from another machine, the history says what it needs, and a named user can undo', async (t) => {
+  const server = await startOkapi();
+  const client = await session(t, `127.0.0.1:${server.port}`, 'bob:pw');
+  t.after(() => server.stop());
+  const remote = `127.0.0.1:${await remotePort(t, server.port)}`;
+  const run = (line: string, ...login: string[]): Promise<CliResult> =>
+    runInProcess([...line.split(' '), '--server', remote, ...login]);
+  await client.create('/open', 'SECRET');
+  for (const path of ['/own', '/own/child']) await client.create(path, 'his', { acl: [ofBob(31)] });
+  const [then, zxid] = [await treeOf(client, '/own'), hexText(client.lastZxidSeen)];
+  for (const path of ['/open', '/own/child', '/own']) await client.delete(path);
+
+  const remedy = /old values need an administrator.*member's machine, or pass --token-file/;
+  for (const line of ['history /open', `get /open --at ${zxid}`, `undo /open --to ${zxid} --yes`]) {
+    for (const login of [[], BOB]) {
+      const { out, err } = await run(line, ...login);
+      assert.match(out + err, remedy, `${line} ${login}`);
+      assert.doesNotMatch(out + err, /SECRET/);
+    }
+  }
+  assert.equal(await client.exists('/open'), null);
+  assertRun(await run('history -r /', ...BOB), 0, /-his/);
+  assertRun(await run(`undo /own --to ${zxid} --yes`, ...BOB), 0, /created 2 znodes/);
+  assert.deepEqual(await treeOf(client, '/own'), then);
+});
+
 test('beyond history.retainHours, the past and its counters need the token', async (t) => {
   const temp = await makeTempDir('history');
   const [token, backup] = [path.join(temp.path, 'token'), path.join(temp.path, 'backup')];
   await writeFile(token, 'token-of-this-test\n', { mode: 0o600 });
   const config = { 'history.retainHours': '0', 'http.tokenFile': token };
   const server = await startOkapi({ config });
-  const client = await session(t, `127.0.0.1:${server.port}`);
+  const client = await session(t, `127.0.0.1:${server.port}`, 'bob:pw');
   t.after(() => Promise.all([server.stop(), temp.remove()]));
+  const remote = `127.0.0.1:${await remotePort(t, server.port)}`;
   const run = (line: string): Promise<CliResult> =>
-    runInProcess([...line.split(' '), '--server', `127.0.0.1:${server.port}`]);
-  await client.create('/old', 'SECRET');
+    runInProcess([...line.split(' '), '--server', remote, ...BOB]);
+  await client.create('/old', 'SECRET', { acl: [ofBob(31)] });
   const zxid = hexText(client.lastZxidSeen);
   await client.delete('/old');
   assertRun(await runInProcess(['backup', server.dataDir, backup]), 0, /^/);
@@ -130,7 +160,7 @@ test('after a timestamp from a wrong clock, a time lists zxids, and now stays ex
   const refused = await run(`undo /app --to ${then} --yes`);
   assertRun(refused, 1, /clock was wrong/);
   assertRun(await run('get /app --at now'), 0, /^bad/);
-  const headers = { 'okapi-origin': `http://${address}` };
+  const headers = { 'okapi-ticket': (await client.httpTicket())! };
   const reply = await fetch(`http://${address}/api/v1/node?path=/app&at=now`, { headers });
   assert.match(await reply.text(), /"text":"bad"/);
   assertRun(await run(`get /quiet --at ${then}`), 0, /^same/);

@@ -1,4 +1,5 @@
 /** A program does not notice that its connections belong to different socket threads. */
+
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -6,6 +7,7 @@ import { test } from 'node:test';
 import { connect as openSession } from '../../client/index.ts';
 import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
+import { adminToken } from '../support/admin-token.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 
@@ -25,12 +27,14 @@ test('statistics include each read that was answered before', { skip }, async (t
   const adminPort = await freePort();
   const admin = { 'admin.enableServer': 'true', 'admin.serverPort': String(adminPort) };
   const server = await startOkapi({ config: admin });
+  const token = await adminToken(server.port);
+  const asAdmin = get('/commands/cons').replace('\r\n', `\r\nAuthorization: Bearer ${token}\r\n`);
   t.after(() => server.stop());
   const client = await RawConnection.open(server.port);
   t.after(() => client.close());
   const ways = [
     ['cons', server.port, 'cons', /recved=(\d+)/g],
-    ['HTTP on the client port', server.port, get('/commands/cons'), /"packets_received" : (\d+)/g],
+    ['HTTP on the client port', server.port, asAdmin, /"packets_received" : (\d+)/g],
     ['the AdminServer', adminPort, get('/commands/cons'), /"packets_received" : (\d+)/g],
   ] as const;
   // The handshake counts, too.

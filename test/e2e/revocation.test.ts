@@ -128,5 +128,6 @@ test("the clients' lists apply to an x509 identity before a reconfig opens their
     socket.write('GET /commands/snapshot HTTP/1.0\r\nAuthorization: x509\r\n\r\n');
     return String(Buffer.concat(await socket.toArray())).split(' ')[1]!;
   };
-  assert.deepEqual([await statusOf(good!), await statusOf(bad!)], ['200', '401']);
+  // 403: the certificate is an identity, which the open ACL of / does not authorize.
+  assert.deepEqual([await statusOf(good!), await statusOf(bad!)], ['403', '401']);
 });

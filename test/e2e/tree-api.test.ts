@@ -152,10 +152,8 @@ describe('a standalone server', () => {
     };
     const seen = new Set<unknown>();
     for (const login of [ANN, BOB, SUPER]) {
-      const [client, other] = [
-        await clientOf(t, server.port, login),
-        new ApiCaller(server.port, login),
-      ];
+      const client = await clientOf(t, server.port, login);
+      const other = new ApiCaller(server.port, login, client);
       const tops = acls.map((_, index) => `-${login.split(':')[0]}${index}`);
       for (const [index, top] of tops.entries()) {
         for (const path of [`/zk${top}`, `/web${top}`]) {
@@ -521,13 +519,15 @@ test('a follower forwards changes with their author, and says when it cannot', a
   const { session, lastZxid, results } = await caller.change({ op: 'create', path: '/own', acl });
   assert.equal(results[0]!.stat!.czxid, lastZxid);
   const { authors } = await admin.get<ApiAuthors>('authors', { of: `${session}@${lastZxid}` });
-  assert.deepEqual(authors, [
-    { address: '127.0.0.1', port: null, users: [{ scheme: 'digest', name: 'ann', isClaim: true }] },
-  ]);
+  const users = [
+    { scheme: 'token', name: '', isClaim: false },
+    { scheme: 'digest', name: 'ann', isClaim: true },
+  ];
+  assert.deepEqual(authors, [{ address: '127.0.0.1', port: null, users }]);
   const set = { op: 'set', path: '/own', version: -1, data: null } as const;
   assert.equal(await codeOf(new ApiCaller(port, BOB).change(set)), '403 NO_AUTH');
   assert.equal(
-    await codeOf(new ApiCaller(witness.ports.client, ANN).change(set)),
+    await codeOf(new ApiCaller(witness.ports.client, ANN, 'none').change(set)),
     '503 UNAVAILABLE',
   );
 
@@ -556,4 +556,42 @@ test('a follower forwards changes with their author, and says when it cannot', a
   // An open stream does not delay the stop.
   await follower.end('SIGTERM');
   await events.return(undefined).catch(() => {});
+});
+
+test('a password alone gets only what an ACL entry for it grants, also with skipACL', async (t) => {
+  for (const config of [{}, { skipACL: 'yes' }]) {
+    const server = await startOkapi({ config });
+    t.after(() => server.stop());
+    const client = await clientOf(t, server.port, ANN);
+    await client.create('/open', 'x');
+    await client.create('/ann', 'x', { acl: [ann(ALL)] });
+    await client.create('/ann/open', 'x');
+    await client.create('/ann/shown', 'x', { acl: [ann(READ), world(ALL)] });
+    const caller = new ApiCaller(server.port, ANN, 'none');
+    const read = (path: string) => codeOf(caller.get('node', { path }));
+    const set = (path: string) => ({ op: 'set', path, version: -1, data: null }) as const;
+    const acl = toApiAcl([world(ALL)], 'whole');
+
+    await caller.get('node', { path: '/ann/shown' });
+    await caller.change(set('/ann'), { op: 'create', path: '/ann/a/b', parents: true, acl });
+    assert.equal(await read('/ann/none'), '404 NO_NODE');
+    // Whether a path exists is a secret, too.
+    for (const path of ['/', '/open', '/none', '/ann/open', '/ann/open/none']) {
+      assert.equal(await read(path), '403 NO_AUTH', path);
+    }
+    const refused: readonly (readonly Api.ApiEdit[])[] = [
+      [set('/open')],
+      [set('/none')],
+      [set('/ann/shown')],
+      [{ op: 'create', path: '/made', acl }],
+      [{ op: 'create', path: '/ann/open', sequential: true, acl }, set('/ann/open')],
+      [{ op: 'delete', path: '/open', version: -1 }],
+      [{ op: 'acl', path: '/ann/shown', version: -1, acl }],
+    ];
+    for (const edits of refused) {
+      const { code, remedy } = await refusalOf(caller.change(...edits));
+      assert.equal(code, 'NO_AUTH', JSON.stringify(edits));
+      assert.match(remedy!, /^world:anyone does not apply/);
+    }
+  }
 });

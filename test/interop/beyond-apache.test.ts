@@ -1,10 +1,10 @@
 /**
  * Okapi replaces Apache's server, with the same files and ports. The same callers try every port,
- * word and route of both. What Okapi gives beyond Apache must be what its start has announced.
+ * word and route of both. What Okapi gives beyond Apache must be status information.
  */
 
 import assert from 'node:assert/strict';
-import { readdir, readFile, readlink, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { connect as connectPlain } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
@@ -15,15 +15,14 @@ import { FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission, READ_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { API_ROUTES, COMMAND_ROUTES, PATH_ROUTES } from '../../server/http/access-table.ts';
-import type { Addition } from '../../server/startup/beyond-apache.ts';
 import { findApache39 } from '../support/apache-releases.ts';
 import { skipWithout, startApache } from '../support/apache-server.ts';
 import { makeCertificates } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
+import { listeningPorts } from '../support/listening-ports.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { SASL_PROVIDER, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 
 type Installation = {
@@ -85,6 +84,16 @@ const QUERIES: Readonly<Record<string, string>> = {
   search: 'path=/&text=VALUE',
   node: 'path=/own',
 };
+
+/** What docs/migration.md names as additional exposure. */
+const STATUS = [
+  ...['ruok', 'stat', 'mntr', 'isro', 'wchs', 'dirs', 'load', 'zxid', 'memb'],
+  ...['/', '/ui/', '/livez', '/readyz', '/metrics', '/log-level', '/vitals', '/commands'],
+  ...['me', 'login', 'logout', 'ensemble', 'series', 'advice'].map((it) => `/api/v1/${it}`),
+  ...['dirs', 'get_trace_mask', 'is_read_only', 'last_snapshot', 'leader', 'monitor', 'ruok']
+    .concat('server_stats', 'stats', 'voting_view', 'watch_summary', 'zabstate')
+    .map((it) => `/commands/${it}`),
+];
 
 type Site = {
   readonly ports: { client: number; admin?: number; metrics?: number; secure?: number };
@@ -186,20 +195,6 @@ async function survey(site: Site, kind: 'apache' | 'okapi'): Promise<Set<string>
   return got;
 }
 
-async function listeningPorts({ pid }: TestServer): Promise<number[]> {
-  const links = (await readdir(`/proc/${pid}/fd`)).map((fd) =>
-    readlink(`/proc/${pid}/fd/${fd}`).catch(() => ''),
-  );
-  const own = new Set(await Promise.all(links));
-  const tables = ['tcp', 'tcp6'].map((it) => readFile(`/proc/net/${it}`, 'latin1').catch(() => ''));
-  const rows = (await Promise.all(tables))
-    .join('')
-    .split('\n')
-    .map((it) => it.trim().split(/ +/));
-  const found = rows.filter((it) => it[3] === '0A' && own.has(`socket:[${it[9]}]`));
-  return [...new Set(found.map((it) => Number.parseInt(it[1]!.slice(-4), 16)))].sort();
-}
-
 async function prepare(t: TestContext, { ports: kinds, auth, config: more }: Installation) {
   const temp = await makeTempDir('beyond');
   const ports: Site['ports'] = { client: await freePort() };
@@ -250,7 +245,7 @@ async function prepare(t: TestContext, { ports: kinds, auth, config: more }: Ins
 const skip = process.platform === 'linux' ? skipWithout(findApache39()) : 'needs /proc';
 
 for (const [title, installation] of Object.entries(INSTALLATIONS)) {
-  test(`Okapi announces what it gives beyond Apache, with ${title}`, { skip }, async (t) => {
+  test(`Okapi gives only status information beyond Apache, with ${title}`, { skip }, async (t) => {
     const { temp, site, options } = await prepare(t, installation);
     const configured = Object.values(site.ports).sort();
     // 3.10 serves the same, and `shed_connections`.
@@ -280,39 +275,21 @@ for (const [title, installation] of Object.entries(INSTALLATIONS)) {
     await leave(await connect(site.login), 'VALUE-DELETED');
     const beyond = [...(await survey(site, 'okapi'))].filter((it) => !ofApache.has(it));
 
-    const lines = server
-      .log()
-      .split('\n')
-      .filter((it) => it.includes('more open than Apache'));
-    const additions: Addition[] = lines.map((line) => JSON.parse(line));
-    const announced = additions.flatMap(({ ports, names }) =>
-      ports.flatMap((port) => names.map((name) => `${port} ${name}`)),
-    );
-    // With its ticket, a session gets from `subtree` what it can read anyway.
-    const given = beyond
-      .filter((it) => !it.includes('VALUE') && !/^user\|.*\/subtree$/.test(it))
-      .map((it) => it.split('|')[1]);
-    assert.deepEqual([...new Set(given)].sort(), announced.sort());
-
-    // Old values go to those who could read them, and over HTTP alone only what is open to all.
-    const announces = (route: string): boolean => announced.some((it) => it.endsWith(route));
-    const readers = ['user', 'stranger'].filter((it) => ofApache.has(`${it}|VALUE-OWN`));
-    const isOpen = installation.id?.scheme === 'world';
-    const ofProxy = ofApache.has('stranger|VALUE-OPEN') ? ['OPEN', ...(isOpen ? ['OWN'] : [])] : [];
-    assert(readers.includes('user'));
+    // The application has its ticket. A password passes the table, and then meets the ACLs.
+    const routes = beyond.filter((it) => !/VALUE|^user\||^stranger\|.*\/api\/v1\//.test(it));
+    const others = routes.filter((it) => !STATUS.includes(it.split(' ').at(-1)!));
+    // 3.10 has this command, too.
     assert.deepEqual(
-      beyond.filter((it) => it.includes('VALUE')).sort(),
-      [
-        ...(announces('/history') ? (isOpen ? [...readers, 'proxy'] : ['user']) : []).map(
-          (it) => `${it}|VALUE-DELETED`,
-        ),
-        ...(announces('/download') ? ofProxy : []).map((it) => `proxy|VALUE-${it}`),
-      ].sort(),
+      others,
+      others.filter((it) => /^(ofRoot|proxy)\|.*shed_connections$/.test(it)),
     );
-    const [, toEverybody = ''] = /"open":"(.*?)"/.exec(server.log()) ?? [];
-    for (const { names, what } of additions.filter((it) => it.what.endsWith('/api/v1'))) {
-      const isGiven = names.some((it) => beyond.includes(`stranger|${site.ports.client} ${it}`));
-      assert.equal(toEverybody.includes(what.replace(' through /api/v1', '')), isGiven, what);
-    }
+
+    // Old values go only to a user whom their ACL has named by a secret.
+    assert(ofApache.has('user|VALUE-OWN'));
+    const hasHistory = installation.config?.['http.history'] !== 'false';
+    assert.deepEqual(
+      beyond.filter((it) => it.includes('VALUE')),
+      hasHistory && installation.id === undefined ? ['user|VALUE-DELETED'] : [],
+    );
   });
 }

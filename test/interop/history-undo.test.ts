@@ -1,7 +1,9 @@
 /** `okapi history`, `--at` and `okapi undo` with Apache ZooKeeper. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hexText } from '../../cli/output/value-text.ts';
+import { adminHeaders } from '../support/admin-token.ts';
 import {
   findDebianApache,
   skipWithout,
@@ -63,7 +65,8 @@ test('a member of Apache 3.8.0 applies what the console puts back', {
   await client.setData('/app', 'has a version');
   const [then, to] = [await treeOf(client, '/app'), hexText(client.lastZxidSeen)];
   await deleteTree(client, '/app');
-  const headers = { 'content-type': 'application/json', authorization: 'digest bob:pw' };
+  const login = await adminHeaders(ensemble.member(2).ports.client, 'bob:pw');
+  const headers = { 'content-type': 'application/json', ...login };
   const post = async (route: string, body: object): Promise<string> => {
     const init = { method: 'POST', headers, body: JSON.stringify(body) };
     return (await fetch(`http://${address}/api/v1/${route}`, init)).text();

@@ -1,4 +1,5 @@
 /** The routes of /api/v1/ on real servers, through the client of the command line. */
+
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { after, before, describe, type TestContext, test } from 'node:test';
@@ -11,6 +12,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import type { ApiError } from '../../znodes/api/api-error.ts';
 import { toHex } from '../../znodes/api/api-json.ts';
 import type { ApiErrorCode, ApiRow } from '../../znodes/api/api-types.ts';
+import { adminHeaders, remotePort } from '../support/admin-token.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { Ensemble } from '../support/ensemble.ts';
@@ -56,12 +58,9 @@ function refused(answer: Promise<unknown>, code: ApiErrorCode): Promise<void> {
   });
 }
 
-/** Sends a request without the client, and returns the status and the code of its error. */
-async function ask(
-  port: number,
-  target: string,
-  headers: Record<string, string> = { 'okapi-request': '1' },
-): Promise<string> {
+/** Sends a request, by default with the token, and returns the status and the code of its error. */
+async function ask(port: number, target: string, given?: Record<string, string>): Promise<string> {
+  const headers = given ?? (await adminHeaders(port));
   const reply = await fetch(`http://127.0.0.1:${port}/api/v1/${target}`, { headers });
   const { code = '' } = (await reply.json()) as { code?: string };
   return `${reply.status} ${code}`.trim();
@@ -222,12 +221,12 @@ describe('a standalone server', () => {
   });
 
   test('authors need an administrator', async (t) => {
-    const ann = await user(t, server.port, ANN);
+    const ann = await user(t, await remotePort(t, server.port), ANN);
     const operator = await user(t, server.port, { 'token-file': `${temp.path}/token` });
-    await ann.client.create('/authored');
+    await ann.client.create('/authored', null, { acl: ANN_ONLY });
     const { session, lastZxid: zxid } = (await rowsOf(ann.api, '/authored'))[0]!;
     await refused(ann.api.authors([{ session, zxid }]), 'NOT_ADMINISTRATOR');
-    assert.match((await ann.api.me()).remedy ?? '', /--token-file/);
+    assert.match((await ann.api.me()).remedy ?? '', /okapi token/);
     const { authors } = await operator.api.authors([
       { session, zxid },
       { session: '0x5', zxid },

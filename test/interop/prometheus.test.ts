@@ -1,4 +1,5 @@
 /** Real Prometheus scrapes an ensemble, and answers what dashboards ask. */
+
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
@@ -6,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { recordBackup } from '../../backup/backup-reports.ts';
 import { connect } from '../../client/index.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
+import { adminToken } from '../support/admin-token.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { until } from '../support/until.ts';
 import {
@@ -54,7 +56,11 @@ describe('Prometheus scrapes three members', { skip }, () => {
     });
     await ensemble.startAll();
     const targets = [...ensemble.members.values()].map(({ address }) => address);
-    prometheus = await Prometheus.start(targets, RULES);
+    prometheus = await Prometheus.start(
+      targets,
+      RULES,
+      await adminToken(ensemble.member(1).ports.client),
+    );
     const client = await connect({ servers: ensemble.connectString });
     await client.create('/app', Buffer.from('x'));
     // The busiest clients are known after ten seconds.

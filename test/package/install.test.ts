@@ -2,6 +2,7 @@
  * The package as users get it: packed, installed outside of the checkout, and run by each supported
  * Node.js.
  */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
@@ -9,6 +10,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { TESTED_MAJORS } from '../../lib/io/node-internals.ts';
+import { adminHeaders } from '../support/admin-token.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
@@ -154,11 +156,10 @@ describe('the packed package', () => {
       while (!(await fourLetterWord(port, 'srvr').catch(() => '')).includes('Mode:')) {
         assert(!server.ended, server.log);
       }
+      const headers = await adminHeaders(port);
       await rename(modules, `${modules}-removed`);
       const get = async (target: string): Promise<string> =>
-        (
-          await fetch(`http://127.0.0.1:${port}${target}`, { headers: { 'okapi-request': '1' } })
-        ).text();
+        (await fetch(`http://127.0.0.1:${port}${target}`, { headers })).text();
       const [metrics, search] = await Promise.all([
         get('/metrics'),
         get('/api/v1/search?path=/&name=x'),

@@ -1,5 +1,7 @@
+import type { OkapiClient } from '../../client/index.ts';
 import type { ApiProblem } from '../../znodes/api/api-types.ts';
 import type { ApiChangeDetails, ApiChanged, ApiEdit } from '../../znodes/api/tree-types.ts';
+import { adminHeaders } from './admin-token.ts';
 
 export type Refusal = ApiProblem & { readonly status: number; readonly details?: ApiChangeDetails };
 
@@ -13,18 +15,35 @@ export class RefusedError extends Error {
   }
 }
 
+type Headers = Readonly<Record<string, string>>;
 type Query = Readonly<Record<string, string | number>> | [string, string][];
 
 /** Sends requests to `/api/v1/` of a server on loopback. Methods reject with RefusedError. */
 export class ApiCaller {
   readonly #base: string;
-  readonly #headers: Readonly<Record<string, string>>;
+  readonly #logIn: () => Promise<Headers>;
+  #headers: Promise<Headers> | undefined;
 
-  /** @param login as in `ann:secret`; null for none */
-  constructor(port: number, login: string | null = null) {
+  /**
+   * @param login as in `ann:secret`; null for none
+   * @param proof what makes `world:anyone` apply: the admin token, or the ticket of a connection
+   */
+  constructor(
+    port: number,
+    login: string | null = null,
+    proof: 'token' | 'none' | OkapiClient = 'token',
+  ) {
     this.#base = `http://127.0.0.1:${port}/api/v1/`;
-    this.#headers =
-      login === null ? { 'okapi-request': '1' } : { authorization: `digest ${login}` };
+    this.#logIn = async () => {
+      if (proof === 'token') return adminHeaders(port, login);
+      const own = login === null ? { 'okapi-request': '1' } : { authorization: `digest ${login}` };
+      return proof === 'none' ? own : { ...own, 'okapi-ticket': (await proof.httpTicket())! };
+    };
+  }
+
+  headers(): Promise<Headers> {
+    this.#headers ??= this.#logIn();
+    return this.#headers;
   }
 
   async get<Reply>(route: string, query: Query): Promise<Reply> {
@@ -36,7 +55,7 @@ export class ApiCaller {
     body: unknown,
     signal: AbortSignal | null = null,
   ): Promise<Reply> {
-    const headers = { ...this.#headers, 'content-type': 'application/json' };
+    const headers = { ...(await this.headers()), 'content-type': 'application/json' };
     const init = { method: 'POST', headers, body: JSON.stringify(body), signal };
     return (await (await checked(await fetch(this.#base + route, init))).json()) as Reply;
   }
@@ -51,7 +70,7 @@ export class ApiCaller {
       pairs.map(([name, value]): [string, string] => [name, String(value)]),
     );
     return checked(
-      await fetch(`${this.#base}${route}?${search}`, { headers: this.#headers, signal }),
+      await fetch(`${this.#base}${route}?${search}`, { headers: await this.headers(), signal }),
     );
   }
 

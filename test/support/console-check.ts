@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
+import { adminHeaders } from './admin-token.ts';
 
 /** Asserts that a server has the page of the console, the files that it names, and its routes. */
 export async function assertServesConsole(port: number): Promise<void> {
+  const headers = await adminHeaders(port);
   const get = async (name: string): Promise<string> => {
-    const reply = await fetch(new URL(name, `http://127.0.0.1:${port}/ui/`), {
-      headers: { 'okapi-request': '1' },
-    });
+    const reply = await fetch(new URL(name, `http://127.0.0.1:${port}/ui/`), { headers });
     assert.equal(reply.status, 200, name);
     return reply.text();
   };

@@ -9,11 +9,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseConfig } from '../../config/config.ts';
+import { Permission } from '../../protocol/permission.ts';
 import { AccessControl } from '../../server/auth/access-control.ts';
 import { aclProviders, schemesOf } from '../../server/auth/providers.ts';
 import type { HistoryJob } from '../../server/http/api/api-backend.ts';
 import type { ApiRequest } from '../../server/http/api/api-handler.ts';
 import { treeRoutes } from '../../server/http/api/tree/tree-routes.ts';
+import { secretIds } from '../../server/http/caller-access.ts';
 import { speaksHttp } from '../../server/http/first-bytes.ts';
 import { HttpRouter } from '../../server/http/http-router.ts';
 import { HttpPort } from '../../server/io/http/http-port.ts';
@@ -160,7 +162,7 @@ function httpPortOf(server: InProcessServer, tokenFile: string): HttpPort {
 /** Does the work of `history-worker.ts` on the simulated disk. It has no `history.retainHours`. */
 async function* readHistory(
   { config, disk, clock }: InProcessServer,
-  { call, ids, upTo, presentRights }: HistoryJob,
+  { call, ids, isNamedOnly, upTo, presentRights }: HistoryJob,
   cache: HistoryCache,
 ): AsyncGenerator<Uint8Array> {
   const directories = dataDirectories(config);
@@ -174,6 +176,9 @@ async function* readHistory(
     authors: new AuthorReader(directories.snapDir, disk),
     rights: new CallerRights({
       permits: (acl, permission) => access.permits(acl, permission, ids),
+      ...(isNamedOnly && {
+        names: (acl) => access.permitsByName(acl, Permission.READ, secretIds(ids)),
+      }),
       presentRights: async (paths, since) => presentRights(paths, since),
       idlePartsOf: () => new WeakMap(),
       maxBytes: 2 ** 24,

@@ -11,6 +11,7 @@ import type { TestContext } from 'node:test';
 export async function keepConnection(
   t: TestContext,
   port: number,
+  headers: Readonly<Record<string, string>> = {},
 ): Promise<(path: string) => Promise<string>> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   t.after(() => agent.destroy());
@@ -20,7 +21,7 @@ export async function keepConnection(
       port,
       path,
       agent,
-      headers: { 'okapi-request': '1' },
+      headers,
     });
     const [reply] = (await once(request, 'response')) as [IncomingMessage];
     const body = await text(reply);

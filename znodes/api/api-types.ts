@@ -175,6 +175,8 @@ export type ApiReach = {
    * False for the super user, and for files.
    */
   readonly aclsApply?: boolean;
+  /** With rows: present if the caller sees only the changes of znodes whose ACLs named it. */
+  readonly isNamedOnly?: true;
 };
 
 // -- changes --------------------------------------------------------------------------------------
@@ -358,8 +360,18 @@ export type ApiMe = {
   readonly isLoggedIn: boolean;
   /** Whether the caller has shown the token, or is the super user. */
   readonly hasProof: boolean;
+  /** Which znodes the caller gets. If it is absent, 'acls'. */
+  readonly znodeAccess?: ApiAccess;
+  /** The same for old values. */
+  readonly historyAccess?: ApiAccess;
   readonly console: ApiConsole;
 };
+
+/**
+ * Which ACL entries count for a caller: all, as for a ZooKeeper client; only those that name one of
+ * its identities, and not `world:anyone`; or none, because it has no identity.
+ */
+export type ApiAccess = 'acls' | 'named' | 'none';
 
 export type ApiConsoleMode = 'on' | 'readOnly' | 'off';
 

@@ -37,6 +37,7 @@ import {
   type ViewedNode,
   type ViewedValue,
 } from './history-rights.ts';
+import { AS_ADMINISTRATOR, NAMED_ONLY } from './omissions.ts';
 import { cutPage, hasKind } from './page-filter.ts';
 import { subtreePoint } from './subtree-point.ts';
 
@@ -153,7 +154,12 @@ export class HistoryReader implements Api.HistoryApi {
     const cursor = before === undefined ? undefined : parseCursor(before);
     const session = query.session === undefined ? null : fromHex(query.session);
     const storedHistory = await this.#open();
-    const reach = { ...toApiReach(await storedHistory.reach()), aclsApply: this.#rights.aclsApply };
+    const { aclsApply, isNamedOnly } = this.#rights;
+    const reach = {
+      ...toApiReach(await storedHistory.reach()),
+      aclsApply,
+      ...(isNamedOnly && { isNamedOnly }),
+    };
     const isWidened = await hasAmbiguousEnd(changesOf(query), storedHistory);
     const source = {
       changes: (below: Zxid | undefined) =>
@@ -268,6 +274,9 @@ export class HistoryReader implements Api.HistoryApi {
       throw new ApiError('NO_NODE', `${failure}: the znode did not exist`, remedy);
     }
     const { node, view } = first.value;
+    if (view === 'denied' && this.#rights.isNamedOnly && !equalInt64(point.zxid, reach.to.zxid)) {
+      throw new ApiError('NO_AUTH', `${failure}: ${NAMED_ONLY}`, AS_ADMINISTRATOR);
+    }
     if (view === 'denied') {
       throw new ApiError(
         'NO_AUTH',

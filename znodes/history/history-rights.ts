@@ -1,6 +1,6 @@
 import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -40,6 +40,8 @@ export type ViewedNode = { readonly node: HistoricalNode; readonly view: View };
 export interface HistoryRights {
   /** Whether an ACL can hide anything. Whether one does is itself a secret. */
   readonly aclsApply: boolean;
+  /** Whether `world:anyone` grants no old values. */
+  readonly isNamedOnly: boolean;
   /** Leaves out the subtrees of denied nodes. */
   nodes(storedHistory: StoredHistory, query: NodesQuery): AsyncGenerator<ViewedNode>;
   changes(storedHistory: StoredHistory, query: ChangesQuery): AsyncGenerator<ViewedChange | Gap>;
@@ -48,6 +50,7 @@ export interface HistoryRights {
 /** The rights of a user who can read the files. */
 export const ALL_RIGHTS: HistoryRights = {
   aclsApply: false,
+  isNamedOnly: false,
   async *nodes(storedHistory, query) {
     for await (const node of storedHistory.nodesAt(query)) yield { node, view: 'whole' };
   },
@@ -63,6 +66,8 @@ export const ALL_RIGHTS: HistoryRights = {
 export type CallerPorts = {
   /** Returns whether an ACL gives a permission to the caller. */
   permits(acl: readonly ACL[], permission: number): boolean;
+  /** Returns whether an entry that names the caller gives READ. Absent if the past needs none. */
+  readonly names?: (acl: readonly ACL[]) => boolean;
   /** Resolves with the bits of `PresentRight` for each path. One call at a time. */
   presentRights(paths: readonly string[], since: Zxid): Promise<Uint8Array>;
   /** Returns what the caller's earlier queries about a subtree have left. */
@@ -96,6 +101,10 @@ const NOTHING_KNOWN = {
  * from the top of the query to its parent: by the ACLs of that time, by those of today, and by
  * those in between (`LaterAcls`). The caller has checked today's ACL for the top, at the very
  * transaction with which the history ends.
+ *
+ * With `names`, the ACL of that time must also name the caller: that of the znode for a value, and
+ * that of the znode or its parent for a name. A later ACL cannot replace it, because any client can
+ * give itself one on an open znode, or by creating the path again.
  */
 export class CallerRights implements HistoryRights {
   readonly #ports: CallerPorts;
@@ -105,7 +114,11 @@ export class CallerRights implements HistoryRights {
   }
 
   get aclsApply(): boolean {
-    return !this.#ports.permits(UNKNOWN_ACL, Permission.READ);
+    return this.isNamedOnly || !this.#ports.permits(UNKNOWN_ACL, Permission.READ);
+  }
+
+  get isNamedOnly(): boolean {
+    return this.#ports.names !== undefined;
   }
 
   async *nodes(storedHistory: StoredHistory, query: NodesQuery): AsyncGenerator<ViewedNode> {
@@ -113,6 +126,7 @@ export class CallerRights implements HistoryRights {
     const gaps = allGaps.filter(({ after }) => compareInt64(query.zxid, after.zxid) <= 0);
     await later.goBackTo(query.zxid, 'state');
     if (later.hidesAll) throw hiddenByAncestor(query.path);
+    const isPresent = equalInt64(query.zxid, (await storedHistory.reach()).to.zxid);
     let hidden: string | null = null;
     const isHidden = (path: string): boolean => hidden !== null && path.startsWith(hidden);
     for await (const burst of this.#bursts(storedHistory.nodesAt(query))) {
@@ -121,7 +135,7 @@ export class CallerRights implements HistoryRights {
       for (const node of burst) {
         if (isHidden(node.path)) continue;
         const bits = bitsOf(node.path, rights);
-        const view = this.#viewOf(node.acl, bits);
+        const view = isPresent || this.#names(node.acl) ? this.#viewOf(node.acl, bits) : 'denied';
         if (view === 'denied') hidden = node.path === '/' ? '/' : `${node.path}/`;
         else if (mayLackAcl(query.zxid, bits, gaps)) {
           throw new ApiError(
@@ -171,7 +185,7 @@ export class CallerRights implements HistoryRights {
   ): Promise<Omit<Rights, 'today'>> {
     const { permits, idlePartsOf, maxBytes } = this.#ports;
     const idleParts = idlePartsOf(`${subtree.depth}${subtree.path}`);
-    const passesAll = !this.aclsApply;
+    const passesAll = permits(UNKNOWN_ACL, Permission.READ);
     const parts = passesAll ? [] : storedHistory.aclLog(subtree);
     const { gaps, to } = await storedHistory.reach();
     const [bits = 0] = await this.#ports.presentRights([subtree.path], to.zxid);
@@ -184,6 +198,9 @@ export class CallerRights implements HistoryRights {
 
   #viewChange(top: string, change: Change, rights: Rights): ViewedChange | null {
     const { path, op, ancestorAcls } = change;
+    const isListed = op === 'create' || op === 'delete';
+    const acls = [change.before?.acl, change.after?.acl, isListed ? change.parentAcl : undefined];
+    if (!acls.some((it) => it !== undefined && this.#names(it))) return null;
     for (let level = 0, above = path; above !== top; level++) {
       above = parentPath(above);
       const acl = ancestorAcls?.[level] ?? 'unknown';
@@ -191,13 +208,13 @@ export class CallerRights implements HistoryRights {
     }
     const bits = bitsOf(path, rights);
     // The list of children shows a create or delete, but no other change (CVE-2026-59739).
-    if (!canRead(bits) && (op === 'set' || op === 'acl')) return null;
+    if (!canRead(bits) && !isListed) return null;
     const acl = change.after?.acl ?? 'unknown';
     const isDenied = op === 'set' && acl !== 'unknown' && this.#viewOf(acl, bits) === 'denied';
     if (isDenied && !rights.later.lifts(path, acl)) return null;
     const viewed = (value: NodeValue | null): ViewedValue | null => {
       if (value === null) return null;
-      const view = this.#viewOf(value.acl, bits);
+      const view = this.#names(value.acl) ? this.#viewOf(value.acl, bits) : 'denied';
       // The caller may have had the right, but the files do not show it.
       const isUnknown =
         view === 'denied'
@@ -207,6 +224,10 @@ export class CallerRights implements HistoryRights {
       return withView(view === 'denied' ? NOTHING_KNOWN : value, view);
     };
     return withValues(change, viewed(change.before), viewed(change.after));
+  }
+
+  #names(acl: readonly ACL[] | 'unknown'): boolean {
+    return this.#ports.names?.(acl === 'unknown' ? UNKNOWN_ACL : acl) ?? true;
   }
 
   #viewOf(known: readonly ACL[] | 'unknown', bits: number): View {

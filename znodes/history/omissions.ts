@@ -3,7 +3,11 @@ import { LOCKED_OUT } from '../../lib/text/acl-remedy.ts';
 import type { ApiReach } from '../api/api-types.ts';
 import { isFrom } from './history-rows.ts';
 
-export type Omission = 'acl' | 'reach' | 'gap' | 'members' | 'authors';
+/** Why a caller who is no administrator gets no old value of an open znode, and what to do. */
+export const NAMED_ONLY = 'old values need an administrator, or a user that their ACL names';
+export const AS_ADMINISTRATOR = "run the command on a member's machine, or pass --token-file";
+
+export type Omission = 'acl' | 'open' | 'reach' | 'gap' | 'members' | 'authors';
 
 export type ListFacts = {
   readonly reach: ApiReach;
@@ -18,6 +22,7 @@ export type ListFacts = {
 
 const TEXTS: Readonly<Record<Omission, string>> = {
   acl: 'ACLs can hide changes from you',
+  open: `${NAMED_ONLY} (${AS_ADMINISTRATOR})`,
   reach: 'older changes are out of reach',
   gap: 'the logs have a gap',
   members: 'not all members were asked',
@@ -31,6 +36,7 @@ export function omissionsOf(facts: ListFacts): Omission[] {
   const applies: Record<Omission, boolean> = {
     // Earlier releases do not tell.
     acl: reach.aclsApply !== false,
+    open: reach.isNamedOnly === true,
     reach: reach.from?.zxid !== '0x0' && !isCovered,
     gap: hasGap,
     members: unread.length > 0,

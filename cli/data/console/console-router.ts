@@ -41,6 +41,8 @@ const VISITOR: Caller = {
   users: [],
   isLoggedIn: true,
   isAdmin: false,
+  znodeAccess: 'acls',
+  historyAccess: 'acls',
   authorization: null,
 };
 

@@ -112,7 +112,7 @@ function remarksOn(settings: SettingValues, byHand: readonly string[]): readonly
   const guessed = Object.keys(USUAL).filter((key) => settings[key] === undefined);
   const examples = [...guessed, 'extendedTypesEnabled', 'skipACL', 'superDigest', 'jute.maxbuffer'];
   return [
-    `the members do not report their settings; before the start, copy from the zoo.cfg of a member those that must be equal, such as ${examples.join(', ')}`,
+    `the members report their settings only to an administrator (--token-file); without that, before the start, copy from the zoo.cfg of a member those that must be equal, such as ${examples.join(', ')}`,
   ];
 }
 

@@ -3,8 +3,10 @@ import { HIDDEN } from '../../../config/given-settings.ts';
 import { type SettingValues, SUPER_DIGEST } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
+import { type Address, addressText } from '../../../health/address.ts';
 import { referenceOf } from '../../../health/assess-health.ts';
 import type { LearnedEnsemble } from '../../../health/learned-ensemble.ts';
+import { type MemberSettings, parseMemberSettings } from '../../../health/member-report.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { TargetPorts } from '../../command/context.ts';
@@ -27,13 +29,12 @@ export async function prepareFiles(
   { args, ports }: { readonly args: Arguments; readonly ports: TargetPorts },
 ): Promise<NewServerFiles> {
   const answering = learned.members.flatMap(({ probeResult }) => probeResult ?? []);
-  const confs = await Promise.all(
-    answering.map(({ address }) => ports.servers.askWord(address, 'conf')),
-  );
-  const memberDirs = confs.flatMap(
-    (conf) => /^dataDir=(.+)\/version-2$/m.exec(typeof conf === 'string' ? conf : '')?.[1] ?? [],
-  );
-  const told = referenceOf(learned.members, learned.leader)?.settings ?? {};
+  const replies = await Promise.all(answering.map(({ address }) => askSettings(address, ports)));
+  const memberDirs = replies.flatMap(({ dataDir }) => dataDir ?? []);
+  const told =
+    referenceOf(learned.members, learned.leader)?.settings ??
+    replies.find(({ settings }) => settings !== undefined)?.settings ??
+    {};
   const settings = { ...told, ...(await knownSecrets(told, ports.auth, ensemble)) };
   const witnesses = [...learned.witnesses].filter((id) => config.servers.has(id));
   return newServerFiles(config, {
@@ -43,6 +44,16 @@ export async function prepareFiles(
     memberDirs,
     dataDir: args.text('data-dir'),
   });
+}
+
+/** Asks by `conf`, or as an administrator if the whitelist lacks that word. */
+async function askSettings(address: Address, ports: TargetPorts): Promise<Partial<MemberSettings>> {
+  const conf = await ports.servers.askWord(address, 'conf');
+  const dataDir = /^dataDir=(.+)\/version-2$/m.exec(typeof conf === 'string' ? conf : '')?.[1];
+  if (dataDir !== undefined) return { dataDir };
+  // Apache's server has no HTTP on this port.
+  const reply = await ports.http('GET', '/settings', addressText(address)).catch(() => null);
+  return parseMemberSettings(reply?.text ?? '') ?? {};
 }
 
 /** No server reveals `superDigest`, but it follows from the password of the superuser. */

@@ -20,7 +20,7 @@ import type { Diagnosis } from './diagnosis.ts';
 /** Reports settings that differ from those of the members that run, and what these wait for. */
 export async function examineMembers(
   config: Config | null,
-  machine: Pick<ToolMachine, 'askWord'>,
+  machine: Pick<ToolMachine, 'askWord' | 'askSettings'>,
   diagnosis: Diagnosis,
 ): Promise<void> {
   const place = config === null ? null : clientEndpointOf(config);
@@ -51,8 +51,22 @@ export async function examineMembers(
   const ownId = config.serverId === null ? null : toServerId(config.serverId);
   // The process of this server can still have an earlier zoo.cfg.
   const others = members.filter(({ id }) => id !== ownId);
-  const reference = referenceOf(others, leader?.id === ownId ? null : leader);
-  const ofFile = compareSettings(sharedSettingsOf(config), reference?.settings ?? {});
+  const otherLeader = leader?.id === ownId ? null : leader;
+  const serving = others.flatMap((it) => (it.state === 'serves' && it.probeResult) || []);
+  const reference =
+    referenceOf(others, otherLeader) ?? [otherLeader, ...serving].find((it) => it?.report) ?? null;
+  const told =
+    reference &&
+    (reference.settings ?? (await machine.askSettings({ ...reference.address, tls }))?.settings);
+  if (told === undefined) {
+    diagnosis.note({
+      topic: 'members',
+      what: 'the settings are not compared: the members show them only to an administrator',
+      remedy:
+        'run the doctor as the user of a running member, or add conf to their 4lw.commands.whitelist',
+    });
+  }
+  const ofFile = compareSettings(sharedSettingsOf(config), told ?? {});
   for (const { key, value, expected } of ofFile) {
     const what = `${key} is ${valueText(value)} here, but ${valueText(expected)} on server ${reference?.id}`;
     diagnosis.warn({ topic: 'members', what, remedy: SAME_VALUE_REMEDY });

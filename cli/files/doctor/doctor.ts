@@ -1,5 +1,4 @@
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import { additionText, beyondApache } from '../../../server/startup/beyond-apache.ts';
 import type { Finding } from '../../../server/startup/finding.ts';
 import { openAccessText } from '../../../server/startup/open-access.ts';
 import { checkStart } from '../../../server/startup/start-checks.ts';
@@ -33,7 +32,7 @@ export const doctor: Command = {
       'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.10, and its server can be running. ' +
       'The command does not change the data. For an ensemble member, it also checks the settings ' +
       'that must match against the running members, and tests TLS connections to them. It lists ' +
-      'what is open to everyone, and what is more open than with Apache ZooKeeper.\n\n' +
+      'what is open to everyone.\n\n' +
       'Run it as the server’s user. The exit code is 1 if the start would fail, or if there is ' +
       'an error to fix first.',
     operands: [
@@ -101,9 +100,6 @@ async function factRows(
   if (myid !== null) rows.push(['myid', myid]);
   const open = openText(source, state);
   if (open !== null) rows.push(['open', `to everybody: ${open}`]);
-  const additions = source.config === null ? [] : beyondApache(source.config);
-  if (additions.length > 0) rows.push(['more', 'open than Apache ZooKeeper with this file:']);
-  for (const it of additions) rows.push(['', `- ${additionText(it)}`]);
   const admin = closedAdminText(source);
   if (admin !== null) rows.push(['admin', admin]);
   const threads = threadsOf(source, ports);
@@ -207,7 +203,6 @@ function totalJson(
     dataLogDir: config?.source.dataLogDir ?? null,
     myid: config?.myid ?? null,
     adminServer: config ? closedAdminText(config.source) : null,
-    beyondApache: config?.source.config ? beyondApache(config.source.config) : null,
     openToEverybody: config === null ? null : openText(config.source, state),
     runningServer: loaded?.user ?? null,
     from: loaded === null ? null : originText(loaded),

@@ -8,6 +8,7 @@ import { expectedServers } from '../../../config/expected-servers.ts';
 import { TcpNetwork } from '../../../election/io/tcp-network.ts';
 import { SaslNetwork } from '../../../election/sasl/sasl-network.ts';
 import { saslPeersOf } from '../../../election/sasl/sasl-peers.ts';
+import type { MemberSettings } from '../../../health/member-report.ts';
 import type { SrvrAnswer } from '../../../health/srvr-answer.ts';
 import type { LoginError } from '../../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../../lib/kerberos/ticket-error.ts';
@@ -21,7 +22,7 @@ import { isLocalFileSystem } from '../../../storage/io/block-size.ts';
 import { probePlace } from '../../../storage/io/lmdb-probe.ts';
 import type { ClientEndpoint, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { askServerAt, askWordAt } from '../../connect/words/io/ask-endpoint.ts';
+import { askServerAt, askSettingsAt, askWordAt } from '../../connect/words/io/ask-endpoint.ts';
 
 /** A running server replies at once. */
 const ANSWER_TIMEOUT_MS = 2000;
@@ -78,6 +79,10 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
 
   askWord(place: ClientEndpoint, word: string): Promise<string | null> {
     return askWordAt(place, word, ANSWER_TIMEOUT_MS);
+  }
+
+  askSettings(place: ClientEndpoint): Promise<MemberSettings | null> {
+    return askSettingsAt(place, ANSWER_TIMEOUT_MS);
   }
 
   async checkpointRefusal(dir: string): Promise<CheckpointsUnavailableError | null> {

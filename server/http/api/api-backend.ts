@@ -1,6 +1,7 @@
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { HistoryCall } from '../../../znodes/api/api-query.ts';
+import type { ZnodeCaller } from '../caller-access.ts';
 
 /** What the API needs from a server whose data is loaded. Methods fail with ApiError. */
 export interface ApiBackend {
@@ -8,13 +9,13 @@ export interface ApiBackend {
   idsOfTicket(ticket: string): readonly Id[] | null;
   /**
    * Resolves with a zxid that is committed, is in the log, and includes all completed writes. Fails
-   * with NO_AUTH unless the ACLs at that zxid let `ids` read `top`, or its nearest ancestor.
+   * with NO_AUTH unless the ACLs at that zxid let the caller read `top`, or its nearest ancestor.
    */
-  committed(ids: readonly Id[], top: string): Promise<Zxid>;
+  committed(caller: ZnodeCaller, top: string): Promise<Zxid>;
   /** Resolves when the authors of all applied transactions are in their files, or after 1 s. */
   authorsWritten(): Promise<void>;
   /** Returns the bits of `PresentRight` for each path. */
-  presentRights(ids: readonly Id[], paths: readonly string[], since: Zxid): Uint8Array;
+  presentRights(caller: ZnodeCaller, paths: readonly string[], since: Zxid): Uint8Array;
 }
 
 export type HistoryJob = {
@@ -24,6 +25,8 @@ export type HistoryJob = {
   readonly address: string;
   /** Whether the caller is an administrator, who sees as far back as the files reach. */
   readonly isAdmin: boolean;
+  /** Whether an old value needs an ACL entry that names the caller. */
+  readonly isNamedOnly: boolean;
   /** Later transactions are ignored. */
   readonly upTo: Zxid;
   readonly presentRights: (paths: readonly string[], since: Zxid) => Uint8Array;

@@ -2,6 +2,7 @@ import type { Log } from '../../../lib/log.ts';
 import { ApiError, STATUS_OF } from '../../../znodes/api/api-error.ts';
 import { API_PREFIX, fixedMoment, NOW } from '../../../znodes/api/api-query.ts';
 import type { ApiConsoleMode, ApiLastLine } from '../../../znodes/api/api-types.ts';
+import { isApiError } from '../../../znodes/history/history.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
@@ -10,6 +11,10 @@ import { JsonBodies } from './json-body.ts';
 
 /** The parameters that name a moment. */
 const MOMENTS = ['at', 'since', 'until'];
+
+/** A user who is refused an open znode cannot see the reason in its ACL. */
+const NAMED_REMEDY =
+  'world:anyone does not apply to a password or certificate over HTTP: log in as a user that the ACL names or with the admin token, or use okapi console';
 
 export type ApiDispatchOptions = {
   readonly mode: ApiConsoleMode;
@@ -129,11 +134,16 @@ export class ApiDispatch {
     const stop = new AbortController();
     if (request.signal.aborted) stop.abort(request.signal.reason);
     request.signal.addEventListener('abort', () => stop.abort(request.signal.reason));
-    const answer = await handler({ caller, query, body, signal: stop.signal });
-    if (answer.kind === 'json') return jsonReply(200, answer.value);
-    const check = answer.kind === 'events' ? () => void admit(route, request) : () => {};
-    if (answer.kind === 'events') this.#addListener(caller, stop.signal);
-    return this.#streamReply(answer, { path, check, stop });
+    try {
+      const answer = await handler({ caller, query, body, signal: stop.signal });
+      if (answer.kind === 'json') return jsonReply(200, answer.value);
+      const check = answer.kind === 'events' ? () => void admit(route, request) : () => {};
+      if (answer.kind === 'events') this.#addListener(caller, stop.signal);
+      return await this.#streamReply(answer, { path, check, stop });
+    } catch (error) {
+      if (caller.znodeAccess === 'acls' || !isApiError(error, 'NO_AUTH')) throw error;
+      throw ApiError.of({ ...error.problem, remedy: NAMED_REMEDY });
+    }
   }
 
   #routeOf({ path, method }: HttpRequest, rows: readonly ApiRoute[]): ApiRoute {

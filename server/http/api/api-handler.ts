@@ -1,5 +1,6 @@
 /** What the implementation of a route below `/api/v1/` gets and returns. Types only. */
 import type { Id } from '../../../protocol/generated/data.ts';
+import type { ApiAccess } from '../../../znodes/api/api-types.ts';
 
 /** Who has sent a request to the API. */
 export type Caller = {
@@ -15,6 +16,10 @@ export type Caller = {
   readonly isLoggedIn: boolean;
   /** Whether the caller is an administrator: has shown the token, or is the super user. */
   readonly isAdmin: boolean;
+  /** Which ACL entries count for the present znodes; see `caller-access.ts`. */
+  readonly znodeAccess: ApiAccess;
+  /** The same for old values. */
+  readonly historyAccess: ApiAccess;
   /**
    * The caller's own token or password as an `Authorization` header, for asking another member in
    * its name; null if there is none. A secret: it must reach no log and no reply.

@@ -7,8 +7,8 @@ import type { ApiConsoleMode, ApiLogin, ApiMe } from '../../../znodes/api/api-ty
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import { type Authorizer, LOADING_DATA } from '../authorization.ts';
-import { mayBeUrlAlone } from '../foreign-request.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
+import { ADMIN_REMEDY } from '../refusal-header.ts';
 import type { ApiBackend, HistoryRunner } from './api-backend.ts';
 import { ApiDispatch } from './api-dispatch.ts';
 import type { ApiAnswer, ApiHandler, ApiHandlers, ApiRequest, Caller } from './api-handler.ts';
@@ -20,6 +20,7 @@ export type ApiRoutesParts = {
     Config,
     | 'http'
     | 'fourLetterWords'
+    | 'hasWordWhitelist'
     | 'enforceAuth'
     | 'ensemble'
     | 'serverId'
@@ -71,8 +72,9 @@ export class ApiRoutes {
   #admit(route: ApiRoute, request: HttpRequest): Caller {
     const { authorizer, backend, config } = this.#parts;
     if (route.topic === 'history') checkHasHistory(config);
-    const isOpen = route.word === 'memb' && allowsWord(route.word, config);
-    if (backend() !== null || !isOpen || (route.hasZnodes && mayBeUrlAlone(request))) {
+    const isOpen =
+      route.topic === 'status' && route.word !== null && allowsWord(route.word, config);
+    if (backend() !== null || !isOpen) {
       return authorizer.admit(route, request, this.#backend());
     }
     return {
@@ -82,6 +84,8 @@ export class ApiRoutes {
       users: [],
       isLoggedIn: false,
       isAdmin: false,
+      znodeAccess: 'none',
+      historyAccess: 'none',
       authorization: null,
     };
   }
@@ -131,22 +135,25 @@ export class ApiRoutes {
     return { ticket, expiresInMs: LOGIN_MS, me: this.#me(caller) };
   }
 
-  #me({ address, users, ids, isLoggedIn, isAdmin }: Caller): ApiMe {
-    const { config, authorizer } = this.#parts;
+  #me(caller: Caller): ApiMe {
+    const { address, users, ids, isLoggedIn, isAdmin, znodeAccess, historyAccess } = caller;
+    const { config } = this.#parts;
     return {
       serverId: config.ensemble === null ? null : config.serverId,
       address,
       users,
       ignoresAddress: ids.every(({ scheme }) => scheme !== 'ip'),
       isAdministrator: isAdmin,
-      remedy: isAdmin ? null : authorizer.adminRemedy(),
+      remedy: isAdmin ? null : ADMIN_REMEDY,
       isLoggedIn,
       hasProof: isAdmin,
+      znodeAccess,
+      historyAccess,
       console: {
         servedBy: 'server',
         mode: this.#mode,
         hasHistory: config.http?.hasHistory === true,
-        logins: config.http?.tokenFile === null ? ['digest'] : ['digest', 'token'],
+        logins: ['digest', 'token'],
         hasSuperUser: config.superDigest !== null,
         maxRequestBytes: config.juteMaxBufferBytes,
         name: null,

@@ -9,9 +9,9 @@ import { readingCommand, resettingCommand } from './reading-command.ts';
 /** Commands about traffic and metrics. */
 export const STATISTICS_COMMANDS: readonly AdminCommand[] = [
   readingCommand(['server_stats', 'srvr'], statsFields),
-  readingCommand(['stats', 'stat'], (status) => ({
+  readingCommand(['stats', 'stat'], (status, shown) => ({
     ...statsFields(status),
-    ...connectionLists(status.connections, connectionFields),
+    ...connectionLists(shown.clients ? status.connections : [], connectionFields),
   })),
   resettingCommand(['stat_reset', 'srst'], (host) => host.resetStats()),
   // deviates: Apache's server fails with status 500 while it does not serve.

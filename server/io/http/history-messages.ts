@@ -15,7 +15,7 @@ export type HistoryWorkerData = AccessControlOptions & {
 };
 
 /** Starts a job. Its further messages use `port`, which the worker closes when it has finished. */
-export type JobStart = Pick<HistoryJob, 'call' | 'ids' | 'upTo'> & {
+export type JobStart = Pick<HistoryJob, 'call' | 'ids' | 'isNamedOnly' | 'upTo'> & {
   /** Null for an administrator. */
   readonly horizon: Horizon | null;
   readonly port: MessagePort;

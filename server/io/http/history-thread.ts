@@ -90,7 +90,7 @@ export class HistoryThread implements HistoryRunner {
 
   /** Starts a job, and calls `release` when the worker has ended it. */
   #start(
-    { call, ids, upTo, horizon }: Omit<JobStart, 'port'>,
+    { call, ids, isNamedOnly, upTo, horizon }: Omit<JobStart, 'port'>,
     signal: AbortSignal,
     release: () => void,
   ): MessagePort {
@@ -103,7 +103,9 @@ export class HistoryThread implements HistoryRunner {
       throw error instanceof ApiError ? error : this.#failure(String(error));
     }
     const { port1: port, port2 } = new MessageChannel();
-    worker.postMessage({ call, ids, upTo, horizon, port: port2 } satisfies JobStart, [port2]);
+    worker.postMessage({ call, ids, isNamedOnly, upTo, horizon, port: port2 } satisfies JobStart, [
+      port2,
+    ]);
     clearTimeout(this.#idleTimer);
     this.#jobCount += 1;
     let killTimer: NodeJS.Timeout | undefined;

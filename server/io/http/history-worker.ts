@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parentPort, resourceLimits, workerData } from 'node:worker_threads';
+import { Permission } from '../../../protocol/permission.ts';
 import { AuthorReader } from '../../../storage/history/authors.ts';
 import { HistoryCache, openFileHistory } from '../../../storage/history/file-history.ts';
 import { NodeGzip } from '../../../storage/io/snapshot-gzip.ts';
@@ -14,6 +15,7 @@ import type { IdleParts } from '../../../znodes/history/later-acls.ts';
 import { recentHistory } from '../../../znodes/history/recent-history.ts';
 import { AccessControl } from '../../auth/access-control.ts';
 import { aclProviders } from '../../auth/providers.ts';
+import { secretIds } from '../../http/caller-access.ts';
 import type { FromWorker, HistoryWorkerData, JobStart, ToWorker } from './history-messages.ts';
 import { JobScratch } from './job-scratch.ts';
 import { PinningDisk } from './pinning-disk.ts';
@@ -34,7 +36,7 @@ const limits = { pageBytes: heapBytes / 8, batchBytes: heapBytes / 32 };
 
 parentPort!.on('message', (start: JobStart) => void runJob(start));
 
-async function runJob({ call, ids, upTo, horizon, port }: JobStart): Promise<void> {
+async function runJob({ call, ids, isNamedOnly, upTo, horizon, port }: JobStart): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
   let onReply: (reply: ToWorker) => void = () => {};
@@ -59,6 +61,7 @@ async function runJob({ call, ids, upTo, horizon, port }: JobStart): Promise<voi
     return reply;
   };
   const { directories } = data;
+  const proven = secretIds(ids);
   const disk = new PinningDisk();
   const scratch = new JobScratch(directories.snapDir, data.diskLowWaterBytes, disk);
   const reader = new HistoryReader({
@@ -72,6 +75,7 @@ async function runJob({ call, ids, upTo, horizon, port }: JobStart): Promise<voi
     authors: new AuthorReader(directories.snapDir, disk),
     rights: new CallerRights({
       permits: (acl, permission) => access.permits(acl, permission, ids),
+      ...(isNamedOnly && { names: (acl) => access.permitsByName(acl, Permission.READ, proven) }),
       presentRights: async (paths, since) => {
         const reply = await ask({ kind: 'question', paths, since });
         return (reply as ToWorker & { kind: 'rights' }).bits;

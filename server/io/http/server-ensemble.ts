@@ -31,6 +31,7 @@ import { sessionEndReply } from '../../http/commands/end-session-command.ts';
 import { MAINTENANCE_COMMANDS } from '../../http/commands/maintenance-commands.ts';
 import type { HttpBackend } from '../../http/http-backend.ts';
 import type { HttpReply, HttpRequest } from '../../http/http-message.ts';
+import { ADMIN_REMEDY } from '../../http/refusal-header.ts';
 import { readVitals } from '../../http/vitals-route.ts';
 import type { ConsoleParts } from '../../management/console-parts.ts';
 import { ServerTree } from '../../management/server-tree.ts';
@@ -134,7 +135,7 @@ export class ServerEnsemble implements EnsembleSource {
   caller(caller: Caller): EnsembleCaller {
     const { config, loaded } = this.#parts;
     const { isAdmin, authorization, isSecure } = caller;
-    const adminRemedy = adminRemedyOf(config);
+    const adminRemedy = ADMIN_REMEDY;
     const key = (): string =>
       createHash('sha256')
         .update(JSON.stringify([authorization, isSecure]))
@@ -291,12 +292,6 @@ function nameOf({ servers }: Config): string | null {
   const stems = new Set(names.map((name) => name?.replace(/[-_]?\d+$/, '')));
   const [stem] = stems;
   return stems.size === 1 && stem !== undefined && stem !== 'localhost' ? stem : null;
-}
-
-function adminRemedyOf({ http, superDigest, superCertificate }: Config): string {
-  if (http?.tokenFile !== null) return 'log in with the token of http.tokenFile';
-  if (superDigest !== null || superCertificate !== null) return 'log in as the super user';
-  return 'set http.tokenFile in zoo.cfg, and log in with that token';
 }
 
 function operatorOf({ users, address, authorization }: Caller): {

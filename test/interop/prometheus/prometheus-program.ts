@@ -49,14 +49,27 @@ export class Prometheus {
     this.#remove = remove;
   }
 
-  /** @param targets as `host:port` */
-  static async start(targets: readonly string[], rules: string): Promise<Prometheus> {
+  /**
+   * @param targets as `host:port`
+   * @param token the admin token, with which the metrics have names
+   */
+  static async start(
+    targets: readonly string[],
+    rules: string,
+    token?: string,
+  ): Promise<Prometheus> {
     const temp = await makeTempDir('prometheus');
     const file = path.join(temp.path, 'prometheus.yml');
     const config = {
       global: { scrape_interval: '500ms', scrape_timeout: '500ms', evaluation_interval: '500ms' },
       rule_files: [rules],
-      scrape_configs: [{ job_name: 'okapi', static_configs: [{ targets }] }],
+      scrape_configs: [
+        {
+          job_name: 'okapi',
+          static_configs: [{ targets }],
+          ...(token && { authorization: { credentials: token } }),
+        },
+      ],
     };
     // JSON is YAML.
     await writeFile(file, JSON.stringify(config));

@@ -37,7 +37,7 @@ export async function undoByButton(port: number, clue: Clue, overwrite: boolean)
   assert.deepEqual([...plan.conflicts, ...plan.behind], []);
   const reply = await fetch(`http://${HOST}:${port}/api/v1/undo`, {
     method: 'POST',
-    headers: { 'content-type': 'application/json', authorization: `digest ${LOGIN}` },
+    headers: { 'content-type': 'application/json', ...(await api.headers()) },
     body: JSON.stringify({ ...plan.target, fingerprint: plan.fingerprint, partial: false }),
   });
   const text = await reply.text();

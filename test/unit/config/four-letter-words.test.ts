@@ -6,7 +6,6 @@ import { parseConfig } from '../../../config/config.ts';
 import type { Config } from '../../../config/config-type.ts';
 import { ALL_WORDS, allowsWord, wordsAllowed } from '../../../config/four-letter-words.ts';
 import { speaksHttp } from '../../../server/http/first-bytes.ts';
-import { beyondApache } from '../../../server/startup/beyond-apache.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import { inRepository } from '../../support/repository.ts';
 
@@ -53,14 +52,14 @@ test('the manual names every word', () => {
 test('the description of the whitelist names every default word', () => {
   const row = /`4lw\.commands\.whitelist` \|.*/.exec(page('reference/configuration.md'))?.[0] ?? '';
   const named = new Set(row.match(/\w+/g));
-  const missing = wordsAllowed('by default', 'by default if open').filter((it) => !named.has(it));
+  const missing = wordsAllowed('by default').filter((it) => !named.has(it));
   assert.deepEqual(missing, [], `name ${missing} in config/keys/keys-core.ts; run npm run docs`);
 });
 
-test("a server reports each word that it answers by default, and Apache's does not", () => {
+test('the default words show only status information', () => {
   const config = configOf();
-  // `ftfl` needs a key of its own.
-  const named = new Set(['srvr', 'ftfl', ...beyondApache(config).flatMap(({ names }) => names)]);
-  const missing = ALL_WORDS.filter((word) => allowsWord(word, config) && !named.has(word));
-  assert.deepEqual(missing, [], `name ${missing} in server/startup/beyond-apache.ts`);
+  const words = ALL_WORDS.filter((word) => allowsWord(word, config)).join(' ');
+  const remedy =
+    'check the new word with test/e2e/no-leaks.test.ts, and name it in docs/migration.md';
+  assert.equal(words, 'ruok srvr stat mntr isro wchs dirs ftfl load zxid memb', remedy);
 });

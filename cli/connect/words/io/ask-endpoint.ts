@@ -1,3 +1,5 @@
+import { addressText } from '../../../../health/address.ts';
+import { type MemberSettings, parseMemberSettings } from '../../../../health/member-report.ts';
 import type { SrvrAnswer } from '../../../../health/srvr-answer.ts';
 import type { ClientEndpoint } from '../../../command/disk-ports.ts';
 import { PLAIN_ACCESS, type ServerAccess } from '../../tls/io/server-access.ts';
@@ -20,6 +22,23 @@ export async function askWordAt(
   const { sockets } = await accessTo(place);
   const reply = await ask(addressOf(place), word, { timeoutMs, sockets });
   return typeof reply === 'string' ? reply : null;
+}
+
+/** Asks for `/settings` with the token of a local server. Resolves with null if that fails. */
+export async function askSettingsAt(
+  place: ClientEndpoint,
+  timeoutMs: number,
+): Promise<MemberSettings | null> {
+  const { askOverHttp } = await import('../../http/io/http-client.ts');
+  const { secureAccess } = await import('../../tls/io/secure-access.ts');
+  const asked = async (): Promise<string> => {
+    // The token is a secret, so the certificate is checked.
+    const access = place.tls === null ? PLAIN_ACCESS : await secureAccess(place.tls);
+    const login = { authorization: async () => null };
+    const question = { method: 'GET', path: '/settings', login, access, timeoutMs };
+    return (await askOverHttp(addressText(addressOf(place)), question)).text;
+  };
+  return asked().then(parseMemberSettings, () => null);
 }
 
 export function addressOf({ host, port }: ClientEndpoint): {

@@ -72,7 +72,7 @@ function memberFindings(
 
 function ensembleFindings({ ensemble, rows }: Round, caller: EnsembleCaller): ApiFinding[] {
   const base = { topic: 'members', server: null };
-  const showsValues = caller.allowsWord('conf');
+  const showsValues = caller.admin !== null || caller.allowsWord('conf');
   const found = ensemble.differences.map((it): ApiFinding => {
     const what = differenceText(showsValues ? it : { ...it, value: '', expected: '' });
     return { ...base, severity: 'warning', what, remedy: SAME_VALUE_REMEDY };

@@ -36,7 +36,7 @@ export type MemberReply =
 export interface EnsembleCaller {
   /** Null without a token or the super user's credentials. */
   readonly admin: AdminRequests | null;
-  /** Says how to get admin credentials, as in `log in with the token of http.tokenFile`. */
+  /** Says how to get admin credentials, as in `log in with the admin token`. */
   readonly adminRemedy: string;
   /** Returns whether the caller may see the reply to a word; equal for equal admin credentials. */
   allowsWord(word: string): boolean;

@@ -1,7 +1,8 @@
 import type { Config } from '../../../../config/config-type.ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
-import type { HistoryCall } from '../../../../znodes/api/api-query.ts';
+import { type HistoryCall, NOW } from '../../../../znodes/api/api-query.ts';
+import { AS_ADMINISTRATOR, NAMED_ONLY } from '../../../../znodes/history/omissions.ts';
 import type { ApiBackend, HistoryRunner } from '../api-backend.ts';
 import type { ApiRequest } from '../api-handler.ts';
 
@@ -15,18 +16,32 @@ export function checkHasHistory({ http }: Pick<Config, 'http'>): void {
 /** Yields the reply of a server's own files to a call, with the rights of a caller. */
 export async function* runHistoryQuery(
   call: HistoryCall,
-  { caller: { ids, address, isAdmin }, signal }: Pick<ApiRequest, 'caller' | 'signal'>,
+  { caller, signal }: Pick<ApiRequest, 'caller' | 'signal'>,
   { backend, runner }: { readonly backend: ApiBackend; readonly runner: HistoryRunner },
 ): AsyncGenerator<Uint8Array> {
+  const { ids, address, isAdmin, historyAccess } = caller;
+  if (historyAccess === 'none' && isAboutPast(call)) {
+    throw new ApiError(
+      'NOT_ADMINISTRATOR',
+      `cannot read the history: ${NAMED_ONLY}`,
+      AS_ADMINISTRATOR,
+    );
+  }
   if (call.route === 'authors') await backend.authorsWritten();
   yield* runner.run({
     call,
     ids,
     address,
     isAdmin,
+    isNamedOnly: historyAccess !== 'acls',
     // Authors need no quorum.
-    upTo: call.route === 'authors' ? INT64_ZERO : await backend.committed(ids, call.query.path),
-    presentRights: (paths, since) => backend.presentRights(ids, paths, since),
+    upTo: call.route === 'authors' ? INT64_ZERO : await backend.committed(caller, call.query.path),
+    presentRights: (paths, since) => backend.presentRights(caller, paths, since),
     signal,
   });
+}
+
+function isAboutPast(call: HistoryCall): boolean {
+  if (call.route !== 'node' && call.route !== 'children' && call.route !== 'export') return true;
+  return (call.query.at ?? NOW) !== NOW;
 }

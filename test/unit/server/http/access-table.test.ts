@@ -20,38 +20,41 @@ import { configWith, simRouter, TOKEN } from './sim-router.ts';
 
 // The expectations of this file are written without the table, so that a change of a row fails.
 
-/** Reading commands of Apache's AdminServer, with the word that each needs on a client port. */
-const READING: Readonly<Record<string, string>> = {
-  configuration: 'conf',
-  connections: 'cons',
+/** Status commands of Apache's AdminServer, with the word that each needs on a client port. */
+const STATUS: Readonly<Record<string, string>> = {
   dirs: 'dirs',
-  dump: 'dump',
-  environment: 'envi',
   get_trace_mask: 'gtmk',
-  hash: 'hash',
   is_read_only: 'isro',
   last_snapshot: 'srvr',
-  leader: 'srvr',
+  leader: 'memb',
   monitor: 'mntr',
-  observers: 'cons',
   ruok: 'ruok',
   server_stats: 'srvr',
   stats: 'stat',
-  voting_view: 'conf',
+  voting_view: 'memb',
   watch_summary: 'wchs',
+  zabstate: 'memb',
+};
+/** Those that need admin credentials there, or the word and a ticket or `http.anonymous`. */
+const DETAILS: Readonly<Record<string, string>> = {
+  configuration: 'conf',
+  connections: 'cons',
+  dump: 'dump',
+  environment: 'envi',
+  hash: 'hash',
+  observers: 'cons',
   watches: 'wchc',
   watches_by_path: 'wchp',
-  zabstate: 'conf',
 };
-/** Those that also need a proof there. */
-const GUARDED: Readonly<Record<string, string>> = {
-  connection_stat_reset: 'crst',
-  initial_configuration: 'conf',
-  observer_connection_stat_reset: 'crst',
-  set_trace_mask: 'stmk',
-  stat_reset: 'srst',
-  system_properties: 'envi',
-};
+/** Those that always need admin credentials there. */
+const GUARDED = [
+  'connection_stat_reset',
+  'initial_configuration',
+  'observer_connection_stat_reset',
+  'set_trace_mask',
+  'stat_reset',
+  'system_properties',
+];
 const ALL_DATA = ['GET snapshot', 'POST restore', 'POST shed_connections'];
 const MAINTENANCE = ['drain', 'end_session', 'handover', 'rebalance', 'rotate_token', 'undrain'];
 const BACKUP = ['survey', 'read', 'snapshot', 'report'].map((it) => `/backup/v1/${it}`);
@@ -63,6 +66,7 @@ const PATHS = [
   '/metrics',
   '/log-level',
   '/vitals',
+  '/settings',
   '/blame',
   '/top',
   '/explain',
@@ -70,10 +74,14 @@ const PATHS = [
 ];
 /**
  * What each request to the API needs. 'login': what a client needs, and a header.
- * 'members': a proof if the server hides its members. 'action': a proof, and a header.
+ * 'members': a proof if the server hides its members. 'clients': a proof, unless `http.anonymous`.
+ * 'action': a proof, and a header.
  */
 const API_NEEDS: Readonly<
-  Record<string, 'nothing' | 'client' | 'login' | 'admin' | 'members' | 'action' | 'ticket'>
+  Record<
+    string,
+    'nothing' | 'client' | 'login' | 'admin' | 'members' | 'clients' | 'me' | 'action' | 'ticket'
+  >
 > = {
   'GET history': 'client',
   'GET changes': 'client',
@@ -81,7 +89,7 @@ const API_NEEDS: Readonly<
   'GET children': 'client',
   'GET export': 'client',
   'GET subtree': 'ticket',
-  'GET me': 'client',
+  'GET me': 'me',
   'GET authors': 'admin',
   'POST login': 'nothing',
   'POST logout': 'nothing',
@@ -103,9 +111,9 @@ const API_NEEDS: Readonly<
   'GET ensemble': 'members',
   'GET series': 'members',
   'GET advice': 'members',
-  'GET top': 'members',
-  'GET sessions': 'members',
-  'GET session': 'members',
+  'GET top': 'clients',
+  'GET sessions': 'clients',
+  'GET session': 'clients',
   'GET blame': 'client',
   'POST drain': 'action',
   'POST undrain': 'action',
@@ -114,7 +122,8 @@ const API_NEEDS: Readonly<
 };
 const API = [...new Set(Object.keys(API_NEEDS).map((key) => `/api/v1/${key.split(' ')[1]}`))];
 const COMMANDS = [
-  ...Object.keys({ ...READING, ...GUARDED }),
+  ...Object.keys({ ...STATUS, ...DETAILS }),
+  ...GUARDED,
   ...ALL_DATA.map((it) => it.split(' ')[1]!),
   ...MAINTENANCE,
 ];
@@ -167,6 +176,8 @@ const COMMON_LINES = [
   `X509AuthenticationProvider.superUser=${subjectOf(SUPER_CERTIFICATE)}`,
   'authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider',
 ];
+const ANONYMOUS = 'http.anonymous=true';
+const ENABLED = 'admin.enableServer=true';
 const ALLOW_BACKUPS = 'admin.snapshot.enabled=true';
 const REQUIRE_SASL = [
   'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
@@ -188,15 +199,18 @@ const OPEN: Server = {
   lines: [],
   words: '*',
   rootAcl: OPEN_ACL_UNSAFE,
-  admits: ['owner', 'stranger'],
+  admits: [],
   commandsOn: ['client', 'secureClient'],
 };
 
 const SERVERS: Readonly<Record<string, Server>> = {
   'a new server': OPEN,
+  'admin.enableServer': { ...OPEN, lines: [ENABLED], words: 'srvr' },
+  'http.anonymous': { ...OPEN, lines: [ANONYMOUS], words: 'srvr,conf,dump' },
+  'an open ACL on / that names users': { ...OPEN, rootAcl: [...OWNED_ROOT, ...OPEN_ACL_UNSAFE] },
   'an ACL on /, and few words': { ...OPEN, words: 'srvr', rootAcl: OWNED_ROOT, admits: ['owner'] },
   skipACL: { ...OPEN, lines: ['skipACL=yes'], words: 'srvr,mntr,dump', rootAcl: OWNED_ROOT },
-  'required SASL': { ...OPEN, lines: REQUIRE_SASL, words: 'srvr,cons,crst', admits: [] },
+  'required SASL': { ...OPEN, lines: REQUIRE_SASL, words: 'srvr,cons,crst' },
   'no AdminServer': { ...OPEN, lines: ['admin.enableServer=false'], commandsOn: [] },
   'only backups': { ...OPEN, lines: ['admin.enableServer=false', ALLOW_BACKUPS], commandsOn: [] },
   'admin.forceHttps': { ...OPEN, lines: ['admin.forceHttps=true'], commandsOn: ['secureClient'] },
@@ -230,10 +244,11 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
     case 'GET /ui/':
     case 'GET /vitals':
       return isClient;
+    case 'GET /settings':
+      return isClient && isAdmin;
     case 'GET /metrics':
-      return allows('mntr') || isAdmin;
     case 'GET /log-level':
-      return allows('conf') || isAdmin;
+      return allows('mntr') || isAdmin;
     case 'POST /log-level':
     case 'GET /blame':
     case 'GET /top':
@@ -245,13 +260,14 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
   if (isClient && !server.commandsOn.includes(listener)) return false;
   if (route === '/commands') return method === 'GET' || method === 'POST';
   if (ALL_DATA.includes(`${method} ${route}`)) {
-    const mayBeInUrl = caller.header?.startsWith('Basic') === true;
-    return isAdmin || (!isClient && !mayBeInUrl && server.admits.includes(caller.is));
+    return isAdmin || (!isClient && server.admits.includes(caller.is));
   }
   if (method !== 'GET') return false;
-  if (route === 'leader' && server.lines === REQUIRE_SASL) return allows('conf');
-  if (route in READING) return allows(READING[route]!);
-  return route in GUARDED && allows(GUARDED[route]!) && (isAdmin || !isClient);
+  if (STATUS[route] === 'memb') return allows(server.lines === REQUIRE_SASL ? 'conf' : 'srvr');
+  if (route in STATUS) return allows(STATUS[route]!);
+  if (!(route in DETAILS) && !GUARDED.includes(route)) return false;
+  if (isAdmin || !isClient) return isAdmin || `${server.lines}`.includes('admin.enableServer');
+  return route in DETAILS && allows(DETAILS[route]!) && server.lines.includes(ANONYMOUS);
 }
 
 function usesApi(key: string, { is, header, certificate }: Caller, server: Server): boolean {
@@ -261,7 +277,13 @@ function usesApi(key: string, { is, header, certificate }: Caller, server: Serve
   if (need === 'ticket') return false;
   if (is === 'nobody' && header !== undefined) return false;
   if ((need === 'login' || need === 'action') && header === undefined) return false;
-  if (need === 'client' || need === 'login') return server.lines !== REQUIRE_SASL;
+  const isAnonymous = server.lines.includes(ANONYMOUS);
+  if (need === 'me' || need === 'client' || need === 'login') {
+    // The handlers apply the ACLs to a caller with an identity. An address is none.
+    const hasIdentity = certificate !== undefined || (header !== undefined && header !== 'ip');
+    return server.lines !== REQUIRE_SASL && (need === 'me' || hasIdentity || isAnonymous);
+  }
+  if (need === 'clients' && isAnonymous) return true;
   if (need === 'members' && server.lines !== REQUIRE_SASL) return true;
   // As on a ZooKeeper connection, a certificate counts without a header.
   return is === 'admin' || certificate === SUPER_CERTIFICATE;
@@ -315,30 +337,22 @@ for (const [title, server] of Object.entries(SERVERS)) {
 
   test(`openRoutes lists what needs no secret with ${title}`, () => {
     const ports = ['admin.serverPort=8080', 'metricsProvider.httpPort=7000'];
-    const [nobody, stranger] = ['nobody', 'stranger'].map(
-      (is) => CALLERS.find((it) => it.is === is)!,
-    );
-    for (const found of openRoutes(configWith([...linesOf(server), ...ports]))) {
-      const { listener, openByRootAcl } = found;
-      const open = [...found.paths, ...found.commands];
-      const admits = server.lines === REQUIRE_SASL ? [] : OPEN.admits;
-      const permitted = (caller: Caller): string[] =>
-        [...PATHS, '/commands', ...COMMANDS]
-          .filter((route) =>
-            METHODS.some((method) =>
-              isPermitted({ method, route, listener, caller }, { ...server, admits }),
-            ),
-          )
-          .map((route) => (route.startsWith('/') ? route : `/commands/${route}`))
-          .sort();
-      assert.deepEqual([...open].sort(), permitted(nobody!), listener);
-      assert.deepEqual([...open, ...openByRootAcl].sort(), permitted(stranger!), listener);
+    const caller = CALLERS.find((it) => it.is === 'stranger')!;
+    for (const { listener, paths, commands } of openRoutes(
+      configWith([...linesOf(server), ...ports]),
+    )) {
+      const permitted = [...PATHS, '/commands', ...COMMANDS]
+        .filter((route) =>
+          METHODS.some((method) => isPermitted({ method, route, listener, caller }, server)),
+        )
+        .map((route) => (route.startsWith('/') ? route : `/commands/${route}`));
+      assert.deepEqual([...paths, ...commands].sort(), permitted.sort(), listener);
     }
   });
 }
 
-test('a URL alone, also with a password in it, gets no route that can name a znode', async () => {
-  const router = simRouter({ lines: linesOf(OPEN) });
+test('with http.anonymous, a URL alone, also with a password in it, gets no znode', async () => {
+  const router = simRouter({ lines: [...linesOf(OPEN), ANONYMOUS, ENABLED] });
   const targets = [...API, '/commands/dump', '/commands/wchc', '/commands/watches_by_path'];
   const answered = async (headers: HttpRequest['headers']): Promise<string[]> => {
     const found: string[] = [];
@@ -364,16 +378,32 @@ test('a URL alone, also with a password in it, gets no route that can name a zno
   assert.equal((await router.answer(request('/commands/dump'), 'admin')).status, 200);
 });
 
-test('a change needs an address in Host, or a name that the operator has given', async () => {
-  const router = simRouter({ lines: [...COMMON_LINES, 'http.allowedHosts=zk,.zk.svc'] });
+test('all routes but those about the status need an address in Host, or a known name', async () => {
+  const router = simRouter({ lines: [...linesOf(OPEN), ENABLED, 'http.allowedHosts=zk,.zk.svc'] });
   const named = ['127.0.0.1:2181', '[::1]', 'localhost:1', 'ZK:2181', 'a.zk.svc.'];
-  for (const host of [...named, 'wpad', 'printer.local', 'a.localhost', 'b.svc', 'x.internal']) {
-    for (const [key, need] of Object.entries(API_NEEDS)) {
-      const [method = '', name] = key.split(' ');
-      const headers = { host, authorization: `Bearer ${TOKEN}` };
-      const reply = await router.answer(request(`/api/v1/${name}`, { method, headers }), 'client');
-      const isRefused = !named.includes(host) && (need === 'login' || need === 'action');
-      assert.equal(/http\.allowedHosts/.test(String(reply.body)), isRefused, `${key} ${host}`);
+  const ofStatus = [
+    '/',
+    '/livez',
+    '/readyz',
+    '/metrics',
+    '/log-level',
+    '/vitals',
+    '/commands',
+    ...Object.keys(STATUS),
+  ];
+  for (const host of [...named, 'wpad', 'printer.local', 'b.svc', 'x.internal', 'evil.example']) {
+    for (const route of [...PATHS, ...API, '/commands', ...COMMANDS]) {
+      for (const listener of LISTENERS) {
+        const sent = requestOf({ method: 'GET', route, listener, caller: CALLERS[0]! });
+        const headers = { host, authorization: `Bearer ${TOKEN}` };
+        const { body } = await router.answer({ ...sent, headers }, listener);
+        const isRefused = !named.includes(host) && !ofStatus.includes(route);
+        assert.equal(
+          /add the name to http\.allowedHosts/.test(String(body)),
+          isRefused,
+          `${route} ${host}`,
+        );
+      }
     }
   }
 });
@@ -389,11 +419,9 @@ test('an alias of a command has the row of the command', async () => {
   }
 });
 
-test('openRoutes has each port that answers HTTP, and no disabled command', () => {
+test('openRoutes has each port that answers HTTP', () => {
   const ports = (...lines: string[]): string[] =>
-    openRoutes(configWith(lines)).map(
-      (it) => `${it.listener} ${it.port} ${it.needsCertificate} ${it.openByRootAcl}`,
-    );
+    openRoutes(configWith(lines)).map((it) => `${it.listener} ${it.port} ${it.needsCertificate}`);
   assert.deepEqual(ports('http.enabled=false'), []);
   assert.deepEqual(
     ports(
@@ -401,15 +429,8 @@ test('openRoutes has each port that answers HTTP, and no disabled command', () =
       'ssl.keyStore.location=/server.pem',
       'ssl.trustStore.location=/ca.pem',
       'admin.serverPort=8081',
-      'admin.commandURL=/zk',
-      'admin.restore.enabled=false',
       'metricsProvider.httpPort=7001',
     ),
-    [
-      'client 2181 false ',
-      'secureClient 2281 true ',
-      'admin 8081 false /zk/snapshot,/zk/shed_connections',
-      'metrics 7001 false ',
-    ],
+    ['client 2181 false', 'secureClient 2281 true', 'admin 8081 false', 'metrics 7001 false'],
   );
 });

@@ -47,19 +47,20 @@ test('the scheme ip believes X-Forwarded-For only if a key says so (CVE-2024-515
   assert.match(await snapshot(from('10.1.2.3'), { rootAcl, lines }, 'client'), /^403/);
 });
 
-test('with required authentication, the ACL of / must name a user of another scheme', async () => {
-  const required = (schemes: string) => [
-    'enforce.auth.enabled=true',
-    `enforce.auth.schemes=${schemes}`,
+test('an ACL on / that everybody may change authorizes nobody, and neither does skipACL', async () => {
+  const headers = { authorization: 'digest ann:secret' };
+  const withWorld = (perms: number): readonly ACL[] => [
+    ...onlyFor(ANN),
+    { perms, id: { scheme: 'world', id: 'anyone' } },
   ];
-  const lines = required('digest');
-  assert.match(
-    await snapshot({ authorization: 'ip' }, { lines }),
-    /^403 .* requires authentication by digest/,
-  );
-  assert.equal(await snapshot({ authorization: 'digest a:b' }, { lines }), 'permitted');
-  const rootAcl = onlyFor({ scheme: 'ip', id: '127.0.0.1' });
-  assert.equal(await snapshot({ authorization: 'ip' }, { lines, rootAcl }), 'permitted');
+  const refusal =
+    /^403 the ACL of \/ authorizes nobody, because .*; authorize with the admin token/;
+  assert.match(await snapshot(headers), refusal);
+  assert.match(await snapshot(headers, { rootAcl: withWorld(Permission.ADMIN) }), refusal);
+  assert.match(await snapshot(headers, { rootAcl: onlyFor(ANN), lines: ['skipACL=yes'] }), refusal);
+  const rootAcl = withWorld(Permission.ALL & ~Permission.ADMIN);
+  assert.equal(await snapshot(headers, { rootAcl }), 'permitted');
+  assert.match(await snapshot({ authorization: 'digest made:up' }, { rootAcl }), /^403/);
 });
 
 test('each setting that restricts the AdminServer keeps its commands from the client port', async () => {
@@ -86,17 +87,8 @@ test('each setting that restricts the AdminServer keeps its commands from the cl
 
 test('a refusal tells the cause, and the credentials that this server accepts', async () => {
   const cases: readonly [header: string, lines: readonly string[], reply: RegExp][] = [
-    ['digest a:b', [], /^403 .* super user.*; the server has no token and no super user: set http/],
-    [
-      'digest a:b',
-      WITH_TOKEN,
-      /^403 .*; authorize with the token of http.tokenFile \(Bearer TOKEN\)$/,
-    ],
-    [
-      'Bearer x',
-      [SUPER],
-      /^401 .* no http.tokenFile; authorize with the password of the super user/,
-    ],
+    ['digest a:b', [], /^403 .* super user.*; authorize with the admin token .* member's machine$/],
+    ['Bearer x', [SUPER], /^401 .* the admin token .*, or the password of the super user/],
     [`Bearer ${TOKEN.slice(0, -1)}`, WITH_TOKEN, /^401 the token is invalid; /],
     ['x509', [], /^401 the scheme x509 is not enabled/],
     [

@@ -10,15 +10,12 @@ function isForeign(headers: Record<string, string>): boolean {
   return (whyForeign(asked) ?? unknownHostOf(asked, NAMES)) !== null;
 }
 
-test('unknownHostOf accepts addresses, private names, own names and allowed names', () => {
+test('unknownHostOf accepts addresses, own names and allowed names', () => {
   for (const host of [
     '10.0.0.1:2181',
     '[::1]:2181',
     '[fe80::1]',
     'localhost',
-    'zk-0',
-    'zk-0.zk.default.svc',
-    'zk-0.zk.default.svc.cluster.local:2181',
     'ZK1.example.org.',
     'probe.example.com:8080',
     'a.b.k8s.example.net',
@@ -31,6 +28,9 @@ test('unknownHostOf accepts addresses, private names, own names and allowed name
 test('unknownHostOf returns a name that a foreign page could have', () => {
   for (const host of [
     'evil.example',
+    'zk-0',
+    'zk-0.zk.default.svc',
+    'zk-0.zk.default.svc.cluster.local:2181',
     'k8s.example.net',
     'zk1.example.org.evil.com',
     '1.2.3.4.nip.io',

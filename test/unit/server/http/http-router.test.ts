@@ -73,50 +73,23 @@ test('metrics follow the whitelist on the client port only', async () => {
 });
 
 test('requests of foreign pages, for unknown paths or with other methods are rejected', async () => {
-  const foreign = request('/metrics', { headers: { host: 'evil.example' } });
+  const foreign = request('/metrics', { headers: { origin: 'http://evil.example' } });
   assert.equal((await answer(foreign)).status, 403);
   assert.equal((await answer(request('/nothing'))).status, 404);
   const post = await answer(request('/readyz', { method: 'POST' }));
   assert.deepEqual([post.status, post.headers['allow']], [405, 'GET']);
 });
 
-const PLATFORM_NAMES = ['zookeeper.kafka:7000', 'zk-0.zk-headless', 'zookeeper.service.consul'];
-const PROMETHEUS = { 'user-agent': 'Prometheus/3.1.0', 'accept-encoding': 'gzip' };
-
-test('programs that are no browsers may use any host name for monitoring', async () => {
-  const cases: readonly [HttpListenerKind, path: string, headers: object, status: number][] = [
-    ['metrics', '/metrics', PROMETHEUS, 200],
-    ['metrics', '/metrics', {}, 200],
-    ['admin', '/commands/ruok', { 'user-agent': 'curl/8.5.0' }, 200],
-    ['admin', '/commands/ruok', {}, 200],
-    ['client', '/metrics', PROMETHEUS, 200],
-    ['client', '/livez', { 'user-agent': 'kube-probe/1.31' }, 200],
-    ['client', '/readyz', {}, 200],
-    ['client', '/commands/mntr', { 'user-agent': 'curl/8.5.0' }, 403],
-  ];
-  for (const host of PLATFORM_NAMES) {
-    for (const [listener, path, headers, status] of cases) {
-      const reply = await answer(request(path, { headers: { ...headers, host } }), {}, listener);
-      assert.equal(reply.status, status, `${host} ${listener} ${path}`);
+test('probes get the status under any host name, wherever the commands are', async () => {
+  const headers = { host: 'zookeeper.service.consul' };
+  for (const url of ['/commands', '', '/api/v1']) {
+    const router = simRouter({ lines: [`admin.commandURL=${url || '/'}`] });
+    for (const path of ['/livez', '/readyz', '/metrics', `${url}/ruok`, `${url}/mntr`]) {
+      assert.equal((await router.answer(request(path, { headers }), 'client')).status, 200, path);
     }
-  }
-});
-
-test('a browser may use an unknown host name on no port, whatever its page sets', async () => {
-  const host = 'evil.example';
-  for (const headers of [
-    { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' },
-    { ...PROMETHEUS, 'accept-language': 'en-US' },
-    { ...PROMETHEUS, 'accept-language': '' },
-    { ...PROMETHEUS, origin: `http://${host}` },
-    { ...PROMETHEUS, referer: `http://${host}/` },
-    { ...PROMETHEUS, 'sec-fetch-site': 'same-origin' },
-  ]) {
-    for (const listener of ['client', 'admin', 'metrics'] as const) {
-      for (const path of ['/metrics', '/readyz', '/commands/mntr']) {
-        const reply = await answer(request(path, { headers: { ...headers, host } }), {}, listener);
-        assert.equal(reply.status, 403, `${JSON.stringify(headers)} ${listener} ${path}`);
-      }
+    for (const path of ['/top', '/api/v1/me', `${url}/dump`]) {
+      const { body } = await router.answer(request(path, { headers }), 'client');
+      assert.match(String(body), /http\.allowedHosts/, path);
     }
   }
 });
@@ -125,7 +98,7 @@ test('a refused host name is logged once with the remedy, up to 100 names', asyn
   const log = new SimLog();
   const router = routerOf({}, log);
   const ask = (host: string): Promise<HttpReply> =>
-    router.answer(request('/', { headers: { host } }), 'client');
+    router.answer(request('/ui/', { headers: { host } }), 'client');
   await ask('zk.example:2181');
   await ask('ZK.example');
   assert.equal(log.lines.length, 1);

@@ -14,6 +14,7 @@ type Case = {
   readonly lines: readonly string[];
   /** Whether only the client may read the root znode. */
   readonly isRootProtected?: boolean;
+  readonly host?: string;
 };
 
 function answerTo(server: InProcessServer, word: string): string {
@@ -24,7 +25,10 @@ function answerTo(server: InProcessServer, word: string): string {
 }
 
 /** Returns where a reader finds the name of a znode, and the address of a client. */
-async function shown({ lines, isRootProtected }: Case, authorization?: string): Promise<string> {
+async function shown(
+  { lines, isRootProtected, host }: Case,
+  authorization?: string,
+): Promise<string> {
   const config = configWith(['http.tokenFile=/token', 'preAllocSize=0', ...lines]);
   const server = await InProcessServer.start({ config });
   const router = new HttpRouter({
@@ -38,7 +42,9 @@ async function shown({ lines, isRootProtected }: Case, authorization?: string): 
     logLevel: { level: 'info', setLevel: () => {} },
   });
   const get = async (path: string, listener: HttpListenerKind): Promise<string> =>
-    String((await router.answer(request(path, { headers: { authorization } }), listener)).body);
+    String(
+      (await router.answer(request(path, { headers: { authorization, host } }), listener)).body,
+    );
   // The busiest clients are counted between two readings.
   await get('/metrics', 'admin');
   server.advance(10_000);
@@ -52,6 +58,7 @@ async function shown({ lines, isRootProtected }: Case, authorization?: string): 
     mntr: answerTo(server, 'mntr'),
     cons: answerTo(server, 'cons'),
     stat: answerTo(server, 'stat'),
+    stats: await get('/commands/stats', 'client'),
     monitor: await get('/commands/monitor', 'client'),
     client: await get('/metrics', 'client'),
     admin: await get('/metrics', 'admin'),
@@ -62,51 +69,43 @@ async function shown({ lines, isRootProtected }: Case, authorization?: string): 
   return `znode: ${having('payroll')}; address: ${having('127.0.0.1')}`;
 }
 
-const EVERYWHERE = 'znode: mntr,monitor,client,admin,metrics';
+const AS_APACHE = [
+  'admin.enableServer=true',
+  'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+];
 
-test('a server without protection shows the names of znodes and clients', async () => {
+test('by default, only mntr has names: those that every session can list', async () => {
+  assert.equal(await shown({ lines: [] }, 'digest made:up'), 'znode: mntr; address: ');
+  assert.equal(await shown({ lines: [], isRootProtected: true }), 'znode: ; address: ');
+  assert.equal(await shown({ lines: REQUIRED }), 'znode: ; address: ');
+});
+
+test('the ports that Apache ZooKeeper would open have its names, under a known host name', async () => {
+  const lines = [...REQUIRED, ...AS_APACHE];
+  assert.equal(await shown({ lines }), 'znode: admin,metrics; address: admin');
+  assert.equal(await shown({ lines, host: 'evil.example' }), 'znode: ; address: ');
+});
+
+test('words that the whitelist names show what they show in Apache ZooKeeper, but not over HTTP', async () => {
+  const lines = [...REQUIRED, '4lw.commands.whitelist=mntr,cons,stat'];
+  assert.equal(await shown({ lines, isRootProtected: true }), 'znode: mntr; address: cons,stat');
+});
+
+test('with http.anonymous, HTTP has the names that the words have', async () => {
   assert.equal(
-    await shown({ lines: [] }),
-    `${EVERYWHERE}; address: cons,stat,client,admin,metrics`,
+    await shown({ lines: ['http.anonymous=true', '4lw.commands.whitelist=mntr'] }),
+    'znode: mntr,monitor,client,admin,metrics; address: ',
   );
 });
 
-test('the metrics name clients only where cons or stat do', async () => {
-  const lines = ['4lw.commands.whitelist=mntr'];
-  assert.equal(await shown({ lines }), `${EVERYWHERE}; address: admin`);
-});
-
-test('the default words do not name the children of a protected root znode', async () => {
-  assert.equal(
-    await shown({ lines: [], isRootProtected: true }),
-    'znode: admin,metrics; address: cons,stat,client,admin,metrics',
-  );
-});
-
-test('the default words name no znode and no client if authentication is required', async () => {
-  assert.equal(await shown({ lines: REQUIRED }), 'znode: admin,metrics; address: admin');
-  assert.equal(
-    await shown({ lines: REQUIRED }, 'digest made:up'),
-    'znode: admin,metrics; address: admin',
-  );
-});
-
-test('words that the whitelist names show what they show in Apache ZooKeeper', async () => {
-  const lines = [...REQUIRED, '4lw.commands.whitelist=mntr,cons'];
-  assert.equal(
-    await shown({ lines, isRootProtected: true }),
-    `${EVERYWHERE}; address: cons,client,admin,metrics`,
-  );
-});
-
-test('a request with a proof gets all names', async () => {
+test('an administrator gets all names', async () => {
   assert.equal(
     await shown({ lines: REQUIRED }, `Bearer ${TOKEN}`),
-    'znode: monitor,client,admin,metrics; address: client,admin,metrics',
+    'znode: monitor,client,admin,metrics; address: stats,client,admin,metrics',
   );
 });
 
-test('memb needs conf in the whitelist if authentication is required', async () => {
+test('a whitelist must have conf for memb if authentication is required', async () => {
   const isRefused = async (...lines: readonly string[]): Promise<boolean> => {
     const server = await InProcessServer.start({
       config: configWith(['preAllocSize=0', ...lines]),
@@ -114,6 +113,7 @@ test('memb needs conf in the whitelist if authentication is required', async () 
     return answerTo(server, 'memb').includes('not in the whitelist');
   };
   assert.equal(await isRefused('4lw.commands.whitelist=srvr'), false);
+  assert.equal(await isRefused(...REQUIRED), false);
   assert.equal(await isRefused(...REQUIRED, '4lw.commands.whitelist=srvr'), true);
   assert.equal(await isRefused(...REQUIRED, '4lw.commands.whitelist=conf'), false);
 });

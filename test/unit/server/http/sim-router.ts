@@ -16,7 +16,7 @@ import { SimClock } from '../../../sim/clock.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 import { SimCommandHost } from './sim-command-host.ts';
 
-/** Content of `http.tokenFile`, if the configuration names one. */
+/** The admin token. */
 export const TOKEN = 'token-of-the-operator';
 
 export type SimRouterOptions = {
@@ -91,7 +91,7 @@ export function simRouter(options: SimRouterOptions = {}): HttpRouter {
   return new HttpRouter({
     config,
     hostNames: { own: [], allowed: config.http?.allowedHosts ?? [] },
-    token: () => (config.http?.tokenFile === null ? null : TOKEN),
+    token: () => TOKEN,
     backend: () => backend,
     ...consolePorts(options.routes, options.clock),
     history: options.history ?? EMPTY_HISTORY,

@@ -11,7 +11,7 @@ import { addWatch, create, read, setData } from '../../../vectors/requests.ts';
 
 function start(config: Partial<Config> = {}): Promise<InProcessServer> {
   return InProcessServer.start({
-    config: { fourLetterWords: new Set(FOUR_LETTER_WORDS), ...config },
+    config: { fourLetterWords: new Set(FOUR_LETTER_WORDS), hasWordWhitelist: true, ...config },
   });
 }
 

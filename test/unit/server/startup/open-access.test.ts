@@ -36,16 +36,18 @@ function textOf(lines: readonly string[], rootAcl: readonly ACL[] | null = OPEN_
 test('a server with default settings lists sessions, the ACL of /, words and HTTP routes', () => {
   assert.equal(
     textOf([...PLAIN, 'admin.enableServer=false']),
-    'client port 2181 without TLS (sessions without authentication, ACL of / grants read write create delete admin, four-letter words ruok srvr stat mntr conf isro cons wchs dirs, HTTP / /ui/ /livez /readyz /metrics /log-level /vitals, /api/v1 [reading old and deleted values of the last 24 h, reading znodes, logins, changing znodes, the status of the members, the list of clients])',
+    'client port 2181 without TLS (sessions without authentication, ACL of / grants read write create delete admin, four-letter words ruok srvr stat mntr isro wchs dirs, HTTP / /ui/ /livez /readyz /metrics /log-level /vitals, /api/v1 [logins, the status of the members])',
   );
 });
+
+const ANONYMOUS = [...PLAIN, 'http.anonymous=true'];
 
 const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lacks?: RegExp])[] = [
   ['all ports need certificates', [...TLS, ...PEER_TLS], /^nothing$/],
   ['certificates are optional', [...TLS, 'ssl.clientAuth=want'], /^TLS client port 2281 \(sess/],
   [
     'SASL is required',
-    [...PLAIN, ...required('sasl')],
+    [...ANONYMOUS, ...required('sasl')],
     /words ruok .*, \d+ commands below/,
     /sessions|ACL|znodes|values/,
   ],
@@ -53,8 +55,13 @@ const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lac
   ['ip is required', [...PLAIN, ...required('ip')], /sessions without authentication/],
   ['ACLs are skipped', [...PLAIN, 'skipACL=yes'], /all znodes because of skipACL/],
   ['all words are allowed', [...PLAIN, '4lw.commands.whitelist=*'], /words \*, .*\/metrics/],
-  ['the history is off', [...PLAIN, 'http.history=false'], /changing znodes/, /deleted values/],
-  ['the console only reads', [...PLAIN, 'http.console=readOnly'], /reading znodes/, /changing/],
+  [
+    'HTTP is anonymous',
+    ANONYMOUS,
+    /\[reading old and deleted values of the last 24 h, reading znodes, logins, changing znodes, /,
+  ],
+  ['the history is off', [...ANONYMOUS, 'http.history=false'], /changing znodes/, /deleted values/],
+  ['the console only reads', [...ANONYMOUS, 'http.console=readOnly'], /reading znodes/, /changing/],
   ['HTTP is off', [...PLAIN, 'http.enabled=false'], /dirs\)$/],
   [
     'the client port is local',
@@ -64,7 +71,7 @@ const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lac
   [
     'the AdminServer runs',
     [...TLS, 'admin.serverPort=8080'],
-    /^AdminServer port 8080 \(.*\d+ commands below \/commands, snapshot restore .*any password\)$/,
+    /^AdminServer port 8080 \(.*\d+ commands below \/commands\)$/,
   ],
   ['metrics have a port', [...TLS, 'metricsProvider.httpPort=7000'], /^metrics port 7000.*\/metr/],
   ['peers are open', [...TLS, ...members('zk')], /^election port 3888 .*; quorum port 2888 /],
@@ -111,5 +118,4 @@ test('the ACL of / is listed as far as it is known and admits everybody', () => 
   assert.match(textOf(lines, forNetwork('0.0.0.0/0')), /ACL of \/ grants read write,/);
   assert.doesNotMatch(textOf(lines, forNetwork('10.0.0.0/8')), /ACL of|restore/);
   assert.doesNotMatch(textOf(lines, null), /grants/);
-  assert.match(textOf(lines, null), /restore .* if the ACL of \/ is open/);
 });

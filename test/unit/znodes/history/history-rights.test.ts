@@ -13,6 +13,7 @@ import { isApiError } from '../../../../znodes/history/history.ts';
 import { HistoryReader } from '../../../../znodes/history/history-reader.ts';
 import { CallerRights } from '../../../../znodes/history/history-rights.ts';
 import type { IdleParts } from '../../../../znodes/history/later-acls.ts';
+import { omissionsOf, omissionsText } from '../../../../znodes/history/omissions.ts';
 import { type Horizon, recentHistory } from '../../../../znodes/history/recent-history.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
@@ -31,6 +32,7 @@ const KINDS: Readonly<Record<string, number>> = {
   shown: ALL & ~ADMIN,
   inbox: CREATE | DELETE,
   blind: ALL & ~READ,
+  mine: ALL,
 };
 const permits = (acl: readonly ACL[], bit: number): boolean =>
   acl.some(({ id, perms }) => id.scheme === 'world' && (perms & bit) !== 0);
@@ -41,6 +43,8 @@ class World {
   readonly txns: Buffer[] = [];
   horizon: Horizon | null = null;
   maxBytes = 1 << 20;
+  /** Whether old values need the entry for the caller that the kind `mine` has. */
+  isNamedOnly = false;
   readonly #disk = new SimDisk({ random: new Random(1) }, [DIR]);
   readonly #cache = new HistoryCache();
   readonly #idleParts = new Map<string, IdleParts>();
@@ -84,6 +88,7 @@ class World {
     return [
       { perms: KINDS[kind]!, id: { scheme: 'world', id: 'anyone' } },
       { perms: ALL, id: { scheme: 'digest', id: `owner:h${number}` } },
+      ...(kind === 'mine' ? [{ perms: READ, id: { scheme: 'sasl', id: 'me' } }] : []),
     ];
   }
 
@@ -94,7 +99,13 @@ class World {
       acl: (node: number) => nodes[node]!.acl,
       statPersisted: (node: number) => ({ czxid: zxid(nodes[node]!.born) }) as StatPersisted,
     };
-    return presentRights(tree, { permits } as unknown as AccessControl, [], path, since);
+    return presentRights(
+      tree,
+      { permits } as unknown as AccessControl,
+      { ids: [], znodeAccess: 'acls' },
+      path,
+      since,
+    );
   }
 
   get api(): HistoryReader {
@@ -107,6 +118,7 @@ class World {
       authors: { authorOf: async () => null },
       rights: new CallerRights({
         permits,
+        ...(this.isNamedOnly && { names: (acl) => acl.some(({ id }) => id.id === 'me') }),
         presentRights: async (paths, since) =>
           Uint8Array.from(paths, (it) => this.#today(it, since)),
         idlePartsOf: (key) =>
@@ -157,6 +169,39 @@ for (const [title, script, values] of [
 ] as const) {
   test(title, async () => assert.equal(await new World().write(script).values(), values));
 }
+
+for (const [title, script, values] of [
+  ['world:anyone shows only the present', '+/a, =/a, +/a/b, -/a/b', 'v2'],
+  [
+    'an entry for the caller shows the past, also below an open znode',
+    '+/a, +mine/a/b, =/a/b, -/a/b',
+    'v1 v2 v3',
+  ],
+  ['a later entry for the caller shows no earlier value', '+/a, =/a, mine/a, =/a', 'v2 v4'],
+  ['nor does a new znode with the same path', '+/a, -/a, +mine/a', 'v3'],
+  ['nor does an entry in the parent', '+mine/a, +/a/b, -/a/b', 'v1'],
+] as const) {
+  test(`for a caller who is no administrator, ${title}`, async () => {
+    const world = Object.assign(new World(), { isNamedOnly: true });
+    assert.equal(await world.write(script).values(), values);
+  });
+}
+
+test('the name of a deleted znode needs an entry for the caller in it or its parent, at that time', async () => {
+  const world = Object.assign(new World(), { isNamedOnly: true });
+  const { api } = world.write('+/a, +/a/before, -/a/before, mine/a, +/a/after, -/a/after');
+  const changes = await collect(api.changes({ path: '/', recursive: true }));
+  assert.deepEqual(
+    changes.map((it) => it.kind === 'change' && `${it.op} ${it.path}`),
+    ['delete /a/after', 'create /a/after', 'acl /a'],
+  );
+  await assert.rejects(
+    api.children({ path: '/a', at: '0x2' }),
+    /need an administrator.*--token-file/,
+  );
+  const { reach } = await api.history({ path: '/a/before' });
+  assert.match(`${omissionsText(omissionsOf({ reach }))}`, /need an administrator.*--token-file/);
+});
 
 test('a delete shows neither hashes, nor when a hidden znode was set', async () => {
   assert.deepEqual(await new World().write('+/a, shown/a, -/a').seen(), ['v1']);

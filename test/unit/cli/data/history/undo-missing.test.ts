@@ -187,7 +187,10 @@ test('a delete in reaction to a half-restored tree is reported', async (t) => {
     Number(server.address.split(':')[1]),
     async (writeCount) => (writeCount === 1 ? app.delete('/j/victim') : undefined),
     (gate) =>
-      runInProcess(`undo /j --missing-since ${zxid} --yes --max-bytes 1024 -s ${gate}`.split(' ')),
+      runInProcess([
+        ...`undo /j --missing-since ${zxid} --yes --max-bytes 1024 -s ${gate}`.split(' '),
+        ...['--token-file', server.tokenFile],
+      ]),
   );
   assertRun(result, 1, /Done: created 101 znodes; only a part: 1 znode still missing/);
 });

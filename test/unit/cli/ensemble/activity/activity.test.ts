@@ -20,7 +20,7 @@ test('by default, the commands show what srvr and a session tell, and what to co
     const { exitCode, out, err } = await okapi(line, { pause });
     assert.equal(exitCode, 0, err);
     assert.match(out, shown);
-    assert.match(`${out}\n${err}`, /^not shown: .* set http.tokenFile .* add cons.*whitelist$/m);
+    assert.match(`${out}\n${err}`, /^not shown: .* pass --token-file, .* add cons.*whitelist$/m);
   }
 });
 

@@ -49,6 +49,7 @@ class Site {
     const ports: Partial<TargetPorts> = {
       connect: async () => this.#client(),
       servers: network,
+      http: async () => ({ status: 401, headers: {}, text: 'this request needs authorization' }),
       connectString: servers,
       auth: args.text('auth'),
       out: this.out,

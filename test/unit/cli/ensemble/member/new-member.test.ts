@@ -88,7 +88,7 @@ test('newServerFiles has the shared settings, names the secrets, and has all ser
   );
   assert.match(
     filesFor('zk4', { settings: {} }).remarks[0] ?? '',
-    /do not report .* tickTime, initLimit/,
+    /only to an administrator .* tickTime, initLimit/,
   );
 });
 
@@ -112,7 +112,8 @@ test('a server with the written file has the value of its members for each share
     DigestAuthenticationProvider.digestAlg=SHA-256 enforce.auth.enabled=true enforce.auth.schemes=ip letAnySaslUserDoX=Zo\\u00eb
     kerberos.removeHostFromPrincipal=true kerberos.removeRealmFromPrincipal=true
     ensembleAuthName=b,a minSessionTimeout=3000 maxSessionTimeout=9000 standaloneEnabled=false witness=3 observerMasterPort=2191
-    4lw.commands.whitelist=conf,ruok allowSaslFailedClients=true http.history=false http.console=readOnly http.ipAcls=true
+    4lw.commands.whitelist=conf,ruok allowSaslFailedClients=true http.history=false http.console=readOnly http.ipAcls=true http.anonymous=true
+    apacheSessionPasswords=true
     history.retainHours=2 history.authors=false IPAuthenticationProvider.usexforwardedfor=true
     admin.enableServer=false admin.snapshot.enabled=false admin.restore.enabled=false
     clickhouse.enabled=true digest.enabled=false closeSessionTxn.enabled=false maxChildrenReplyBytes=100000 ${CONFIG.text.replace(/version.*/, '')}`.replace(

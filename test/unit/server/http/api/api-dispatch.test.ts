@@ -135,7 +135,7 @@ test('a change needs a login, JSON, a body within the limit, and the key', async
   const off = server('http.console=false');
   assert.equal((await off.call('changes', ANN, {})).code, 'DISABLED');
   assert.equal((await off.call('login', {}, { user: 'ann' })).code, 'DISABLED');
-  assert.equal((await off.call('node?path=/')).status, 200);
+  assert.equal((await off.call('node?path=/', ANN)).status, 200);
 });
 
 test('bodies that do not end are limited in memory and in time', async () => {
@@ -166,7 +166,7 @@ test('bodies that do not end are limited in memory and in time', async () => {
 
 test('an unexpected error ends a stream with a line that hides its text', async () => {
   let text = '';
-  const { body } = await server().send('search');
+  const { body } = await server().send('search', ANN);
   for await (const chunk of body as AsyncIterable<Uint8Array>) text += chunk;
   assert.match(text, /^\{"n":1\}\n\{"n":2\}\n\{"kind":"error","code":"INTERNAL".*\n$/);
   assert.doesNotMatch(text, /secret/);
@@ -192,10 +192,10 @@ test('a stream of events gets empty lines, and ends with its login', async () =>
 test('streams of events are limited for each address, and a closed one makes room', async () => {
   const { send } = server();
   const first = new AbortController();
-  await send('events', {}, { signal: first.signal });
-  for (let count = 1; count < 50; count += 1) assert.equal((await send('events')).status, 200);
-  assert.equal((await send('events')).status, 429);
-  assert.equal((await send('events', {}, { remoteAddress: '10.0.0.2' })).status, 200);
+  await send('events', ANN, { signal: first.signal });
+  for (let count = 1; count < 50; count += 1) assert.equal((await send('events', ANN)).status, 200);
+  assert.equal((await send('events', ANN)).status, 429);
+  assert.equal((await send('events', ANN, { remoteAddress: '10.0.0.2' })).status, 200);
   first.abort();
-  assert.equal((await send('events')).status, 200);
+  assert.equal((await send('events', ANN)).status, 200);
 });

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { digestId } from '../../../../../client/index.ts';
 import { Permission } from '../../../../../protocol/permission.ts';
 import type { ApiHandlers } from '../../../../../server/http/api/api-handler.ts';
+import type { HttpRequest } from '../../../../../server/http/http-message.ts';
 import { ApiError } from '../../../../../znodes/api/api-error.ts';
 import { request } from '../http-request.ts';
 import { SIM_API, type SimRouterOptions, simRouter, TOKEN } from '../sim-router.ts';
@@ -51,19 +52,46 @@ test('an address is an identity only by http.ipAcls, or by the ticket of a clien
     };
     const sent = request('/api/v1/table', { headers: { 'okapi-request': '1', ...headers } });
     const { body } = await simRouter({ lines, routes, backend: { api } }).answer(sent, 'client');
-    return JSON.parse(String(body)).join();
+    const reply = JSON.parse(String(body));
+    return reply.code ?? reply.join();
   };
   const forwarded = { authorization: 'ip', 'x-forwarded-for': '10.0.0.1' };
   const trusts = 'IPAuthenticationProvider.usexforwardedfor=true';
-  assert.equal(await idsOf({}), '');
-  assert.equal(await idsOf(forwarded, trusts), '');
+  assert.equal(await idsOf({}), 'LOGIN_REQUIRED');
+  assert.equal(await idsOf(forwarded, trusts), 'LOGIN_REQUIRED');
   assert.equal(await idsOf({ 'okapi-ticket': '10.0.0.1' }), '');
   assert.equal(await idsOf({ 'okapi-ticket': '127.0.0.1' }), '127.0.0.1');
   assert.equal(await idsOf(forwarded, trusts, 'http.ipAcls=true'), '127.0.0.1');
 });
 
+test('me tells which ACL entries count for znodes and for old values', async () => {
+  const accessOf = async (headers: HttpRequest['headers'], ...lines: string[]): Promise<string> => {
+    const api = { ...SIM_API, idsOfTicket: (scheme: string) => [{ scheme, id: '127.0.0.1' }] };
+    const router = simRouter({ lines, backend: { api } });
+    const { body } = await router.answer(request('/api/v1/me', { headers }), 'client');
+    const { znodeAccess, historyAccess } = JSON.parse(String(body));
+    return `${znodeAccess} ${historyAccess}`;
+  };
+  assert.equal(await accessOf({}), 'none none');
+  assert.equal(await accessOf({}, 'http.ipAcls=true'), 'named none');
+  assert.equal(await accessOf({ authorization: 'digest made:up' }), 'named named');
+  assert.equal(await accessOf({ 'okapi-ticket': 'ip' }), 'acls none');
+  assert.equal(await accessOf({ 'okapi-ticket': 'sasl' }), 'acls named');
+  assert.equal(await accessOf({ authorization: `Bearer ${TOKEN}` }), 'acls acls');
+  assert.equal(await accessOf({}, 'http.anonymous=true'), 'acls acls');
+});
+
+test('a connection without a login reads the present from the logs, but not the past', async () => {
+  const options = { backend: { api: { ...SIM_API, idsOfTicket: () => [] } } };
+  const headers = { 'okapi-ticket': 'any' };
+  assert.equal(await ask(options, '/api/v1/node?path=/&at=now', headers), '200');
+  for (const target of [HISTORY, '/api/v1/node?path=/&at=0x1', '/api/v1/changes?path=/']) {
+    assert.equal(await ask(options, target, headers), '403 NOT_ADMINISTRATOR');
+  }
+});
+
 test('the probe of okapi rm, a URL alone, learns whether there is a history', async () => {
-  assert.equal(await ask({}, '/api/v1/history'), '401 UNAUTHENTICATED');
+  assert.equal(await ask({}, '/api/v1/history'), '401 LOGIN_REQUIRED');
   assert.equal(await ask({ lines: ['http.history=false'] }, '/api/v1/history'), '403 DISABLED');
 });
 
@@ -75,7 +103,7 @@ test('an error after the first line is the last line', async () => {
     },
   };
   const { body } = await simRouter({ history }).answer(
-    request('/api/v1/export?path=/', { headers: { 'okapi-request': '1' } }),
+    request('/api/v1/export?path=/', { headers: { authorization: `Bearer ${TOKEN}` } }),
     'client',
   );
   assert.equal(

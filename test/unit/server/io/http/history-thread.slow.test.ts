@@ -44,6 +44,7 @@ function thread(options: Partial<HistoryThreadOptions> = {}): Run {
       call: { route: 'node', query: { path } },
       ids: [],
       isAdmin: true,
+      isNamedOnly: false,
       address: '127.0.0.1',
       upTo: INT64_ZERO,
       presentRights: () => new Uint8Array(),

@@ -18,7 +18,8 @@ const ROUND = {
 } as unknown as Round;
 
 async function adviceFor(words: readonly string[]): Promise<string[]> {
-  const caller: Pick<EnsembleCaller, 'allowsWord' | 'findings'> = {
+  const caller: Pick<EnsembleCaller, 'admin' | 'allowsWord' | 'findings'> = {
+    admin: null,
     allowsWord: (word) => words.includes(word),
     findings: async () => ({ findings: [], hidden: null }),
   };

@@ -102,6 +102,7 @@ test('the token is rotated through any member, and is in no other file or output
   for (const member of ensemble.running) {
     assert.deepEqual([await accepts(member, old), await accepts(member, token)], [false, true]);
     assert.equal((await stat(tokenFileOf(member))).mode & 0o777, 0o600);
+    assert.equal((await stat(`${member.dataDir}/version-2/sessionKeys`)).mode & 0o037, 0);
   }
 
   await okapiOutput(['backup', `${temp.path}/by-server`, ...server]);

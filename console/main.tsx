@@ -1,12 +1,13 @@
 /** Entry file of the console. docs/internals/code-tour.md describes the folders. */
 
 import { render } from 'preact';
-import { logIn, watchServer } from './api/caller.ts';
+import { watchServer } from './api/caller.ts';
 import { hasLoginEnded } from './api/client.ts';
 import { startEvents } from './api/events.ts';
 import { App } from './app.tsx';
 import { forgetEndedLogins } from './forget-login.ts';
-import { startRouter, takeCode } from './frame/router.ts';
+import { redeemLink } from './frame/login-link.ts';
+import { startRouter } from './frame/router.ts';
 import { startTheme } from './frame/theme.tsx';
 import { startClock } from './ui/time.tsx';
 import { toast, withdrawToast } from './ui/toast.tsx';
@@ -21,15 +22,7 @@ forgetEndedLogins();
 hasLoginEnded.subscribe((hasEnded) =>
   hasEnded ? toast(LOGIN_ENDED, { tone: 'warn' }) : withdrawToast(LOGIN_ENDED),
 );
-// A new link of `okapi console` can also be pasted into an open tab.
-addEventListener('hashchange', redeemCode);
-void redeemCode().then(watchServer);
+// A new link can also be pasted into an open tab.
+addEventListener('hashchange', redeemLink);
+void redeemLink().then(watchServer);
 render(<App />, document.body);
-
-async function redeemCode(): Promise<void> {
-  const code = takeCode();
-  if (code === undefined) return;
-  await logIn({ code }).catch((error: Error) =>
-    toast(`Cannot log in: ${error.message}.`, { tone: 'bad' }),
-  );
-}

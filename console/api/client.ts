@@ -38,8 +38,8 @@ export const ticket: Signal<string | undefined> = signal(
 );
 
 /**
- * @param scope a login lasts as long as its tab. The ticket of `okapi console` is for all tabs,
- *   because its link works once; it ends with the command.
+ * @param scope a login lasts as long as its tab. The ticket from a link is for all tabs, because
+ *   the link works once.
  */
 export function setTicket(value: string | undefined, scope: 'tab' | 'browser' = 'tab'): void {
   const stored = readStored('localStorage', TICKET_KEY);
@@ -77,6 +77,8 @@ export type RequestOptions = {
   /** Makes the request a POST with this JSON. */
   readonly body?: unknown;
   readonly abort?: AbortSignal | undefined;
+  /** Replaces the ticket of the tab. */
+  readonly ticket?: string;
 };
 
 /**
@@ -142,8 +144,7 @@ export async function send(name: string, options: RequestOptions = {}): Promise<
 }
 
 async function exchange(name: string, options: RequestOptions): Promise<Response> {
-  const { query = {}, body, abort } = options;
-  const sent = ticket.peek();
+  const { query = {}, body, abort, ticket: sent = ticket.peek() } = options;
   const headers: ApiPageHeaders = {
     'okapi-origin': location.origin,
     ...(sent !== undefined && { 'okapi-ticket': sent }),

@@ -14,6 +14,7 @@ import { marked } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { Toasts } from '../ui/toast.tsx';
 import { LoginButton, LoginDialog } from './login.tsx';
+import { LoginNeeded, needsLogin } from './login-needed.tsx';
 import { PathField } from './path-field.tsx';
 import { href, param, route, type Screen } from './router.ts';
 import { ThemeSwitch } from './theme.tsx';
@@ -65,7 +66,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): V
         <Banner />
       </header>
       <main tabIndex={-1} class={lostSinceMs.value === undefined ? '' : 'lost'}>
-        {canShowScreen() ? children : <NoCaller />}
+        {obstacle() ?? children}
       </main>
       {isLoginOpen.value && <LoginDialog />}
       <Confirmations />
@@ -79,8 +80,12 @@ function knowsMembers(): boolean {
   return me.value !== undefined || meFailure.value?.code === 'UNAVAILABLE';
 }
 
-function canShowScreen(): boolean {
-  return route.value.screen === 'ensemble' ? knowsMembers() : me.value !== undefined;
+/** Returns what takes the place of the screen; null if that can be shown. */
+function obstacle(): VNode | null {
+  const { screen } = route.value;
+  if (screen === 'ensemble' && knowsMembers()) return null;
+  if (me.value === undefined) return <NoCaller />;
+  return needsLogin(screen, me.value) ? <LoginNeeded /> : null;
 }
 
 /** The name of the ensemble and its verdict, also as the title of the tab. */

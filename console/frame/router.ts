@@ -20,11 +20,11 @@ export function startRouter(): void {
   });
 }
 
-/** Returns the one-time code with which `okapi console` opens the page, and removes it. */
-export function takeCode(): string | undefined {
-  const code = /[#?&]code=([\w.-]+)/.exec(location.hash)?.[1];
-  if (code !== undefined) setParams({ code: undefined }, { replace: true });
-  return code;
+/** Returns the one-time secret of a link that logs in, and removes it from the address. */
+export function takeSecret(name: 'code' | 'ticket'): string | undefined {
+  const secret = new RegExp(`[#?&]${name}=([\\w.-]+)`).exec(location.hash)?.[1];
+  if (secret !== undefined) setParams({ [name]: undefined }, { replace: true });
+  return secret;
 }
 
 /** Returns a parameter of the present address. */

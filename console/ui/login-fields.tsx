@@ -57,7 +57,7 @@ export function LoginFields({ isRequired, prefersToken = false }: LoginFieldsPro
       )}
       <p class="muted small">
         {isToken
-          ? 'The contents of the file set in http.tokenFile.'
+          ? 'What okapi token prints on a server’s machine.'
           : 'As with ZooKeeper’s digest scheme, any name and password are accepted. They grant access only where an ACL matches both, and the name is recorded as an unverified claim.'}
       </p>
     </div>

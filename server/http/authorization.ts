@@ -18,7 +18,8 @@ import {
 } from './access-table.ts';
 import type { ApiBackend } from './api/api-backend.ts';
 import type { Caller } from './api/api-handler.ts';
-import { type Login, Logins } from './api/logins.ts';
+
+import { LOGIN_FORMS, type Login, Logins } from './api/logins.ts';
 import { accessOf } from './caller-access.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
@@ -50,6 +51,11 @@ export type Refusal = {
 };
 
 export const LOADING_DATA = 'the server is loading its data';
+
+const USED_LINK = {
+  problem: 'this link has already been used or has expired',
+  remedy: 'for another, run okapi console on the server’s machine',
+} as const;
 
 const URL_ALONE = {
   problem: 'SSRF protection: a plain URL request cannot read znodes or clients',
@@ -167,6 +173,11 @@ export class Authorizer {
       token: given.token ?? earlier?.token ?? null,
       isSecure: request.isSecure !== false || earlier?.isSecure === true,
     };
+    if (login.user === null && login.token === null) {
+      throw earlierTicket === ''
+        ? new ApiError('BAD_REQUEST', 'cannot log in: the user is missing', LOGIN_FORMS)
+        : new ApiError('UNAUTHENTICATED', USED_LINK.problem, USED_LINK.remedy);
+    }
     const caller = this.#caller({ ...request, headers: {} }, backend, login);
     logins.delete(earlierTicket);
     const { address: client, users, isAdmin } = caller;

@@ -19,6 +19,7 @@ export type LoginsPorts = {
 
 /** A working day. */
 export const LOGIN_MS: number = 8 * 3_600_000;
+export const LOGIN_FORMS = 'send {"user": …, "password": …}, {"token": …}, or all three';
 const MAX_LOGINS = 1000;
 const PREFIX = 'login.';
 
@@ -82,20 +83,23 @@ export class Logins {
   }
 }
 
-/** Returns the credentials in the body of `POST login`. @throws ApiError BAD_REQUEST */
+/**
+ * Returns the credentials in the body of `POST login`. A body without any only replaces the ticket.
+ *
+ * @throws ApiError BAD_REQUEST
+ */
 export function parseLogin(body: unknown): Login {
-  const remedy = 'send {"user": …, "password": …}, {"token": …}, or all three';
   const invalid = (why: string): ApiError =>
-    new ApiError('BAD_REQUEST', `cannot log in: ${why}`, remedy);
-  if (typeof body !== 'object' || body === null) throw invalid('the body is not an object');
+    new ApiError('BAD_REQUEST', `cannot log in: ${why}`, LOGIN_FORMS);
+  if (typeof body !== 'object' || body === null || Array.isArray(body)) {
+    throw invalid('the body is not an object');
+  }
   const { user, password, token, ...others } = body as Record<string, unknown>;
   const isText = (value: unknown): boolean => value === undefined || typeof value === 'string';
   if (Object.keys(others).length > 0 || ![user, password, token].every(isText)) {
     throw invalid('a field is unknown, or is not a string');
   }
-  if (user === undefined && (token === undefined || password !== undefined)) {
-    throw invalid('the user is missing');
-  }
+  if (user === undefined && password !== undefined) throw invalid('the user is missing');
   if (typeof user === 'string' && !/^[^:\p{Cc}]{1,256}$/u.test(user)) {
     const problem = 'cannot log in: the user name is invalid';
     throw new ApiError('BAD_REQUEST', problem, 'use 1 to 256 printable characters without a colon');

@@ -99,7 +99,7 @@ test('an invalid login is refused, and keeps the earlier one', async () => {
     'null',
     '[]',
     '{',
-    {},
+    { password: 'a' },
     { user: 1 },
     { user: 'a:b' },
     { user: 'a\n' },
@@ -108,7 +108,12 @@ test('an invalid login is refused, and keeps the earlier one', async () => {
     assert.equal((await call('login', ticket, body)).code, 'BAD_REQUEST', JSON.stringify(body));
   }
   assert.equal((await call('login', {}, { token: 'x'.repeat(17_000) })).code, 'TOO_LARGE');
+  assert.equal((await call('login', {}, {})).code, 'BAD_REQUEST');
   assert.equal((await call('me', ticket)).status, 200);
+  // Without credentials, a login replaces its ticket, once.
+  assert.equal((await call('login', ticket, {})).status, 200);
+  assert.equal((await call('login', ticket, {})).code, 'UNAUTHENTICATED');
+  assert.equal((await call('me', ticket)).status, 401);
 });
 
 test('a flood of logins displaces neither another address nor an operator', () => {

@@ -46,6 +46,8 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   askCommits(snapDir: string): Promise<Currency | null>;
   /** Returns when a file was last written, in ms since 1970; null if it does not exist. */
   modifiedMs(path: string): number | null;
+  /** Whether every user of the machine can read data in this `dataDir` or `dataLogDir`. */
+  hasOpenData(dataDir: string): Promise<boolean>;
   readonly hostName: string;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */

@@ -37,22 +37,27 @@ export async function makeDirectoryForOther(directory: string): Promise<boolean>
   return (await promises.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })) !== undefined;
 }
 
-/**
- * Returns a log, snapshot or checkpoint below a directory that every user who reaches that
- * directory can read; null if none is found.
- */
-export async function findOpenData(directory: string): Promise<string | null> {
-  const allowsOthers = async (file: string, bit: number): Promise<boolean> =>
-    (((await accessOf(file).catch(() => null))?.mode ?? 0) & bit) !== 0;
+/** Whether every user who reaches a data directory can read a log, snapshot or checkpoint in it. */
+export async function hasOpenData(dataDir: string): Promise<boolean> {
   // Windows has no such modes.
-  if (process.platform === 'win32' || !(await allowsOthers(directory, 0o1))) return null;
+  if (process.platform === 'win32') return false;
+  return (await allowsOthers(dataDir, 0o1)) && hasOpenFile(`${dataDir}/version-2`);
+}
+
+async function hasOpenFile(directory: string): Promise<boolean> {
+  if (!(await allowsOthers(directory, 0o1))) return false;
   for (const entry of await promises.readdir(directory, { withFileTypes: true }).catch(() => [])) {
     const file = `${directory}/${entry.name}`;
-    const found = entry.isDirectory() ? await findOpenData(file) : null;
-    if (found !== null) return found;
-    if (DATA_FILE.test(entry.name) && (await allowsOthers(file, 0o4))) return file;
+    const isOpen = entry.isDirectory()
+      ? await hasOpenFile(file)
+      : DATA_FILE.test(entry.name) && (await allowsOthers(file, 0o4));
+    if (isOpen) return true;
   }
-  return null;
+  return false;
+}
+
+async function allowsOthers(file: string, bit: number): Promise<boolean> {
+  return (((await accessOf(file).catch(() => null))?.mode ?? 0) & bit) !== 0;
 }
 
 /**

@@ -11,7 +11,7 @@ import { freePort } from '../support/free-port.ts';
 import { skipWithoutAddresses } from '../support/loopback.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { needsPosix } from '../support/platform.ts';
-import { okapiOutput } from '../support/run-okapi.ts';
+import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 
 const NOBODY = 65_534;
@@ -81,7 +81,7 @@ test('another user is told which file has the token', {
   const asNobody = (args: readonly string[]) =>
     spawnSync(process.execPath, [OKAPI_MAIN, ...args], { uid: NOBODY, gid: NOBODY, cwd: '/' });
   if (asNobody(['version']).status !== 0) return t.skip('other users cannot run this build');
-  for (const words of [['token'], ['drain'], ['backup', backup]]) {
+  for (const words of [['token'], ['drain'], ['backup', backup], ['history', '/']]) {
     const { status, stderr } = asNobody([...words, '-s', `127.0.0.1:${port}`]);
     assert.equal(status, 1, words[0]);
     assert.ok(String(stderr).includes(`read ${cwd}/data/admin.token; use sudo`), String(stderr));
@@ -109,4 +109,16 @@ test('under any umask, other users get no access to what servers and commands wr
     return (stats.mode & (stats.isDirectory() ? 0o027 : 0o137)) !== 0;
   });
   assert.deepEqual(open, []);
+
+  const findings = async (): Promise<string> =>
+    (await runOkapi(['doctor', 'data'], { cwd })).stdout;
+  assert.doesNotMatch(await findings(), /every user/);
+  for (const name of names.filter((it) => it.startsWith('data')))
+    chmodSync(`${cwd}/${name}`, 0o755);
+  assert.match(
+    await findings(),
+    /every user .* the data in \S*data\n +-> chmod -R o= \S*version-2/,
+  );
+  chmodSync(`${cwd}/data`, 0o750);
+  assert.doesNotMatch(await findings(), /every user/);
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
@@ -32,6 +32,8 @@ test('okapi doctor reports before a takeover what the server will serve', {
   const temp = await makeTempDir('doctor');
   t.after(() => temp.remove());
   const dataDir = path.join(temp.path, 'data');
+  // Apache's server would let every user read its files, which is a warning.
+  await mkdir(dataDir, { mode: 0o750 });
   const apache = await startApache({ dataDir, config: CONFIG });
   t.after(() => apache.stop());
   const zooCfg = path.join(temp.path, 'zoo.cfg');

@@ -1,4 +1,5 @@
 import type { SrvrAnswer } from '../../../health/srvr-answer.ts';
+import { pastedWord } from '../../../lib/text/shell-word.ts';
 import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
@@ -18,6 +19,24 @@ export async function examineFiles(
 ): Promise<void> {
   await examineNames(dataDirectoriesOf(source), ports, diagnosis);
   await examineInitialize(source, ports, diagnosis);
+  await examineModes(source, ports, diagnosis);
+}
+
+/** Finds data that every user can read, as Apache ZooKeeper and Okapi up to 0.5.0 leave it. */
+async function examineModes(
+  { dataDir, dataLogDir }: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  for (const dir of new Set([dataDir, dataLogDir])) {
+    if (!(await ports.hasOpenData(dir))) continue;
+    const what = `every user of this machine can read the data in ${dir}`;
+    diagnosis.warn({
+      topic: 'files',
+      what,
+      remedy: `chmod -R o= ${pastedWord(`${dir}/version-2`)}`,
+    });
+  }
 }
 
 /** Finds files whose names resemble those of snapshots and logs. */

@@ -167,6 +167,7 @@ export class Commands {
       checkpoints: (path) => member.checkpoints.storeAt(path),
       directoryUser: async () => null,
       modifiedMs: () => null,
+      hasOpenData: async () => false,
       environmentVariable: () => undefined,
       readText: async (path) => {
         const bytes = member.disk.contentOf(path);

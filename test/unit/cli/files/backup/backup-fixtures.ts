@@ -187,6 +187,7 @@ export function simPorts(
     checkpoints: () => NO_CHECKPOINT,
     directoryUser: async () => null,
     modifiedMs: () => null,
+    hasOpenData: async () => false,
     javaWriter: async () => null,
     askCommits: async () => ({ zxid: null }),
     readText: async (path) => {

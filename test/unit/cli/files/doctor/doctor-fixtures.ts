@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { SystemClock } from '../../../../../server/io/system-clock.ts';
@@ -24,6 +24,7 @@ export type Examination = {
 /** Copies the data that Apache's server wrote to a `dataDir`. */
 export async function apacheData(dataDir: string): Promise<void> {
   await cp(path.join(VECTORS, 'apache-3.9.5/data'), dataDir, { recursive: true });
+  await chmod(dataDir, 0o750);
 }
 
 /**

@@ -151,7 +151,15 @@ test('the certificate of the super user suffices, and a running job picks it up'
     'X509AuthenticationProvider.superUser': 'CN=admin',
   });
   await writeKey('client.pem', 'guest');
-  const job = startJob('--server', `localhost:${port}`, '--client-configuration', at('client.cfg'));
+  // Through a tunnel, the job does not use the token of this machine.
+  const tunnel = await TcpProxy.start({ port });
+  t.after(() => tunnel.stop());
+  const job = startJob(
+    '-s',
+    `localhost:${tunnel.port}`,
+    '--client-configuration',
+    at('client.cfg'),
+  );
   await until(
     () => job.log.includes('not those of the super user'),
     () => job.log,

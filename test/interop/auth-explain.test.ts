@@ -15,6 +15,7 @@ import { Random } from '../support/random.ts';
 import { runOkapi } from '../support/run-okapi.ts';
 import { startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
+import { TcpProxy } from '../support/tcp-proxy.ts';
 import type { TestServer } from '../support/test-server.ts';
 
 const SETTINGS = { superUser: 'müller', letAnySaslUserDoX: 'anybody' };
@@ -207,8 +208,12 @@ test('another session is explained to the super user only', { skip: OKAPI.skip }
   assert.match(text, /^identities +ip:127.0.0.1, sasl:bob$/m);
   assert.match(text, /^write +granted .*sasl:anybody:w of \/app, with the setting letAnySasl/m);
   assert.match(text, /^read +denied +no entry of \/app/m);
+  // Through a tunnel, the command does not use the token of this machine.
+  const tunnel = await TcpProxy.start({ port: server.port });
+  t.after(() => tunnel.stop());
+  const remote = ['--server', tunnel.address];
   for (const credentials of [[], ['--auth', 'digest:super:guess']]) {
-    const { exitCode, stdout, stderr } = await explain(server, ...ofBob, ...credentials);
+    const { exitCode, stdout, stderr } = await explain(server, ...remote, ...ofBob, ...credentials);
     assert.deepEqual([exitCode, stdout], [1, '']);
     assert.match(stderr, /super user/);
   }

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { findApache, QUICK_JVM, skipWithoutApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
+import { TcpProxy } from '../support/tcp-proxy.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
@@ -27,6 +28,12 @@ describe('an ensemble of okapi secure', () => {
   let temp: TempDir;
   const ports: Ports[] = [];
 
+  /** Returns an address of the first member at which commands lack the token of this machine. */
+  const tunnel = async (t: TestContext): Promise<string> => {
+    const proxy = await TcpProxy.start({ port: ports[0]!.secure });
+    t.after(() => proxy.stop());
+    return `localhost:${proxy.port}`;
+  };
   const shell = (line: string): Promise<ProgramResult> =>
     runProgram({
       command: 'sh',
@@ -88,20 +95,19 @@ describe('an ensemble of okapi secure', () => {
     assert.equal((await ask(ports[0]!.secure, undefined)).reply, '');
   });
 
-  it('needs only client.cfg for status, HTTP and members', async () => {
+  it('needs only client.cfg for status, HTTP and members', async (t) => {
     await until(
       async () => (await shell(`okapi status ${ADMIN}`)).exitCode === 0,
       'all serve',
       TIMEOUT_MS,
     );
-    const level = `okapi log-level info --server localhost:${ports[0]!.secure}`;
+    const level = `okapi log-level info --server ${await tunnel(t)}`;
     assert.equal(await succeed(`${level} ${ADMIN}`), 'info\n');
     assert.equal((await shell(`${level} ${GUEST}`)).exitCode, 1);
   });
 
-  it('is backed up by the administrator, and by no other client', async () => {
-    const servers = ports.slice(0, 3).map(({ secure }) => `localhost:${secure}`);
-    const backup = `okapi backup --server ${servers} backup`;
+  it('is backed up by the administrator, and by no other client', async (t) => {
+    const backup = `okapi backup --server ${await tunnel(t)} backup`;
     assert.match((await shell(`${backup} ${GUEST}`)).stderr, /not those of the super user/);
     await succeed(`${backup} ${ADMIN}; okapi restore backup restored`);
     assert.match(await succeed('okapi snapshot dump restored'), /\/secret/);

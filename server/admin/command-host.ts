@@ -40,10 +40,18 @@ export type Operator = { readonly user: string; readonly ip: string };
 export type SessionEnd = 'ended' | 'unknown' | 'notLeader' | 'unconfirmed';
 
 /**
- * `pending` lists the servers that may still accept the old token. `configured`: the server
- * has `http.tokenFile`. `notLeader`: only the leader replaces a token that the members share.
+ * `configured`: the server has `http.tokenFile`. `notLeader`: only the leader replaces a token that
+ * the members share.
  */
-export type TokenRotation = { readonly pending: readonly number[] } | 'configured' | 'notLeader';
+export type TokenRotation =
+  | {
+      /** The servers that have not stored the new token, and may still accept the old one. */
+      readonly pending: readonly number[];
+      /** Whether this member has replaced a token of its own, which leaves those of the others. */
+      readonly isLocal: boolean;
+    }
+  | 'configured'
+  | 'notLeader';
 
 /** Reason for which a command was not executed, and the HTTP status. */
 export type TransferRefusal = {

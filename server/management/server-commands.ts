@@ -146,10 +146,11 @@ export class ServerCommands implements CommandHost {
     const { config, secrets, member, audit, log } = this.#parts;
     if (!secrets.usesToken) return 'configured';
     let pending = await member?.rotateToken();
+    const isLocal = pending === undefined && member !== null;
     if (pending === undefined) {
       if (member !== null && isSharedToken(secrets.value.token)) return 'notLeader';
       const token = secrets.rotateToken(0);
-      await new Promise<void>((resolve) => secrets.whenStored(resolve));
+      await new Promise<void>((resolve) => secrets.whenTokenTried(resolve));
       pending = secrets.storedToken === token ? [] : [config.serverId ?? 1];
     }
     audit?.write({
@@ -158,7 +159,7 @@ export class ServerCommands implements CommandHost {
       result: pending.length > 0 ? 'invoked' : 'success',
     });
     log.info({ ...by, pending }, 'an operator has rotated the admin token');
-    return { pending };
+    return { pending, isLocal };
   }
 
   setTraceMask(mask: Int64): void {

@@ -60,6 +60,15 @@ export function whenStored(
   secrets.whenStored(() => host.membership.whenStored(zxid, run));
 }
 
+/**
+ * The same for NEWLEADER. It also waits for the admin token, so that the token does not change
+ * under the first commands. The epoch is written to the same disk at that time.
+ */
+export function whenEpochStored(parts: Pick<RoleParts, 'secrets' | 'host'>, run: () => void): void {
+  const { version } = parts.host.membership.proposed;
+  parts.secrets.whenTokenTried(() => whenStored(parts, version, run));
+}
+
 /** Configuration and dependencies of a role. */
 export type RoleParts = {
   readonly config: Config;

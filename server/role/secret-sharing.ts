@@ -131,7 +131,7 @@ export class SecretReceiver {
 
   /** A leader that has sent no secrets by UPTODATE may have none, or does not count this server. */
   onUpToDate(): void {
-    if (!this.#isAsked) this.#parts.secrets.setInUse(false);
+    if (!this.#isAsked) this.#parts.secrets.follow({ token: null, keys: [], isInUse: false });
   }
 
   /** Tells the leader what this server and its observers have, when that is on disk. */

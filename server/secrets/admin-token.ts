@@ -38,10 +38,13 @@ export function tokenAfter(before: string | null, epoch: number, nonce: string):
 }
 
 /** Whether `token` is shared, and replaces `other`. */
-export function isLaterToken(token: string | null, other: string | null): token is string {
+export function supersedes(token: string | null, other: string | null): token is string {
   if (!isSharedToken(token)) return false;
   const [a, b] = [generationOf(token), generationOf(other)];
-  return (a.rotations - b.rotations || a.epoch - b.epoch || Number(token > (other ?? ''))) > 0;
+  if (b.epoch === 0) return true;
+  // A leader that has lost its file generates a first token too, which must not end the one in use.
+  const byEpoch = a.rotations === 0 ? b.epoch - a.epoch : a.epoch - b.epoch;
+  return (a.rotations - b.rotations || byEpoch || Number(token > (other ?? ''))) > 0;
 }
 
 /** Returns an unpredictable text as 64 hexadecimal digits. */

@@ -1,4 +1,5 @@
 import type { Config } from '../../config/config-type.ts';
+import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import { temporaryCause } from '../../storage/disk/disk-full.ts';
 import { readSmallFile } from '../../storage/disk/read-small-file.ts';
@@ -15,9 +16,9 @@ import { storedValue } from '../../storage/metadata/stored.ts';
 import type { Disk, LogClock } from '../../storage/ports.ts';
 import {
   isGeneratedToken,
-  isLaterToken,
   isSharedToken,
   secretFrom,
+  supersedes,
   tokenAfter,
 } from './admin-token.ts';
 
@@ -35,6 +36,9 @@ export type SecretStorePorts = {
   /** Called when the session keys cannot be written, for another reason than a full disk. */
   readonly onFatal: (error: Error, what: string) => void;
 };
+
+const TOKEN_RETRY_MS = 1000;
+const NOT_STORED = 'cannot store the admin token; an earlier one remains valid until this succeeds';
 
 /** Returns the file of the generated token; null if this server does not use one. */
 export function generatedTokenFile({ http, dataDir }: SecretStoreConfig): string | null {
@@ -56,14 +60,17 @@ export class SecretStore {
   readonly #keysFile: string;
   #value: Secrets;
   #storedToken: string | null = null;
-  /** Each settles when the last requested write of its file has ended. */
-  #tokenWrites: Promise<void> = Promise.resolve();
+  /** Settles when the running attempt to write the token has ended; null if there is none. */
+  #tokenAttempt: Promise<void> | null = null;
+  #tokenRetry: Timer | null = null;
+  #storedKeys: readonly string[];
+  /** Settles when the last requested write of the keys has ended. */
   #keyWrites: Promise<void> = Promise.resolve();
-  /** Number of writes for which `whenStored` waits, and its waiting callers in their order. */
-  #awaitedCount = 0;
-  #waiting: (() => void)[] = [];
-  /** Whether a write of the token waits for disk space. */
-  #isTokenPaused = false;
+  /** The callers of `whenStored` that wait, in their order. */
+  readonly #waiting: (() => void)[] = [];
+  /** Called when a write of the keys begins to wait for disk space. */
+  #onDiskFull: () => void = () => {};
+  #hasAllKeys = true;
   #isStopped = false;
 
   constructor(config: SecretStoreConfig, found: Secrets, ports: SecretStorePorts) {
@@ -71,6 +78,7 @@ export class SecretStore {
     this.#tokenFile = generatedTokenFile(config);
     this.#keysFile = keysFileOf(config);
     this.#value = found;
+    this.#storedKeys = found.keys;
   }
 
   /**
@@ -86,7 +94,12 @@ export class SecretStore {
     // A token that was found is written again, because a volume's mount can have widened its mode.
     if (tokenFile !== null) store.#setToken(token ?? tokenAfter(null, 0, ports.newNonce()));
     if (config.ensemble === null) store.#setKeys(store.#keysOrNew, true);
-    await new Promise<void>((resolve) => store.whenStored(resolve));
+    await new Promise<void>((resolve) => {
+      // A server also starts on a full disk, with Apache's passwords until the key is stored.
+      store.#onDiskFull = resolve;
+      store.whenStored(resolve);
+    });
+    await store.#tokenAttempt;
     return store;
   }
 
@@ -99,6 +112,17 @@ export class SecretStore {
     return this.#tokenFile === null ? this.#value.token : this.#storedToken;
   }
 
+  /** Whether new sessions may get passwords that derive from the first key. */
+  get issuesPasswords(): boolean {
+    const { isInUse, keys } = this.#value;
+    return isInUse && this.#storedKeys.includes(keys[0] ?? '');
+  }
+
+  /** False while this server follows a leader that has sent it no key, so that it may lack one. */
+  get hasAllKeys(): boolean {
+    return this.#hasAllKeys;
+  }
+
   /** Whether this server accepts the generated token. */
   get usesToken(): boolean {
     return this.#tokenFile !== null;
@@ -106,21 +130,23 @@ export class SecretStore {
 
   /** Generates what the members of an ensemble lack, when this server begins to lead `epoch`. */
   lead(epoch: number): void {
+    this.#hasAllKeys = true;
     if (this.usesToken && !isSharedToken(this.#value.token)) this.rotateToken(epoch);
     this.#setKeys(this.#keysOrNew, this.#value.isInUse);
   }
 
   /** Takes over the secrets of the leader, and keeps what this server has beyond them. */
   follow({ token, keys, isInUse }: Secrets): void {
+    this.#hasAllKeys = keys.length > 0;
     // Without keys, this server is new to the ensemble, and its token can be that of another one.
     const ownToken = this.#value.keys.length === 0 ? null : this.#value.token;
-    if (isLaterToken(token, ownToken)) this.#setToken(token);
+    if (supersedes(token, ownToken)) this.#setToken(token);
     this.#setKeys([...new Set([...keys, ...this.#value.keys])], isInUse);
   }
 
   /** Adds what a learner has beyond the secrets of this server. */
   merge({ token, keys }: Pick<Secrets, 'token' | 'keys'>): void {
-    if (isLaterToken(token, this.#value.token)) this.#setToken(token);
+    if (supersedes(token, this.#value.token)) this.#setToken(token);
     this.#setKeys([...new Set([...this.#value.keys, ...keys])], this.#value.isInUse);
   }
 
@@ -135,18 +161,22 @@ export class SecretStore {
     return token;
   }
 
-  /**
-   * Calls `run` when all keys are on disk, and the token was written or has failed once. Calls keep
-   * their order.
-   */
+  /** Calls `run` when all keys are on disk. Calls keep their order. */
   whenStored(run: () => void): void {
-    if (this.#awaitedCount === 0) run();
+    if (this.#storedKeys.length === this.#value.keys.length) run();
     else this.#waiting.push(run);
   }
 
-  /** Ends the attempts to write to a full disk. */
+  /** Calls `run` when the token is on disk, or an attempt to write it has failed. */
+  whenTokenTried(run: () => void): void {
+    if (this.#tokenAttempt === null) run();
+    else void this.#tokenAttempt.then(run);
+  }
+
+  /** Ends the attempts to write. */
   stop(): void {
     this.#isStopped = true;
+    this.#tokenRetry?.cancel();
   }
 
   get #keysOrNew(): readonly string[] {
@@ -155,66 +185,63 @@ export class SecretStore {
   }
 
   #setToken(token: string): void {
+    const before = this.#value.token;
     this.#value = { ...this.#value, token };
     const file = this.#tokenFile;
     if (file === null) return;
-    const { disk, log } = this.#ports;
-    const done = this.#await();
-    const report = (reason: string): void => {
-      log.error({ file, reason }, 'cannot store the admin token; an earlier one remains valid');
-      done();
-    };
-    const write = async (): Promise<void> => {
-      await replacePrivateFile(disk, file, Buffer.from(`${token}\n`));
-      this.#storedToken = token;
-      this.onStored();
-    };
-    // An earlier write that waits for space must not delay the clients.
-    if (this.#isTokenPaused) done();
-    this.#tokenWrites = this.#tokenWrites
-      .then(() =>
-        this.#retry(write, (error) => {
-          this.#isTokenPaused = true;
-          report(temporaryCause(error));
-        }),
-      )
-      .then(done, (error: Error) => report(error.message))
-      .finally(() => {
-        this.#isTokenPaused = false;
-      });
+    if (isSharedToken(before) && before !== token) {
+      this.#ports.log.info({ file }, 'replacing the admin token');
+    }
+    this.#tokenAttempt ??= this.#writeToken(file, 'first');
+  }
+
+  async #writeToken(file: string, attempt: 'first' | 'repeated'): Promise<void> {
+    const { disk, clock, log } = this.#ports;
+    this.#tokenRetry?.cancel();
+    try {
+      do {
+        const { token } = this.#value;
+        await replacePrivateFile(disk, file, Buffer.from(`${token}\n`));
+        this.#storedToken = token;
+      } while (this.#storedToken !== this.#value.token && !this.#isStopped);
+    } catch (error) {
+      if (attempt === 'first') log.error({ file, reason: (error as Error).message }, NOT_STORED);
+      const retry = (): void => {
+        this.#tokenAttempt = this.#writeToken(file, 'repeated');
+      };
+      if (!this.#isStopped) this.#tokenRetry = clock.setTimer(TOKEN_RETRY_MS, retry);
+      return;
+    } finally {
+      this.#tokenAttempt = null;
+    }
+    this.onStored();
   }
 
   #setKeys(keys: readonly string[], isInUse: boolean): void {
     const before = this.#value;
     if (isInUse === before.isInUse && keys.join() === before.keys.join()) return;
     this.#value = { ...before, keys, isInUse };
-    const { disk, log, onFatal } = this.#ports;
+    const { disk, clock, log, onFatal } = this.#ports;
     const file = this.#keysFile;
-    const done = keys.length > before.keys.length ? this.#await() : () => {};
-    const write = (): Promise<void> => replaceFile(disk, file, encodeSessionKeys(this.#value));
-    const report = (error: Error): void =>
-      log.error({ file }, `waiting until this file can be written: ${temporaryCause(error)}`);
-    this.#keyWrites = this.#keyWrites
-      .then(() => this.#retry(write, report))
-      .then(done, (error: Error) => onFatal(error, `cannot write ${file}`));
-  }
-
-  #retry(write: () => Promise<void>, onPaused: (error: Error) => void): Promise<void> {
-    // After a stop, the directory is no longer locked, and nothing may be reported as stored.
-    const attempt = (): Promise<void> => (this.#isStopped ? new Promise(() => {}) : write());
-    return retryWhileDiskFull(attempt, this.#ports.clock, onPaused);
-  }
-
-  /** Makes `whenStored` wait until the returned function is called for the first time. */
-  #await(): () => void {
-    let isDone = false;
-    this.#awaitedCount++;
-    return () => {
-      if (isDone) return;
-      isDone = true;
-      if (--this.#awaitedCount > 0) return;
-      for (const run of this.#waiting.splice(0)) this.whenStored(run);
+    const write = async (): Promise<void> => {
+      // After a stop, the directory is no longer locked.
+      if (this.#isStopped) return;
+      const value = this.#value;
+      await replaceFile(disk, file, encodeSessionKeys(value));
+      this.#storedKeys = value.keys;
     };
+    const onPaused = (error: Error): void => {
+      log.error({ file }, `waiting until this file can be written: ${temporaryCause(error)}`);
+      this.#onDiskFull();
+    };
+    this.#keyWrites = this.#keyWrites
+      .then(() => retryWhileDiskFull(write, clock, onPaused))
+      .then(
+        () => {
+          for (const run of this.#waiting.splice(0)) this.whenStored(run);
+        },
+        (error: Error) => onFatal(error, `cannot write ${file}`),
+      );
   }
 }
 

@@ -25,14 +25,7 @@ import { PendingCreations } from './pending-creations.ts';
 import { RestoreWait } from './restore-wait.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import type { SessionExpiry, SessionTracker } from './session-tracker.ts';
-import {
-  attach,
-  checkPassword,
-  type LeaseWait,
-  openSession,
-  refuseSession,
-  type Sessions,
-} from './sessions.ts';
+import { attach, type LeaseWait, openSession, refuseSession, type Sessions } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
 export type LeaderSessionsParts = HandshakeParts & {
@@ -373,11 +366,10 @@ export class LeaderSessions implements Sessions {
   #resume(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
     const { tracker, metrics, log } = this.#parts;
     metrics.connectionRevalidateCount.add(1);
-    // deviates: Apache's server closes the old connection before it checks the password.
-    const password = checkPassword(connection, request, this.#parts);
-    if (password === null) return;
-    const session = tracker.get(request.sessionId);
-    if (session === undefined) {
+    const { sessionId, passwd } = request;
+    const session = tracker.get(sessionId);
+    // deviates: Apache's server closes the owner's connection before it checks the password.
+    if (session === undefined || !this.#parts.ids.isPassword(sessionId, passwd)) {
       refuseSession(connection, request, log);
       return;
     }
@@ -394,7 +386,7 @@ export class LeaderSessions implements Sessions {
     this.#place(session, null, timeoutMs);
     attach(session, connection);
     if (hasMoved) this.#fence(session);
-    connection.sessionOpened(session, password);
+    connection.sessionOpened(session, Buffer.from(passwd));
   }
 
   /**

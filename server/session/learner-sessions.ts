@@ -14,7 +14,7 @@ import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease } from './session-lease.ts';
 import type { SessionExpiry } from './session-tracker.ts';
-import { attach, checkPassword, openSession, refuseSession, type Sessions } from './sessions.ts';
+import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
 
 export type LearnerSessionsParts = HandshakeParts & {
   readonly leader: LeaderLink;
@@ -273,8 +273,11 @@ export class LearnerSessions implements Sessions {
   #revalidate(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
     const { metrics, leader, clock } = this.#parts;
     metrics.connectionRevalidateCount.add(1);
-    const password = checkPassword(connection, request, this.#parts);
-    if (password === null) return;
+    if (!this.#parts.ids.isPassword(request.sessionId, request.passwd)) {
+      this.#refusePassword(connection, request);
+      return;
+    }
+    const password = Buffer.from(request.passwd);
     const key = int64Key(request.sessionId);
     this.#sessions.get(key)?.connection?.closeForSession();
     // If a client connects twice, it has abandoned the first connection.
@@ -288,6 +291,22 @@ export class LearnerSessions implements Sessions {
     questions.push({ connection, request, password, timeoutMs, askedMs: clock.monotonicMs() });
     this.#revalidations.set(key, questions);
     leader.revalidate(request.sessionId, timeoutMs);
+  }
+
+  /** The session and the connection of its owner stay as they are. */
+  #refusePassword(connection: SessionConnection, request: ConnectRequest): void {
+    const { ids, database, log } = this.#parts;
+    if (ids.canCheck(request.sessionId)) {
+      refuseSession(connection, request, log);
+      return;
+    }
+    // The password may be right, so the client is told of an expiry only if there was one.
+    this.#pipeline.afterSync(() => {
+      if (!connection.isOpen) return;
+      if (!database.sessions.has(int64Key(request.sessionId)))
+        refuseSession(connection, request, log);
+      else connection.refuse('this server lacks the key of the password; the members may have it');
+    });
   }
 
   #refuse({ connection, request }: Revalidation): void {

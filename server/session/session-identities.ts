@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Int64 } from 'jute-ts';
 import { incrementInt64 } from '../../protocol/int64.ts';
-import type { SessionKeys } from '../../storage/metadata/session-keys.ts';
+import type { SecretStore } from '../secrets/secret-store.ts';
 import { apachePassword } from './apache-password.ts';
 
 export type SessionIdentitiesOptions = {
@@ -11,7 +11,7 @@ export type SessionIdentitiesOptions = {
   readonly wallMs: number;
   /** The key `apacheSessionPasswords`. */
   readonly keepsApachePasswords: boolean;
-  readonly secrets: { readonly value: SessionKeys };
+  readonly secrets: Pick<SecretStore, 'value' | 'issuesPasswords' | 'hasAllKeys'>;
 };
 
 /**
@@ -43,8 +43,7 @@ export class SessionIdentities {
 
   next(): Int64 {
     const { serverId, keepsApachePasswords, secrets } = this.#options;
-    const { isInUse, keys } = secrets.value;
-    if (isInUse && keys.length > 0 && !keepsApachePasswords) {
+    if (secrets.issuesPasswords && !keepsApachePasswords) {
       const serial = this.#nextSerial++ % SERIAL_LIMIT;
       const hi = (serverId << 24) | (SECRET_MARK << 16) | Math.floor(serial / 2 ** 32);
       return { hi, lo: serial | 0 };
@@ -67,9 +66,9 @@ export class SessionIdentities {
     return this.#passwordsOf(id).some((password) => timingSafeEqual(password, given));
   }
 
-  /** False if the password derives from a key, and this server has not received any. */
+  /** False if the password derives from a key that this server may lack. */
   canCheck(id: Int64): boolean {
-    return !hasSecretPassword(id) || this.#options.secrets.value.keys.length > 0;
+    return !hasSecretPassword(id) || this.#options.secrets.hasAllKeys;
   }
 
   #passwordsOf(id: Int64): readonly Buffer[] {

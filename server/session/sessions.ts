@@ -1,10 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
-import { int64Key, int64ToHex } from '../../protocol/int64.ts';
+import { int64ToHex } from '../../protocol/int64.ts';
 import type { RequestPipeline, SessionEvents } from '../request/pipeline.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
-import type { HandshakeParts } from './handshake.ts';
 import type { SessionIdentities } from './session-identities.ts';
 import type { SessionExpiry } from './session-tracker.ts';
 
@@ -84,25 +83,6 @@ export function openSession(
   if (session === undefined || connection?.isConnecting !== true) return null;
   connection.sessionOpened(session, ids.passwordOf(session.id));
   return connection;
-}
-
-/**
- * Returns the password with which a client resumes a global session. If it is wrong, returns null
- * and ends this connection; the session and the connection of its owner stay as they are.
- */
-export function checkPassword(
-  connection: SessionConnection,
-  request: ConnectRequest,
-  { ids, database, log }: Pick<HandshakeParts, 'ids' | 'database' | 'log'>,
-): Buffer | null {
-  const { sessionId, passwd } = request;
-  if (ids.isPassword(sessionId, passwd)) return Buffer.from(passwd);
-  if (ids.canCheck(sessionId) || !database.sessions.has(int64Key(sessionId))) {
-    refuseSession(connection, request, log);
-  } else {
-    connection.refuse('this server has no key to check the password; the other members may');
-  }
-  return null;
 }
 
 /** Rejects a session. The client treats it as expired, and opens a new one. */

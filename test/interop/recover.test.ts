@@ -255,3 +255,21 @@ for (const kind of ['okapi', 'apache'] as const) {
     assert.deepEqual(await children(two.address), ['kept', 'zookeeper']);
   });
 }
+
+it('a recovery that loses no write keeps the sessions', async (t) => {
+  const plans = { 1: { kind: 'okapi' }, 2: { kind: 'okapi' } } as const;
+  const ensemble = await Ensemble.make(plans, { config: CHANGEABLE });
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const one = ensemble.member(1);
+  const owner = await connect({ servers: one.address, sessionTimeoutMs: 300_000, retry: true });
+  t.after(() => owner.close());
+  await owner.create('/lock', null, { mode: CreateMode.EPHEMERAL });
+  const { id } = owner.session!;
+  await ensemble.endAll('SIGKILL');
+  const file = await writePlainConfig(ensemble, one);
+  const done = await runOkapi(['recover', file, '--yes']);
+  assert.match(done.stdout, /continue their sessions/, done.stderr);
+  await startWith(one, file);
+  assert.deepEqual((await owner.getData('/lock')).stat.ephemeralOwner, id);
+});

@@ -83,7 +83,7 @@ export class SimLog implements Log {
 export type Fatal = { readonly error: Error; readonly what: string };
 
 /** All these servers have the same key, so that a session survives a restart. */
-export const SIM_SECRETS: Secrets = { token: null, keys: ['5e'.repeat(32)], isInUse: true };
+const SIM_SECRETS: Secrets = { token: null, keys: ['5e'.repeat(32)], isInUse: true };
 
 /** Limit of turns in `settle`. If it is exceeded, the server or the test is in an endless loop. */
 const MAX_TURNS = 100_000;

@@ -126,6 +126,10 @@ async function writeState(
   // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
   const ids = await readEpochIds(dataDirectoriesOf(source).snapDir, disk);
   await writeFirstState(database, { dir, epochs: { epoch, id, earlier: [...ids.keys()] } }, ports);
+  // The passwords of the sessions that continue derive from these keys.
+  const keysIn = (snapDir: string): string => `${snapDir}/${METADATA.snapDir.sessionKeys}`;
+  const keys = await readSmallFile(disk, keysIn(dataDirectoriesOf(source).snapDir));
+  if (keys !== null) await replaceFile(disk, keysIn(dir), keys);
   // The line replaces `clientPortAddress`, so it must not open the port on all addresses.
   const host = own.client?.host ?? target.config?.clientPortAddress ?? null;
   const client = own.client === null ? null : { ...own.client, host };

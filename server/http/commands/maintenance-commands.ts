@@ -65,7 +65,8 @@ async function rotateToken(request: HttpRequest, host: CommandHost): Promise<Htt
   if (result === 'configured') {
     return refuse(name, 'the server uses http.tokenFile; replace that file on each member', 400);
   }
-  if (result !== 'notLeader') return commandReply(name, { fields: { pending: result.pending } });
+  if (result !== 'notLeader')
+    return commandReply(name, { fields: { pending: result.pending, local: result.isLocal } });
   const leader = host.maintenance === null ? {} : leaderOf(host.status(), host.maintenance);
   return refuse(name, 'this server does not lead', CONFLICT, leader);
 }

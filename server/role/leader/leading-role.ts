@@ -38,7 +38,7 @@ import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
 import { ClientBalance } from '../client-balance.ts';
-import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { type Role, type RoleParts, whenEpochStored, whenStored } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { ForwardedRequests } from './forwarded-requests.ts';
 import { KeeperMembers } from './keeper-members.ts';
@@ -344,7 +344,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   #effects(): LeaderEffects<Request> {
     const { replica, epochs, log, metrics, clock, host } = this.#parts;
-    const { membership } = host;
     return {
       writeAcceptedEpoch: (epoch, ids) =>
         epochs.accept(epoch, ids, () => this.#leader.onAcceptedEpochWritten()),
@@ -352,9 +351,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#members.nameFirst(epoch);
         this.#parts.secrets.lead(epoch);
         epochs.enter(epoch, ids, () =>
-          whenStored(this.#parts, membership.proposed.version, () =>
-            this.#leader.onCurrentEpochWritten(),
-          ),
+          whenEpochStored(this.#parts, () => this.#leader.onCurrentEpochWritten()),
         );
       },
       hasZnodes: () => replica.hasZnodes,

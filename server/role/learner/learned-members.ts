@@ -5,7 +5,7 @@ import { compareInt64, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { decodeTxn, typeOfTxn } from '../../../storage/txn/txn-codec.ts';
-import { ENSEMBLE_CHANGED, type RoleParts, whenStored } from '../role.ts';
+import { ENSEMBLE_CHANGED, type RoleParts, whenEpochStored } from '../role.ts';
 
 /**
  * Members of the ensemble as a learner receives them from its leader: the configuration in
@@ -29,8 +29,7 @@ export class LearnedMembers {
 
   /** Calls `run` when this server cannot forget the proposed members; see Membership. */
   whenStored(run: () => void): void {
-    const { membership } = this.#parts.host;
-    whenStored(this.#parts, membership.proposed.version, run);
+    whenEpochStored(this.#parts, run);
   }
 
   /** Called with each transaction that the leader proposes. */

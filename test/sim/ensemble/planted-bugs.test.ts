@@ -107,7 +107,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
         secrets.setInUse(isInUse);
       };
     },
-    properties: ['ExpiredIsOver'],
+    properties: ['ExpiredIsOver', 'SessionsLive'],
     profile: { ...SAME_MEMBERS, faults: ['crash'] },
     seeds: 5,
   },

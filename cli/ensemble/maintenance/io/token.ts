@@ -39,11 +39,17 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
 
 async function rotate(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
-  const pending = (await runOnLeader(ports, 'rotate_token'))['pending'] as readonly number[];
-  if (args.flag('json')) context.out.json({ pending });
+  const fields = await runOnLeader(ports, 'rotate_token');
+  const [pending, local] = [fields['pending'] as readonly number[], fields['local'] === true];
+  if (args.flag('json')) context.out.json({ pending, local });
   if (pending.length > 0) {
     throw new CommandError(
       `the token is replaced, but these servers have not stored the new one, and may still accept the old one: ${pending.join(', ')}; they get it when they are connected to the leader and can write to their dataDir`,
+    );
+  }
+  if (local) {
+    throw new CommandError(
+      'only the token of this member is replaced: no leader has shared one with it; run the command on each other member, too',
     );
   }
   if (!args.flag('json'))

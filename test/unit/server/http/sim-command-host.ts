@@ -61,9 +61,9 @@ export class SimCommandHost implements CommandHost {
     return 'unknown';
   }
 
-  async rotateToken(): Promise<{ readonly pending: readonly number[] }> {
+  async rotateToken(): Promise<{ readonly pending: readonly number[]; readonly isLocal: boolean }> {
     this.done.push('rotateToken');
-    return { pending: [] };
+    return { pending: [], isLocal: false };
   }
 
   resetStats(): void {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
 import { apachePassword } from '../../../../server/session/apache-password.ts';
+import { encodeSessionKeys } from '../../../../storage/metadata/session-keys.ts';
 import { type Credentials, EnsembleScript } from '../ensemble-script.ts';
 import { line, reconfig, serve, startWith } from './reconfig-script.ts';
 
@@ -82,7 +84,10 @@ for (const [name, settings] of Object.entries({
       );
     }
     const before = tokensOf(script);
-    assert.deepEqual(await rotate(script, script.inMode('leader')), { pending: [] });
+    assert.deepEqual(await rotate(script, script.inMode('leader')), {
+      isLocal: false,
+      pending: [],
+    });
     assert.equal(tokensOf(script).length, 1);
     assert.notDeepEqual(tokensOf(script), before);
   });
@@ -126,7 +131,6 @@ for (const [what, damage] of Object.entries({
 } satisfies Record<string, (member: EnsembleScript['ensemble']['members'][number]) => void>)) {
   test(`a member with ${what} receives key and token again, also if it leads next`, async () => {
     const script = await EnsembleScript.start({ settings: SETTINGS });
-    await rotate(script, script.inMode('leader'));
     const [session, tokens] = [await open(script, 1), tokensOf(script)];
     for (const sid of [3, 2, 1]) {
       for (const member of script.ensemble.members) member.stop('kill');
@@ -199,7 +203,7 @@ test('a rotation names the absent member, whose old token does not return with i
   await script.until(() => [1, 2].some((sid) => script.modeOf(sid) === 'leader'));
   await serve(script, [1, 2]);
   assert.equal(await rotate(script, script.inMode('follower')), 'notLeader');
-  assert.deepEqual(await rotate(script, script.inMode('leader')), { pending: [3] });
+  assert.deepEqual(await rotate(script, script.inMode('leader')), { isLocal: false, pending: [3] });
   const rotated = tokensOf(script, [1, 2]);
   // Server 3 leads, if the histories are equal.
   await restart(script, [1, 3]);
@@ -207,12 +211,70 @@ test('a rotation names the absent member, whose old token does not return with i
   assert.deepEqual(tokensOf(script), rotated);
 });
 
+/** Makes the writes of a file fail with `code`, or hang, until the result is called. */
+function hinder(script: EnsembleScript, sid: number, name: string, code: string | null) {
+  const { disk } = script.ensemble.member(sid);
+  const real = disk.createFile;
+  disk.createFile = (path, options, done) => {
+    if (!path.endsWith(name)) return real.call(disk, path, options, done);
+    const error = Object.assign(new Error(code ?? ''), { code });
+    if (code !== null) queueMicrotask(() => done(error, null));
+  };
+  return () => {
+    disk.createFile = real;
+  };
+}
+
+test('clients are served while no member completes the write of a token', async () => {
+  const script = await EnsembleScript.start();
+  for (const sid of script.sids) hinder(script, sid, 'admin.token', null);
+  const { pending } = (await rotate(script, script.inMode('leader'))) as { pending: number[] };
+  assert.deepEqual(pending.sort(), [1, 2, 3]);
+  for (const sid of script.sids) await open(script, sid);
+});
+
+test('a member that could not store a token does so as soon as it can', async () => {
+  const script = await EnsembleScript.start();
+  const sid = script.inMode('follower');
+  const allow = hinder(script, sid, 'admin.token', 'EACCES');
+  assert.deepEqual(await rotate(script, script.inMode('leader')), {
+    isLocal: false,
+    pending: [sid],
+  });
+  allow();
+  await script.until(() => tokensOf(script).length === 1);
+});
+
+test('a standalone server serves before its key can be stored, and uses it only afterwards', async () => {
+  const script = EnsembleScript.make({ voterCount: 1, serversOf: () => [] });
+  const allow = hinder(script, 1, 'sessionKeys', 'ENOSPC');
+  await restart(script);
+  assert.equal(script.modeOf(1), 'standalone');
+  assert(isPublic(await open(script, 1)));
+  allow();
+  await script.until(() => script.ensemble.member(1).peer!.secrets.issuesPasswords);
+  assert(!isPublic(await open(script, 1)));
+});
+
+test('a server with keys of its own, which is no member, reports only true expiries', async () => {
+  const script = await startWith([1, 2, 3], 4);
+  const owner = await script.session(1, LONG);
+  const keys = encodeSessionKeys({ keys: ['ab'.repeat(32)], isInUse: true });
+  script.ensemble.member(4).disk.putFile(KEYS, keys);
+  script.ensemble.member(4).start();
+  await serve(script, [4]);
+  assert.equal(await script.client(4).handshake(owner.credentials), null);
+  await assertResumes(script, [await open(script, 4)], [1]);
+  await owner.ask({ op: OpCode.closeSession, write: () => {} });
+  assert.equal((await script.client(4).handshake(owner.credentials))?.timeOut, 0);
+});
+
 test('a member without a leader has a token of its own, and can rotate it', async () => {
   const script = EnsembleScript.make();
   script.ensemble.member(1).start();
   await script.until(() => script.ensemble.member(1).peer !== null);
   const before = fileOf(script, 1, TOKEN);
-  assert.deepEqual(await rotate(script, 1), { pending: [] });
+  assert.deepEqual(await rotate(script, 1), { isLocal: true, pending: [] });
   assert.match(fileOf(script, 1, TOKEN)!, /^okapi1\.0\.0\./);
   assert.notEqual(fileOf(script, 1, TOKEN), before);
 });

@@ -9,7 +9,7 @@ import {
   type LearnerSessionsParts,
 } from '../../../../server/session/learner-sessions.ts';
 import { SessionIdentities } from '../../../../server/session/session-identities.ts';
-import { InProcessServer, SIM_SECRETS } from '../../../sim/in-process-server.ts';
+import { InProcessServer } from '../../../sim/in-process-server.ts';
 
 /** Returns the sessions of a learner whose database has the session that `request` resumes. */
 async function start() {
@@ -29,7 +29,7 @@ async function start() {
       serverId: 2,
       wallMs: 0,
       keepsApachePasswords: false,
-      secrets: { value: SIM_SECRETS },
+      secrets: server.peer.secrets,
     }),
     local: null,
     leader: {

@@ -16,7 +16,11 @@ function newTracker(wallMs = 1_700_000_000_000): SessionTracker {
       serverId: 1,
       wallMs,
       keepsApachePasswords: true,
-      secrets: { value: { keys: [], isInUse: false } },
+      secrets: {
+        value: { token: null, keys: [], isInUse: false },
+        issuesPasswords: false,
+        hasAllKeys: true,
+      },
     }),
     nowMs: START_MS,
   });

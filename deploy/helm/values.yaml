@@ -217,7 +217,7 @@ networkPolicy:
 # -- Monitoring ------------------------------------------------------------------------------------
 
 metrics:
-  # Opens port 7000, which has neither TLS nor authentication. Its metrics name the children of /.
+  # Opens port 7000, which has neither TLS nor authentication.
   enabled: false
   # Who may reach the port, as `from` in a NetworkPolicy; empty for all.
   from: []

@@ -5,7 +5,6 @@ import { connect as connectSocket, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import { adminHeaders } from '../support/admin-token.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { keepConnection } from '../support/kept-connection.ts';
@@ -133,7 +132,10 @@ test('without a free descriptor, okapi server reports no empty directory, and re
   skip,
 }, async (t) => {
   const { run, port } = await start(t, { config: { '4lw.commands.whitelist': '*' } });
-  const read = await keepConnection(t, port, await adminHeaders(port));
+  // The token is in a file, which the server could not read.
+  const client = await connect({ servers: `127.0.0.1:${port}` });
+  t.after(() => client.close());
+  const read = await keepConnection(t, port, { 'okapi-ticket': (await client.httpTicket())! });
   limitFiles(run.pid, 5);
   await rejects(read('/commands/dirs'), /internal error/);
   await rejects(read('/commands/last_snapshot'), /internal error/);

@@ -1,7 +1,10 @@
 /** The commands `snapshot` and `restore`, between Okapi and Apache ZooKeeper. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
+import { Permission } from '../../protocol/permission.ts';
 import { skipWithoutAdminServer, startApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -9,6 +12,11 @@ import type { TestServer } from '../support/test-server.ts';
 import { comparableLines } from './comparable-reply.ts';
 
 const AUTHORIZED = { authorization: 'digest admin:secret' };
+/** An ACL that everybody may change authorizes nobody on Okapi. */
+const ROOT_ACL = [
+  { perms: Permission.ALL, id: { scheme: 'digest', id: digestId('admin', 'secret') } },
+  { perms: Permission.ALL & ~Permission.ADMIN, id: { scheme: 'world', id: 'anyone' } },
+];
 
 type Running = { readonly server: TestServer; readonly url: string };
 
@@ -16,6 +24,9 @@ async function start(kind: typeof startApache | typeof startOkapi): Promise<Runn
   const port = await freePort();
   const admin = { 'admin.serverAddress': '127.0.0.1', 'admin.serverPort': `${port}` };
   const server = await kind({ config: { ...admin, 'admin.enableServer': 'true' } });
+  const client = await connect(`127.0.0.1:${server.port}`);
+  await client.setACL('/', ROOT_ACL);
+  await client.close();
   return { server, url: `http://127.0.0.1:${port}/commands` };
 }
 

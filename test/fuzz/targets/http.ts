@@ -14,10 +14,10 @@ import { assertUnharmed, startServer } from './sim-server.ts';
 /** Limit of Node.js for the head of a request, and ours for a body that changes nothing. */
 const SMALL_BYTES = 16 * 1024;
 const LARGE_BYTES = 4 * 2 ** 20;
-/** Any password is a login, so everybody reaches the parsers of changes. */
+/** Any password reaches the parsers of changes. With the token, they also have an effect. */
 const HEADERS = {
   host: 'localhost',
-  authorization: 'digest ann:x',
+  authorization: `Bearer ${TOKEN}`,
   'content-type': 'application/json',
 };
 
@@ -83,10 +83,7 @@ export function httpTarget(): Target {
         seeds: TARGETS.map((it) => Buffer.from(it)),
         run(input) {
           const [path = '', ...rest] = input.toString('latin1').split('?');
-          const headers = { ...HEADERS, authorization: `Bearer ${TOKEN}` };
-          return forReads((ask) =>
-            ask({ path, query: new URLSearchParams(rest.join('?')), headers }),
-          );
+          return forReads((ask) => ask({ path, query: new URLSearchParams(rest.join('?')) }));
         },
       },
       {

@@ -58,7 +58,9 @@ test('the variables of the Dockerfile are no settings', async () => {
 
 test('a command can edit zoo.cfg, and call the scripts in bin/ of the working directory', async (t) => {
   const { port, serve } = await newContainer(t);
-  await serve('echo tickTime=1234 >> ../conf/zoo.cfg; exec ./bin/zkServer.sh start-foreground');
+  await serve(
+    'echo 4lw.commands.whitelist=conf >> ../conf/zoo.cfg; echo tickTime=1234 >> ../conf/zoo.cfg; exec ./bin/zkServer.sh start-foreground',
+  );
   assert.match(await fourLetterWord(port, 'conf'), /^tickTime=1234$/m);
 });
 

@@ -128,7 +128,8 @@ class TailScan {
     this.#file = file;
     this.#start = start;
     this.#afterZxid = afterZxid;
-    const bytes = Math.min(file.bytes - start, WINDOW_BYTES + LOOKAHEAD_BYTES);
+    // `start` can be after the end if a running server has appended to the log or truncated it.
+    const bytes = Math.min(Math.max(0, file.bytes - start), WINDOW_BYTES + LOOKAHEAD_BYTES);
     this.#window = Buffer.allocUnsafeSlow(bytes);
   }
 

@@ -251,3 +251,9 @@ test('an error contains the file, the offset, the expected and actual values, an
     return true;
   });
 });
+
+test('a log that was truncated before the start of the reader ends there', async () => {
+  const startOffset = LOG_HEADER.length + 1000;
+  const reader = await TxnLogReader.open(PATH, diskWith(LOG_HEADER), { startOffset });
+  deepEqual([reader.next(), await reader.fill()], [false, false]);
+});

@@ -19,17 +19,19 @@ export type SessionLogin = Pick<Target, 'auth' | 'addedAuth'>;
  * Returns the user of a session. Rights that only the server can judge, such as those of a network
  * or of a super user of SASL, count as not certain.
  */
-export async function sessionUser(
-  client: OkapiClient,
-  { auth, addedAuth = [] }: SessionLogin,
-): Promise<TreeUser> {
-  const digests = [auth ?? '', ...addedAuth].flatMap((it) => {
-    const [, name, password] = /^digest:([^:]*):(.*)$/s.exec(it) ?? [];
-    return name === undefined ? [] : [{ scheme: 'digest', id: digestId(name, password!) }];
-  });
+export async function sessionUser(client: OkapiClient, login: SessionLogin): Promise<TreeUser> {
+  const digests = digestIdsOf(login).map((id) => ({ scheme: 'digest', id }));
   // A digest of whoAmI lacks its hash. It matches no entry, but shows that there is a login.
   const infos = (await client.isClickHouseKeeper()) ? [] : await identitiesOf(client);
   return userOfIds([...digests, ...infos.map((it) => ({ scheme: it.authScheme, id: it.user }))]);
+}
+
+/** Returns the ids that ACLs have for the passwords of a login. */
+export function digestIdsOf({ auth, addedAuth = [] }: SessionLogin): string[] {
+  return [auth ?? '', ...addedAuth].flatMap((it) => {
+    const [, name, password] = /^digest:([^:]*):(.*)$/s.exec(it) ?? [];
+    return name === undefined ? [] : [digestId(name, password!)];
+  });
 }
 
 /** Asks the server about one permission on a znode, by a write that cannot succeed. */

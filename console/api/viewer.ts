@@ -3,11 +3,11 @@ import { batch, computed, effect, type ReadonlySignal, type Signal, signal } fro
 import { me } from './caller.ts';
 import { ticket } from './client.ts';
 
-/** What the caller has proved. */
+/** What the caller has proved. Any password gives a user's name, so the hashes count, too. */
 export const identities: ReadonlySignal<readonly string[]> = computed(() => {
-  const { users = [], hasProof = false } = me.value ?? {};
+  const { users = [], digestIds = [], hasProof = false } = me.value ?? {};
   const names = users.filter((it) => !it.startsWith('ip:'));
-  return [...names, ...(hasProof ? ['operator'] : [])];
+  return [...names, ...digestIds.map((it) => `digest:${it}`), ...(hasProof ? ['operator'] : [])];
 });
 
 /** The {@link identities}, and those of a replaced login while {@link holdView} delays its end. */
@@ -41,7 +41,7 @@ export function watchViewer({ onLoginEnded, onViewEnded }: ViewerEvents): void {
     const caller = me.peek();
     if (value !== undefined || caller === undefined) return;
     const rights = { isLoggedIn: false, isAdministrator: false, hasProof: false };
-    me.value = { ...caller, ...rights, users: [] };
+    me.value = { ...caller, ...rights, users: [], digestIds: [] };
   });
   let before: readonly string[] = [];
   identities.subscribe((now) => {

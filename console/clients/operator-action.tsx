@@ -14,19 +14,13 @@ export function canBeAdmin(): boolean {
   return me.value.hasProof || logins.includes('token') || (hasSuperUser && logins.length > 0);
 }
 
-/** Says what to configure if no login gives admin credentials. */
+/** Says what to do if no login gives admin credentials. */
 export function NeedsAdmin(): VNode | null {
   if (canBeAdmin()) return null;
   return (
     <Notice>
-      This requires the operator token. Set <code>http.tokenFile</code> on the servers, and{' '}
-      {me.value?.console.servedBy === 'command' ? (
-        <>
-          start <code>okapi console</code> with <code>--token-file</code>.
-        </>
-      ) : (
-        'log in with that token.'
-      )}
+      This requires the operator token. Run <code>okapi console</code> on a server’s machine, or
+      with <code>--token-file</code>.
     </Notice>
   );
 }

@@ -23,9 +23,12 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
   const caller = me.value!;
   // The login of a caller who has none yet is part of the confirmation.
   const users = caller.isLoggedIn ? caller.users : [...caller.users, 'digest:'];
-  const kept = certainPermissions(acl, node.acl, { ...caller, users });
+  const kept = certainPermissions(acl, { ...caller, users });
   const lost = [kept & READ ? [] : 'read this znode', kept & ADMIN ? [] : 'change its ACL again'];
   const risk = isUnchanged ? '' : lost.flat().join(' or ');
+  const isOwnName = ({ scheme, id }: ApiAclEntry): boolean =>
+    scheme === 'digest' && caller.users.includes(`digest:${id?.split(':')[0]}`);
+  const hasOtherPassword = acl.some((it) => isOwnName(it) && !caller.digestIds.includes(it.id!));
   const isMasked = acl.some((it) => it.isMasked);
   return (
     <Confirm
@@ -73,6 +76,9 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
       {risk !== '' && !isMasked && (
         <Notice tone="warn">
           <p>You may lock yourself out: no entry is known to let you {risk}.</p>
+          {hasOtherPassword && (
+            <p>An entry has your user name, but not the password of this login.</p>
+          )}
           <label class="check">
             <input
               type="checkbox"

@@ -17,22 +17,18 @@ export function toOperand(acl: readonly ApiAclEntry[]): string {
   return acl.map((it) => `${it.scheme}:${it.id ?? ''}:${toLetters(it.perms)}`).join(',');
 }
 
-/**
- * Returns the permissions that `acl` certainly gives the caller. A page knows no hashes, so a
- * `digest` entry counts only by its name, and only if it is among the entries of `before`.
- */
+/** Returns the permissions that `acl` certainly gives the caller. */
 export function certainPermissions(
   acl: readonly ApiAclEntry[],
-  before: readonly ApiAclEntry[],
-  caller: Pick<ApiMe, 'address' | 'users' | 'ignoresAddress'>,
+  caller: Pick<ApiMe, 'address' | 'users' | 'digestIds' | 'ignoresAddress'>,
 ): number {
   const applies = ({ scheme, id }: ApiAclEntry): boolean => {
     if (scheme === 'world') return id === 'anyone';
     if (scheme === 'auth') return caller.users.some((it) => !it.startsWith('ip:'));
     if (scheme === 'ip') return id === caller.address && !caller.ignoresAddress;
-    if (scheme !== 'digest') return caller.users.includes(`${scheme}:${id}`);
-    const isKnown = before.some((it) => it.scheme === scheme && it.id === id);
-    return isKnown && caller.users.includes(`digest:${id?.split(':')[0]}`);
+    // A login accepts any password, so the user's name proves nothing.
+    if (scheme === 'digest') return caller.digestIds.includes(id ?? '');
+    return caller.users.includes(`${scheme}:${id}`);
   };
   return acl.filter(applies).reduce((sum, it) => sum | it.perms, 0);
 }

@@ -99,15 +99,17 @@ export function Who({
 }): VNode {
   if (session === '0x0') return <span class="history-who muted">the server</span>;
   const isSuper = author?.users.some(({ scheme }) => scheme === 'super') === true;
+  const hasToken = author?.users.some(({ scheme }) => scheme === 'token') === true;
   // The server gives the identity `super` in addition to the login that has proven it.
   const users = (author?.users ?? []).filter(
-    ({ scheme, name }) => scheme !== 'super' && !(isSuper && name === 'super'),
+    ({ scheme, name }) =>
+      scheme !== 'super' && scheme !== 'token' && !(isSuper && name === 'super'),
   );
   const address = author?.address ?? null;
-  const hasUser = isSuper || users.length > 0;
+  const hasUser = isSuper || hasToken || users.length > 0;
   return (
     <span class="history-who">
-      {isSuper && 'the super user '}
+      {isSuper ? 'the super user ' : hasToken && 'the operator '}
       {users.map(({ scheme, name }) => (
         <>
           <User id={`${scheme}:${name}`} />{' '}
@@ -128,7 +130,7 @@ export function AuthorsNote({ list }: { readonly list: ApiRows }): VNode | null 
   const canLogIn = authorsRemedy !== null && me.value!.console.logins.length > 0;
   // The server words its remedy for the command line.
   const takesToken = me.value!.console.logins.includes('token');
-  const byToken = 'use the token in http.tokenFile';
+  const byToken = 'use the token that okapi token prints';
   return (
     <p class="history-note">
       <Icon name="user" />

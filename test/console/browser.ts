@@ -64,7 +64,7 @@ export function useBrowser(flags: readonly string[] = []): OpenPage {
 }
 
 /** Logs in from a page without the console, so that its first view already has the login. */
-export async function storeLogin(page: Page, url: string, login: ApiLoginRequest): Promise<void> {
+async function storeLogin(page: Page, url: string, login: ApiLoginRequest): Promise<void> {
   const blank = new URL('blank', url).href;
   const html = '<link rel="icon" href="data:,">';
   await page.route(blank, (route) => route.fulfill({ contentType: 'text/html', body: html }));

@@ -6,8 +6,9 @@ import { CreateMode, connect, type OkapiClient } from '../../client/index.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { until } from '../support/until.ts';
+import { logIn } from './actions.ts';
 import { assertAccessible, skipWithoutChromium, useBrowser } from './browser.ts';
-import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
+import { type ConsoleServers, generatedLogin, startServers, TOKEN } from './servers.ts';
 
 const skip = skipWithoutChromium();
 const openPage = useBrowser();
@@ -30,7 +31,8 @@ async function queueUp(client: OkapiClient): Promise<void> {
 describe('three members', { skip }, () => {
   let servers: ConsoleServers;
   before(async () => {
-    servers = await startServers();
+    // Only then can a visitor reach a session, and enter the token in the dialog that ends it.
+    servers = await startServers({ 'http.anonymous': 'true' });
   });
   after(() => servers.stop());
 
@@ -119,8 +121,10 @@ describe('three members', { skip }, () => {
   });
 });
 
-test('with the default configuration, clients are counted and locks shown', { skip }, async (t) => {
-  const server = await startOkapi({ config: { '4lw.commands.whitelist': 'srvr' } });
+test('with http.anonymous, clients are counted and locks shown', { skip }, async (t) => {
+  const server = await startOkapi({
+    config: { '4lw.commands.whitelist': 'srvr', 'http.anonymous': 'true' },
+  });
   const client = await connect(`127.0.0.1:${server.port}`);
   t.after(() => client.close().finally(() => server.stop()));
   await client.create(LOCK, null);
@@ -129,7 +133,24 @@ test('with the default configuration, clients are counted and locks shown', { sk
   const page = await openPage(t, `http://127.0.0.1:${server.port}/ui/${view}`);
   const list = page.getByRole('region', { name: 'Sessions' });
   await list.getByText('1 client connected').waitFor();
-  await list.getByText(/^To see .*tokenFile/).waitFor();
+  await list.getByText(/^To see .*token/).waitFor();
   await page.getByRole('link', { name: idOf(client) }).waitFor();
   await assertAccessible(page);
+});
+
+test('by default, clients and locks are shown after a login with the generated token', {
+  skip,
+}, async (t) => {
+  const server = await startOkapi({ config: { '4lw.commands.whitelist': 'srvr' } });
+  const client = await connect(`127.0.0.1:${server.port}`);
+  t.after(() => client.close().finally(() => server.stop()));
+  await client.create(LOCK, null);
+  await queueUp(client);
+  const view = `#/clients?${new URLSearchParams({ lock: LOCK })}`;
+  const page = await openPage(t, `http://127.0.0.1:${server.port}/ui/${view}`);
+  await page.getByRole('main').getByRole('button', { name: 'Log in' }).first().waitFor();
+  assert(!(await page.content()).includes(idOf(client)));
+  await logIn(page, await generatedLogin(server.dataDir));
+  await page.getByText(/^1 session$/).waitFor();
+  await page.getByRole('list', { name: 'Holder and waiters' }).getByText('holds').waitFor();
 });

@@ -6,9 +6,9 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient, Permission } from '../../client/index.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import { button, editor, row, value } from './actions.ts';
+import { button, editor, logIn, row, value } from './actions.ts';
 import { assertAccessible, type PageOptions, skipWithoutChromium, useBrowser } from './browser.ts';
-import { type ConsoleServers, startServers } from './servers.ts';
+import { ANN, ANN_AS_OPERATOR, type ConsoleServers, OPERATOR, startServers } from './servers.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const OF_ANN = [{ perms: Permission.ALL, id: { scheme: 'digest', id: digestId('ann', 'secret') } }];
@@ -49,7 +49,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
   after(() => servers.stop());
 
   const open = (t: TestContext, query: string, options?: PageOptions): Promise<Page> =>
-    openPage(t, servers.url(`#/data?${query}`), options);
+    openPage(t, servers.url(`#/data?${query}`), { login: ANN_AS_OPERATOR, ...options });
   const create = (nodes: Record<string, string | Buffer | null>): Promise<unknown> =>
     client.multi(Object.entries(nodes).map(([path, data]) => ({ kind: 'create', path, data })));
   const read = async (path: string): Promise<string> =>
@@ -65,7 +65,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
       '/see/very-long': 'x'.repeat(1_000_000),
     });
     await client.create('/see/secret', 'hush', { acl: OF_ANN });
-    const page = await open(t, 'path=/see');
+    const page = await open(t, 'path=/see', { login: OPERATOR });
     await value(page).getByText('No value (null)').waitFor();
     await row(page, 'json').waitFor();
     await page.getByRole('tree').press('ArrowRight');
@@ -178,7 +178,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
   test('pasted paths and links, double clicks and a wrong password do no harm', async (t) => {
     await create({ '/slip': null, '/slip/a%3A%2F%2Fb': Buffer.from('\ufeffa=1', 'utf16le') });
     await client.create('/slip/secret', '', { acl: OF_ANN });
-    const page = await open(t, '');
+    const page = await open(t, '', { login: { ...ANN_AS_OPERATOR, password: 'wrong' } });
     await typeInField(page, ' /slip/a%3A%2F%2Fb/ ');
     await page.getByText('Stored as /slip/a%3A%2F%2Fb').waitFor();
     await selected(page, 'a://b');
@@ -189,8 +189,6 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     const dialog = page.getByRole('dialog');
     // Only the second half of a double click reaches the dialog.
     await button(dialog, 'Cancel').dispatchEvent('click', { detail: 2 });
-    await dialog.getByLabel('User', { exact: true }).fill('ann');
-    await dialog.getByLabel('Password').fill('wrong');
     await button(dialog, 'Save').click();
     await value(page).getByText('a=12').waitFor();
     assert.equal(await read('/slip/a%3A%2F%2Fb'), '\xff\xfea\0=\x001\x002\0');
@@ -244,7 +242,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
   test('a parent has a table, also in the past, which leads to gzip that is edited', async (t) => {
     await create({ '/t': null, '/t/10': gzipSync('a=1\nb=1\n'), '/t/9': 'nine' });
     const { stat } = await client.createWithStat('/t/secret', 'hush', { acl: OF_ANN });
-    const page = await open(t, 'path=/t');
+    const page = await open(t, 'path=/t', { login: OPERATOR });
     const table = page.getByRole('table');
     const shows = (text: RegExp) => table.filter({ hasText: text }).waitFor();
     await shows(/nine.*a=1 b=1.*no read permission/);
@@ -266,6 +264,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await confirm(page, 'Save');
     assert.equal(String(gunzipSync((await client.getData('/t/10')).data!)), '#a=1\nb=2\n');
 
+    await logIn(page, ANN);
     await page.goto(servers.url(`#/data?path=/t&sort=-name&at=${zxidToString(stat.czxid)}`));
     await shows(/hush10.*a=1 b=1.*nine/);
   });
@@ -327,9 +326,12 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
   });
 
   test('a copy of several transactions warns before it writes, also without an earlier login', async (t) => {
-    await create({ '/large': null });
+    const anonymous = await startServers({ 'http.anonymous': 'true' }, 1);
+    t.after(() => anonymous.stop());
+    const client = await anonymous.connect();
+    await client.create('/large');
     for (const name of ['a', 'b']) await client.create(`/large/${name}`, Buffer.alloc(600_000));
-    const page = await open(t, 'path=/large');
+    const page = await openPage(t, anonymous.url('#/data?path=/large'));
     await button(page, 'Copy to…').click();
     await submit(page, 'Copy');
     await page.getByRole('dialog').getByText('Stop the application first').waitFor();
@@ -350,7 +352,6 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     assert.equal(await page.getByRole('button', { name: /^(Edit|Delete|New znode)$/ }).count(), 0);
     await assertAccessible(page);
     await button(page.locator('.notice'), 'Restore').click();
-    await page.getByRole('dialog').getByLabel('User', { exact: true }).fill('ann');
     await page.getByRole('dialog').locator('[type=submit]').click();
     await button(page, 'Edit').waitFor();
     assert.equal(await read('/then/gone'), 'old value');
@@ -380,14 +381,16 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
 
   test('unsaved text outlasts a lost server', async (t) => {
     await create({ '/kept': 'text' });
-    const page = await openPage(t, servers.url('#/data?path=/kept', 2));
+    const page = await openPage(t, servers.url('#/data?path=/kept', 2), { login: OPERATOR });
     await button(page, 'Edit').click();
     await editor(page).press('#');
     await servers.ensemble.member(2).end('SIGKILL');
     await page.locator('main.lost').waitFor();
     await servers.ensemble.start(2);
     await servers.connect(undefined, 2);
-    await page.locator('main.lost').waitFor({ state: 'detached' });
+    // The restart has ended the login.
+    await page.getByText('You have been logged out').waitFor();
+    await logIn(page, OPERATOR);
     await button(page, 'Save…').click();
     await confirm(page, 'Save');
     await value(page).getByText('#text').waitFor();

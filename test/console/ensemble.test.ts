@@ -4,7 +4,7 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { startOkapi } from '../support/okapi-server.ts';
 import { assertAccessible, skipWithoutChromium, untilTrue, useBrowser } from './browser.ts';
-import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
+import { type ConsoleServers, generatedLogin, startServers, TOKEN } from './servers.ts';
 
 const skip = skipWithoutChromium();
 const openPage = useBrowser();
@@ -187,17 +187,14 @@ test('a standalone server with the default configuration says what unlocks more'
   await verdict(page, /standalone/);
   await page.getByText('Do not restart now').waitFor();
   await page.getByRole('region', { name: 'Connections' }).locator('canvas').waitFor();
-  await page
-    .getByText(/^To see .*tokenFile/)
-    .first()
-    .waitFor();
+  await page.getByRole('main').getByRole('button', { name: 'Log in' }).first().waitFor();
   assert.equal(await page.getByRole('button', { name: 'Transfer leadership' }).count(), 0);
 
   const dialog = page.getByRole('dialog');
   await press(page.getByRole('main'), 'Drain');
   await dialog.getByText('No other member is known to accept clients').waitFor();
-  await dialog.getByText('This requires the operator token').waitFor();
-  assert(await dialog.getByRole('button', { name: 'Drain anyway' }).isDisabled());
-  assert.equal(await dialog.getByLabel('User').count(), 0, 'no login can help');
   await assertAccessible(page);
+  await dialog.getByLabel('Token').fill((await generatedLogin(server.dataDir)).token!);
+  await press(dialog, 'Drain anyway');
+  await dialog.getByText('this server is alone').waitFor();
 });

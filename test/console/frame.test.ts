@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { digestId, Permission } from '../../client/index.ts';
+import { logIn } from './actions.ts';
 import { assertAccessible, skipWithoutChromium, untilTrue, useBrowser } from './browser.ts';
-import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
+import { type ConsoleServers, OPEN_TO_ANN, OPERATOR, startServers, TOKEN } from './servers.ts';
 
 /** Resolves to the loopback, which the page cannot know. */
 const NAME = 'console.internal';
@@ -36,8 +37,8 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
   let servers: ConsoleServers;
 
   before(async () => {
-    servers = await startServers({}, 1);
-    const client = await servers.connect('ann:secret');
+    servers = await startServers({ 'http.allowedHosts': NAME }, 1);
+    const client = await servers.connect('ann:secret', 1, OPEN_TO_ANN);
     for (const path of ['/app', '/app/config', '/app/locks', `/app/${HOSTILE}`]) {
       await client.create(path);
     }
@@ -59,7 +60,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
   });
 
   test('completes paths and searches, with the keyboard alone', async (t) => {
-    const page = await open(t, servers.url());
+    const page = await open(t, servers.url(), { login: OPERATOR });
     const { keyboard } = page;
     const option = (name: string): Locator => page.getByRole('option', { name });
     await page.locator('main > :not(.loading)').first().waitFor();
@@ -124,6 +125,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
     await page.getByRole('dialog').getByText('This page uses plain HTTP').waitFor();
     await assertAccessible(page);
     await page.getByRole('button', { name: 'Close' }).tap();
+    await logIn(page, OPERATOR);
     await page.getByRole('button', { name: 'Switch to the dark theme' }).tap();
     await page.reload();
     await page.getByRole('button', { name: 'Switch to the light theme' }).waitFor();
@@ -142,7 +144,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
 
   test('has no stream of events while the tab is hidden, and catches up', async (t) => {
     // A stream of an earlier page would end without an event, so the count begins on an empty page.
-    const page = await open(t, servers.url());
+    const page = await open(t, servers.url(), { login: OPERATOR });
     await page.goto('about:blank');
     const client = await servers.connect();
     const setHidden = (value: boolean): Promise<unknown> =>
@@ -167,6 +169,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
     const page = await open(t, servers.url('#/data?path=/app/config'));
     const banner = page.getByRole('alert').filter({ hasText: 'The server is not responding' });
     await logInAs(page, 'ann');
+    await logIn(page, OPERATOR);
     await page.getByRole('main').getByText('locks').waitFor();
     await page.locator('header .status:not(.info)').waitFor();
     await servers.ensemble.member(1).end('SIGKILL');

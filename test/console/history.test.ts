@@ -6,7 +6,14 @@ import type { Locator, Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient } from '../../client/index.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { assertAccessible, type OpenPage, skipWithoutChromium, useBrowser } from './browser.ts';
-import { type ConsoleServers, SUPER_PASSWORD, startServers } from './servers.ts';
+import {
+  ANN,
+  type ConsoleServers,
+  OPEN_TO_ANN,
+  OPERATOR,
+  SUPER_PASSWORD,
+  startServers,
+} from './servers.ts';
 
 const ANN_ID = { scheme: 'digest', id: digestId('ann', 'secret') };
 const READABLE = [
@@ -22,14 +29,14 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
 
   before(async () => {
     servers = await startServers();
-    ann = await servers.connect('ann:secret', 2);
+    ann = await servers.connect('ann:secret', 2, OPEN_TO_ANN);
   });
   after(() => servers.stop());
 
   /** The page's member is not that of the client. */
-  const open: OpenPage = async (...args) => {
+  const open: OpenPage = async (t, url, options) => {
     await servers.sync();
-    return openPage(...args);
+    return openPage(t, url, { login: OPERATOR, ...options });
   };
   const rowOf = (page: Page, text: string): Locator =>
     page.locator('.history-row', { hasText: text });
@@ -86,7 +93,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await ann.multi(paths.toReversed().map((path) => ({ kind: 'delete', path })));
     await ann.create('/app/lock', '', { mode: CreateMode.EPHEMERAL });
 
-    const page = await open(t, servers.url('#/history?path=/app'));
+    const page = await open(t, servers.url('#/history?path=/app'), { login: ANN });
     const row = rowOf(page, 'Deleted /app/config and 3 znodes below it');
     await row.getByText('session').waitFor();
     await page.getByText('Not shown: 1 row of ephemeral znodes').waitFor();
@@ -143,7 +150,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await dialog.getByText('create 4 znodes').waitFor();
     const session = zxidToString(ann.session!.id);
     await dialog.getByText(`/parts --except ${session} --missing-since 0x`).waitFor();
-    await submit(page, 'Restore', 'bob');
+    await submit(page, 'Restore');
     await page.getByText(`still missing: restart the client of session ${session}`).waitFor();
     assert.deepEqual(await stateOf(['/parts', '/parts/a', '/parts/b', '/parts/c']), then);
     assert.equal(await ann.exists('/parts/item'), null);
@@ -154,7 +161,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await ann.delete('/gone');
     const page = await open(t, servers.url('#/data?path=/gone'));
     await page.getByRole('button', { name: 'Restore', exact: true }).click();
-    await submit(page, 'Restore', 'bob');
+    await submit(page, 'Restore');
     await page.getByText('Done: created 1 znode.').waitFor();
     await ann.sync('/');
     assert.equal(String((await ann.getData('/gone')).data), 'value');
@@ -163,11 +170,13 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
   test('a refusal and a change since the plan each leave the znode as it is', async (t) => {
     await ann.create('/guarded', 'one', { acl: READABLE });
     await ann.setData('/guarded', 'two');
-    const page = await open(t, servers.url('#/history?path=/guarded'));
+    const page = await open(t, servers.url('#/history?path=/guarded'), {
+      login: { ...OPERATOR, user: 'eve' },
+    });
     await rowOf(page, 'Changed /guarded')
       .getByRole('button', { name: 'Restore', exact: true })
       .click();
-    await submit(page, 'Restore', 'eve');
+    await submit(page, 'Restore');
     await page.getByText('an ACL does not permit setData of /guarded').waitFor();
     // The dialog keeps the plan that it has shown.
     await page.route('**/undo', async (route) => {

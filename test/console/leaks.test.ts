@@ -14,11 +14,9 @@ import {
 import type { ApiLoginRequest } from '../../znodes/api/api-types.ts';
 import { button, editor, logIn, openLogin, row, value } from './actions.ts';
 import { assertAccessible, skipWithoutChromium, useBrowser } from './browser.ts';
-import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
+import { ANN, type ConsoleServers, OPERATOR, startServers } from './servers.ts';
 
-const ANN = { user: 'ann', password: 'secret' };
 const BOB = { user: 'bob', password: 'secret' };
-const OPERATOR = { token: TOKEN };
 
 const entry = (user: string, perms: number = Permission.ALL): ACL => ({
   perms,
@@ -123,6 +121,7 @@ describe('leaks and lost input', { skip: skipWithoutChromium() }, () => {
     },
     'an expiry': expire,
     'another user': (page: Page) => logIn(page, BOB),
+    'another password': (page: Page) => logIn(page, { ...ANN, password: 'wrong' }),
   })) {
     test(`the excerpts of a search end with ${name}`, async (t) => {
       const path = `/found/${name.replace(' ', '-')}`;
@@ -261,6 +260,19 @@ describe('leaks and lost input', { skip: skipWithoutChromium() }, () => {
     assert.equal(await read('/drafts'), 'v-first');
   });
 
+  test('an ACL that names the user protects from a lockout only with the password', async (t) => {
+    await create('/lockout', '', [...OF_ANN, ...OPEN_ACL_UNSAFE]);
+    for (const password of ['mistyped', ANN.password]) {
+      const page = await open(t, 'data?path=/lockout', { ...ANN, ...OPERATOR, password });
+      await button(page, 'Change ACL').click();
+      await button(page.getByRole('group', { name: 'Entry 2' }), 'Remove entry').click();
+      await page.getByRole('group', { name: 'Entry 2' }).waitFor({ state: 'detached' });
+      const isWrong = password !== ANN.password;
+      assert.equal(await page.getByText('not the password of this login').isVisible(), isWrong);
+      assert.equal(await button(page.getByRole('dialog'), 'Change ACL').isDisabled(), isWrong);
+    }
+  });
+
   test('a delete warns of ephemeral znodes at any depth', async (t) => {
     await create('/held/a/b');
     const page = await open(t, 'data?path=/held');
@@ -359,5 +371,17 @@ describe('leaks and lost input', { skip: skipWithoutChromium() }, () => {
     await button(page.getByRole('region', { name: 'Tree' }), 'Export').click();
     await page.locator('.toast.warn', { hasText: '3 znodes lack the hashes' }).waitFor();
     assert.match(await readFile(await (await download).path(), 'utf8'), /"masked":3\b.*\n$/);
+  });
+
+  test('History names the operator and the address of a change with only the token', async (t) => {
+    await create('/authored', '', OPEN_ACL_UNSAFE);
+    const page = await open(t, 'data?path=/authored', OPERATOR);
+    await button(page, 'Delete').click();
+    await confirm(page, 'Delete 1 znode');
+    await button(page.locator('.toast'), 'Restore').click();
+    await confirm(page, 'Restore');
+    await page.goto(servers.url('#/history?path=/authored'));
+    const authored = page.locator('.history-row', { hasText: 'the operator at 127.0.0.1' });
+    await authored.nth(1).waitFor();
   });
 });

@@ -7,8 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { issue, keyStoreOf } from '../support/pki.ts';
+import { logIn as logInWithDialog } from './actions.ts';
 import { launchChromium, skipWithoutChromium, useBrowser } from './browser.ts';
-import { type ConsoleServers, SUPER_PASSWORD, startServers } from './servers.ts';
+import { type ConsoleServers, OPERATOR, SUPER_PASSWORD, startServers } from './servers.ts';
 
 /** Browsers send no `Sec-Fetch-…` to such a name without TLS. It resolves to the loopback. */
 const NAME = 'console.internal';
@@ -87,7 +88,11 @@ describe('the console in a browser', { skip: skipWithoutChromium() }, () => {
           ? createServer(listener)
           : createSecureServer({ key: pem, cert: pem }, listener);
       const base = `${scheme}://${NAME}:${await listen(t, proxy)}${PREFIX}`;
-      const page = await open(t, `${base}/ui#/data?path=/zookeeper`, { ignoreHTTPSErrors: true });
+      const page = await open(t, `${base}/ui/`, { ignoreHTTPSErrors: true });
+      await logInWithDialog(page, OPERATOR);
+      await page.getByRole('tree').waitFor();
+      replies.length = 0;
+      await page.goto(`${base}/ui#/data?path=/zookeeper`);
       await page.getByRole('main').waitFor();
       assert(page.url().startsWith(`${base}/ui/#/data?path=/zookeeper`), page.url());
       assert.deepEqual(await logIn(page), ['digest:ann']);

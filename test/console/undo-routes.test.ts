@@ -5,7 +5,7 @@ import { CreateMode, digestId, type OkapiClient } from '../../client/index.ts';
 import type { ApiActivity } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, ApiRows, ApiUndoPlan } from '../../znodes/api/undo-types.ts';
 import { until } from '../support/until.ts';
-import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
+import { type ConsoleServers, OPEN_TO_ANN, startServers, TOKEN } from './servers.ts';
 
 const ANN = 'digest ann:secret';
 const ANN_ID = { scheme: 'digest', id: digestId('ann', 'secret') };
@@ -16,7 +16,8 @@ let ann: OkapiClient;
 
 before(async () => {
   servers = await startServers();
-  ann = await servers.connect('ann:secret', 2);
+  ann = await servers.connect('ann:secret', 2, OPEN_TO_ANN);
+  await ann.setACL('/', OPEN_TO_ANN);
 });
 after(() => servers.stop());
 
@@ -24,7 +25,7 @@ type Reply<T> = { readonly status: number; readonly first: T; readonly lines: re
 
 async function call<T = { kind: string; code: string; message: string; remedy: string }>(
   route: string,
-  { body, as, sid }: { body?: unknown; as?: string; sid?: number } = {},
+  { body, as = ANN, sid }: { body?: unknown; as?: string; sid?: number } = {},
 ): Promise<Reply<T>> {
   // The clients write through other members.
   await servers.sync(sid);
@@ -66,7 +67,7 @@ async function textOf(path: string): Promise<string> {
 }
 
 test('rows are filtered by ephemerals, session and end, and activity counts the same', async () => {
-  const locker = await servers.connect();
+  const locker = await servers.connect(undefined, undefined, OPEN_TO_ANN);
   const bob = await servers.connect('bob:secret', 3);
   await ann.multi(['/busy', '/busy/config'].map((path) => ({ kind: 'create', path })));
   await bob.delete('/busy/config');
@@ -178,7 +179,7 @@ test('an undo needs a login, and the rights of a client', async () => {
   ];
   await ann.create('/guarded', 'old', { acl });
   await ann.setData('/guarded', 'new');
-  const plan = await planLastRow('/guarded', '');
+  const plan = await planLastRow('/guarded');
   assert.equal((await undo(plan, '')).first.code, 'LOGIN_REQUIRED');
   for (const as of ['digest eve:x', 'digest ann:wrong', `Bearer ${TOKEN}`]) {
     assert.equal((await undo(plan, as)).first.code, 'NO_AUTH', as);

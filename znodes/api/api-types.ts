@@ -350,6 +350,8 @@ export type ApiMe = {
   readonly address: string;
   /** As in `digest:bob`, without hashes. */
   readonly users: readonly string[];
+  /** The caller's own ids of the scheme `digest`, with the hashes that ACLs must match. */
+  readonly digestIds: readonly string[];
   /** Whether ACL entries of the scheme `ip` give the caller nothing. */
   readonly ignoresAddress?: boolean;
   /** Whether the caller may ask for authors, and for all the past that the files have. */

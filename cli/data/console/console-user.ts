@@ -14,6 +14,7 @@ export type ConsoleUserParts = {
   readonly isReadOnly: boolean;
   /** Whether the command has a token, or logs in as the super user. */
   readonly hasProof: boolean;
+  readonly digestIds: readonly string[];
   readonly hasFiles: boolean;
   /** Returns the session if it is connected. */
   readonly current: () => OkapiClient | null;
@@ -36,12 +37,13 @@ export class ConsoleUser {
   #asked: { client: OkapiClient; endMs: number; done: Promise<void> } | null = null;
 
   constructor(parts: ConsoleUserParts) {
-    const { name, isReadOnly, hasProof, hasFiles } = parts;
+    const { name, isReadOnly, hasProof, digestIds, hasFiles } = parts;
     this.#parts = parts;
     this.#me = {
       serverId: null,
       address: '',
       users: [],
+      digestIds,
       isAdministrator: hasProof || hasFiles,
       remedy: hasProof || hasFiles ? null : GIVE_CREDENTIALS,
       isLoggedIn: true,

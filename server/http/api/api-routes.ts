@@ -142,6 +142,7 @@ export class ApiRoutes {
       serverId: config.ensemble === null ? null : config.serverId,
       address,
       users,
+      digestIds: ids.flatMap(({ scheme, id }) => (scheme === 'digest' && id !== null ? id : [])),
       ignoresAddress: ids.every(({ scheme }) => scheme !== 'ip'),
       isAdministrator: isAdmin,
       remedy: isAdmin ? null : ADMIN_REMEDY,

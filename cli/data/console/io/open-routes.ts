@@ -16,6 +16,7 @@ import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';
 import type { SystemTarget } from '../../../connect/io/open-target.ts';
 import { tokenOfAny } from '../../../connect/login/io/local-token.ts';
+import { digestIdsOf } from '../../../connect/session-user.ts';
 import { explained, GIVE_CREDENTIALS } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
 import { ConsoleHistory } from '../console-history.ts';
@@ -118,6 +119,7 @@ export async function openRoutes(
     name,
     isReadOnly: args.flag('read-only'),
     hasProof,
+    digestIds: digestIdsOf(target),
     hasFiles,
     current,
     historyOf,

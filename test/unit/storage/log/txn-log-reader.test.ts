@@ -254,6 +254,7 @@ test('an error contains the file, the offset, the expected and actual values, an
 
 test('a log that was truncated before the start of the reader ends there', async () => {
   const startOffset = LOG_HEADER.length + 1000;
-  const reader = await TxnLogReader.open(PATH, diskWith(LOG_HEADER), { startOffset });
+  const options = { afterZxid: zxid(0), startOffset };
+  const reader = await TxnLogReader.open(PATH, diskWith(LOG_HEADER), options);
   deepEqual([reader.next(), await reader.fill()], [false, false]);
 });

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../config/config-error.ts';
 import { asAscii } from '../../config/properties.ts';
-import { shellWord } from '../../lib/text/shell-word.ts';
+import { scriptWord, shellWord } from '../../lib/text/shell-word.ts';
 import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { VIP_ROOT } from '../../vip/lease/lease-paths.ts';
 import { PEER_PORT } from '../../vip/lease/peer-message.ts';
@@ -262,7 +262,7 @@ function clientLines(tls: Tls | null): string {
 /** Checks that the server can read its files, and keeps zoo.cfg with their passwords secret. */
 function secureCommands({ files }: Tls): readonly string[] {
   return [
-    `for file in ${files.map(shellWord).join(' ')}; do`,
+    `for file in ${files.map(scriptWord).join(' ')}; do`,
     '  runuser -u okapi -- test -r "$file" || { echo "okapi cannot read $file" >&2; exit 1; }',
     'done',
     `install -m 640 -g okapi /dev/null ${ZOO_CFG}`,

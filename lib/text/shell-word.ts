@@ -14,7 +14,11 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
  * the output would replace them by escapes, which name another path inside of plain quotes.
  */
 export function shellWord(text: string): string {
-  if (CONTROL.test(text)) return `$'${text.replace(ESCAPED, byteEscapesOf)}'`;
+  return CONTROL.test(text) ? `$'${text.replace(ESCAPED, byteEscapesOf)}'` : scriptWord(text);
+}
+
+/** Returns `text` as one word of a script for any sh, such as dash, which lacks `$'…'`. */
+export function scriptWord(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 

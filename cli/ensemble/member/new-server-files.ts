@@ -5,7 +5,7 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { folderOf } from '../../../lib/file-path.ts';
-import { shellWord } from '../../../lib/text/shell-word.ts';
+import { scriptWord } from '../../../lib/text/shell-word.ts';
 import { asListed, isOnSameHost } from './new-member.ts';
 
 /** Files that a new server needs before its first start. */
@@ -91,13 +91,13 @@ export function newServerFiles(config: QuorumConfig, facts: NewServerFacts): New
  * They do nothing if a file exists, or if the directory has the data of a server.
  */
 export function scriptOf({ zooCfg, fileName, dataDir, myid }: NewServerFiles): readonly string[] {
-  const [idFile, data] = [`${dataDir}/myid`, `${dataDir}/version-2`].map(shellWord);
+  const [idFile, data] = [`${dataDir}/myid`, `${dataDir}/version-2`].map(scriptWord);
   const refusal = `nothing is written: ${fileName} exists here, or a server has used ${dataDir}; choose another place`;
   return [
     `if [ -e ${fileName} ] || [ -e ${idFile} ] || [ -e ${data} ]; then`,
-    `  printf '%s\\n' ${shellWord(refusal)} >&2; false`,
+    `  printf '%s\\n' ${scriptWord(refusal)} >&2; false`,
     'else',
-    `  mkdir -p -- ${shellWord(dataDir)} && echo ${myid.trim()} > ${idFile} &&`,
+    `  mkdir -p -- ${scriptWord(dataDir)} && echo ${myid.trim()} > ${idFile} &&`,
     `  cat > ${fileName} <<'END' && okapi start ./${fileName}`,
     ...zooCfg.trimEnd().split('\n'),
     'END',

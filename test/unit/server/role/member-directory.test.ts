@@ -43,6 +43,7 @@ test('every member knows the client ports of all, and the leader lists its learn
 test('the leader reports different settings without secrets, and the server follows', async () => {
   const script = await EnsembleScript.start({
     observerCount: 1,
+    settings: { '4lw.commands.whitelist': 'srvr,conf' },
     config: { superDigest: 'super:one' },
     configOf: {
       4: { extendedTypesEnabled: true, superDigest: 'super:two', superCertificate: 'CN=super:' },

@@ -40,6 +40,11 @@ export async function serveLocally(
   return (await openServer(server, options)).close;
 }
 
+/** Returns a monotonic time in whole ms that is the same for all processes of this machine. */
+export function machineMs(): number {
+  return Number(process.hrtime.bigint() / 1_000_000n);
+}
+
 /** Returns the names that begin with `prefix`. None if the system does not tell. */
 export async function listLocalServices(prefix: string): Promise<readonly string[]> {
   if (process.platform === 'linux') {

@@ -12,7 +12,15 @@ import {
   type ListeningPort,
   type MemberReport,
 } from '../../health/member-report.ts';
-import { listOf, nullable, objectOf, parseShaped, type Shape, TEXT } from '../../lib/json-shape.ts';
+import {
+  INTEGER,
+  listOf,
+  nullable,
+  objectOf,
+  parseShaped,
+  type Shape,
+  TEXT,
+} from '../../lib/json-shape.ts';
 
 export type TokenOffer = {
   /** Absolute path. */
@@ -24,6 +32,11 @@ export type TokenOffer = {
   readonly saltFile: string | null;
   /** The client ports on which the server listens now. */
   readonly own: readonly ListeningPort[];
+  /**
+   * Since when it does, in ms of the machine's monotonic clock. An earlier connection can have
+   * reached another user's process, which had the port while the server was stopped.
+   */
+  readonly sinceMs: number;
   /** The client ports of the members of its ensemble, each with a host. */
   readonly members: readonly ListeningPort[];
 };
@@ -38,6 +51,7 @@ const OFFER: Shape<TokenOffer> = objectOf<TokenOffer>({
   tokenFile: TEXT,
   saltFile: nullable(TEXT),
   own: listOf(LISTENING_PORT),
+  sinceMs: INTEGER,
   members: listOf(LISTENING_PORT),
 });
 

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Config } from '../../../config/config-type.ts';
 import { type ListeningPort, parseMemberReport } from '../../../health/member-report.ts';
-import { serveLocally } from '../../../lib/io/local-service.ts';
+import { machineMs, serveLocally } from '../../../lib/io/local-service.ts';
 import type { Log } from '../../../lib/log.ts';
 import { PRIVATE_MODE } from '../../../storage/io/file-access.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
@@ -43,6 +43,7 @@ export class TokenOffers {
   async #serve(own: readonly ListeningPort[]): Promise<(() => void) | undefined> {
     const { memberReport, log } = this.#ports;
     const [tokenFile, saltFile] = [this.#tokenFile, this.#saltFile];
+    const sinceMs = machineMs();
     try {
       const salt = saltFile === null ? '' : keptSalt(saltFile);
       const prefix = OFFER_PREFIX + own.map(({ port }) => `${port}-`).join('');
@@ -50,7 +51,13 @@ export class TokenOffers {
         const facts = readTokenFile(tokenFile);
         if (!('token' in facts)) return '';
         const report = parseMemberReport(memberReport());
-        const offer = { tokenFile, saltFile, own, members: report ? memberPortsOf(report) : [] };
+        const offer = {
+          tokenFile,
+          saltFile,
+          own,
+          sinceMs,
+          members: report ? memberPortsOf(report) : [],
+        };
         return signOffer(offer, challenge, { token: facts.token, salt });
       });
     } catch (error) {

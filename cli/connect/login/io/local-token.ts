@@ -1,12 +1,12 @@
 /** Finds the admin tokens of the servers on this machine; see `server/http/token-offer.ts`. */
 import { randomUUID } from 'node:crypto';
-import { constants, open } from 'node:fs/promises';
+import { constants, open, stat } from 'node:fs/promises';
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Endpoint } from '../../../../client/connect-string.ts';
 import type { ListeningPort } from '../../../../health/member-report.ts';
 import { addressesOf } from '../../../../lib/io/listening-sockets.ts';
-import { askLocalService, listLocalServices } from '../../../../lib/io/local-service.ts';
+import { askLocalService, listLocalServices, machineMs } from '../../../../lib/io/local-service.ts';
 import { hasCode } from '../../../../lib/io/lock/lock-socket.ts';
 import type { Authorize } from '../../../../lib/io/send-http.ts';
 import { MAX_TOKEN_FILE_BYTES, tokenIn } from '../../../../server/http/token.ts';
@@ -26,10 +26,18 @@ const NO_TOKEN: LocalToken = { token: null, denial: null };
 /** Time to wait for a server that is probably the addressed one, and for any other. */
 const ADDRESSED_TIMEOUT_MS = 10_000;
 const OTHER_TIMEOUT_MS = 2000;
+/** Limits the names that a stranger's offer makes this process resolve. */
+const MAX_PORTS = 256;
+/** Linux: refers to a file without opening it. Node.js has no name for it. */
+const O_PATH = 0o1000_0000;
 
-/** The credentials of one connection: the explicit ones, or else the token of a local server. */
+/**
+ * The credentials of one connection: the explicit ones, or else the token of a local server. Create
+ * them before the connection.
+ */
 export class ConnectionCredentials {
   readonly #explicit: string | null;
+  readonly #createdMs = machineMs();
   #found: LocalToken | null = null;
 
   /** @param explicit value of the header Authorization; null if the user has given none */
@@ -39,7 +47,7 @@ export class ConnectionCredentials {
 
   readonly authorize: Authorize = async ({ remoteAddress, remotePort }) => {
     if (this.#explicit !== null || !remoteAddress || !remotePort) return this.#explicit;
-    this.#found ??= await tokenFor(remoteAddress, remotePort);
+    this.#found ??= await tokenFor(remoteAddress, remotePort, this.#createdMs);
     return this.#found.token && `Bearer ${this.#found.token}`;
   };
 
@@ -56,7 +64,7 @@ export class ConnectionCredentials {
 /** Returns the token for the first of these servers that has one. Do not send it unchecked. */
 export async function tokenOfAny(endpoints: readonly Endpoint[]): Promise<LocalToken> {
   const found = endpoints.map(async ({ host, port, address = host }) =>
-    Promise.all((await resolved(address)).map((it) => tokenFor(it, port))),
+    Promise.all((await resolved(address)).map((it) => tokenFor(it, port, Infinity))),
   );
   return best((await Promise.all(found)).flat());
 }
@@ -71,18 +79,23 @@ export async function localServers(port?: number): Promise<readonly LocalServer[
   return (await Promise.all(asked)).flatMap((it) => it ?? []);
 }
 
-async function tokenFor(address: string, port: number): Promise<LocalToken> {
+/** @param connectMs a time of `machineMs` at which the connection was not begun yet */
+async function tokenFor(address: string, port: number, connectMs: number): Promise<LocalToken> {
   // Any user can listen on the port of a stopped member, so a local one must answer for itself.
   const isOwn = isLocal(address);
   if (isOwn === null) return NO_TOKEN;
   const matches = async ({ host, port: offered }: ListeningPort): Promise<boolean> =>
     offered === port && (host === null ? isOwn : listOf(await resolved(host))(address));
   const found = (await localServers(isOwn ? port : undefined)).map(async (server) => {
-    const { own, members } = server.offer;
-    const matched = await Promise.all((isOwn ? own : members).map(matches));
+    const { own, sinceMs, members } = server.offer;
+    if (isOwn && sinceMs > connectMs) return NO_TOKEN;
+    const matched = await Promise.all((isOwn ? own : members).slice(0, MAX_PORTS).map(matches));
     return matched.includes(true) ? server : NO_TOKEN;
   });
-  return best(await Promise.all(found));
+  const offered = await Promise.all(found);
+  if (!isOwn || new Set(offered.flatMap((it) => it.token ?? [])).size <= 1) return best(offered);
+  const denial = `cannot choose the admin token: several processes on this machine claim port ${port}; pass admin.token of the server’s dataDir with --token-file`;
+  return { token: null, denial };
 }
 
 function best(found: readonly LocalToken[]): LocalToken {
@@ -110,17 +123,23 @@ async function ask(name: string, timeoutMs: number): Promise<LocalServer | null>
   }
 }
 
-/** A stranger can have named the file, so reading it must not block. */
+/** A stranger can have named the file, and opening a device or a FIFO has effects. */
 async function readLine(path: string): Promise<string | null> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
+  const reference = process.platform === 'linux' ? await open(path, O_PATH) : null;
   try {
-    const stats = await file.stat();
-    if (!stats.isFile() || stats.size > MAX_TOKEN_FILE_BYTES) return null;
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(stats.size), 0, stats.size);
+    const stats = await (reference?.stat() ?? stat(path));
+    if (!stats.isFile() || stats.size === 0 || stats.size > MAX_TOKEN_FILE_BYTES) return null;
+    const flag = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
+    const file = await open(reference === null ? path : `/proc/self/fd/${reference.fd}`, flag);
+    const { buffer, bytesRead } = await file
+      .read(Buffer.alloc(stats.size), 0, stats.size)
+      .finally(() => file.close());
     const facts = tokenIn(buffer.subarray(0, bytesRead));
     return 'token' in facts ? facts.token : null;
+  } catch (error) {
+    throw Object.assign(error as Error, { path });
   } finally {
-    await file.close();
+    await reference?.close();
   }
 }
 

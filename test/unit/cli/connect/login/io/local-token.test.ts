@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { constants, readFileSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { tokenOfAny } from '../../../../../../cli/connect/login/io/local-token.ts';
-import { serveLocally } from '../../../../../../lib/io/local-service.ts';
+import { machineMs, serveLocally } from '../../../../../../lib/io/local-service.ts';
 import {
   OFFER_PREFIX,
   signOffer,
@@ -13,6 +15,7 @@ import {
 } from '../../../../../../server/http/token-offer.ts';
 import { runInProcess, startCli } from '../../../../../support/in-process-cli.ts';
 import { skipWithoutAddresses } from '../../../../../support/loopback.ts';
+import { needsPosix } from '../../../../../support/platform.ts';
 import { TcpProxy } from '../../../../../support/tcp-proxy.ts';
 import { makeFolder } from '../../../../../support/temp-dir.ts';
 
@@ -22,7 +25,7 @@ const HOST = '127.0.0.1';
 function offerOf(changed: Partial<TokenOffer>): TokenOffer {
   const tokenFile = `${makeFolder('token')}/token`;
   writeFileSync(tokenFile, KEY.token);
-  return { tokenFile, saltFile: null, own: [], members: [], ...changed };
+  return { tokenFile, saltFile: null, own: [], sinceMs: 0, members: [], ...changed };
 }
 
 /** Returns a port, and a function that resolves with the credentials that a command sends to it. */
@@ -95,6 +98,40 @@ test('a process on the port of a stopped local member gets no token', async (t) 
   const { port, received, answer } = await listen(t);
   await answer((it) => signOffer(offerOf({ members: [{ host: HOST, port }] }), it, KEY));
   assert.equal(await received(), 'none');
+});
+
+test('a connection from before the start of the server gets no token', async (t) => {
+  const { port, received, answer } = await listen(t);
+  const own = [{ host: null, port }];
+  await answer((it) => signOffer(offerOf({ own, sinceMs: machineMs() + 1 }), it, KEY));
+  assert.equal(await received(), 'none');
+});
+
+test('of two tokens for one port, none is chosen', async (t) => {
+  const { port, answer } = await listen(t);
+  for (const token of ['one', 'two']) {
+    const offer = offerOf({ own: [{ host: null, port }] });
+    writeFileSync(offer.tokenFile, token);
+    await answer((it) => signOffer(offer, it, { ...KEY, token }));
+  }
+  assert.match((await tokenOfAny([{ host: HOST, port }])).denial!, /several processes .* claim/);
+});
+
+test('a FIFO that an offer names is not opened', { skip: needsPosix('mkfifo') }, async (t) => {
+  const { port, received, answer } = await listen(t);
+  const tokenFile = `${makeFolder('token')}/fifo`;
+  execFileSync('mkfifo', [tokenFile]);
+  let isOpened = false;
+  // This waits for a reader.
+  const writer = open(tokenFile, 'w').finally(() => {
+    isOpened = true;
+  });
+  await answer((it) => signOffer(offerOf({ own: [{ host: null, port }], tokenFile }), it, KEY));
+  const outcome = [await received(), isOpened];
+  const reader = await open(tokenFile, constants.O_RDONLY | constants.O_NONBLOCK);
+  await (await writer).close();
+  await reader.close();
+  assert.deepEqual(outcome, ['none', false]);
 });
 
 test('of other machines, only the client ports of members have the token', async (t) => {

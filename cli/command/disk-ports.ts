@@ -48,6 +48,7 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   modifiedMs(path: string): number | null;
   /** Whether every user of the machine can read data in this `dataDir` or `dataLogDir`. */
   hasOpenData(dataDir: string): Promise<boolean>;
+  isOpenFile(dataDir: string, name: string): Promise<boolean>;
   readonly hostName: string;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */

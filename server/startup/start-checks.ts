@@ -6,6 +6,7 @@ import { checkDirectories } from './check-directories.ts';
 import { checkOpenFiles } from './check-open-files.ts';
 import { checkPorts } from './check-ports.ts';
 import { checkRecovery } from './check-recovery.ts';
+import { checkSessionPasswords } from './check-session-passwords.ts';
 import { checkTls } from './check-tls.ts';
 import { checkToken } from './check-token.ts';
 import { checkWitness } from './check-witness.ts';
@@ -23,6 +24,7 @@ const START_CHECKS: readonly StartCheck[] = [
   checkOpenFiles,
   checkTls,
   checkToken,
+  checkSessionPasswords,
   checkAudit,
   checkWitness,
   checkConfigFile,

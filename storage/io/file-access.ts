@@ -44,6 +44,12 @@ export async function hasOpenData(dataDir: string): Promise<boolean> {
   return (await allowsOthers(dataDir, 0o1)) && hasOpenFile(`${dataDir}/version-2`);
 }
 
+/** The same for one file of the directory. */
+export async function isOpenFile(dataDir: string, name: string): Promise<boolean> {
+  if (process.platform === 'win32') return false;
+  return (await allowsOthers(dataDir, 0o1)) && allowsOthers(`${dataDir}/${name}`, 0o4);
+}
+
 async function hasOpenFile(directory: string): Promise<boolean> {
   if (!(await allowsOthers(directory, 0o1))) return false;
   for (const entry of await promises.readdir(directory, { withFileTypes: true }).catch(() => [])) {

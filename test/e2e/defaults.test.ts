@@ -119,6 +119,7 @@ test('under any umask, other users get no access to what servers and commands wr
     await findings(),
     /every user .* the data in \S*data\n +-> chmod -R o= \S*version-2/,
   );
+  assert.match(await findings(), /every user .*admin\.token\n +-> .*okapi token --rotate/);
   chmodSync(`${cwd}/data`, 0o750);
   assert.doesNotMatch(await findings(), /every user/);
 });

@@ -37,6 +37,10 @@ async function examineModes(
       remedy: `chmod -R o= ${pastedWord(`${dir}/version-2`)}`,
     });
   }
+  const { adminToken } = METADATA.dataDir;
+  if (!(await ports.isOpenFile(dataDir, adminToken))) return;
+  const what = `every user of this machine can read ${dataDir}/${adminToken}`;
+  diagnosis.warn({ topic: 'files', what, remedy: 'replace it with okapi token --rotate' });
 }
 
 /** Finds files whose names resemble those of snapshots and logs. */

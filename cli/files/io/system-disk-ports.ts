@@ -8,7 +8,7 @@ import { SystemClock } from '../../../server/io/system-clock.ts';
 import { readTextFile } from '../../../server/io/text-file.ts';
 import { askCommits } from '../../../storage/io/commit-socket.ts';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
-import { hasOpenData } from '../../../storage/io/file-access.ts';
+import { hasOpenData, isOpenFile } from '../../../storage/io/file-access.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import { findJavaWriter } from '../../../storage/io/java-writer.ts';
 import { LmdbCheckpointStore } from '../../../storage/io/lmdb-checkpoint-store.ts';
@@ -53,6 +53,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
     askCommits,
     modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? null,
     hasOpenData,
+    isOpenFile,
     hostName: hostname(),
     machine: new NodeMachine(),
     readText: readTextFile,

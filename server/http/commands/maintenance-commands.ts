@@ -68,7 +68,13 @@ async function rotateToken(request: HttpRequest, host: CommandHost): Promise<Htt
   if (result !== 'notLeader')
     return commandReply(name, { fields: { pending: result.pending, local: result.isLocal } });
   const leader = host.maintenance === null ? {} : leaderOf(host.status(), host.maintenance);
-  return refuse(name, 'this server does not lead', CONFLICT, leader);
+  const why = 'leader_id' in leader ? 'this server does not lead' : 'this server has no leader';
+  return refuse(
+    name,
+    `the token is not replaced, and remains valid: ${why}; only a leader of this release can replace it`,
+    CONFLICT,
+    leader,
+  );
 }
 
 /** Returns a command that changes the place of the leadership or of clients. */

@@ -168,6 +168,7 @@ export class Commands {
       directoryUser: async () => null,
       modifiedMs: () => null,
       hasOpenData: async () => false,
+      isOpenFile: async () => false,
       environmentVariable: () => undefined,
       readText: async (path) => {
         const bytes = member.disk.contentOf(path);

@@ -3,7 +3,7 @@ import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../../command/context.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
-import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
 import { localServers, tokenOfAny } from '../../../connect/login/io/local-token.ts';
 import { runOnLeader } from '../../../connect/server-command.ts';
 
@@ -14,11 +14,12 @@ export const token: Command = {
       'Prints the admin token of the server that runs on this machine, for curl, the console, or ' +
       'commands on other machines. Run it as the server’s user or as root. Commands on this ' +
       'machine find the token themselves.\n\n' +
-      'With --rotate, the leader replaces the generated token on all members, and logins with the old one end. The command exits with 1 if a member may still accept the old token.',
+      'With --rotate, the leader replaces the generated token on all members, and logins with ' +
+      'the old one end. The command exits with 1 if a member may still accept the old token.',
     operands: [],
     options: [
       { name: 'rotate', value: null, describe: 'replace the token instead of printing it' },
-      ...CLIENT_OPTIONS,
+      ...SERVER_OPTIONS,
     ],
     examples: [
       ['token', 'print the token'],
@@ -69,9 +70,9 @@ async function findToken(servers: string | null): Promise<string> {
       'cannot choose a token: several servers run on this machine; name one with --server',
     );
   }
-  const missing = servers === null ? 'no server' : `no member of the ensemble of ${servers}`;
+  const forServers = servers === null ? '' : ` for ${servers}`;
   throw new CommandError(
     found.find((it) => it.denial !== null)?.denial ??
-      `cannot find the admin token: ${missing} answers on this machine; run the command where one does, or read admin.token in its dataDir`,
+      `cannot find the admin token: no server on this machine offers one${forServers}; name a running member by its own address, or read admin.token in its dataDir; if that file is gone, restart the member`,
   );
 }

@@ -329,6 +329,13 @@ const NETWORK: readonly Case[] = [
     ],
   },
   {
+    name: 'the key that keeps the passwords of Apache ZooKeeper',
+    text: `${MEMBER}apacheSessionPasswords=true`,
+    myid: '1',
+    network: HERE,
+    says: [/^warning sessions: with apacheSessionPasswords=true, any client .*; remove the key/],
+  },
+  {
     name: 'ports that are in use',
     text: `${MEMBER}observerMasterPort=2191`,
     myid: '1',

@@ -188,6 +188,7 @@ export function simPorts(
     directoryUser: async () => null,
     modifiedMs: () => null,
     hasOpenData: async () => false,
+    isOpenFile: async () => false,
     javaWriter: async () => null,
     askCommits: async () => ({ zxid: null }),
     readText: async (path) => {

@@ -68,7 +68,7 @@ test('a tunnel gets no token, because it can lead anywhere', async (t) => {
   assert.match((await okapi(`log-level debug -s ${tunnel.address}`)).err, /needs authorization/);
   const { exitCode, err } = await okapi(`token -s ${tunnel.address}`);
   assert.equal(exitCode, 1);
-  assert.match(err, /cannot find the admin token: no member .* answers on this machine/);
+  assert.match(err, /cannot find the admin token: no server on this machine offers one for 127/);
 });
 
 test('only an offer that is signed now, with the token and its salt, counts', async (t) => {

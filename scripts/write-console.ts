@@ -27,7 +27,16 @@ const { output } = await build({
     entryFileNames: '[name]-[hash].js',
     chunkFileNames: '[name]-[hash].js',
     // The first screen is one file. Other screens and the editor load on demand.
-    codeSplitting: { groups: [{ name: 'start', tags: ['$initial'] }] },
+    codeSplitting: {
+      groups: [
+        { name: 'start', tags: ['$initial'] },
+        // Small files compress badly, so these share one.
+        {
+          name: 'panels',
+          test: /console[\\/]clients[\\/]|last-changes|partial-reply|use-feed|search-screen/,
+        },
+      ],
+    },
   },
 });
 const chunks = output.filter((file) => file.type === 'chunk');

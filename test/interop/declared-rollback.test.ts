@@ -16,6 +16,8 @@ import { assertMembersAgree, COMPARABLE_CONFIG } from './ensemble/members-agree.
 
 const OKAPI = { kind: 'okapi' } as const;
 const SIDS = [1, 2, 3];
+/** The session of the writer must survive the rollback. */
+const CONFIG = { ...COMPARABLE_CONFIG, apacheSessionPasswords: 'true' };
 const APACHE: StartOptions = { kind: 'apache', config: {}, servers: SIDS };
 
 /** Resolves when each running member knows that exactly the running members vote. */
@@ -40,7 +42,7 @@ for (const firstSize of [3, 1]) {
       skip: skipWithoutApache(),
     }, async (t) => {
       const plans = { 1: OKAPI, 2: OKAPI, 3: OKAPI, 4: OKAPI };
-      const ensemble = await Ensemble.make(plans, { config: COMPARABLE_CONFIG });
+      const ensemble = await Ensemble.make(plans, { config: CONFIG });
       t.after(() => ensemble.remove());
       const sizeFile = `${makeFolder('size')}/size`;
       const declared: StartOptions = { ...OKAPI, config: { declaredSize: sizeFile } };
@@ -76,7 +78,7 @@ for (const firstSize of [3, 1]) {
 test('static members roll to 0.4.0 with declaredSize and back, and one is repaired meanwhile', async (t) => {
   const earlierMain = `${await buildRelease('2ff87794', makeFolder('release'))}/cli/main.js`;
   const plans = { 1: OKAPI, 2: OKAPI, 3: OKAPI };
-  const ensemble = await Ensemble.make(plans, { config: COMPARABLE_CONFIG });
+  const ensemble = await Ensemble.make(plans, { config: CONFIG });
   t.after(() => ensemble.remove());
   await ensemble.startAll();
   const writer = await SteadyWriter.begin(ensemble.connectString, '/orders');

@@ -12,8 +12,11 @@ export async function useServer(port: number, path = '/app'): Promise<void> {
 }
 
 /** Reads the shape of each metric of `/metrics`, and the keys of `mntr`. */
-export async function readMetrics(port: number): Promise<Facts> {
-  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+export async function readMetrics(
+  port: number,
+  headers: Record<string, string> = {},
+): Promise<Facts> {
+  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).text();
   const keys = (await fourLetterWord(port, 'mntr')).match(/^\S+/gm) ?? [];
   return new Map([
     ...[...metricShapes(text)].map(([name, shape]) => [name, [...shape]] as const),

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { adminHeaders } from '../../../support/admin-token.ts';
 import { Ensemble } from '../../../support/ensemble.ts';
 import { metricShapes } from '../../../support/metric-shapes.ts';
 import { startOkapi } from '../../../support/okapi-server.ts';
@@ -17,8 +18,11 @@ const VECTORS = inRepository('test/vectors');
 /** Some metrics come from /proc. */
 const skip = process.platform !== 'linux' && 'not Linux';
 
+/** Only an administrator gets the series that have names of znodes. */
 async function scrape(port: number): Promise<string> {
-  const reply = await fetch(`http://127.0.0.1:${port}/metrics`);
+  const reply = await fetch(`http://127.0.0.1:${port}/metrics`, {
+    headers: await adminHeaders(port),
+  });
   assert.equal(reply.status, 200);
   return reply.text();
 }
@@ -53,7 +57,7 @@ async function assertReleasedMetrics(port: number, role: string): Promise<void> 
     let missing: readonly string[] = [];
     await until(
       async () => {
-        missing = missingFacts(released, await readMetrics(port));
+        missing = missingFacts(released, await readMetrics(port, await adminHeaders(port)));
         return missing.length === 0;
       },
       () => `missing: ${missing.join(', ')}`,

@@ -67,7 +67,7 @@ export type AccessReport = {
   /** Null if it is unknown. */
   readonly exists: boolean | null;
   readonly identities: readonly ShownId[];
-  /** ACLs of the znode and of its parent, as far as they may be read. */
+  /** ACLs that the decisions depend on, as far as they may be read. */
   readonly acls: readonly ShownAcl[];
   readonly decisions: readonly AccessDecision[];
 };

@@ -8,7 +8,7 @@ import type {
   ShownId,
 } from '../../protocol/access-report.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
-import { isSpecialPath, parentPath } from '../../protocol/path.ts';
+import { isSpecialPath, parentPath, QUOTA_PATH } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { AccessControl } from './access-control.ts';
@@ -36,6 +36,9 @@ export type AccessCheck = {
 /** The result of a check. */
 export type Verdict = Omit<AccessDecision, 'action' | 'znode'>;
 
+/** `znode` is present if another ACL than that of the check decides. */
+type PlacedVerdict = Verdict & { readonly znode?: string };
+
 export type AccessQuestion = {
   /** A valid path. */
   readonly path: string;
@@ -52,7 +55,7 @@ export function explainAccess(
 ): AccessReport {
   const exists = tree.find(path) >= 0;
   const acls = new Map<string, ShownAcl>();
-  const decide = ({ znode, permission }: AccessCheck): Verdict => {
+  const checkAcl = (znode: string, permission: number): Verdict => {
     const node = tree.find(znode);
     if (node < 0) return { granted: false, cause: 'noNode' };
     const acl = tree.acl(node);
@@ -63,6 +66,13 @@ export function explainAccess(
     if (!acls.has(znode)) acls.set(znode, shownAcl(znode, acl));
     return explainCheck(access, acl, permission, ids);
   };
+  const decide = ({ action, znode, permission }: AccessCheck): PlacedVerdict => {
+    const own = checkAcl(znode, permission);
+    // As `permitsQuota`: a change of a quota also needs the permission on `/zookeeper/quota`.
+    if (action === 'read' || own.cause === 'noNode' || !path.startsWith(QUOTA_PATH)) return own;
+    const top = checkAcl(QUOTA_PATH, permission);
+    return top.granted || top.cause === 'noNode' ? own : { ...top, znode: QUOTA_PATH };
+  };
   const decisions = decisionsOn(path, { exists }, decide);
   return { path, exists, identities: shownIds(ids), acls: [...acls.values()], decisions };
 }
@@ -71,7 +81,7 @@ export function explainAccess(
 export function decisionsOn(
   path: string,
   { exists }: { readonly exists: boolean },
-  decide: (check: AccessCheck) => Verdict,
+  decide: (check: AccessCheck) => PlacedVerdict,
 ): AccessDecision[] {
   const parent = parentPath(path);
   const checks: readonly AccessCheck[] = exists

@@ -1,6 +1,6 @@
 import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode, errorCodeName } from '../../protocol/error-code.ts';
-import { parentPath } from '../../protocol/path.ts';
+import { parentPath, QUOTA_PATH } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiErrorCode, ApiNode } from '../api/api-types.ts';
 import type { ApiChangeDetails } from '../api/tree-types.ts';
@@ -84,7 +84,8 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
         raise: 'ADMIN',
       };
       const owner = kind === 'create' || kind === 'delete' ? parentPath(path) : path;
-      const why = `the ACL of ${owner} denies ${needed[kind]}`;
+      const isBelowQuotas = kind !== 'check' && path.startsWith(QUOTA_PATH) && owner !== QUOTA_PATH;
+      const why = `the ACL of ${isBelowQuotas ? `${QUOTA_PATH} or of ` : ''}${owner} denies ${needed[kind]}`;
       return ['NO_AUTH', why, ACL_REMEDY];
     }
     case ErrorCode.INVALIDACL:

@@ -6,7 +6,7 @@ import { CONFIG_PATH } from '../../../protocol/path.ts';
 import type { Target } from '../../command/context.ts';
 import { dataIfReadable } from './warnings.ts';
 
-/** Why hard limits have no effect, or may have none, with the remedy. */
+/** Why limits have no effect, or may have none, with the remedy. */
 export type Unenforced = { readonly isCertain: boolean; readonly text: string };
 
 const REMEDY = 'set enforceQuota=true in the zoo.cfg of every member, and restart them';

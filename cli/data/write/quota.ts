@@ -1,13 +1,16 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
-import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
+import { pastedWord } from '../../../lib/text/shell-word.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../storage/tree/stats-track.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { ApiChangeDetails } from '../../../znodes/api/tree-types.ts';
 import { isMaskedAcl } from '../../../znodes/tree/acls.ts';
 import { isPresent, missingParents } from '../../../znodes/tree/present-nodes.ts';
 import type { NodeChange } from '../../../znodes/write/node-change.ts';
@@ -37,6 +40,8 @@ const LIMITS = [
 /** −1 stands for no limit. */
 type Limits = Record<(typeof LIMITS)[number]['key'], number>;
 
+type LimitKind = 'soft' | 'hard';
+
 export const quota: Command = {
   text: {
     name: 'quota',
@@ -60,8 +65,8 @@ export const quotaSet: Command = {
     description:
       'Sets limits for a subtree; its other limits are unchanged. The count includes the znode ' +
       'itself. A server logs writes beyond a soft limit, and rejects writes beyond a hard limit, ' +
-      'both only with enforceQuota=true. The command refuses a hard limit if a member lacks that ' +
-      'setting, and warns if it cannot find out. Quotas cannot be nested.',
+      'both only with enforceQuota=true. If a member lacks that setting, the command warns about ' +
+      'a soft limit and refuses a hard one. Quotas cannot be nested.',
     operands: [PATH_OPERAND],
     options: [
       ...LIMITS.map(({ name, short, what }) =>
@@ -73,7 +78,7 @@ export const quotaSet: Command = {
     ],
     examples: [['quota set /app --count 1000 --hard-bytes 10MB', 'two limits']],
   },
-  run: set,
+  run: (args, context) => set(args, context).catch(explainDenial),
 };
 
 export const quotaDelete: Command = {
@@ -92,7 +97,7 @@ export const quotaDelete: Command = {
     ],
     examples: [['quota delete /app', 'all limits']],
   },
-  run: remove,
+  run: (args, context) => remove(args, context).catch(explainDenial),
 };
 
 async function show(args: Arguments, context: Context): Promise<Exit> {
@@ -100,7 +105,8 @@ async function show(args: Arguments, context: Context): Promise<Exit> {
   const { client, target } = await connectToRoot(args, context);
   const paths = await relatedQuotas(client, path);
   if (paths.length === 0) context.out.error(`no quota concerns ${lineText(path)}`);
-  if (await print(client, paths, args, context)) warn(await whyUnenforced(client, target), context);
+  const kind = await print(client, paths, args, context);
+  if (kind !== null) warn(kind, await whyUnenforced(client, target), context);
   return Exit.FINE;
 }
 
@@ -133,8 +139,8 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   const isHard = given.countHardLimit !== undefined || given.byteHardLimit !== undefined;
-  const unenforced = isHard ? await whyUnenforced(client, target) : null;
-  if (unenforced?.isCertain === true)
+  const unenforced = await whyUnenforced(client, target);
+  if (isHard && unenforced?.isCertain === true)
     throw new CommandError(fail(`a hard limit would have no effect: ${unenforced.text}`));
   if (related.length > 0) await changeLimits(client, path, given);
   else {
@@ -157,15 +163,30 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
       create(statsPath(path), Buffer.from('count=0,bytes=0')),
     ]);
   }
-  await print(client, [path], args, context);
-  warn(unenforced, context);
+  const kind = await print(client, [path], args, context);
+  if (kind !== null) warn(kind, unenforced, context);
   return Exit.FINE;
 }
 
-function warn(unenforced: Unenforced | null, { out }: Context): void {
+/** Warns about the strictest kind of the limits. A soft one is not worth a doubt. */
+function warn(kind: LimitKind, unenforced: Unenforced | null, { out }: Context): void {
   if (unenforced === null) return;
   const { isCertain, text } = unenforced;
-  out.error(`warning: hard limits ${isCertain ? 'are not' : 'may not be'} enforced: ${text}`);
+  if (kind === 'hard')
+    out.error(`warning: hard limits ${isCertain ? 'are not' : 'may not be'} enforced: ${text}`);
+  else if (isCertain) out.error(`warning: writes beyond soft limits are not logged: ${text}`);
+}
+
+/** Names `/zookeeper/quota` in a denial: the ACL of the refused znode can permit the change. */
+function explainDenial(error: unknown): never {
+  const details: ApiChangeDetails = (error instanceof ApiError && error.problem.details) || {};
+  const isOfClient = isZkError(error, ErrorCode.NOAUTH);
+  if (!isOfClient && details.error !== 'NOAUTH') throw error;
+  const path = (isOfClient ? error.path : details.path) ?? QUOTA_PATH;
+  if (!path.startsWith(QUOTA_PATH)) throw error;
+  throw new CommandError(
+    `cannot change the quota: not permitted by the ACL of ${QUOTA_PATH}, or of a znode below it; log in with --auth, or see why with okapi auth explain ${pastedWord(path)}; ${LOCKED_OUT}`,
+  );
 }
 
 async function remove(args: Arguments, context: Context): Promise<Exit> {
@@ -232,18 +253,19 @@ async function changeLimits(
   );
 }
 
-/** Resolves with whether one of the quotas has a hard limit. */
+/** Resolves with the strictest kind of limit that the quotas have; null if they have none. */
 async function print(
   client: OkapiClient,
   paths: readonly string[],
   args: Arguments,
   { out }: Context,
-): Promise<boolean> {
-  let isHard = false;
+): Promise<LimitKind | null> {
+  let kind: LimitKind | null = null;
   const rows = [['PATH', 'ZNODES', 'SOFT', 'HARD', 'BYTES', 'SOFT', 'HARD']];
   for (const path of paths) {
     const limits = limitsOf((await client.getData(limitsPath(path))).data);
-    isHard ||= limits.countHardLimit >= 0 || limits.byteHardLimit >= 0;
+    if (limits.countHardLimit >= 0 || limits.byteHardLimit >= 0) kind = 'hard';
+    else if (limits.count >= 0 || limits.bytes >= 0) kind ??= 'soft';
     const stats = await client.getData(statsPath(path)).catch((error: unknown) => {
       if (isZkError(error, ErrorCode.NONODE)) return null;
       throw error;
@@ -265,7 +287,7 @@ async function print(
       ]);
   }
   if (rows.length > 1) out.line(fittedTable(rows, { right: [1, 2, 3, 4, 5, 6] }).join('\n'));
-  return isHard;
+  return kind;
 }
 
 function limitsOf(data: Uint8Array | null): Limits {

@@ -33,11 +33,43 @@ test('without enforceQuota, a hard limit is refused, and an existing one is repo
     );
   }
   assert.deepEqual(await client.getChildren('/zookeeper/quota'), []);
-  assert.equal((await okapi('quota set /team --count 2')).exitCode, 0);
-  assert.equal((await okapi('quota')).err, '');
+  assert.doesNotMatch((await okapi('quota')).err, /warning/);
+  for (const line of ['quota set /team --count 2', 'quota']) {
+    const soft = await okapi(line);
+    assert.equal(soft.exitCode, 0);
+    assert.match(soft.err, /^warning: .* soft limits are not logged: \S+ has enforceQuota=false/);
+  }
   await client.setData('/zookeeper/quota/team/zookeeper_limits', 'count=2,countHardLimit=3');
   const { exitCode, err } = await okapi('quota');
   assert.equal(exitCode, 0);
   assert.match(err, /^warning: hard limits are not enforced: \S+ has enforceQuota=false/);
   assert.equal((await okapi('quota delete /team --hard-count')).exitCode, 0);
+});
+
+test('a denial and auth explain name /zookeeper/quota, if its ACL decides', async (t) => {
+  const { okapi, client } = await startCli(t, { enforceQuota: 'true' });
+  await client.create('/app');
+  await client.create('/other');
+  assert.equal((await okapi('quota set /app --count 2')).err, '');
+  await client.setACL('/zookeeper/quota', parseAcl('world:anyone:r,ip:10.0.0.1:cdrwa'));
+  for (const line of ['quota set /app -n 3', 'quota set /other -n 3', 'quota delete /app']) {
+    const { exitCode, err } = await okapi(line);
+    assert.equal(exitCode, 1);
+    assert.match(
+      err,
+      /not permitted by the ACL of \/zookeeper\/quota, .* explain \/zookeeper\/quota/,
+    );
+  }
+  const decisions = async (path: string): Promise<string[]> =>
+    (await client.explainAccess(path)).decisions.map(
+      ({ action, granted, znode }) => `${action} ${granted} ${znode}`,
+    );
+  const limits = '/zookeeper/quota/app/zookeeper_limits';
+  const changes = ['write', 'admin', 'createChild', 'deleteChild', 'delete'];
+  assert.deepEqual(await decisions(limits), [
+    `read true ${limits}`,
+    ...changes.map((action) => `${action} false /zookeeper/quota`),
+  ]);
+  assert.deepEqual(await decisions('/zookeeper/quota/app/sub'), ['create false /zookeeper/quota']);
+  assert.match((await okapi(`auth explain ${limits}`)).out, /^ACL of \/zookeeper\/quota +world/m);
 });

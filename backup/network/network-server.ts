@@ -149,7 +149,7 @@ class NetworkFiles implements ServerFiles {
       );
     }
     const reason = shortened(body.toString().trim(), MAX_REASON_LENGTH) || `HTTP status ${status}`;
-    return this.#fail(status === 401 ? `${reason}; see --token-file and --auth` : reason);
+    return this.#fail(reason);
   }
 
   #fileOf(name: string): ZxidFile {

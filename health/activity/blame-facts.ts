@@ -88,16 +88,18 @@ export async function askBlameFacts(
   const counts = answers.map(
     ({ report, watchers }) => report?.watcherCount ?? watchers?.length ?? 0,
   );
+  const lastWrite =
+    answers.flatMap(({ report }) => report?.lastWrite ?? []).sort(newestFirst)[0] ?? null;
   return {
     absent,
     holder: answers.find(({ report }) => report?.holder)?.report?.holder?.session ?? null,
-    lastWrite:
-      answers.flatMap(({ report }) => report?.lastWrite ?? []).sort(newestFirst)[0] ?? null,
+    lastWrite,
     watchers: hasWatchers ? answers.flatMap(({ watchers }) => watchers ?? []) : null,
     watcherCount: hasWatchers ? counts.reduce((a, b) => a + b) : null,
     missing: [
       ...(lacks('sessions') ? ['addresses'] : []),
-      ...(lacks('report') ? ['users', 'the last writer'] : []),
+      ...(lacks('report') ? ['users'] : []),
+      ...(lacks('report') && !lastWrite?.client ? ['the last writer'] : []),
       ...(lacks('watchers') ? ['watchers'] : lacks('report') ? ['watchers of children'] : []),
     ],
     clientOf: (session) => {

@@ -28,8 +28,14 @@ export type Members = {
   readonly absent: readonly AbsentMember[];
 };
 
-/** Why a member gives no report, as a remedy. `isFinal`: asking again would not help. */
-export type NoReport = { readonly remedy: string; readonly isFinal: boolean };
+/** Why a member gives no report, as a remedy. */
+export type NoReport = {
+  readonly remedy: string;
+  /** Whether asking again would not help. */
+  readonly isFinal: boolean;
+  /** Of the remedies with the same cause, only one is shown. Default: the remedy itself. */
+  readonly cause?: string;
+};
 
 export type SamplerPorts = {
   readonly servers: EnsemblePorts;
@@ -86,11 +92,12 @@ export class MemberSampler {
   }
 
   /** Resolves with the reply to a four-letter word; null if it is refused or not answered. */
-  async askWord({ address }: Member, word: string): Promise<string | null> {
+  async askWord({ address, isOkapi }: Member, word: string): Promise<string | null> {
     const reply = await this.#servers.askWord(address, word);
     if (typeof reply !== 'string') return null;
     const refusal = parseRefusal(reply);
-    if (refusal === 'notWhitelisted') this.#refusedWords.add(word);
+    // With Okapi, the token is the remedy: a new whitelist would replace its default words.
+    if (refusal === 'notWhitelisted' && !isOkapi) this.#refusedWords.add(word);
     return refusal === null ? reply : null;
   }
 
@@ -99,22 +106,25 @@ export class MemberSampler {
     const { name, isOkapi } = member;
     // Each refusal of credentials is a line in the log of the server.
     if (this.#lacks.get(name)?.isFinal === true) return null;
-    const lack = (remedy: string, isFinal: boolean): null => {
-      this.#lacks.set(name, { remedy, isFinal });
+    const lack = (why: NoReport): null => {
+      this.#lacks.set(name, why);
       return null;
     };
-    if (!isOkapi) return lack('run Okapi on the servers', true);
+    if (!isOkapi) return lack({ remedy: 'run Okapi on the servers', isFinal: true });
     const reply = await this.#ports.askReport(member, path);
-    if (typeof reply !== 'string') return lack(reply.remedy, reply.isFinal);
+    if (typeof reply !== 'string') return lack(reply);
     const report = parseShaped(reply, shape);
-    if (report === null) return lack(`upgrade Okapi on ${name}`, true);
+    if (report === null) return lack({ remedy: `upgrade Okapi on ${name}`, isFinal: true });
     this.#lacks.delete(name);
     return report;
   }
 
   /** Returns what is missing, and how to get it; null if all reports were given. */
   hidden(missing: readonly string[]): { readonly what: string; readonly remedy: string } | null {
-    const remedies = new Set([...this.#lacks.values()].map(({ remedy }) => remedy));
+    const byCause = new Map(
+      [...this.#lacks.values()].map((it) => [it.cause ?? it.remedy, it.remedy]),
+    );
+    const remedies = new Set(byCause.values());
     if (remedies.size === 0 || missing.length === 0) return null;
     const words = [...this.#refusedWords].sort().join(', ');
     if (words !== '') remedies.add(`for a partial report, add ${words} to 4lw.commands.whitelist`);

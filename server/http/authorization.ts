@@ -13,6 +13,7 @@ import {
   type AccessConfig,
   type ApiRoute,
   type HttpListenerKind,
+  type Need,
   type Route,
   requirementOf,
 } from './access-table.ts';
@@ -101,7 +102,7 @@ export class Authorizer {
         if (required.missingWord === null || request.headers['authorization'] !== undefined) {
           return this.#checkCredentials(request, required.kind);
         }
-        return this.#missingWord(request, required.missingWord, ', or authorize the request');
+        return this.#unauthorized(request, route.access[listener], required.missingWord);
     }
   }
 
@@ -280,13 +281,29 @@ export class Authorizer {
     const other = word === null ? '' : `, or use the four-letter word ${word}`;
     const remedy =
       this.#config.http?.admin === null ? 'enable the AdminServer' : 'use admin.serverPort';
-    const reason = `${path} is not allowed on this port: it is a command of the AdminServer, and the server has ${setting}; ${remedy}${other}`;
+    const reason = `${path} is not allowed on this port: it is a command of the AdminServer, and the server has ${setting}`;
+    const headers = toRefusalHeader({ code: 'RESTRICTED', reason, offersPassword: false });
+    return { status: 403, reason: `${reason}; ${remedy}${other}`, headers };
+  }
+
+  #missingWord({ path }: HttpRequest, word: string): Refusal {
+    const reason = `${path} is not allowed on the client port; ${this.#addWord(word)}`;
     return { status: 403, reason };
   }
 
-  #missingWord({ path }: HttpRequest, word: string, alternative = ''): Refusal {
-    const remedy = `add ${whitelistEntryOf(word, this.#config)} to 4lw.commands.whitelist${alternative}`;
-    return { status: 403, reason: `${path} is not allowed on the client port; ${remedy}` };
+  /** Refuses a request that has neither credentials nor its four-letter word. */
+  #unauthorized(request: HttpRequest, need: Need, word: string): Refusal {
+    const reason = `${request.path} needs authorization on the client port`;
+    const refusal = this.#withRemedy({ status: 403, reason }, 'admin', 'NO_CREDENTIALS');
+    // A new whitelist would replace the default words, on which probes and /metrics depend.
+    const isWordEnough =
+      this.#config.hasWordWhitelist && (need === 'word or admin' || this.#isOfClient(request));
+    if (!isWordEnough) return refusal;
+    return { ...refusal, reason: `${refusal.reason}, or ${this.#addWord(word)}` };
+  }
+
+  #addWord(word: string): string {
+    return `add ${whitelistEntryOf(word, this.#config)} to 4lw.commands.whitelist`;
   }
 
   #checkCredentials(request: HttpRequest, need: 'admin' | 'root ACL'): Refusal | null {
@@ -364,7 +381,11 @@ export class Authorizer {
       ...(need === 'admin' ? [] : ['an identity that the ACL of / names (digest, x509 or ip)']),
     ];
     const remedy = `authorize with ${ways.join(', or ')}`;
-    const header = toRefusalHeader(code, refusal.reason);
+    const header = toRefusalHeader({
+      code,
+      reason: refusal.reason,
+      offersPassword: superDigest !== null,
+    });
     return {
       ...refusal,
       reason: `${refusal.reason}; ${remedy}`,

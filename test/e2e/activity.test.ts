@@ -58,7 +58,7 @@ describe('with three members', () => {
     const { stdout } = await succeed({ OKAPI_TOKEN: 'wrong' }, 'top', '-s', servers[0]!);
     assert.match(
       stdout,
-      /^not shown: paths and users; .*; pass --token-file, or --auth digest:super$/m,
+      /^not shown: paths and users; the token is invalid; pass --token-file with the current [^;]*$/m,
     );
   });
 

@@ -25,7 +25,7 @@ export const TOKEN_OPTION: CommandOption = {
   name: 'token-file',
   value: 'file',
   describe:
-    'file containing the servers’ token, to see authors and older history; default $OKAPI_TOKEN',
+    'file with the admin token, for old values and authors; default $OKAPI_TOKEN, or that of a local member',
 };
 
 /** Returns an option that names a moment; null if it is absent. @throws InvocationError */

@@ -6,10 +6,10 @@ import {
   type NoReport,
 } from '../../../health/activity/member-sampler.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
-import { readRefusal } from '../../../server/http/refusal-header.ts';
-import type { HttpAnswer } from '../../command/context.ts';
+import { type RefusalParts, readRefusal } from '../../../server/http/refusal-header.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
+import { GIVE_TOKEN, refusalWords, remedyWords } from '../../connect/login/refusal-words.ts';
 
 type SampledTarget = Pick<Target, 'connectString' | 'auth' | 'http' | 'servers'>;
 
@@ -19,8 +19,6 @@ export const NEEDS_ADMIN: string =
   'member’s machine. Elsewhere, pass --token-file, or --auth as the super user. Otherwise, the ' +
   'command shows what the four-letter words in 4lw.commands.whitelist provide, and notes what ' +
   'is missing.';
-
-const GIVE_CREDENTIALS = 'pass --token-file, or --auth digest:super';
 
 /** A survey of the servers that a command names, with the credentials of that command. */
 export class TargetSampler extends MemberSampler {
@@ -57,21 +55,21 @@ async function askReport(
     const answer = await target.http('GET', path, name);
     const { status, text } = answer;
     if (status === 200) return text;
-    if (status === 401 || status === 403) return { remedy: remedyOf(answer), isFinal: true };
+    if (status === 401 || status === 403) return noReportOf(readRefusal(answer));
     return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
   } catch (error) {
     if (error instanceof CommandError) return { remedy: error.message, isFinal: false };
     // Such a login is for sessions only.
     const isSasl = /^(sasl|kerberos)\b/.test(target.auth ?? '');
-    if (error instanceof InvocationError && isSasl)
-      return { remedy: GIVE_CREDENTIALS, isFinal: true };
+    if (error instanceof InvocationError && isSasl) return { remedy: GIVE_TOKEN, isFinal: true };
     throw error;
   }
 }
 
-/** Turns the refusal of a server, which is written for any HTTP client, into options. */
-function remedyOf(answer: HttpAnswer): string {
-  const { code, reason } = readRefusal(answer);
-  if (code === 'NO_ADMINISTRATOR') return 'set http.tokenFile in zoo.cfg, and pass --token-file';
-  return code === 'NO_CREDENTIALS' ? GIVE_CREDENTIALS : `${reason}; ${GIVE_CREDENTIALS}`;
+function noReportOf(parts: RefusalParts): NoReport {
+  const { code } = parts;
+  const hasReason = code === 'REFUSED' || code === 'NO_LOCAL_TOKEN';
+  const remedy = hasReason ? refusalWords(parts) : remedyWords(parts);
+  // Each member of a machine has its own token file, and one remedy applies to all.
+  return { remedy, isFinal: true, ...(code === 'NO_LOCAL_TOKEN' ? { cause: code } : {}) };
 }

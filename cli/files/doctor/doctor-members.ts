@@ -63,7 +63,7 @@ export async function examineMembers(
       topic: 'members',
       what: 'the settings are not compared: the members show them only to an administrator',
       remedy:
-        'run the doctor as the user of a running member, or add conf to their 4lw.commands.whitelist',
+        'run the doctor as the user of a running member, or, if they set 4lw.commands.whitelist or run Apache ZooKeeper, add conf to that key',
     });
   }
   const ofFile = compareSettings(sharedSettingsOf(config), told ?? {});

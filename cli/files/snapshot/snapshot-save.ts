@@ -1,6 +1,8 @@
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
+import { pastedWord } from '../../../lib/text/shell-word.ts';
 import { compareInt64, int64FromHex } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
+import { refusalIn } from '../../../server/http/refusal-header.ts';
 import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
@@ -56,7 +58,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       // A server without a leader refuses with the status 200.
       const zxid = int64FromHex(String(reply.headers['last_zxid']).replace(/^0x/, ''));
       if (zxid !== undefined) return { zxid, ...(await store(reply, { directory, zxid }, ports)) };
-      const reason = refusalText({ status: reply.status, text: await reply.text() });
+      const refusal = refusalIn(reply.headers);
+      // The server's own remedy names the port of the AdminServer, which this command cannot use.
+      const reason =
+        refusal?.code === 'RESTRICTED'
+          ? `${refusal.reason}; on its machine, run okapi backup ZOO_CFG ${pastedWord(directory)}`
+          : refusalText({ status: reply.status, text: await reply.text() });
       throw new CommandError(`${server} sends no snapshot: ${reason}`);
     },
   );

@@ -11,6 +11,7 @@ import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
 import { ConnectionCredentials } from '../../login/io/local-token.ts';
 import type { Login } from '../../login/login.ts';
+import { refusalWords, refusedCredentials } from '../../login/refusal-words.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 const QUESTION_TIMEOUT_MS = 30_000;
@@ -79,12 +80,12 @@ export async function readOverHttp<T>(
   }
   try {
     const { statusCode: status = 0 } = message;
-    const denial = status === 401 ? credentials.denial : null;
+    const refusal = refusedCredentials({ status, headers: message.headers }, credentials.denial);
     return await read({
       status,
-      headers: denial === null ? message.headers : toRefusalHeader('REFUSED', denial),
+      headers: refusal === null ? message.headers : toRefusalHeader(refusal),
       body: chunks(),
-      text: async () => denial ?? text(chunks()),
+      text: async () => (refusal === null ? text(chunks()) : refusalWords(refusal)),
     });
   } finally {
     if (!message.readableEnded) message.destroy();

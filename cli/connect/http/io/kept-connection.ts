@@ -5,6 +5,7 @@ import { endAuthorized } from '../../../../lib/io/send-http.ts';
 import type { HttpLink, LinkReply } from '../../../command/context.ts';
 import { ConnectionCredentials } from '../../login/io/local-token.ts';
 import type { Login } from '../../login/login.ts';
+import { refusalWords, refusedCredentials } from '../../login/refusal-words.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 export type KeptConnectionPorts = {
@@ -115,9 +116,15 @@ class Connection {
           if (bytes > MAX_REPLY_BYTES) reject(new Error('its reply is too long'));
         });
         const status = message.statusCode ?? 0;
-        const denial = status === 401 ? this.#local.denial : null;
+        const refusal = refusedCredentials(
+          { status, headers: message.headers },
+          this.#local.denial,
+        );
         message.on('end', () =>
-          resolve({ status, body: denial === null ? Buffer.concat(chunks) : Buffer.from(denial) }),
+          resolve({
+            status,
+            body: refusal === null ? Buffer.concat(chunks) : Buffer.from(refusalWords(refusal)),
+          }),
         );
       });
       endAuthorized(

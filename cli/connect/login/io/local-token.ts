@@ -118,7 +118,7 @@ async function ask(name: string, timeoutMs: number): Promise<LocalServer | null>
     // In another container of the same pod, the path does not exist.
     if (!hasCode(error, 'EACCES', 'EPERM')) return null;
     const file = visibleLine((error as NodeJS.ErrnoException).path ?? offer.tokenFile);
-    const denial = `cannot get the admin token: this user may not read ${file}; use sudo, or run the command as the server’s user`;
+    const denial = `cannot get the admin token: this user may not read ${file}; use sudo, run the command as the server’s user, or pass a copy with --token-file`;
     return { offer, token: null, denial };
   }
 }

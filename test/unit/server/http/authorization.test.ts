@@ -163,3 +163,16 @@ test('end_session with an invalid force is a bad request', async () => {
   const { status, body } = await simRouter({ lines: WITH_TOKEN }).answer(asked, 'client');
   assert.deepEqual([status, JSON.parse(String(body)).error], [400, 'force is true or false']);
 });
+
+test('a refusal suggests a four-letter word only if adding it to the whitelist is enough', async () => {
+  const refusal = async (...lines: string[]): Promise<string> => {
+    const asked = request('/commands/conf', { headers: { 'okapi-request': '1' } });
+    const { status, body } = await simRouter({ lines }).answer(asked, 'client');
+    return `${status} ${JSON.parse(String(body)).error}`;
+  };
+  const [whitelist, anonymous] = ['4lw.commands.whitelist=srvr', 'http.anonymous=true'];
+  const onlyToken = /^403 .* needs authorization .*; authorize with the admin token .* machine$/;
+  for (const lines of [[], [whitelist], [anonymous]])
+    assert.match(await refusal(...lines), onlyToken);
+  assert.match(await refusal(whitelist, anonymous), /, or add conf to 4lw.commands.whitelist$/);
+});

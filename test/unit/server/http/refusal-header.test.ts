@@ -3,11 +3,9 @@ import { test } from 'node:test';
 import { readRefusal, toRefusalHeader } from '../../../../server/http/refusal-header.ts';
 
 test('a refusal is read from its header, whatever its text says', () => {
-  const headers = toRefusalHeader('REFUSED', 'the scheme ü; is not enabled');
-  assert.deepEqual(readRefusal({ headers, text: 'this request needs authorization' }), {
-    code: 'REFUSED',
-    reason: 'the scheme ü; is not enabled',
-  });
+  const parts = { code: 'REFUSED', reason: 'the scheme ü; is off', offersPassword: false } as const;
+  const headers = toRefusalHeader(parts);
+  assert.deepEqual(readRefusal({ headers, text: 'this request needs authorization' }), parts);
 });
 
 test('the refusals of 0.2.0 are read from their text', () => {
@@ -16,6 +14,10 @@ test('the refusals of 0.2.0 are read from their text', () => {
     ['NO_ADMINISTRATOR', 'the token is invalid', 'the server has no token and no super user: set'],
     ['REFUSED', 'the token is invalid', 'authorize with the token'],
   ]) {
-    assert.deepEqual(readRefusal({ text: `${reason}; ${remedy}\n` }), { code, reason });
+    assert.deepEqual(readRefusal({ text: `${reason}; ${remedy}\n` }), {
+      code,
+      reason,
+      offersPassword: true,
+    });
   }
 });

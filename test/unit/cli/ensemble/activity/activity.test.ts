@@ -7,7 +7,7 @@ import { startCli } from '../../../../support/in-process-cli.ts';
 import { makeFolder } from '../../../../support/temp-dir.ts';
 import { sessionOf } from './activity-fixtures.ts';
 
-test('by default, the commands show what srvr and a session tell, and what to configure', async (t) => {
+test('by default, the commands show what srvr and a session tell, and how to see more', async (t) => {
   const { okapi, client, port } = await startCli(t, { '4lw.commands.whitelist': 'srvr' });
   await port.hideToken();
   await client.create('/leader', null, { mode: CreateMode.EPHEMERAL });
@@ -20,7 +20,7 @@ test('by default, the commands show what srvr and a session tell, and what to co
     const { exitCode, out, err } = await okapi(line, { pause });
     assert.equal(exitCode, 0, err);
     assert.match(out, shown);
-    assert.match(`${out}\n${err}`, /^not shown: .* pass --token-file, .* add cons.*whitelist$/m);
+    assert.match(`${out}\n${err}`, /^not shown: [^;]*; pass --token-file [^;]* member’s machine$/m);
   }
 });
 

@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { tokenOfAny } from '../../../../../../cli/connect/login/io/local-token.ts';
+import { digestId } from '../../../../../../client/index.ts';
 import { machineMs, serveLocally } from '../../../../../../lib/io/local-service.ts';
 import {
   OFFER_PREFIX,
@@ -57,9 +58,26 @@ test('it finds http.tokenFile, too', async (t) => {
 test('explicit credentials win', async (t) => {
   const { okapi } = await startCli(t);
   const wrong = await okapi(['log-level', 'debug', '--token-file', offerOf({}).tokenFile]);
-  assert.match(wrong.err, /the token is invalid/);
+  assert.match(wrong.err, /the token is invalid; pass --token-file with the current token/);
   assert.match((await okapi('log-level debug --auth digest:bob:x')).err, /super user/);
 });
+
+for (const hasSuper of [false, true]) {
+  test(`a refusal names the options of the command, with${hasSuper ? '' : 'out'} a super user`, async (t) => {
+    const { okapi, port } = await startCli(t, {
+      '4lw.commands.whitelist': 'srvr',
+      ...(hasSuper && { 'DigestAuthenticationProvider.superDigest': digestId('super', 'pw') }),
+    });
+    await port.hideToken();
+    const save = `snapshot save ${makeFolder('refused')}/new`;
+    for (const line of ['drain', 'handover', 'rebalance', 'log-level', 'log-level info', save]) {
+      const { exitCode, err } = await okapi(line);
+      assert.equal(exitCode, 1, line);
+      assert.match(err, /needs authorization[^;]*; pass --token-file [^;]*$/, line);
+      assert.equal(err.includes('--auth digest:super'), hasSuper, err);
+    }
+  });
+}
 
 test('a tunnel gets no token, because it can lead anywhere', async (t) => {
   const { okapi, port } = await startCli(t);
@@ -142,4 +160,10 @@ test('of other machines, only the client ports of members have the token', async
   assert.equal((await tokenOfAny([{ host: '192.0.2.2', port }])).token, KEY.token);
   assert.equal((await tokenOfAny([{ host: '192.0.2.2', port: 1 }])).token, null);
   assert.equal((await tokenOfAny([{ host: '192.0.2.3', port }])).token, null);
+});
+
+test('snapshot save names a remedy that works if the AdminServer is restricted', async (t) => {
+  const { okapi } = await startCli(t, { 'admin.serverAddress': '127.0.0.1' });
+  const { err } = await okapi(`snapshot save ${makeFolder('restricted')}/new`);
+  assert.match(err, /has admin.serverAddress=127.0.0.1; on its machine, run okapi backup ZOO_CFG /);
 });

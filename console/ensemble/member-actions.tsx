@@ -24,6 +24,8 @@ export type MemberProps = {
 export function MemberActions(props: MemberProps): VNode | null {
   const { member, ensemble } = props;
   if (me.value?.console.mode !== 'on' || !member.isOkapi) return null;
+  // A standalone server has nobody to take its clients or its leadership, and refuses both.
+  if (ensemble.isStandalone) return null;
   const leader = ensemble.members.find((it) => it.role === 'leader');
   const serves = member.state === 'serves';
   const buttons: [string, () => void][] = [];

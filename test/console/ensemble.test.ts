@@ -4,7 +4,7 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { startOkapi } from '../support/okapi-server.ts';
 import { assertAccessible, skipWithoutChromium, untilTrue, useBrowser } from './browser.ts';
-import { type ConsoleServers, generatedLogin, startServers, TOKEN } from './servers.ts';
+import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
 
 const skip = skipWithoutChromium();
 const openPage = useBrowser();
@@ -189,12 +189,6 @@ test('a standalone server with the default configuration says what unlocks more'
   await page.getByRole('region', { name: 'Connections' }).locator('canvas').waitFor();
   await page.getByRole('main').getByRole('button', { name: 'Log in' }).first().waitFor();
   assert.equal(await page.getByRole('button', { name: 'Transfer leadership' }).count(), 0);
-
-  const dialog = page.getByRole('dialog');
-  await press(page.getByRole('main'), 'Drain');
-  await dialog.getByText('No other member is known to accept clients').waitFor();
+  assert.equal(await page.getByRole('button', { name: 'Drain' }).count(), 0);
   await assertAccessible(page);
-  await dialog.getByLabel('Token').fill((await generatedLogin(server.dataDir)).token!);
-  await press(dialog, 'Drain anyway');
-  await dialog.getByText('this server is alone').waitFor();
 });

@@ -12,6 +12,9 @@ export const PRIVATE_MODE = 0o600;
 export const FILE_MODE = 0o640;
 export const DIRECTORY_MODE = 0o750;
 
+/** Mode of a directory that other users must pass, but in which they may replace nothing. */
+export const PARENT_MODE = 0o755;
+
 const DATA_FILE = /(^|\.)(log|snapshot)\.[\da-f]+(\.|$)|^data\.mdb$/;
 
 /** Who may use a file. */
@@ -33,7 +36,7 @@ export async function accessOf(path: string): Promise<FileAccess | null> {
  * Resolves with false if it exists.
  */
 export async function makeDirectoryForOther(directory: string): Promise<boolean> {
-  await promises.mkdir(path.dirname(directory), { recursive: true });
+  await promises.mkdir(path.dirname(directory), { recursive: true, mode: PARENT_MODE });
   return (await promises.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })) !== undefined;
 }
 

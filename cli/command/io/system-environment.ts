@@ -70,6 +70,7 @@ async function writeNewFile(file: string, text: string): Promise<void> {
   const { mkdir, writeFile } = await import('node:fs/promises');
   const { dirname } = await import('node:path');
   const { hasSecret } = await import('../../../config/given-settings.ts');
-  await mkdir(dirname(file), { recursive: true });
+  const { PARENT_MODE } = await import('../../../storage/io/file-access.ts');
+  await mkdir(dirname(file), { recursive: true, mode: PARENT_MODE });
   await writeFile(file, text, { flag: 'wx', mode: hasSecret(text) ? 0o600 : 0o644 });
 }

@@ -1,5 +1,6 @@
 import { lchown, lstat, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { PARENT_MODE } from '../../../../storage/io/file-access.ts';
 
 /**
  * Writes a text file that does not exist yet, with its directory. A container that is killed
@@ -14,7 +15,7 @@ export async function writeNewFile(
   { isSecret }: { readonly isSecret: boolean } = { isSecret: false },
 ): Promise<void> {
   try {
-    await mkdir(path.dirname(file), { recursive: true });
+    await mkdir(path.dirname(file), { recursive: true, mode: PARENT_MODE });
     await rm(`${file}.new`, { force: true });
     await writeFile(`${file}.new`, text, { flag: 'wx', mode: isSecret ? 0o600 : 0o640 });
     await rename(`${file}.new`, file);

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { chmod, chown, stat, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { systemEnvironment } from '../../../../cli/command/io/system-environment.ts';
+import { writeNewFile } from '../../../../cli/run/container/io/container-files.ts';
 import { RollingFile } from '../../../../server/io/log/rolling-file.ts';
 import { closeFile, createFile } from '../../../../storage/disk/disk-promises.ts';
 import { replaceFile } from '../../../../storage/disk/replace-file.ts';
+import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { keepBeginning } from '../../../../storage/log/truncate-log.ts';
 import { needsPosix } from '../../../support/platform.ts';
@@ -62,4 +65,21 @@ test('root retains the owner of a replaced file, and gives a private file to tha
   await closeFile(await createFile(disk, `${path}/new`, { synchronous: false }));
   const [replaced, created] = [await stat(`${path}/old`), await stat(`${path}/new`)];
   assert.deepEqual([replaced.uid, replaced.gid, created.uid], [1234, 2345, 3456]);
+});
+
+test('under umask 000, only the owner can write to the parents of data and of zoo.cfg', {
+  skip,
+}, async (t) => {
+  const { path, remove } = await makeTempDir('access');
+  t.after(remove);
+  const umask = process.umask(0);
+  t.after(() => void process.umask(umask));
+  await makeDirectoryForOther(`${path}/data/a/b`);
+  await writeNewFile(`${path}/image/a/zoo.cfg`, '');
+  // Writing a file needs neither output nor progress.
+  await systemEnvironment(null!, null!).writeNewFile(`${path}/member/a/zoo.cfg`, '');
+  for (const top of ['data', 'image', 'member']) {
+    const modes = [await modeOf(`${path}/${top}`), await modeOf(`${path}/${top}/a`)];
+    assert.deepEqual(modes, [0o755, 0o755], top);
+  }
 });

@@ -20,7 +20,7 @@ import {
 import type { ApiBackend } from './api/api-backend.ts';
 import type { Caller } from './api/api-handler.ts';
 
-import { LOGIN_FORMS, type Login, Logins } from './api/logins.ts';
+import { LOGIN_FORMS, LOGIN_MS, type Login, type LoginRequest, Logins } from './api/logins.ts';
 import { accessOf } from './caller-access.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
@@ -157,22 +157,26 @@ export class Authorizer {
   }
 
   /**
-   * Starts a login, which replaces that of the request's ticket and keeps what `given` lacks.
+   * Starts a login, which replaces that of the request's ticket and keeps what `given` lacks. Only
+   * credentials that are sent again get more time, and a link takes over none.
    *
    * @throws ApiError if the credentials are invalid
    */
   logIn(
-    given: Login,
+    given: LoginRequest,
     request: HttpRequest,
     backend: ApiBackend,
-  ): { readonly ticket: string; readonly caller: Caller } {
+  ): { readonly ticket: string; readonly lifeMs: number; readonly caller: Caller } {
     const { logins, log } = this.#ports;
     const earlierTicket = request.headers[TICKET_HEADER] ?? '';
-    const earlier = logins.get(earlierTicket);
+    const isLink = given.isLink === true;
+    const replaced = isLink ? null : logins.toReplace(earlierTicket);
+    const earlier = replaced?.login;
     const login = {
       user: given.user ?? earlier?.user ?? null,
       token: given.token ?? earlier?.token ?? null,
       isSecure: request.isSecure !== false || earlier?.isSecure === true,
+      isLink,
     };
     if (login.user === null && login.token === null) {
       throw earlierTicket === ''
@@ -183,7 +187,9 @@ export class Authorizer {
     logins.delete(earlierTicket);
     const { address: client, users, isAdmin } = caller;
     log.info({ client, users, hasProof: isAdmin }, 'logged in to the console');
-    return { ticket: logins.add(login, client), caller };
+    const takesOver = login.user !== given.user || login.token !== given.token;
+    const lifeMs = takesOver ? replaced!.lifeMs : LOGIN_MS;
+    return { ticket: logins.add(login, client, lifeMs), lifeMs, caller };
   }
 
   /** Ends the login of the request's ticket, if there is one. */

@@ -56,6 +56,13 @@ export function portsOpenToNetwork(config: Config): readonly number[] {
   return [...new Set(reachable.flatMap(({ port }) => port ?? []))];
 }
 
+/** Returns whether only this machine can reach the client ports. */
+export function hasOnlyLocalClients({ clientPortAddress, secureClient }: Config): boolean {
+  return (
+    isLoopback(clientPortAddress) && (secureClient === null || isLoopback(secureClient.address))
+  );
+}
+
 function openPorts(config: Config, tree: AclSource | null): OpenPort[] {
   const ports = [...clientPorts(config, tree), ...httpPorts(config, tree), ...peerPorts(config)];
   return ports.filter(({ offers }) => offers.length > 0);

@@ -48,12 +48,31 @@ test('only the text of the quick start has a login link, and no output has the t
     assert.equal(server.log.includes(token), false);
   }
   assert.doesNotMatch(json.server.log, /ticket=/);
+  const headers = { 'okapi-ticket': /#ticket=(\S+)/.exec(text.server.log)![1]! };
+  assert.equal((await fetch(`http://127.0.0.1:${text.port}/api/v1/me`, { headers })).status, 401);
   const port = String(await freePort());
   const args = [OKAPI_MAIN, 'server', '--log=text', '-DclientPortAddress=127.0.0.1', port];
   const configured = new ChildHandle(spawn(process.execPath, [...args, makeFolder('data')]));
   t.after(() => configured.end());
   await configured.untilLog(/Ctrl-C stops it/);
   assert.doesNotMatch(configured.log, /ticket=/);
+});
+
+test('a link is printed into the pipe of npm start, but not beyond loopback', {
+  skip: needsPosix('the short form of an address'),
+}, async (t) => {
+  const printed = async (...options: string[]): Promise<string> => {
+    const args = [OKAPI_MAIN, 'server', `-DclientPort=${await freePort()}`, ...options];
+    const env = { ...process.env, npm_lifecycle_event: 'start' };
+    const server = new ChildHandle(spawn(process.execPath, args, { cwd: makeFolder('link'), env }));
+    t.after(() => server.end());
+    await server.untilLog(/Ctrl-C stops it/);
+    await server.end();
+    return /^The console is at (\S+)$/m.exec(server.log)![1]!;
+  };
+  assert.match(await printed(), /\/ui\/#ticket=/);
+  // The server does not resolve this short form, so it counts as reachable, but opens no port.
+  assert.match(await printed('-DclientPortAddress=127.1'), /\/ui\/$/);
 });
 
 test('commands administer each member of an ensemble without credentials', async (t) => {

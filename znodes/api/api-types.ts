@@ -399,6 +399,8 @@ export type ApiLoginRequest = {
   readonly password?: string;
   /** The content of `http.tokenFile`. */
   readonly token?: string;
+  /** True gives a ticket that is good for one `POST login`, and for nothing else. */
+  readonly link?: boolean;
 };
 
 /** Reply of `POST login`. `POST logout` ends the ticket, and replies with `{}`. */

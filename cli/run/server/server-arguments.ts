@@ -12,7 +12,7 @@ export type ConfigSource =
 export type ServerOptions = {
   readonly source: ConfigSource;
   readonly systemProperties: SystemProperties;
-  /** Format of the log; absent: text on a terminal, otherwise JSON. */
+  /** Format of the log; absent: text on a terminal and for `npm start`, otherwise JSON. */
   readonly logFormat?: 'json' | 'text';
 };
 

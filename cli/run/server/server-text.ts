@@ -5,7 +5,8 @@ export const serverText: CommandText = {
   description:
     'Runs a server in the foreground until it receives SIGTERM or SIGINT. Without arguments, the ' +
     'server listens on 127.0.0.1:2181, keeps its data in ./data, and prints a link that logs a ' +
-    'browser in to its console; -DclientPortAddress=0.0.0.0 lets other machines connect. ' +
+    'browser in to its console; -DclientPortAddress=0.0.0.0 lets other machines connect, and omits ' +
+    'that link. ' +
     'zoo.cfg.example explains the configuration file.\n\n' +
     'With --temporary, it runs a throwaway server or ensemble, on 127.0.0.1 and in a temporary ' +
     'directory, and removes both on Ctrl-C. It prints a line that you can paste into another ' +
@@ -26,7 +27,7 @@ export const serverText: CommandText = {
     {
       name: 'log',
       value: 'format',
-      describe: 'log format; default: text on a terminal, otherwise json',
+      describe: 'log format; default: text on a terminal and for npm start, otherwise json',
       choices: ['json', 'text'],
     },
     { name: 'temporary', value: null, describe: 'run throwaway servers, and remove them on exit' },

@@ -13,7 +13,7 @@ import type { ApiBackend, HistoryRunner } from './api-backend.ts';
 import { ApiDispatch } from './api-dispatch.ts';
 import type { ApiAnswer, ApiHandler, ApiHandlers, ApiRequest, Caller } from './api-handler.ts';
 import { checkHasHistory, runHistoryQuery } from './history/run-history-query.ts';
-import { LOGIN_MS, parseLogin } from './logins.ts';
+import { parseLogin } from './logins.ts';
 
 export type ApiRoutesParts = {
   readonly config: Pick<
@@ -131,8 +131,8 @@ export class ApiRoutes {
 
   #logIn(body: unknown, request: HttpRequest): ApiLogin {
     const { authorizer } = this.#parts;
-    const { ticket, caller } = authorizer.logIn(parseLogin(body), request, this.#backend());
-    return { ticket, expiresInMs: LOGIN_MS, me: this.#me(caller) };
+    const { ticket, lifeMs, caller } = authorizer.logIn(parseLogin(body), request, this.#backend());
+    return { ticket, expiresInMs: lifeMs, me: this.#me(caller) };
   }
 
   #me(caller: Caller): ApiMe {

@@ -11,6 +11,12 @@ export type Login = {
   readonly isSecure?: boolean;
 };
 
+/** The body of `POST login`. */
+export type LoginRequest = Login & {
+  /** Whether the ticket is for a link, and so only good for one further `POST login`. */
+  readonly isLink?: boolean;
+};
+
 export type LoginsPorts = {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Returns an unpredictable text that a header can carry. */
@@ -23,7 +29,7 @@ export const LOGIN_FORMS = 'send {"user": …, "password": …}, {"token": …},
 const MAX_LOGINS = 1000;
 const PREFIX = 'login.';
 
-type Entry = { readonly login: Login; readonly address: string; readonly endMs: number };
+type Entry = { readonly login: LoginRequest; readonly address: string; readonly endMs: number };
 
 /** The logins of consoles by their tickets, in the memory of one server. */
 export class Logins {
@@ -41,24 +47,33 @@ export class Logins {
   }
 
   /** Returns the ticket of a new login. At the limit, another login ends. */
-  add(login: Login, address: string): string {
+  add(login: LoginRequest, address: string, lifeMs: number = LOGIN_MS): string {
     const nowMs = this.#ports.clock.monotonicMs();
     for (const [ticket, { endMs }] of this.#entries) {
-      if (endMs > nowMs) break;
-      this.#entries.delete(ticket);
+      if (endMs <= nowMs) this.#entries.delete(ticket);
     }
     if (this.#entries.size >= MAX_LOGINS) this.#entries.delete(this.#displaced());
     const ticket = PREFIX + this.#ports.newSecret();
-    this.#entries.set(ticket, { login, address, endMs: nowMs + LOGIN_MS });
+    this.#entries.set(ticket, { login, address, endMs: nowMs + lifeMs });
     return ticket;
   }
 
-  /** Returns null if the ticket is unknown, or has expired. */
+  /** Returns null if the ticket is unknown, has expired, or is that of a link. */
   get(ticket: string): Login | null {
+    const login = this.toReplace(ticket)?.login;
+    return login === undefined || login.isLink === true ? null : login;
+  }
+
+  /**
+   * Returns what a new login can take over from a ticket, and for how long: a link starts a whole
+   * login, and any other keeps its end. Returns null if the ticket is unknown, or has expired.
+   */
+  toReplace(ticket: string): { readonly login: LoginRequest; readonly lifeMs: number } | null {
     const entry = this.#entries.get(ticket);
-    return entry !== undefined && entry.endMs > this.#ports.clock.monotonicMs()
-      ? entry.login
-      : null;
+    if (entry === undefined) return null;
+    const { login, endMs } = entry;
+    const leftMs = Math.floor(endMs - this.#ports.clock.monotonicMs());
+    return leftMs > 0 ? { login, lifeMs: login.isLink === true ? LOGIN_MS : leftMs } : null;
   }
 
   delete(ticket: string): void {
@@ -88,17 +103,19 @@ export class Logins {
  *
  * @throws ApiError BAD_REQUEST
  */
-export function parseLogin(body: unknown): Login {
+export function parseLogin(body: unknown): LoginRequest {
   const invalid = (why: string): ApiError =>
     new ApiError('BAD_REQUEST', `cannot log in: ${why}`, LOGIN_FORMS);
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
     throw invalid('the body is not an object');
   }
-  const { user, password, token, ...others } = body as Record<string, unknown>;
+  const { user, password, token, link = false, ...others } = body as Record<string, unknown>;
   const isText = (value: unknown): boolean => value === undefined || typeof value === 'string';
   if (Object.keys(others).length > 0 || ![user, password, token].every(isText)) {
     throw invalid('a field is unknown, or is not a string');
   }
+  if (typeof link !== 'boolean') throw invalid('link is neither true nor false');
+  if (link && user === undefined && token === undefined) throw invalid('a link needs credentials');
   if (user === undefined && password !== undefined) throw invalid('the user is missing');
   if (typeof user === 'string' && !/^[^:\p{Cc}]{1,256}$/u.test(user)) {
     const problem = 'cannot log in: the user name is invalid';
@@ -108,5 +125,6 @@ export function parseLogin(body: unknown): Login {
   return {
     user: user === undefined ? null : `Basic ${basic}`,
     token: token === undefined ? null : `Bearer ${token}`,
+    isLink: link,
   };
 }

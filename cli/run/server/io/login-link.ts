@@ -7,7 +7,7 @@ const SILENCE_MS = 10_000;
 
 /**
  * Logs in to the console of a server that this process has started, and returns its address with
- * the ticket in the fragment. The page exchanges the ticket, so the link works once. Returns the
+ * the ticket in the fragment. The ticket is good only for the page's one exchange. Returns the
  * plain address if the login fails.
  *
  * @param page as in `http://127.0.0.1:2181/ui/`
@@ -20,7 +20,7 @@ export async function loginLink(page: string, login: ApiLoginRequest): Promise<s
       method: 'POST',
       path: pathname,
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(login),
+      body: JSON.stringify({ ...login, link: true } satisfies ApiLoginRequest),
       silenceMs: SILENCE_MS,
     });
     const { ticket } = (await json(reply)) as Partial<ApiLogin>;

@@ -77,7 +77,10 @@ async function serve(
 ): Promise<void> {
   loadLazyBuiltins();
   setV8Flags();
-  const { source, systemProperties, logFormat = process.stdout.isTTY ? 'text' : 'json' } = options;
+  const { source, systemProperties } = options;
+  // A person reads the output of a plain `npm start`, even through the pipe of an IDE.
+  const isNpmStart = source.kind === 'quickStart' && process.env['npm_lifecycle_event'] === 'start';
+  const logFormat = options.logFormat ?? (process.stdout.isTTY || isNpmStart ? 'text' : 'json');
   const level = readLogLevel();
   if (level === null) return end(ExitCode.INVALID_INVOCATION);
   const serverLog = openLog(level, logFormat);

@@ -6,6 +6,7 @@ import type { ServerLog } from '../../../../server/io/log/log.ts';
 import type { RunningServer } from '../../../../server/io/server-process.ts';
 import { generatedTokenFile } from '../../../../server/secrets/secret-store.ts';
 import { consoleAddress } from '../../../../server/startup/console-address.ts';
+import { hasOnlyLocalClients } from '../../../../server/startup/open-access.ts';
 import type { ServerOptions } from '../server-arguments.ts';
 import { loginLink } from './login-link.ts';
 
@@ -40,12 +41,15 @@ Ctrl-C stops it.
 `);
 }
 
-/** Returns the line with a link that logs the browser in; empty without a plaintext console. */
+/**
+ * Returns the line with the console's address; empty without a plaintext console. It logs a browser
+ * in only if no other machine could use it, since the output may end up in a log.
+ */
 async function consoleLine(config: Config, port: number): Promise<string> {
   const page = consoleAddress(config, { port, securePort: null });
   if (page === null || config.clientPort < 0) return '';
   const facts = readTokenFile(config.http?.tokenFile ?? generatedTokenFile(config)!);
-  return `The console is at ${'token' in facts ? await loginLink(page, facts) : page}\n`;
+  return `The console is at ${'token' in facts && hasOnlyLocalClients(config) ? await loginLink(page, facts) : page}\n`;
 }
 
 /** Returns how to see what is open. `okapi doctor` needs a file with the server's settings. */

@@ -90,6 +90,37 @@ test('a login expires, and its ticket does not prevent the next one', async () =
   assert.deepEqual((await call('login', ticket, { token: TOKEN })).me.users, []);
 });
 
+test('the ticket of a link is good for one login, and for nothing else', async () => {
+  const { call, logIn, clock } = server();
+  const link = await logIn({ token: TOKEN, link: true });
+  assert.equal((await call('me', link)).status, 401);
+  assert.equal((await call('changes', link, {})).status, 401);
+  clock.pass(1000);
+  const { ticket, expiresInMs } = await call('login', link, {});
+  assert.equal(expiresInMs, LOGIN_MS);
+  assert.equal((await call('changes', { 'okapi-ticket': ticket }, {})).status, 200);
+  assert.equal((await call('login', link, {})).status, 401);
+});
+
+test('only credentials that are sent again last longer', async () => {
+  const { call, logIn, clock } = server();
+  for (const body of [{}, { user: 'ann' }]) {
+    const first = await logIn({ token: TOKEN });
+    clock.pass(LOGIN_MS - 1);
+    const { ticket, expiresInMs, me } = await call('login', first, body);
+    assert.deepEqual([expiresInMs, me.hasProof], [1, true]);
+    clock.pass(1);
+    assert.equal((await call('me', { 'okapi-ticket': ticket })).status, 401);
+  }
+  const first = await logIn({ token: TOKEN });
+  clock.pass(1000);
+  const again = await call('login', first, { token: TOKEN });
+  assert.equal(again.expiresInMs, LOGIN_MS);
+  const second = { 'okapi-ticket': again.ticket };
+  assert.equal((await call('login', second, { link: true })).code, 'BAD_REQUEST');
+  assert.equal((await call('login', second, { user: 'ann', link: true })).me.hasProof, false);
+});
+
 test('an invalid login is refused, and keeps the earlier one', async () => {
   const { call, logIn, log } = server();
   const ticket = await logIn({ user: 'ann' });

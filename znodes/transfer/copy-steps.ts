@@ -18,7 +18,7 @@ import { isPlainInterim } from '../write/interim-acl.ts';
 import { IN_FLIGHT, opBytes, refusalOf } from '../write/multis.ts';
 import type { NodeCreation, NodeUpdate } from '../write/node-change.ts';
 import { opsOf, replacing } from '../write/node-change.ts';
-import { type AclRule, CopyAcls } from './copy-acls.ts';
+import { type AclRemark, type AclRule, CopyAcls } from './copy-acls.ts';
 import { withoutKeeper } from './copy-source.ts';
 import type { SourceNode } from './export-reader.ts';
 import { movedPath } from './export-reader.ts';
@@ -66,8 +66,7 @@ export type CopyStep = {
   readonly hasOtherKind?: boolean;
   /** Whether it exists, and an ACL hides its counters. */
   readonly hidesCounters?: boolean;
-  /** Whether it is open to all in the source, and gets the stricter ACL of its new parent. */
-  readonly isRestricted?: boolean;
+  readonly aclRemark?: AclRemark | undefined;
 };
 
 /** A znode with its path at the destination. */
@@ -92,8 +91,7 @@ export async function* copySteps(
   const acls = new CopyAcls(tree, job);
   const parents: CopyStep[] = [];
   for (const path of await missingParents(tree, job.to)) {
-    const acl = typeof job.acl === 'string' ? await acls.unstated(path, 'missing') : job.acl;
-    acls.note(path, acl);
+    const acl = await acls.ofMissingParent(path);
     parents.push({ outcome: 'created', path, change: { kind: 'create', path, data: null, acl } });
   }
   yield parents;
@@ -167,22 +165,20 @@ async function stepFor(
   const omitted = job.isMove ? 'refused' : 'skipped';
   if (isSystemPath(job.chroot + path)) return { outcome: omitted, why: 'reserved', path };
   if (node.isEphemeral) return { outcome: omitted, why: 'ephemeral', path: node.path };
-  const stated = acls.stated(node, present);
-  if (stated !== null && isMaskedAcl(stated))
-    return { outcome: 'refused', why: 'masked', path: node.path };
-  const acl = stated ?? (await acls.unstated(path, present));
-  const isRestricted = stated === null && job.acl === 'source' && !permitsAll(acl, Permission.ALL);
+  const { acl, isStated, remark } = await acls.choose(node, path, present);
+  if (isStated && isMaskedAcl(acl)) return { outcome: 'refused', why: 'masked', path: node.path };
   const lifetime = job.keepsKinds ? node.lifetime : undefined;
   const change = { kind: 'create', path, data, acl, lifetime, counters } as const;
   const step =
     present === 'missing'
-      ? ({ outcome: 'created', path, change, isRestricted } as const)
+      ? ({ outcome: 'created', path, change } as const)
       : stepForExisting({ creation: change, hasChildren: wanted.hasChildren }, present, job);
   const presentAcl = typeof present === 'string' ? 'denied' : present.acl;
-  acls.note(path, step.change?.acl ?? presentAcl);
+  await acls.note(node, { path, acl: step.change?.acl ?? presentAcl }, present);
   const isTooLong =
     step.change !== undefined && opBytes(opsOf(change)[0]!) - MULTI_OP_BYTES > tree.maxRequestBytes;
-  return isTooLong ? { outcome: 'refused', why: 'tooLong', path: node.path } : step;
+  if (isTooLong) return { outcome: 'refused', why: 'tooLong', path: node.path };
+  return remark === undefined || step.outcome === 'skipped' ? step : { ...step, aclRemark: remark };
 }
 
 function stepForExisting(

@@ -15,6 +15,7 @@ import type { NodeCreation } from '../write/node-change.ts';
 import { opsOf } from '../write/node-change.ts';
 import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
 import type { BehindReason } from '../write/raising.ts';
+import type { AclRemark } from './copy-acls.ts';
 import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
 import { copySteps } from './copy-steps.ts';
 import { fallingTokens, UNKNOWN_TOKENS } from './falling-tokens.ts';
@@ -49,7 +50,11 @@ const IN_PARTS = `This takes several transactions. ${STOP_APPLICATION}`;
 export const OTHER_KIND: string =
   'it already exists, and keeps a type (persistent, container or TTL) that differs from the source';
 
-const RESTRICTED = 'it is open to all in the source, and takes the ACL of its new parent';
+const ACL_REMARKS: Readonly<Record<AclRemark, string>> = {
+  inherited: 'everybody may read it in the source, and it takes the ACL of its new parent',
+  kept: 'it keeps its ACL, because that of the source gives everybody more permissions',
+  exposed: 'everybody may read it, as in the source, although its parent is protected',
+};
 
 const NAMED_ZNODES = 10;
 /** Znodes by which a source can grow between the passes, besides doubling. */
@@ -87,10 +92,10 @@ export class TreeCopy {
     const { originals } = this.#options;
     await tree.sync();
     const writer = new NodeWriter(tree, REHEARSAL, this.#options);
-    const restricted = new Findings<'restricted'>(1);
+    const remarks = new Findings<AclRemark>(1);
     const result = await this.#pass(writer, (step) => {
       const { change } = step;
-      if (step.isRestricted === true) restricted.add('restricted', step.path);
+      if (step.aclRemark !== undefined) remarks.add(step.aclRemark, step.path);
       this.totalCount += 1;
       if (change?.kind === 'create' && change.lifetime?.kind === 'ttl') this.#withTtl ??= change;
       return onStep(step);
@@ -103,7 +108,7 @@ export class TreeCopy {
     const withTtl = this.#withTtl;
     if (withTtl !== null && !(await hasKind(tree, withTtl)))
       result.refused.add('noTtl', withTtl.path);
-    for (const it of restricted.all) this.warnings.push(aboutFirst(it, RESTRICTED));
+    for (const it of remarks.all) this.warnings.push(aboutFirst(it, ACL_REMARKS[it.reason]));
     const writeCount = writer.tally.multis + writer.tally.acls;
     // New znodes of one multi appear together, even if their final ACLs follow.
     const partCount = result.counts.overwritten > 0 ? writeCount : writer.tally.multis;

@@ -61,7 +61,8 @@ export async function nearestAcl(tree: TreePort, path: string): Promise<readonly
   }
 }
 
-async function readAcl(tree: TreePort, path: string): Promise<readonly ACL[] | Unread> {
+/** Reads the ACL of a znode, without its data. */
+export async function readAcl(tree: TreePort, path: string): Promise<readonly ACL[] | Unread> {
   const head = (await tree.read([path], 'head'))[0]!;
   return typeof head === 'string' ? head : head.acl;
 }

@@ -46,7 +46,8 @@ export type CopyRules = Pick<CopyJob, 'existing' | 'acl' | 'keepsKinds'> & {
 export const OVERWRITE_OPTION: CommandOption = {
   name: 'overwrite',
   value: null,
-  describe: 'replace the data and ACL of existing znodes that differ',
+  describe:
+    'replace the data and ACL of existing znodes that differ; only with --acl does that open one to everybody',
 };
 
 export const DRY_RUN_OPTION: CommandOption = {

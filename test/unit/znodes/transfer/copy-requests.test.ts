@@ -36,7 +36,10 @@ test('an import that cannot be complete is refused before it writes', async () =
   await assert.rejects(importInto(tree), /cannot write \/a: its data exceeds jute.maxbuffer/);
   tree.put('/a');
   tree.denied.add('/a');
-  await assert.rejects(importInto(tree, { existing: 'overwrite' }), /cannot read \/a: its ACL/);
+  const existing = 'overwrite';
+  await assert.rejects(importInto(tree, { existing }), /ACL of \/a: you may not read that ACL/);
+  const acl = [{ scheme: 'world', id: 'anyone', perms: Permission.ALL }];
+  await assert.rejects(importInto(tree, { existing, acl }), /cannot read \/a: its ACL/);
   assert.equal(tree.writeCount, 0);
 });
 

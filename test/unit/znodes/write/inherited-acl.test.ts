@@ -143,24 +143,70 @@ test('a copy keeps the ACLs that were chosen, and says if it restricts a znode',
   await succeed(`create /dev/app/own/public --acl ${OPEN}`);
   const below = (top: string) => ['', '/own', '/own/public', '/x'].map((it) => top + it);
   const { err } = await succeed('cp -r /dev/app /vault/app');
-  assert.match(err, /^warning: \/vault\/app \(and 1 more\): it is open to all in the source/);
-  assert.deepEqual(await aclsOf(...below('/vault/app')), [ANN, SHARED, OPEN, ANN]);
+  assert.match(err, /^warning: \/vault\/app \(and 2 more\): everybody may read it in the source/);
+  assert.deepEqual(await aclsOf(...below('/vault/app')), [ANN, SHARED, SHARED, ANN]);
   assert.match((await succeed('cp -r /dev/app /vault/app')).out, /0 created, 4 unchanged/);
   await succeed('mv /vault/app /dev/back');
-  assert.deepEqual(await aclsOf(...below('/dev/back')), [ANN, SHARED, OPEN, ANN]);
+  assert.deepEqual(await aclsOf(...below('/dev/back')), [ANN, SHARED, SHARED, ANN]);
+  await succeed('cp -r /dev/app /same');
+  assert.deepEqual(await aclsOf(...below('/same')), [OPEN, SHARED, OPEN, OPEN]);
   await succeed('cp -r /dev/app /vault/all --acl parent');
   assert.deepEqual(await aclsOf(...below('/vault/all')), [ANN, ANN, ANN, ANN]);
 });
 
-test('an open source opens no existing znode, unless it is restored to its path', async (t) => {
+for (const acl of [OPEN, 'world:anyone:cdrw', `${ANN},world:anyone:r`]) {
+  test(`a source with ${acl} opens nothing at a protected destination`, async (t) => {
+    const { client, succeed, request, aclsOf } = await start(t);
+    const lines = ['cp -r /stage', 'import -', 'POST import', 'mv /stage'];
+    await client.create('/stage', null, { acl: parseAcl(acl) });
+    for (const name of ['new', 'pw']) await client.create(`/stage/${name}`, 'staged');
+    const text = (await succeed('export /stage')).out;
+    for (const [at, line] of lines.entries()) {
+      const path = `/vault/${at}`;
+      await succeed(`create -p ${path}/pw old`);
+      const warnings = line.startsWith('POST')
+        ? (await importFile(request, { file: { text }, path, existing: 'overwrite' })).warnings
+        : (await succeed(`${line} ${path} --overwrite`, text)).err;
+      assert.match(String(warnings), /\(and 1 more\): it keeps its ACL/, line);
+      assert.deepEqual(await aclsOf(path, `${path}/new`, `${path}/pw`), [ANN, ANN, ANN], line);
+      assert.equal((await succeed(`get ${path}/pw`)).out.trim(), 'staged');
+    }
+    await succeed('import - /vault/fresh', text);
+    assert.deepEqual(await aclsOf('/vault/fresh', '/vault/fresh/pw'), [ANN, ANN]);
+    await succeed('import - /dev/fresh', text);
+    assert.deepEqual(await aclsOf('/dev/fresh', '/dev/fresh/pw'), [acl, OPEN]);
+  });
+}
+
+test('an import to the original path opens an existing znode only with --acl', async (t) => {
+  const { succeed, request, aclsOf, text } = await start(t);
+  const paths = ['/dev/app', '/dev/app/x'];
+  for (const acl of [ANN, `${ANN},world:anyone:r`]) {
+    await succeed(`acl ${paths.join(' ')} --set ${acl}`);
+    assert.match((await succeed('import - --overwrite', text)).err, /it keeps its ACL/);
+    await importFile(request, { file: { text }, existing: 'overwrite' });
+    assert.deepEqual(await aclsOf(...paths), [acl, acl]);
+  }
+  await succeed(`import - --overwrite --acl ${OPEN}`, text);
+  assert.deepEqual(await aclsOf(...paths), [OPEN, OPEN]);
+});
+
+test('a restricted source does not open the children of a protected znode', async (t) => {
+  const { succeed, aclsOf } = await start(t);
+  await succeed(`acl /dev/app --set ${SHARED}`);
+  await succeed('create /dev/app/new --acl world:anyone:r');
+  await succeed('create /vault/x');
+  await succeed('cp -r /dev/app /vault --overwrite');
+  assert.deepEqual(await aclsOf('/vault', '/vault/new', '/vault/x'), [SHARED, SHARED, ANN]);
+});
+
+test('below a protected parent, only a restore stays open, with a warning', async (t) => {
   const { succeed, aclsOf, text } = await start(t);
-  await succeed('cp -r /dev /vault --overwrite');
-  assert.deepEqual(await aclsOf('/vault', '/vault/app/x'), [ANN, ANN]);
-  await succeed(`acl /dev /dev/app --set ${ANN}`);
-  await succeed('import - --overwrite', text);
+  await succeed(`acl /dev --set ${ANN}`);
   await succeed('mv /dev/app /dev/renamed');
-  await succeed('import -', text);
-  assert.deepEqual(await aclsOf('/dev/renamed', '/dev/app', '/dev/app/x'), [OPEN, OPEN, OPEN]);
+  const { err } = await succeed('import -', text);
+  assert.match(err, /^warning: \/dev\/app: everybody may read it, .* its parent is protected/);
+  assert.deepEqual(await aclsOf('/dev/renamed', '/dev/app', '/dev/app/x'), [ANN, OPEN, OPEN]);
 });
 
 for (const [existing, option] of [

@@ -413,7 +413,8 @@ export function writingCases(kind: CaseServer): void {
       assert.equal(await textOf('/i/b'), '');
       const imported = await succeed(['import', '--overwrite', ...BOB], { input: out });
       assert.equal(imported.out, 'imported /i: 0 created, 1 overwritten, 2 unchanged');
-      assert.deepEqual(await contentOf(client, '/i/b'), await contentOf(client, '/i/a'));
+      const restored = { ...((await contentOf(client, '/i/a')) as object), acl: ACLS[2]! };
+      assert.deepEqual(await contentOf(client, '/i/b'), restored);
     });
 
     test('an unfinished copy shows no protected data, and its repetition sets the final ACL', async () => {

@@ -125,8 +125,15 @@ for (const kind of SERVERS) {
       await assert.rejects(open({ resume: { ...session, password } }), {
         code: ErrorCode.SESSIONEXPIRED,
       });
-      // A client that sends the session id takes over the connection, but not the session.
-      assert.deepEqual(await states.take(2), ['disconnected', 'connected']);
+      // Only Apache's server closes the connection of the owner. Neither ends its session.
+      if (/^Apache/.test(kind.name)) {
+        assert.deepEqual(await states.take(2), ['disconnected', 'connected']);
+      } else {
+        const seen: SessionState[] = [];
+        client.onState((state) => seen.push(state));
+        await client.sync('/');
+        assert.deepEqual([client.state, seen], ['connected', []]);
+      }
       assert.deepEqual(client.session?.id, session.id);
     });
 

@@ -69,11 +69,11 @@ for (const hasSuper of [false, true]) {
       ...(hasSuper && { 'DigestAuthenticationProvider.superDigest': digestId('super', 'pw') }),
     });
     await port.hideToken();
-    const save = `snapshot save ${makeFolder('refused')}/new`;
+    const save = ['snapshot', 'save', `${makeFolder('refused')}/new`];
     for (const line of ['drain', 'handover', 'rebalance', 'log-level', 'log-level info', save]) {
       const { exitCode, err } = await okapi(line);
-      assert.equal(exitCode, 1, line);
-      assert.match(err, /needs authorization[^;]*; pass --token-file [^;]*$/, line);
+      assert.equal(exitCode, 1, err);
+      assert.match(err, /needs authorization[^;]*; pass --token-file [^;]*$/);
       assert.equal(err.includes('--auth digest:super'), hasSuper, err);
     }
   });
@@ -164,6 +164,6 @@ test('of other machines, only the client ports of members have the token', async
 
 test('snapshot save names a remedy that works if the AdminServer is restricted', async (t) => {
   const { okapi } = await startCli(t, { 'admin.serverAddress': '127.0.0.1' });
-  const { err } = await okapi(`snapshot save ${makeFolder('restricted')}/new`);
+  const { err } = await okapi(['snapshot', 'save', `${makeFolder('restricted')}/new`]);
   assert.match(err, /has admin.serverAddress=127.0.0.1; on its machine, run okapi backup ZOO_CFG /);
 });

@@ -13,6 +13,9 @@ import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
 import { SessionHolder } from '../support/steady-clients.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
+/** The test servers disable the AdminServer, and with it the routes of backups. */
+const CONFIG = { 'admin.snapshot.enabled': 'true' };
+
 const addressOf = ({ ports }: EnsembleMember) => `127.0.0.1:${ports.client}`;
 const tokenFileOf = ({ dataDir }: EnsembleMember) => path.join(dataDir, 'admin.token');
 const tokenOf = async (member: EnsembleMember) =>
@@ -34,7 +37,10 @@ async function givesPublicPasswords(member: EnsembleMember): Promise<boolean> {
 
 async function makeEnsemble(t: TestContext, kind: MemberKind) {
   const temp = await makeTempDir('secrets');
-  const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, { config: {} });
+  const ensemble = await Ensemble.make(
+    { 1: { kind }, 2: { kind }, 3: { kind } },
+    { config: CONFIG },
+  );
   const holders: SessionHolder[] = [];
   t.after(async () => {
     for (const { client } of holders) await client.close();

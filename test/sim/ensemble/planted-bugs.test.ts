@@ -164,8 +164,8 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       replica.truncate = async () => true;
     },
     // The transactions that should be truncated include the end of a session, which was never
-    // committed.
-    properties: ['TotalOrder', 'Integrity', 'Digests', 'ExpiredIsOver'],
+    // committed. If the server restarts first, it refuses files that Apache's server would load.
+    properties: ['TotalOrder', 'Integrity', 'Digests', 'ExpiredIsOver', 'DirectoryView'],
     profile: { faults: ['partition', 'crash leader', 'slow disk'], faultMs: 1000 },
     seeds: 80,
     firstSeed: 20,

@@ -25,7 +25,13 @@ const FIRST = [1, 2, 3];
 const SERVE_LIMIT_MS = 60_000;
 const SESSION_TIMEOUT_MS = 30_000;
 /** What all zoo.cfg files contain besides the lines that `okapi member add` writes. */
-const COMMON = { skipACL: 'yes', 'admin.enableServer': 'false', preAllocSize: '1024' };
+const COMMON = {
+  skipACL: 'yes',
+  'admin.enableServer': 'false',
+  preAllocSize: '1024',
+  // The command runs on another machine without credentials, and must read the members' settings.
+  '4lw.commands.whitelist': 'srvr,ruok,mntr,isro,stat,conf',
+};
 
 /** Machines with servers, whose members are changed by the command. */
 class Site {

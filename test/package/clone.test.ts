@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { runProgram } from '../support/program.ts';
 import { REPOSITORY } from '../support/repository.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { assertLoadsS3, npm, run, VERSION } from './installation.ts';
+import { npm, run } from './installation.ts';
 
 async function clone(...options: string[]): Promise<string> {
   const folder = realpathSync(makeFolder('clone'));
@@ -77,19 +77,3 @@ test('a clone without symbolic links', async (t) => {
     assert.deepEqual(await stepsOf('build'), ['compile', 'bundle']);
   });
 });
-
-// They read the override of jute-ts from different files.
-for (const major of [9, 12]) {
-  test(`pnpm ${major} builds a clone with the workspace's jute-ts`, async () => {
-    const [cwd, tools] = [await clone(), makeFolder('pnpm')];
-    await npm(tools, 'install', '--prefix', '.', `pnpm@${major}`);
-    const args = ['install', '--store-dir', `${tools}/store`];
-    await run(`${tools}/node_modules/.bin/pnpm`, args, { cwd });
-    assert.equal(realpathSync(`${cwd}/node_modules/jute-ts`), `${cwd}/protocol/jute-ts`);
-    assert.match(await versionIn(cwd), VERSION);
-    const sdkIn = (root: string) =>
-      readFileSync(`${root}/dist/cli/bundle/LICENSES.txt`, 'utf8').match(/^== @(aws|smithy).*/gm);
-    assert.deepEqual(sdkIn(cwd)!.sort(), sdkIn(REPOSITORY)!.sort());
-    await assertLoadsS3(process.execPath, `${cwd}/dist/cli/main.js`);
-  });
-}

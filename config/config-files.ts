@@ -1,7 +1,7 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import type { ServerLine } from '../election/server-line.ts';
 import type { MonotonicClock } from '../lib/clock.ts';
-import { decodeText } from '../lib/decode-text.ts';
+import { decodeText, encodingOf } from '../lib/decode-text.ts';
 import type { Log } from '../lib/log.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { temporaryCause } from '../storage/disk/disk-full.ts';
@@ -203,11 +203,14 @@ export async function writeDynamicConfig(
   if (before === null) throw new Error(`${file} does not exist any more`);
   const dynamicFile = dynamicFileOf(file, config);
   await replaceFile(disk, dynamicFile, Buffer.from(committedText(config)), file);
-  const { text, asLatin1 } = decodeText(before);
-  // The bytes of a Latin-1 text are those of the file, whatever its encoding is.
-  const edited = withDynamicFile(edit(asLatin1 ?? text), dynamicFile, options.own);
+  // Latin-1 has one character for each byte, so the other lines keep even invalid bytes.
+  const bytes = encodingOf(before) === 'utf-8' ? before : decodeText(before);
+  const text = Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/^\xef\xbb\xbf/, '');
+  const edited = withDynamicFile(edit(text), dynamicFile, options.own);
   try {
-    await replaceFile(disk, file, Buffer.from(edited, asLatin1 === null ? 'utf8' : 'latin1'));
+    await replaceFile(disk, file, Buffer.from(edited, 'latin1'));
   } catch (error) {
     // A file that is mounted cannot be replaced.
     await removeIfThere(disk, temporaryPath(file));

@@ -21,7 +21,7 @@ export type ParsedConfig = {
   readonly warnings: readonly ConfigWarning[];
   /** Keys that do not apply to Node.js, for a single message. */
   readonly notApplicable: readonly string[];
-  /** Directories that the file names, for `settleDirectories`. */
+  /** Directories that the file names, for `checkDirectories`. */
   readonly directories: readonly NamedDirectory[];
 };
 
@@ -44,8 +44,6 @@ export type ConfigTextOptions = {
   readonly proposedText?: string | null;
   /** The members that are stored with the data; null or absent if there are none. */
   readonly membersFile?: MembersFile | null;
-  /** Text as Java decodes it, see `DecodedText`; null or absent if it does not matter. */
-  readonly asLatin1?: string | null;
   /** JVM flags of Apache ZooKeeper. */
   readonly jvmFlags?: readonly JvmFlag[];
   /** What the search for those flags has found besides them. */
@@ -69,7 +67,7 @@ export function dynamicConfigFileOf(text: string, options: ConfigTextOptions): s
  * Parses the text of zoo.cfg and `-D` properties.
  *
  * Reads no file and resolves no name; `withMyid` adds `myid`, and `loadConfig` the rest. `text` is
- * decoded (deviates: Java reads every file as Latin-1; see `settleDirectories`). Throws a
+ * decoded (deviates: Java reads every file as Latin-1; see `checkDirectories`). Throws a
  * ConfigError with all errors, each with place, key and remedy.
  */
 export function parseConfig(text: string, options: ConfigTextOptions): ParsedConfig {
@@ -98,9 +96,9 @@ export function parseConfigOfData(
 }
 
 function parsedText(text: string, options: ConfigTextOptions, findings: Findings): ParsedConfig {
-  const { dynamicText = null, proposedText = null, asLatin1 = null, ...sources } = options;
+  const { dynamicText = null, proposedText = null, ...sources } = options;
   const properties = parseFile(text, options.file, findings);
-  const texts = { dynamicText, proposedText, asLatin1, membersFile: options.membersFile ?? null };
+  const texts = { dynamicText, proposedText, membersFile: options.membersFile ?? null };
   return parsed({ ...sources, properties, ...texts }, findings);
 }
 
@@ -167,7 +165,7 @@ function parsedFrom(
     line: 0,
   }));
   const findings = new Findings();
-  const texts = { dynamicText: null, proposedText: null, asLatin1: null, membersFile: null };
+  const texts = { dynamicText: null, proposedText: null, membersFile: null };
   const sources = { file: null, properties, systemProperties, ...texts, ...flags };
   const result = parsed(sources, findings);
   findings.throwIfAny();
@@ -176,15 +174,15 @@ function parsedFrom(
 
 /** Builds a configuration. If `findings` then has errors, the result is invalid. */
 function parsed(
-  sources: SettingSources & MemberSources & FoundFlags & { readonly asLatin1: string | null },
+  sources: SettingSources & MemberSources & FoundFlags,
   findings: Findings,
 ): ParsedConfig {
-  const { file, asLatin1, flagFindings } = sources;
+  const { file, flagFindings } = sources;
   if (flagFindings !== undefined) findings.include(flagFindings);
   const settings = new Settings(sources, findings);
   const given = givenSettings(sources);
   const config = buildConfig({ ...sources, settings, given }, findings);
-  const directories = file === null ? [] : namedDirectories(settings, asLatin1);
+  const directories = file === null ? [] : namedDirectories(settings);
   const { notApplicable } = settings;
   return { config, warnings: findings.warnings, notApplicable, directories };
 }

@@ -1,4 +1,3 @@
-import type { DecodedText } from '../lib/decode-text.ts';
 import type { Disk } from '../storage/ports.ts';
 import {
   type ConfigTextOptions,
@@ -12,8 +11,8 @@ import { nextFileOf } from './dynamic-config.ts';
 import type { EnvironmentPorts } from './flags/environment-files.ts';
 import { findJvmFlags, type JvmFlag } from './flags/jvm-flags.ts';
 import { findKey } from './keys/keys.ts';
+import { checkDirectories } from './named-directory.ts';
 import { readMembersFile } from './read-members-file.ts';
-import { settleDirectories } from './settle-directories.ts';
 
 export type ConfigPorts = EnvironmentPorts & { readonly disk: Pick<Disk, 'listDirectory'> };
 
@@ -27,15 +26,14 @@ export type ConfigPorts = EnvironmentPorts & { readonly disk: Pick<Disk, 'listDi
 export async function loadConfig<T extends ParsedConfig>(
   source: {
     readonly file: string;
-    readonly content: DecodedText;
+    readonly text: string;
     readonly systemProperties: SystemProperties;
   },
   ports: ConfigPorts,
   parse: (text: string, options: ConfigTextOptions) => T,
 ): Promise<T> {
-  const { file, content, systemProperties } = source;
-  const { text, asLatin1 } = content;
-  const options = { file, systemProperties, asLatin1 };
+  const { file, text, systemProperties } = source;
+  const options = { file, systemProperties };
   const flagFindings = new Findings();
   const jvmFlags = await findJvmFlags(file, ports, flagFindings);
   const membersFile = await readMembersFile(text, { ...options, jvmFlags }, ports);
@@ -49,17 +47,17 @@ export async function loadConfig<T extends ParsedConfig>(
     dynamicFile === null
       ? null
       : await readDynamicFile(dynamicFile, file, ports).catch(unlessStored);
-  const proposed = await ports.readText(nextFileOf(file)).catch(unlessStored);
+  const proposedText = await ports.readText(nextFileOf(file)).catch(unlessStored);
   const parsed = parse(text, {
     ...options,
-    dynamicText: dynamicText?.text ?? null,
-    proposedText: proposed?.text ?? null,
+    dynamicText,
+    proposedText,
     membersFile,
     jvmFlags,
     flagFindings,
   });
-  const settled = await settleDirectories(parsed, ports.disk);
-  return { ...parsed, ...settled };
+  const warnings = await checkDirectories(parsed.directories, ports.disk);
+  return { ...parsed, warnings: [...parsed.warnings, ...warnings] };
 }
 
 /**
@@ -81,7 +79,7 @@ async function readDynamicFile(
   path: string,
   file: string,
   { readText }: ConfigPorts,
-): Promise<DecodedText | null> {
+): Promise<string | null> {
   try {
     return await readText(path);
   } catch (cause) {

@@ -36,7 +36,12 @@ export function parseProperties(text: string): {
     const { key, value } = splitAtSeparator(content);
     const read = (raw: string): string =>
       unescaped(raw, (broken) => faults.push({ line, escape: broken }));
-    properties.push({ key: trimmed(read(key)), value: trimmed(read(value)), raw: value, line });
+    properties.push({
+      key: trimmed(read(key)),
+      value: trimmedByJava(read(trimmed(value))),
+      raw: value,
+      line,
+    });
   }
   return { properties, faults };
 }
@@ -115,12 +120,16 @@ function splitAtSeparator(content: string): { key: string; value: string } {
 
 /** Returns a value without escapes. Invalid escapes remain unchanged. */
 export function unescapedValue(raw: string): string {
-  return trimmed(unescaped(raw, () => {}));
+  return unescapedByJava(trimmed(raw));
 }
 
 /** Returns a value as Java and ZooKeeper's server read it, which keep white space beyond ASCII. */
 export function unescapedByJava(raw: string): string {
-  return unescaped(raw, () => {}).replace(/^[\0-\x20]+|[\0-\x20]+$/g, '');
+  return trimmedByJava(unescaped(raw, () => {}));
+}
+
+function trimmedByJava(text: string): string {
+  return text.replace(/^[\0-\x20]+|(?<![\0-\x20])[\0-\x20]+$/g, '');
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };

@@ -1,11 +1,9 @@
-import type { DecodedText } from '../lib/decode-text.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import { namesIn } from '../storage/files/newest-data.ts';
 import { METADATA } from '../storage/metadata/metadata-names.ts';
 import type { Disk } from '../storage/ports.ts';
 import type { MembersFile } from './choose-members.ts';
 import { ConfigError, type ConfigTextOptions, parseConfigOfData } from './config.ts';
-import { settleDirectories } from './settle-directories.ts';
 import { membersFileOf } from './stored-members.ts';
 
 /**
@@ -20,12 +18,12 @@ export async function readMembersFile(
     readText,
   }: {
     readonly disk: Pick<Disk, 'listDirectory'>;
-    readonly readText: (path: string) => Promise<DecodedText | null>;
+    readonly readText: (path: string) => Promise<string | null>;
   },
 ): Promise<MembersFile | null> {
   let dataDir: string;
   try {
-    ({ dataDir } = (await settleDirectories(parseConfigOfData(text, options), disk)).config);
+    ({ dataDir } = parseConfigOfData(text, options).config);
   } catch (error) {
     if (error instanceof ConfigError) return null;
     throw error;
@@ -36,7 +34,7 @@ export async function readMembersFile(
   const path = membersFileOf(dataDir);
   try {
     const content = await readText(path);
-    return content === null ? null : { path, content: content.text };
+    return content === null ? null : { path, content };
   } catch (error) {
     return { path, content: error as Error };
   }

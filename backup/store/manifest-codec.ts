@@ -173,7 +173,7 @@ class Field {
 
   static parse(bytes: Buffer, path: string): Field {
     try {
-      return new Field(JSON.parse(decodeText(bytes).text), 'its content', path);
+      return new Field(JSON.parse(decodeText(bytes)), 'its content', path);
     } catch (cause) {
       throw damaged(path, `it is not JSON (${(cause as Error).message})`);
     }

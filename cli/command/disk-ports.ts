@@ -3,7 +3,6 @@ import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts
 import type { Network } from '../../election/ports.ts';
 import type { MemberSettings } from '../../health/member-report.ts';
 import type { SrvrAnswer } from '../../health/srvr-answer.ts';
-import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
@@ -17,7 +16,7 @@ import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
 import type { Environment } from './environment.ts';
 
 /** What commands on the files of a server use; `Context.openDisk` returns it. */
-export type DiskPorts = Omit<Environment, 'readText'> & {
+export type DiskPorts = Environment & {
   readonly disk: Disk;
   readonly clock: LogClock;
   /** Prints warnings and errors on standard error, and drops the rest. */
@@ -51,8 +50,6 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   isOpenFile(dataDir: string, name: string): Promise<boolean>;
   readonly hostName: string;
   readonly machine: ToolMachine;
-  /** Returns the text of a small file in any encoding; null if it does not exist. */
-  readText(path: string): Promise<DecodedText | null>;
   /** Returns the zoo.cfg that `okapi start` uses. @throws InvocationError if there is none */
   defaultConfigFile(): Promise<string>;
 };

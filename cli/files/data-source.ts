@@ -7,7 +7,6 @@ import {
   type SystemProperties,
 } from '../../config/config.ts';
 import { type ConfigPorts, loadConfig } from '../../config/load-config.ts';
-import type { DecodedText } from '../../lib/decode-text.ts';
 import { withoutSlash } from '../../lib/file-path.ts';
 import type { DiskPorts } from '../command/disk-ports.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
@@ -54,14 +53,14 @@ export async function findDataSource(
     const logs = (await readReplacedFacts(withoutSlash(place), ports))?.dataLogDir ?? null;
     return fromDirectory(place, names, { ...options, dataLogDir: options.dataLogDir ?? logs });
   }
-  const content = await readConfigText(place, ports);
+  const text = await readConfigText(place, ports);
   if (options.dataLogDir !== undefined && options.dataLogDir !== null) {
     throw new InvocationError(
       `--log-dir is only for a data directory, and ${place} is a file that names its dataLogDir; omit --log-dir`,
     );
   }
   const { systemProperties } = options;
-  const configSource = { file: place, content, systemProperties };
+  const configSource = { file: place, text, systemProperties };
   const parsed = await loadConfig(configSource, ports, parseConfigOfData);
   const { config, warnings, notApplicable, startProblems } = parsed;
   const { dataDir, dataLogDir } = config;
@@ -111,12 +110,11 @@ export async function namesIn(
 async function readConfigText(
   place: string,
   { readText }: Pick<DiskPorts, 'readText'>,
-): Promise<DecodedText> {
-  const content = await readText(place);
-  if (content === null) {
+): Promise<string> {
+  const text = await readText(place);
+  if (text === null) {
     throw new CommandError(`${place} does not exist; name zoo.cfg or its dataDir`);
   }
-  const { text } = content;
   // Without this check, a log or snapshot would cause an error for each of its lines.
   const isConfig = text.trim() === '' || /^\s*[^#!\s].*[=:]/m.test(text);
   if (!isConfig || text.includes('\0') || /^ZK(LG|SN)/.test(text)) {
@@ -124,5 +122,5 @@ async function readConfigText(
       `${place} is not a zoo.cfg; name zoo.cfg, or the data directory that contains this file`,
     );
   }
-  return content;
+  return text;
 }

@@ -9,7 +9,7 @@ export async function readReplacedFacts(
   folder: string,
   { readText }: Pick<DiskPorts, 'readText'>,
 ): Promise<WrittenFacts | null> {
-  const text = (await readText(`${folder}/${REPLACED_FILE}`))?.text ?? null;
+  const text = await readText(`${folder}/${REPLACED_FILE}`);
   if (text === null) return null;
   try {
     const { reason, dataLogDir } = JSON.parse(text) as Record<string, unknown>;

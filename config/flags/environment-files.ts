@@ -1,4 +1,3 @@
-import type { DecodedText } from '../../lib/decode-text.ts';
 import { folderOf } from '../../lib/file-path.ts';
 import type { Disk } from '../../storage/ports.ts';
 
@@ -6,8 +5,8 @@ import type { Disk } from '../../storage/ports.ts';
 const FILE_NAMES: readonly string[] = ['zookeeper-env.sh', 'java.env'];
 
 export type EnvironmentPorts = {
-  /** Returns the text of a small file in any encoding; null if it does not exist. */
-  readText(path: string): Promise<DecodedText | null>;
+  /** Returns the text of a small file; null if it does not exist. */
+  readText(path: string): Promise<string | null>;
   /** Returns an environment variable; undefined if it is not set. */
   environmentVariable(name: string): string | undefined;
   /** Without it, patterns of file names are not followed. */
@@ -72,8 +71,8 @@ export async function readEnvironmentFile(
   ports: EnvironmentPorts,
 ): Promise<EnvironmentFile | null> {
   try {
-    const text = (await ports.readText(path))?.text;
-    return text === undefined ? null : { kind: 'read', path, text };
+    const text = await ports.readText(path);
+    return text === null ? null : { kind: 'read', path, text };
   } catch (error) {
     const { code, message } = error as { readonly code?: string; readonly message: string };
     if (code === 'EISDIR' || code === 'ENOTDIR') return null;

@@ -1,4 +1,3 @@
-import type { DecodedText } from '../../lib/decode-text.ts';
 import { DIGEST_MODULE, type LoginModule } from '../../lib/jaas-file.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Findings } from '../config-error.ts';
@@ -12,7 +11,7 @@ const USER_PREFIX = 'user_';
 /** Access to the JAAS file, and to the krb5.conf and the keytabs. */
 export type SaslFiles = {
   /** Returns the text of a small file; null if it does not exist. */
-  readonly readText: (path: string) => Promise<DecodedText | null>;
+  readonly readText: (path: string) => Promise<string | null>;
   readonly disk: Pick<Disk, 'openForReading' | 'listDirectory'>;
 };
 

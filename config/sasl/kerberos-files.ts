@@ -42,7 +42,7 @@ export async function readKerberosConf(
   let conf: Krb5Conf | null;
   try {
     conf = await readKrb5Conf([file?.path ?? DEFAULT_KRB5_CONF], {
-      readText: async (path) => (await readText(path))?.text ?? null,
+      readText,
       list: async (path) =>
         (await disk.listDirectory(path))
           ?.filter((it) => it.kind !== 'directory')

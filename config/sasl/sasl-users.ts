@@ -69,7 +69,7 @@ async function readSections(
   let reason = 'it does not exist';
   try {
     const content = await readText(jaas.path);
-    if (content !== null) return parseJaasFile(content.text);
+    if (content !== null) return parseJaasFile(content);
   } catch (error) {
     const { message } = error as Error;
     if (error instanceof JaasError) {

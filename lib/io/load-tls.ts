@@ -67,7 +67,7 @@ export async function loadRevocation({ path, fetches }: RevocationSettings): Pro
 /** Most such files only set how long Java caches names, which must not prevent the start. */
 async function checkSecurityFile(path: string): Promise<void> {
   const what = `${path} (java.security.properties)`;
-  const { text } = decodeText(await readBytes(path, what));
+  const text = decodeText(await readBytes(path, what));
   const name =
     /^\s*(jdk\.(tls|certpath)\.disabledAlgorithms|jdk\.disabled\.namedCurves|ocsp\.enable(?=\W+true))/m.exec(
       text,

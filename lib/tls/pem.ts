@@ -10,7 +10,7 @@ import { type StoreContent, toPrivateKey } from './store-content.ts';
  * certificates are trusted.
  */
 export function readPem(bytes: Buffer, password: string): StoreContent {
-  const blocks = findBlocks(decodeText(bytes).text);
+  const blocks = findBlocks(decodeText(bytes));
   const certificates = blocks
     .filter((block) => /^(X509 |TRUSTED )?CERTIFICATE$/.test(block.label))
     // OpenSSL adds its own data to trusted certificates.

@@ -135,7 +135,7 @@ export function splitLists(bytes: Buffer): Buffer[] {
   if (bytes[0] === Tag.SEQUENCE && !bytes.includes('-----BEGIN ')) {
     return new DerReader(bytes).rest().map((element) => element.bytes);
   }
-  const blocks = decodeText(bytes).text.split('-----BEGIN X509 CRL-----').slice(1);
+  const blocks = decodeText(bytes).split('-----BEGIN X509 CRL-----').slice(1);
   if (blocks.length === 0) throw new DerError('it contains no revocation list in PEM or DER');
   return blocks.map((block) => {
     const end = block.indexOf('-----END X509 CRL-----');

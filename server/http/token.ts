@@ -8,7 +8,7 @@ export const MAX_TOKEN_FILE_BYTES = 8192;
 
 /** Returns the token in the content of a token file: its one line, without blanks around it. */
 export function tokenIn(bytes: Uint8Array): TokenFacts {
-  const token = decodeText(bytes).text.trim();
+  const token = decodeText(bytes).trim();
   if (token === '') return { problem: 'it is empty' };
   if (/[\r\n]/.test(token)) return { problem: 'it has more than one line' };
   if (/[^\t\x20-\x7e\xa0-\xff]/.test(token)) {

@@ -38,7 +38,7 @@ async function readSizeFile(path: string): Promise<number> {
       cause,
     });
   }
-  const text = decodeText(bytes).text.trim();
+  const text = decodeText(bytes).trim();
   if (bytes.length <= MAX_FILE_BYTES && /^\d{1,9}$/.test(text)) return Number(text);
   throw new Error(`${path} ${text === '' ? 'is empty' : 'is not a single number'}; ${remedy}`);
 }

@@ -38,7 +38,7 @@ export async function followSaslCredentials(
     path: jaas.path,
     initial,
     maxBytes: MAX_JAAS_BYTES,
-    parse: (bytes) => reloadPasswords(decodeText(bytes).text, config),
+    parse: (bytes) => reloadPasswords(decodeText(bytes), config),
     onRead: (read, previous) => {
       const before = usersByRole(previous);
       for (const [role, users] of usersByRole(read)) {

@@ -1,10 +1,8 @@
 import { readFile } from 'node:fs/promises';
-import { type DecodedText, decodeText } from '../../lib/decode-text.ts';
+import { decodeText } from '../../lib/decode-text.ts';
 
-/**
- * Reads a small text file that people edit, whatever its encoding. Null if the file does not exist.
- */
-export async function readTextFile(path: string): Promise<DecodedText | null> {
+/** Reads a small text file that people edit. Null if the file does not exist. */
+export async function readTextFile(path: string): Promise<string | null> {
   try {
     return decodeText(await readFile(path));
   } catch (error) {

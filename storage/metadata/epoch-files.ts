@@ -22,7 +22,7 @@ export class EpochFileError extends Error {
 
 /** Only servers write the epochs, so anything other than a number is damage. */
 export function decodeEpoch(bytes: Buffer, path: string): Stored<number> {
-  const { text } = decodeText(bytes);
+  const text = decodeText(bytes);
   const epoch = /^\s*(\d{1,10})\s*$/.exec(text)?.[1];
   if (epoch !== undefined) return { kind: 'valid', value: Number(epoch) };
   const problem = `expected a decimal number, found ${JSON.stringify(text)}`;
@@ -111,7 +111,7 @@ export function writeEpochIds(snapDir: string, text: string, disk: Disk): Promis
 export type StoredEpochIds = Stored<string> & { readonly lacksChecksum?: true };
 
 export function decodeEpochIds(bytes: Buffer): StoredEpochIds {
-  const { text } = decodeText(bytes);
+  const text = decodeText(bytes);
   if (splitEpochIds(text) === null) return optional<string>(null);
   const ids = text.split('  ')[1] ?? '';
   if (/^ | {2}/.test(text)) return optional(text === checksumOfIds(ids) + ids ? ids : null);

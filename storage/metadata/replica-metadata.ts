@@ -134,7 +134,7 @@ export async function readEpochs(snapDir: string, disk: ReadingDisk): Promise<Ep
  */
 export async function readMyid(dataDir: string, disk: ReadingDisk): Promise<string | null> {
   const bytes = await readSmallFile(disk, `${dataDir}/${METADATA.dataDir.myid}`);
-  return bytes && decodeText(bytes).text;
+  return bytes && decodeText(bytes);
 }
 
 function file<Result>(

@@ -6,7 +6,7 @@ import type { ConfigFiles, ConfigText } from '../config/config-files.ts';
 export const SYSTEM_CONFIG_FILES: ConfigFiles = {
   async read(path): Promise<ConfigText> {
     try {
-      return { kind: 'text', text: decodeText(await readFile(path)).text };
+      return { kind: 'text', text: decodeText(await readFile(path)) };
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === 'ENOENT' || code === 'ENOTDIR') return { kind: 'missing' };

@@ -63,7 +63,7 @@ function stopSignal(): AbortSignal {
 
 async function readText(file: string): Promise<string | null> {
   const { readTextFile } = await import('../../../server/io/text-file.ts');
-  return (await readTextFile(file))?.text ?? null;
+  return readTextFile(file);
 }
 
 async function writeNewFile(file: string, text: string): Promise<void> {

@@ -12,7 +12,6 @@ import { listenHost } from '../../../election/server-line.ts';
 import type { Address } from '../../../health/address.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
 import type { ListeningPort } from '../../../health/member-report.ts';
-import type { DecodedText } from '../../../lib/decode-text.ts';
 import { CommandError } from '../../command/exit.ts';
 
 const LOCAL_HOST = 'localhost';
@@ -34,9 +33,9 @@ export async function readHints(
   { systemProperties, usesTls = false }: HintOptions,
   ports: ConfigPorts,
 ): Promise<EnsembleHints> {
-  const content = await contentOf(file, ports);
-  if (hasMembersOnly(content.text)) return hintsOfDynamicFile(file, content.text);
-  const config = await configOf({ file, content, systemProperties }, ports);
+  const text = await contentOf(file, ports);
+  if (hasMembersOnly(text)) return hintsOfDynamicFile(file, text);
+  const config = await configOf({ file, text, systemProperties }, ports);
   const hints = hintsOfConfig(config, { file, usesTls });
   const unlistedId = await unlistedIdOf(config, ports);
   return unlistedId === null ? hints : { ...hints, unlistedId };
@@ -49,7 +48,7 @@ async function unlistedIdOf(
 ): Promise<ServerId | null> {
   if (ensemble === null || ensemble.stored === null || ensemble.declared !== null) return null;
   const myid = await readText(`${dataDir}/myid`).catch(() => null);
-  const digits = /^\s*(\d{1,15})\s*$/.exec(myid?.text ?? '')?.[1];
+  const digits = /^\s*(\d{1,15})\s*$/.exec(myid ?? '')?.[1];
   if (digits === undefined) return null;
   const id = toServerId(Number(digits));
   return ensemble.quorum.servers.has(id) ? null : id;
@@ -77,10 +76,10 @@ export async function readOwnConfig(
   { systemProperties }: HintOptions,
   ports: ConfigPorts,
 ): Promise<Config> {
-  return configOf({ file, content: await contentOf(file, ports), systemProperties }, ports);
+  return configOf({ file, text: await contentOf(file, ports), systemProperties }, ports);
 }
 
-async function contentOf(file: string, ports: ConfigPorts): Promise<DecodedText> {
+async function contentOf(file: string, ports: ConfigPorts): Promise<string> {
   const content = await ports.readText(file);
   if (content !== null) return content;
   throw new CommandError(`${file} does not exist; name zoo.cfg, or servers as in zk1,zk2:2182`);
@@ -135,7 +134,7 @@ function hintsOfDynamicFile(file: string, text: string): EnsembleHints {
 /** Adds `myid`, if there is a valid one: the file can be that of another machine. */
 async function withOwnId(config: Config, { readText }: ConfigPorts): Promise<Config> {
   try {
-    return withMyid(config, (await readText(`${config.dataDir}/myid`))?.text ?? null);
+    return withMyid(config, await readText(`${config.dataDir}/myid`));
   } catch (error) {
     if (error instanceof ConfigError || 'code' in (error as object)) return config;
     throw error;

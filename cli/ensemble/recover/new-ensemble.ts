@@ -158,7 +158,7 @@ async function writeState(
 export async function pendingRecovery(dataDir: string, ports: DiskPorts): Promise<Recovery | null> {
   const folder = `${dataDir}/${METADATA.dataDir.pendingRecovery}`;
   if ((await ports.disk.listDirectory(folder)) === null) return null;
-  const plan = parseShaped((await ports.readText(`${folder}/${PLAN_FILE}`))?.text ?? '', PLAN);
+  const plan = parseShaped((await ports.readText(`${folder}/${PLAN_FILE}`)) ?? '', PLAN);
   if (plan !== null) return plan;
   throw new CommandError(
     `cannot complete an interrupted recovery: ${folder}/${PLAN_FILE} is missing or damaged; move version-2 back from any before-recovery-<time> directory of that run, remove ${folder}, and run the command again`,

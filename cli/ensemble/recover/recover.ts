@@ -186,7 +186,7 @@ async function firstMember(args: Arguments, ports: DiskPorts): Promise<FirstMemb
       `${place} is not the zoo.cfg of a member of an ensemble; name that first`,
     );
   }
-  const myid = (await ports.readText(`${source.dataDir}/myid`))?.text ?? null;
+  const myid = await ports.readText(`${source.dataDir}/myid`);
   const parsed = { config: withMyid(source.config, myid), warnings: [] };
   const { config } = await withSaslUsers(parsed, ports);
   const id = toServerId(config.serverId ?? 0);

@@ -110,7 +110,7 @@ export async function probeSurvivors(
   const addresses = others.filter((place) => /^[^/]+:\d{1,5}$/.test(place));
   for (const place of others.filter((it) => !addresses.includes(it))) {
     const source = await findDataSource(place, { systemProperties: new Map() }, ports);
-    const myid = (await ports.readText(`${source.dataDir}/myid`))?.text.trim() ?? '';
+    const myid = (await ports.readText(`${source.dataDir}/myid`))?.trim() ?? '';
     const id = /^\d{1,15}$/.test(myid) ? toServerId(Number(myid)) : null;
     locals.push(await localIn(source, { place, id, withChanges }, ports));
   }

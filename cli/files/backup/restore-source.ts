@@ -207,7 +207,7 @@ async function fromDirectory(
       lastLog === undefined
         ? null
         : ((await loggedFacts(lastLog.zxid, { source, ports }))?.ms ?? null),
-    myid: (await ports.readText(`${source.dataDir}/myid`))?.text ?? null,
+    myid: await ports.readText(`${source.dataDir}/myid`),
   };
 }
 

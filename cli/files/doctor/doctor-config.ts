@@ -90,7 +90,7 @@ async function examineMyid(
   ports: DiskPorts,
   diagnosis: Diagnosis,
 ): Promise<ExaminedConfig> {
-  const text = (await ports.readText(`${source.dataDir}/myid`))?.text ?? null;
+  const text = await ports.readText(`${source.dataDir}/myid`);
   const myid = text === null ? null : (text.split('\n', 1)[0] ?? '').trim();
   if (source.config === null) return { source, myid };
   try {

@@ -9,14 +9,14 @@ export const MEMBERS_FILE = '/data/version-2/members';
 
 /** Reads the configuration from a simulated disk, as the command does at the start of a server. */
 export async function readSimConfig(disk: SimDisk): Promise<Config> {
-  const read = (path: string): ReturnType<typeof decodeText> | null => {
+  const read = (path: string): string | null => {
     if (disk.isSpoiled(path)) throw diskError('EIO', `read ${path}`);
     const bytes = disk.contentOf(path);
     return bytes === undefined ? null : decodeText(bytes);
   };
   const content = read(CONFIG_FILE);
   if (content === null) throw new Error(`there is no ${CONFIG_FILE}`);
-  const source = { file: CONFIG_FILE, content, systemProperties: new Map() };
+  const source = { file: CONFIG_FILE, text: content, systemProperties: new Map() };
   const ports = {
     disk,
     readText: async (path: string) => read(path),

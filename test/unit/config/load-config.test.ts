@@ -33,22 +33,25 @@ const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 const CASES: readonly Case[] = [
   { name: 'UTF-8', text: 'dataDir=%/data', dataDir: 'data' },
+  { name: 'UTF-16', text: '# für\r\ndataDir=%/data', encode: utf16, dataDir: 'data' },
   {
-    name: 'UTF-16',
-    text: 'dataDir=%/zürich',
-    encode: utf16,
-    dataDir: 'zürich',
+    name: 'UTF-16 without a byte order mark',
+    text: 'dataDir=%/data',
+    encode: (text) => Buffer.from(text, 'utf16le'),
+    error: /zoo\.cfg:1: the line is not valid UTF-8; save the file as UTF-8$/m,
   },
+  { name: 'Latin-1 in a comment', text: '# für\ndataDir=%/data', encode: latin1, dataDir: 'data' },
+  { name: 'an escape', text: 'dataDir=%/z\\u00fcrich', dataDir: 'zürich' },
   {
     name: 'a byte order mark',
     text: '\uFEFFdataDir=%/data',
     dataDir: 'data',
   },
   {
-    name: 'Latin-1, as Java reads it',
-    text: 'dataDir=%/zürich',
+    name: 'Latin-1 in a value',
+    text: '# für\ndataDir=%/zürich',
     encode: latin1,
-    dataDir: 'zürich',
+    error: /zoo\.cfg:2: the value of dataDir is not valid UTF-8; save the file as UTF-8/,
   },
   {
     name: 'a new directory that has another name for Apache ZooKeeper',
@@ -61,42 +64,51 @@ const CASES: readonly Case[] = [
     text: 'dataDir=%/zürich',
     // zkServer.sh creates the intended directory, for its pid file.
     files: ['zürich/zookeeper_server.pid', 'zÃ¼rich/version-2/log.5'],
+    error:
+      /:1: dataDir=.*: the newest data is in .*\/zÃ¼rich, .*; write dataDir=.*z\\u00c3\\u00bcrich/,
+  },
+  {
+    name: 'the remedy for data of Apache ZooKeeper',
+    text: 'dataDir=%/z\\u00c3\\u00bcrich',
+    files: ['zÃ¼rich/version-2/log.5'],
     dataDir: 'zÃ¼rich',
-    warnings: [
-      /the data is in .*\/zÃ¼rich, as Apache .* so that directory is used; write dataDir=.*z\\u00c3\\u00bcrich/,
-    ],
+  },
+  {
+    name: 'data of Apache ZooKeeper under a name that ends with a no-break space',
+    text: 'dataDir=%/voilà',
+    files: ['voilÃ\u00a0/version-2/log.5'],
+    error: /; write dataDir=.*voil\\u00c3\\u00a0,/,
+  },
+  {
+    name: 'the remedy for that name',
+    text: 'dataDir=%/voil\\u00c3\\u00a0',
+    files: ['voilÃ\u00a0/version-2/log.5'],
+    dataDir: 'voilÃ\u00a0',
   },
   {
     name: 'data of Apache ZooKeeper without a locale',
     text: 'dataDir=%/zürich',
     files: ['z??rich/version-2/log.5'],
-    dataDir: 'z??rich',
-    warnings: [
-      /the data is in .*\/z\?\?rich, as Apache .* so that directory is used; write dataDir=.*z\?\?rich/,
-    ],
+    error: /the newest data is in .*\/z\?\?rich, .*; write dataDir=.*z\?\?rich/,
   },
   {
-    name: 'a Latin-1 name and no locale',
+    name: 'a name that was in Latin-1, and no locale',
     text: 'dataDir=%/data\ndataLogDir=%/zürich',
-    encode: latin1,
     files: ['z?rich/version-2/log.5'],
-    dataDir: 'data',
-    dataLogDir: 'z?rich',
-    warnings: [/dataLogDir=.*: the data is in .*\/z\?rich/],
+    error: /:2: dataLogDir=.*: the newest data is in .*\/z\?rich/,
   },
   {
     name: 'data under both names, the latest of Apache ZooKeeper',
     text: 'dataDir=%/zürich',
     files: ['zürich/version-2/log.1', 'zÃ¼rich/version-2/snapshot.1f'],
-    dataDir: 'zÃ¼rich',
-    warnings: [/the data is in .*zÃ¼rich, .*; there is older data in .*zürich; write/],
+    error: /the newest data is in .*zÃ¼rich, /,
   },
   {
     name: 'data under both names, the latest of Okapi',
     text: 'dataDir=%/zürich',
     files: ['zürich/version-2/log.2f', 'zÃ¼rich/version-2/snapshot.1f'],
     dataDir: 'zürich',
-    warnings: [/would use .*zÃ¼rich; there is older data in .*zÃ¼rich; write/],
+    warnings: [/would use .*zÃ¼rich; write dataDir=.*z\\u00fcrich/],
   },
   {
     name: 'a comment behind a directory that exists',
@@ -153,7 +165,7 @@ async function load(
     environmentVariable: () => undefined,
   };
   const file = path.join(folder, 'zoo.cfg');
-  return loadConfig({ file, content, systemProperties: new Map() }, ports, parseConfig);
+  return loadConfig({ file, text: content, systemProperties: new Map() }, ports, parseConfig);
 }
 
 for (const [index, each] of CASES.entries()) {
@@ -187,7 +199,7 @@ test('loadConfig reads JVM flags from the environment', async () => {
   const { config } = await loadConfig(
     {
       file,
-      content: decodeText(Buffer.from('dataDir=/d\nclientPort=1')),
+      text: 'dataDir=/d\nclientPort=1',
       systemProperties: new Map(),
     },
     {
@@ -204,7 +216,7 @@ test('loadConfig reports a dynamicConfigFile that cannot be read', async () => {
   const text = `dataDir=${dir.path}/none\ndynamicConfigFile=${dir.path}/closed`;
   const file = path.join(dir.path, 'zoo.cfg');
   const loaded = loadConfig(
-    { file, content: decodeText(Buffer.from(text)), systemProperties: new Map() },
+    { file, text, systemProperties: new Map() },
     {
       disk: new FileDisk(),
       readText: async (name) => {

@@ -87,7 +87,7 @@ async function flagsAt({ files = {}, env = {} }: SourceLocation) {
   const readText = async (path: string) => {
     const text = files[path];
     if (text instanceof Error) throw text;
-    return text === undefined ? null : { text, asLatin1: null };
+    return text ?? null;
   };
   const listDirectory = async (folder: string) =>
     Object.keys(files).map((it) => ({ name: it.slice(folder.length), kind: 'file' as const }));

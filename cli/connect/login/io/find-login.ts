@@ -26,7 +26,7 @@ export function findLogin(
       defaults: ignored.includes('configuration') ? { ...defaults, authFile: null } : defaults,
     },
     {
-      readText: async (path) => decodeText(await readFile(path)).text,
+      readText: async (path) => decodeText(await readFile(path)),
       askPassword: async (prompt) =>
         (await import('../../../command/io/ask-password.ts')).askPassword(prompt),
     },

@@ -25,7 +25,7 @@ export async function loadClientConfiguration(
       // Node.js leaves out the path if it is that of a directory.
       throw Object.assign(error, { path });
     });
-    const { text } = decodeText(bytes);
+    const text = decodeText(bytes);
     const { tls: settings, checksNames, defaults, warnings } = parseClientConfiguration(text, path);
     for (const { message } of warnings) printError(`warning: ${message}`);
     if (settings === null) return { ...PLAIN_ACCESS, defaults };

@@ -32,7 +32,7 @@ export class HistoryFile {
   load(): string[] {
     let kept: string[] = [];
     this.#use((descriptor) => {
-      const { text } = decodeText(readFileSync(descriptor));
+      const text = decodeText(readFileSync(descriptor));
       const lines = text.split(/\r?\n/).filter((it) => it !== '' && !/\p{Cc}/u.test(it));
       kept = lines.slice(-HISTORY_SIZE);
       if (lines.length < 2 * HISTORY_SIZE) return;

@@ -46,7 +46,7 @@ export const containerStart: Command = {
 /** Starts the server of this container, or tells about it. */
 async function run(args: Arguments, out: Output): Promise<number> {
   const action = containerAction(args);
-  const variables = await readVariables(process.env, readText);
+  const variables = await readVariables(process.env, readTextFile);
   if (action === 'node-options') {
     out.line(await nodeOptionsOf(variables));
     return Exit.FINE;
@@ -60,7 +60,7 @@ async function run(args: Arguments, out: Output): Promise<number> {
   const root = variables.get('OKAPI_ROOT') ?? '';
   const operand = args.optionalOperand(0);
   if (action === 'status' || action === 'live' || action === 'health') {
-    const named = operand ?? (action === 'health' ? await readText(root + NAMED_CONFIG) : null);
+    const named = operand ?? (action === 'health' ? await readTextFile(root + NAMED_CONFIG) : null);
     return printStatus(await findContainer(variables, { root, operand: named }), action, out);
   }
   await removeDraft(configFileOf('official', variables, root));
@@ -87,7 +87,7 @@ async function linkScripts(root: string): Promise<void> {
 
 async function removeDraft(file: string): Promise<void> {
   // A copy that is mounted, or belongs to another user, stays and counts as any other zoo.cfg.
-  const text = await readText(file).catch(() => null);
+  const text = await readTextFile(file).catch(() => null);
   if (text !== null && isUneditedDraft(text)) await rm(file).catch(() => {});
 }
 
@@ -191,7 +191,7 @@ async function printStatus(
 
 async function readId(dataDir: string): Promise<string | null> {
   const file = `${dataDir}/myid`;
-  return readText(file).catch((error: Error) => {
+  return readTextFile(file).catch((error: Error) => {
     const user = `user ${process.getuid?.()}`;
     const remedy = `give the volume to ${user}, or start the container as root, which does that`;
     throw new Error(`cannot read ${file}: ${error.message}; ${remedy}`);
@@ -209,8 +209,4 @@ async function becomeUser(configFile: string, plan: ContainerPlan): Promise<void
   process.setgroups?.([user.gid]);
   process.setgid?.(user.gid);
   process.setuid?.(user.uid);
-}
-
-async function readText(path: string): Promise<string | null> {
-  return (await readTextFile(path))?.text ?? null;
 }

@@ -31,7 +31,7 @@ export async function findContainer(
   }
   const named = await findNamedFile(variables, root, operand);
   const configFile = named ?? configFileOf(image, variables, root);
-  const configText = (await readTextFile(configFile))?.text ?? null;
+  const configText = await readTextFile(configFile);
   const template = `${root}/etc/confluent/docker/zookeeper.properties.template`;
   if (configText === null && (await exists(template))) {
     throw new VariableError(

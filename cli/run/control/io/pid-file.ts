@@ -111,7 +111,7 @@ export class PidFile {
     { configFile, directory }: Extract<FoundProcess, { kind: 'apache' }>,
   ): Promise<PidFileState> {
     const content = await readTextFile(configFile).catch(() => null);
-    const { properties } = parseProperties(content?.text ?? '');
+    const { properties } = parseProperties(content ?? '');
     const dataDir = properties.findLast(({ key }) => key === 'dataDir')?.value.trim();
     const what = `${pid} of ${this.path} is Apache ZooKeeper with ${configFile}`;
     if (dataDir === undefined || (directory === null && !path.isAbsolute(dataDir))) {

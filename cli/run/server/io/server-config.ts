@@ -11,7 +11,7 @@ import {
 import { unreadableConfig } from '../../../../config/config-error.ts';
 import { loadConfig, protectionsOfEnvironment } from '../../../../config/load-config.ts';
 import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
-import { type DecodedText, decodeText } from '../../../../lib/decode-text.ts';
+import { decodeText } from '../../../../lib/decode-text.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import type { ConfigSource } from '../server-arguments.ts';
@@ -33,7 +33,7 @@ export async function readServerConfig(
   const files = { readText: readTextFile, disk: new FileDisk() };
   const parsed = await withSaslUsers(await readConfig(source, systemProperties), files);
   const { dataDir } = parsed.config;
-  const myid = (await readTextFile(`${dataDir}/myid`))?.text ?? null;
+  const myid = await readTextFile(`${dataDir}/myid`);
   const config = withMyid(parsed.config, myid);
   return { ...parsed, config, warnings: [...parsed.warnings, ...warningsOfMember(config, myid)] };
 }
@@ -60,12 +60,12 @@ async function readConfigFile(
   file: string,
   systemProperties: SystemProperties,
 ): Promise<ParsedConfig> {
-  const content = await readConfigText(file);
+  const text = await readConfigText(file);
   const ports = { disk: new FileDisk(), ...ENVIRONMENT };
-  return loadConfig({ file, content, systemProperties }, ports, parseConfig);
+  return loadConfig({ file, text, systemProperties }, ports, parseConfig);
 }
 
-async function readConfigText(path: string): Promise<DecodedText> {
+async function readConfigText(path: string): Promise<string> {
   try {
     return decodeText(await readFile(path));
   } catch (cause) {

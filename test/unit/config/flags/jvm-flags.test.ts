@@ -10,8 +10,7 @@ type Texts = Readonly<Record<string, string>>;
 async function find(files: Texts, variables: Texts = {}, configFile = 'zoo.cfg') {
   const findings = new Findings();
   const ports = {
-    readText: async (path: string) =>
-      files[path] === undefined ? null : { text: files[path], asLatin1: null },
+    readText: async (path: string) => files[path] ?? null,
     environmentVariable: (name: string) => variables[name],
   };
   const found = await findJvmFlags(configFile, ports, findings);

@@ -117,7 +117,8 @@ test('readTrustStore returns no authorities that have signed each other', () => 
 });
 
 test('readKeyStore reads PEM in UTF-16', () => {
-  assert.deepEqual(readKeyStore(Buffer.from(SERVER.key + SERVER.cert, 'utf16le'), ''), [SERVER]);
+  const wide = Buffer.from(`\ufeff${SERVER.key}${SERVER.cert}`, 'utf16le');
+  assert.deepEqual(readKeyStore(wide, ''), [SERVER]);
 });
 
 test('readTrustStore returns all certificates in PEM', () => {

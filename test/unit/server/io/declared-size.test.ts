@@ -19,7 +19,7 @@ test('a file is read again each time, as any editor saves it', async () => {
     const size = random.below(13);
     const space = (): string => random.pick(['', ' ', '\t', '\n', '\r\n']);
     const text = `${random.pick(['', '\ufeff'])}${space()}${size}${space()}`;
-    const wide = (): Buffer => Buffer.from(text, 'utf16le');
+    const wide = (): Buffer => Buffer.from(text.replace(/^\ufeff?/, '\ufeff'), 'utf16le');
     const bytes = random.pick([Buffer.from(text), wide(), wide().swap16()]);
     await writeFile(path, bytes);
     assert.equal(await read(), size, bytes.toString('hex'));

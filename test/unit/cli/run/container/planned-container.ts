@@ -31,7 +31,7 @@ export async function planOf(
 ): Promise<PlannedContainer> {
   const temp = await makeTempDir('plan');
   const root = temp.path;
-  const readText = async (file: string) => (await readTextFile(file))?.text ?? null;
+  const readText = async (file: string) => await readTextFile(file);
   try {
     for (const entry of files) {
       const [name = '', mark, text = ''] = entry.replaceAll('%', root).split(/(: | -> )(.*)/s);

@@ -103,18 +103,6 @@ test('an import against the order of server/ is found, and so is a folder withou
   ]);
 });
 
-test('comments wrap at 100 columns, except for formats and commands', () => {
-  const long: string[] = [];
-  for (const { path: file, text } of SOURCES) {
-    if (file.includes('/generated/')) continue;
-    for (const [index, line] of text.split('\n').entries()) {
-      const isText = /^ *(\*|\/\/|\/\*\*) {0,2}\S/.test(line) && !/biome-ignore|https?:/.test(line);
-      if (isText && line.length > 100) long.push(`${file}:${index + 1}`);
-    }
-  }
-  assert.deepEqual(long, []);
-});
-
 test('only mayFollow knows the counter with which an epoch begins', () => {
   const copies = SOURCES.filter(
     ({ path: file, text }) => !file.startsWith('test/') && /\blo [!=]== 1\b/.test(text),

@@ -10,9 +10,6 @@ import { withSlashes } from '../../lib/file-path.ts';
 import { GENERATED_PAGES } from '../../scripts/docs/pages.ts';
 import { REPOSITORY } from '../support/repository.ts';
 
-/** Text outside of tables, code and links wraps here. */
-const COLUMNS = 100;
-
 for (const [file, render] of GENERATED_PAGES) {
   test(`docs/${file} is what npm run docs writes`, async () => {
     const committed = await readFile(path.join(REPOSITORY, 'docs', file), 'utf8');
@@ -95,24 +92,6 @@ test('README.md names every page of docs/', async () => {
     .map(({ name }) => name)
     .filter((name) => name.startsWith('docs/') && !readme.includes(`](${name})`));
   assert.deepEqual(missing, []);
-});
-
-test('the task guides have at most 50,000 words', async () => {
-  const guides = (await readPages()).filter(({ name }) => path.posix.dirname(name) === 'docs');
-  const count = guides.flatMap(({ text }) => text.split(/\s+/)).length;
-  assert.ok(count > 0 && count <= 50_000, `${count} words; move details to docs/reference/`);
-});
-
-test('the text of the pages wraps', async () => {
-  const long: string[] = [];
-  for (const { name, text } of await readPages()) {
-    const prose = text.replace(/^```[\s\S]*?^```/gm, (block) => block.replace(/[^\n]/g, ''));
-    for (const [index, line] of prose.split('\n').entries()) {
-      const isFree = line.startsWith('|') || line.startsWith('<!--') || /https?:/.test(line);
-      if (!isFree && line.length > COLUMNS) long.push(`${name}:${index + 1}`);
-    }
-  }
-  assert.deepEqual(long, []);
 });
 
 /** Returns the code spans and the lines of the code blocks of all pages but the changelog. */

@@ -1,13 +1,12 @@
-/** The procedure of docs/upgrading.md, with the real programs of earlier releases. */
+/** The procedure of docs/upgrading.md, with the real program of the last release. */
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
-import { buildRelease, RELEASES, type Release } from '../support/earlier-release.ts';
+import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
 import { Ensemble } from '../support/ensemble.ts';
-import { usualOrFull } from '../support/full-run.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { SessionHolder, SteadyWriter } from '../support/steady-clients.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
@@ -30,19 +29,14 @@ const OPTIONS = {
   },
 };
 
-for (const release of usualOrFull(RELEASES.slice(-3), RELEASES)) {
-  test(`an ensemble of ${release.version} is upgraded and downgraded, and loses no write or session`, (t) =>
-    upgradeAndDowngrade(t, release));
-}
+test('an ensemble of the last release is upgraded and downgraded, and loses no write or session', (t) =>
+  upgradeAndDowngrade(t));
 
 test('an upgrade from the last release and back loses nothing if the leader crashes at each step', (t) =>
-  upgradeAndDowngrade(t, RELEASES.at(-1)!, { crashes: true }));
+  upgradeAndDowngrade(t, { crashes: true }));
 
-async function upgradeAndDowngrade(
-  t: TestContext,
-  { version, commit }: Release,
-  { crashes = false } = {},
-): Promise<void> {
+async function upgradeAndDowngrade(t: TestContext, { crashes = false } = {}): Promise<void> {
+  const { version, commit } = LAST_RELEASE;
   const temp = await makeTempDir('release');
   const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, OPTIONS);
   t.after(() => ensemble.remove().then(() => temp.remove()));
@@ -91,7 +85,6 @@ async function upgradeAndDowngrade(
   };
 
   await moveTo(OKAPI_MAIN);
-  // Release 0.2.0 has no such requests, and must read their transactions.
   await holder.client.multi([
     { kind: 'create', path: '/raised', data: 'x', minVersion: 12 },
     { kind: 'raise', path: '/raised', sequence: 50_000 },

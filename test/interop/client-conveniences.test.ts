@@ -69,7 +69,7 @@ for (const kind of SERVERS) {
       await action().finally(() => proxy.accept());
     }
 
-    test('a program for release 0.1.0 still works', () => runProgram(address));
+    test('a program for the last release still works', () => runProgram(address));
 
     test('concurrent creates share their parents, which are persistent and empty', async () => {
       const options = { parents: true, mode: CreateMode.EPHEMERAL_SEQUENTIAL };

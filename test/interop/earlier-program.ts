@@ -1,6 +1,6 @@
 /**
- * A program that compiles and runs with the client of releases 0.1.0 and 0.2.0. Do not adapt it: if
- * it fails, so do the programs of users.
+ * A program that compiles and runs with the client of release 0.5.0. Do not adapt it: if it fails,
+ * so do the programs of users.
  */
 import assert from 'node:assert/strict';
 import {

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/index.ts';
 import { apachePassword } from '../../server/session/apache-password.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { buildRelease, RELEASES } from '../support/earlier-release.ts';
+import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
 import { Ensemble, type EnsembleMember, type MemberKind } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
@@ -61,7 +61,7 @@ for (const from of ['Apache ZooKeeper', 'the last release']) {
   }, async (t) => {
     const { temp, ensemble, holders, hold } = await makeEnsemble(t, kind);
     if (kind === 'okapi') {
-      const main = path.join(await buildRelease(RELEASES.at(-1)!.commit, temp.path), 'cli/main.js');
+      const main = path.join(await buildRelease(LAST_RELEASE.commit, temp.path), 'cli/main.js');
       for (const member of ensemble.members.values()) member.main = main;
     }
     await ensemble.startAll();

@@ -6,16 +6,8 @@ import { promisify } from 'node:util';
 import { build } from 'rolldown';
 import { REPOSITORY } from './repository.ts';
 
-export type Release = { readonly version: string; readonly commit: string };
-
-export const LAST_RELEASE: Release = { version: '0.5.0', commit: '19ba6ce3' };
-/** The releases from which a rolling upgrade is tested. */
-export const RELEASES: readonly Release[] = [
-  { version: '0.2.0', commit: 'e89c71f3' },
-  { version: '0.3.0', commit: '2522031c' },
-  { version: '0.4.0', commit: '2ff87794' },
-  LAST_RELEASE,
-];
+/** The only release from which a running ensemble is upgraded. */
+export const LAST_RELEASE = { version: '0.5.0', commit: '19ba6ce3' } as const;
 
 const run = promisify(execFile);
 

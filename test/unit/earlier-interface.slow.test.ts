@@ -1,5 +1,5 @@
 /**
- * Programs, scripts and configurations of earlier versions find all that they name. If this fails,
+ * Programs, scripts and configurations of the last release find all that they name. If this fails,
  * restore what is missing. Edit a recorded file only where the new form accepts more.
  */
 import assert from 'node:assert/strict';

@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import path from 'node:path';
 import { leasePath } from '../../vip/lease/lease-paths.ts';
 import type { Ensemble } from '../../vip/lease/ports.ts';
 import { loadFrom } from './public-interface.ts';
@@ -23,12 +21,6 @@ type Holder = {
   readonly meanwhile?: () => Promise<void>;
 };
 
-/** Imports a module of `vip/` from the compiled files of a version. */
-export function loadVip<Module>(dist: string, file: string): Promise<Module> {
-  // Up to 0.4.0, that folder had another name.
-  return loadFrom(dist, `${existsSync(path.join(dist, 'vip')) ? 'vip' : 'failover'}/${file}`);
-}
-
 /**
  * Runs the lease logic of `okapi vip`, without addresses and packet filter, until it holds
  * `LEASE_PATH` or the named lease. Then it ends without releasing the lease.
@@ -43,21 +35,21 @@ export async function holdLease(
     dist,
     'client/io/node-ports',
   );
-  const { openEnsemble } = await loadVip<typeof import('../../vip/lease/io/open-ensemble.ts')>(
+  const { openEnsemble } = await loadFrom<typeof import('../../vip/lease/io/open-ensemble.ts')>(
     dist,
-    'lease/io/open-ensemble',
+    'vip/lease/io/open-ensemble',
   );
-  const { LeaseDriver } = await loadVip<typeof import('../../vip/lease/lease-driver.ts')>(
+  const { LeaseDriver } = await loadFrom<typeof import('../../vip/lease/lease-driver.ts')>(
     dist,
-    'lease/lease-driver',
+    'vip/lease/lease-driver',
   );
   const ensemble = openEnsemble({ servers, password: LEASE_PASSWORD });
   const machine = `boot-of-${name}`;
   let view: Ensemble = ensemble;
   if (named !== undefined) {
-    const { NamedLease } = await loadVip<typeof import('../../vip/lease/named-lease.ts')>(
+    const { NamedLease } = await loadFrom<typeof import('../../vip/lease/named-lease.ts')>(
       dist,
-      'lease/named-lease',
+      'vip/lease/named-lease',
     );
     view = new NamedLease({ ...named, leaseMs: LEASE_MS, machine }, ensemble, () => {});
   }

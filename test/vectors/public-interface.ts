@@ -1,5 +1,4 @@
 /** What programs, scripts and configurations can rely on, as the build of a release has it. */
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -35,9 +34,7 @@ const MANY = 4;
 
 /** @param dist compiled files of a release */
 export function loadFrom<Module>(dist: string, file: string): Promise<Module> {
-  // Up to 0.3.0, config/ was below server/.
-  const parent = existsSync(path.join(dist, path.dirname(file))) ? '' : 'server';
-  return import(pathToFileURL(path.join(dist, parent, `${file}.js`)).href);
+  return import(pathToFileURL(path.join(dist, `${file}.js`)).href);
 }
 
 /** Reads commands, options, keys, four-letter words, routes, exports and deployment names. */

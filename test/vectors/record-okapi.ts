@@ -26,9 +26,9 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { fillServer, toRecord } from './fill-server.ts';
-import { holdLease, LEASE_PASSWORD, loadVip, NAMED_LEASES } from './lease-holder.ts';
+import { holdLease, LEASE_PASSWORD, NAMED_LEASES } from './lease-holder.ts';
 import { authorsIn, historyOf, OKAPI_VECTORS } from './okapi-vectors.ts';
-import { type Facts, formatFacts, readInterface } from './public-interface.ts';
+import { type Facts, formatFacts, loadFrom, readInterface } from './public-interface.ts';
 import { readMetrics, useServer } from './server-metrics.ts';
 import { type EnsembleRecord, startStored, untilMode } from './stored-ensemble.ts';
 import { continueDelays, continueRecipes, leaveDelays, leaveRecipes } from './stored-recipes.ts';
@@ -309,9 +309,9 @@ async function recordNamedLeases(): Promise<void> {
   await holdLease(dist, single!);
   // Only a running holder gives each router id its own node.
   await holdLease(dist, { ...first!, meanwhile: () => holdLease(dist, second!) });
-  const { encodeRequest } = await loadVip<typeof import('../../vip/lease/move-request.ts')>(
+  const { encodeRequest } = await loadFrom<typeof import('../../vip/lease/move-request.ts')>(
     dist,
-    'lease/move-request',
+    'vip/lease/move-request',
   );
   const client = await connect(servers);
   await client.addAuth('digest', `${DIGEST_USER}:${LEASE_PASSWORD}`);

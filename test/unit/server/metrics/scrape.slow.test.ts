@@ -1,20 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { adminHeaders } from '../../../support/admin-token.ts';
 import { Ensemble } from '../../../support/ensemble.ts';
-import { metricShapes } from '../../../support/metric-shapes.ts';
 import { startOkapi } from '../../../support/okapi-server.ts';
-import { inRepository, moduleUrl } from '../../../support/repository.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 import { until } from '../../../support/until.ts';
 import { versionsWith } from '../../../vectors/okapi-vectors.ts';
 import { missingFacts, parseFacts } from '../../../vectors/public-interface.ts';
 import { readMetrics, useServer } from '../../../vectors/server-metrics.ts';
 
-const VECTORS = inRepository('test/vectors');
 /** Some metrics come from /proc. */
 const skip = process.platform !== 'linux' && 'not Linux';
 
@@ -27,30 +24,9 @@ async function scrape(port: number): Promise<string> {
   return reply.text();
 }
 
-/** Asserts that a server has each name, type, label, bucket and quantile of release 0.1.0. */
-async function assertFirstMetrics(port: number, role: string): Promise<void> {
-  const released = readFileSync(path.join(VECTORS, 'metrics-0.1.0.txt'), 'utf8')
-    .split('\n')
-    .map((line) => line.split(' '))
-    .filter(([roles]) => roles === 'all' || roles === role);
-  assert.ok(released.length > 150);
-  let missing: readonly string[] = [];
-  await until(
-    async () => {
-      const shapes = metricShapes(await scrape(port));
-      missing = released.flatMap(([, name = '', ...parts]) =>
-        parts.filter((part) => !shapes.get(name)?.has(part)).map((part) => `${name} ${part}`),
-      );
-      return missing.length === 0;
-    },
-    () => `missing: ${missing.join(', ')}`,
-  );
-}
-
-/** Asserts the same of all releases, and the keys of `mntr`, after a write and a read. */
+/** Asserts each released name, type, label, bucket, quantile and key of `mntr`. */
 async function assertReleasedMetrics(port: number, role: string): Promise<void> {
   await useServer(port, role === 'follower' ? '/other' : '/app');
-  if (role !== 'follower') await assertFirstMetrics(port, role);
   for (const { file } of versionsWith(`metrics-${role}.txt`)) {
     const released = parseFacts(readFileSync(file, 'utf8'));
     assert.ok(released.size > 150);
@@ -65,7 +41,7 @@ async function assertReleasedMetrics(port: number, role: string): Promise<void> 
   }
 }
 
-test('a standalone server has the metrics of earlier releases', { skip }, async (t) => {
+test('a standalone server has the metrics of the last release', { skip }, async (t) => {
   const server = await startOkapi();
   t.after(() => server.stop());
   // The first scrapes overlap while prom-client loads.
@@ -79,7 +55,7 @@ test('a standalone server has the metrics of earlier releases', { skip }, async 
   await assertReleasedMetrics(server.port, 'standalone');
 });
 
-test('a leader and a follower have the metrics of earlier releases', { skip }, async (t) => {
+test('a leader and a follower have the metrics of the last release', { skip }, async (t) => {
   const ensemble = await Ensemble.make({ 1: { kind: 'okapi' }, 2: { kind: 'okapi' } });
   t.after(() => ensemble.remove());
   await ensemble.startAll();

@@ -84,3 +84,29 @@ export function whitelistEntryOf(word: string, config: WordsConfig): string {
   if (allowed === 'with srvr if open') return isGuarded ? 'conf' : 'srvr';
   return allowed === 'with srvr' ? 'srvr' : word;
 }
+
+/**
+ * Name of the command for the bytes that a telnet client sends as an interrupt (IAC IP IAC DO). As
+ * in Apache ZooKeeper they are a command, so that they are not read as a frame of negative length.
+ */
+export const TELNET_CLOSE = 'telnet close';
+
+type Command = FourLetterWord | typeof TELNET_CLOSE;
+
+/** Commands by the first four bytes of a connection, as a signed big-endian integer. */
+const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
+  ...ALL_WORDS.map((word) => [codeOf(word), word] as const),
+  [0xfff4_fffd | 0, TELNET_CLOSE],
+]);
+
+/**
+ * Returns the command that the first four bytes of a connection stand for; undefined if they are
+ * the length of a frame.
+ */
+export function fourLetterWordOfCode(code: number): Command | undefined {
+  return BY_CODE.get(code);
+}
+
+function codeOf(word: string): number {
+  return [...word].reduce((code, letter) => (code << 8) | letter.charCodeAt(0), 0);
+}

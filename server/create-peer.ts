@@ -9,7 +9,8 @@ import type { ReplicaMetadata } from '../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type FoundData, type Recovery, recover } from '../storage/recovery/recovery.ts';
-import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
+import { ServerOps, type ServerOpsPorts } from './management/server-ops.ts';
+import { QuorumPeer } from './quorum-peer.ts';
 import { checkDamagedMembers } from './replica/damaged-members.ts';
 import { openEpochs } from './replica/open-epochs.ts';
 import { openWitness } from './replica/open-witness.ts';
@@ -28,7 +29,7 @@ export type CreatePeerOptions = {
   readonly hashSeed: number;
 };
 
-export type CreatePeerPorts = Omit<QuorumPeerPorts, 'disk'> & {
+export type CreatePeerPorts = Omit<ServerOpsPorts, 'disk'> & {
   readonly disk: Disk;
   /** Receives the progress of recovery; by default, it is not reported. */
   readonly progress?: Progress;
@@ -37,7 +38,11 @@ export type CreatePeerPorts = Omit<QuorumPeerPorts, 'disk'> & {
 };
 
 /** A server that is about to start, and how its data was recovered. */
-export type CreatedPeer = { readonly peer: QuorumPeer; readonly recovery: Recovery };
+export type CreatedPeer = {
+  readonly peer: QuorumPeer;
+  readonly ops: ServerOps;
+  readonly recovery: Recovery;
+};
 
 /**
  * Recovers the data of a server, and creates the server. The caller starts it.
@@ -69,7 +74,7 @@ export async function createPeer(
 
 async function recoverPeer(
   { config, version, hashSeed }: CreatePeerOptions,
-  ports: CreatePeerPorts & QuorumPeerPorts,
+  ports: CreatePeerPorts & ServerOpsPorts,
 ): Promise<CreatedPeer> {
   const pending = await pendingRestore(dataDirectories(config).snapDir, ports.disk);
   if (pending !== null) throw pending;
@@ -124,7 +129,6 @@ async function recoverPeer(
   const peer = new QuorumPeer(
     {
       config: checked,
-      version,
       start,
       tree,
       epochs,
@@ -137,7 +141,7 @@ async function recoverPeer(
     ports,
   );
   countRecovery(peer, recovery);
-  return { peer, recovery };
+  return { peer, ops: new ServerOps(peer, { version, start }, ports), recovery };
 }
 
 /** Returns the files of the ensemble if it can be changed; else null. */

@@ -113,3 +113,16 @@ export interface TransportHandler {
   /** Called instead of `onClose` if the connection speaks HTTP, so that another object has it. */
   onHandedOver(): void;
 }
+
+/** Facts about the process that a server needs. */
+export interface PeerSystem {
+  /** Returns the port for clients; -1 if there is only one for TLS. */
+  clientPort(): number;
+  /** Returns the port for clients that use TLS; null if there is none. */
+  secureClientPort(): number | null;
+  maxFileDescriptorCount(): number;
+  /** Returns the directory to which relative paths in the configuration refer. */
+  workingDirectory(): string;
+  /** Returns whether the file of `oraclePath` begins with 1; false if it cannot be read. */
+  readOracle(file: string): boolean;
+}

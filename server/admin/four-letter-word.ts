@@ -1,4 +1,4 @@
-import { ALL_WORDS, type FourLetterWord } from '../../config/four-letter-words.ts';
+import type { FourLetterWord } from '../../config/four-letter-words.ts';
 import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
@@ -9,14 +9,6 @@ import { hashWord, mntrWord } from './mntr-word.ts';
 import type { NotServingStatus, ServerStatus, ServingStatus } from './server-status.ts';
 import { consWord, srvrWord, statWord } from './stat-word.ts';
 import { wchcWord, wchpWord, wchsWord } from './watch-word.ts';
-
-/**
- * Name of the command for the bytes that a telnet client sends as an interrupt (IAC IP IAC DO). As
- * in Apache ZooKeeper they are a command, so that they are not read as a frame of negative length.
- */
-export const TELNET_CLOSE = 'telnet close';
-
-type Command = FourLetterWord | typeof TELNET_CLOSE;
 
 type Reply<Status> = (status: Status, names: ShownNames) => string;
 
@@ -48,20 +40,6 @@ const REPLIES: Readonly<Record<FourLetterWord, Reply<ServerStatus>>> = {
   // `ServerCommands` answers it on a member.
   memb: () => '',
 };
-
-/** Commands by the first four bytes of a connection, as a signed big-endian integer. */
-const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
-  ...ALL_WORDS.map((word) => [codeOf(word), word] as const),
-  [0xfff4_fffd | 0, TELNET_CLOSE],
-]);
-
-/**
- * Returns the command that the first four bytes of a connection stand for; undefined if they are
- * the length of a frame.
- */
-export function fourLetterWordOfCode(code: number): Command | undefined {
-  return BY_CODE.get(code);
-}
 
 /**
  * Returns the whole reply to a four-letter word, after which the server closes the connection.
@@ -96,8 +74,4 @@ function positionWord({ position }: NotServingStatus): string {
 function enviWord(status: ServerStatus): string {
   const lines = status.environment.map(([name, value]) => `${name}=${value}\n`);
   return `Environment:\n${lines.join('')}`;
-}
-
-function codeOf(word: string): number {
-  return [...word].reduce((code, letter) => (code << 8) | letter.charCodeAt(0), 0);
 }

@@ -1,6 +1,5 @@
-import { argumentBytesOf } from '../../config/four-letter-words.ts';
+import { argumentBytesOf, fourLetterWordOfCode } from '../../config/four-letter-words.ts';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../lib/connection-quota.ts';
-import { fourLetterWordOfCode } from '../admin/four-letter-word.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { ExcessConnection } from './excess-connection.ts';

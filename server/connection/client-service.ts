@@ -4,6 +4,8 @@ import {
   allowsWord,
   argumentBytesOf,
   type FourLetterWord,
+  fourLetterWordOfCode,
+  TELNET_CLOSE,
 } from '../../config/four-letter-words.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { readInt32 } from '../../lib/int32.ts';
@@ -19,7 +21,6 @@ import { OpCode } from '../../protocol/op-code.ts';
 import type { Database } from '../../storage/database.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
-import { fourLetterWordOfCode, TELNET_CLOSE } from '../admin/four-letter-word.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { MemorySource } from '../memory/memory-levels.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';

@@ -146,7 +146,7 @@ export async function startServer(
           { log, control: serverLog, tls, whenReported },
           () => backend,
           {
-            parts: (): ConsoleParts => peer.consoleParts,
+            parts: (): ConsoleParts => ops.consoleParts,
             firstRun,
             warnings,
             clientPort: () => (facts.port === NO_PORT ? (facts.securePort ?? NO_PORT) : facts.port),
@@ -202,7 +202,7 @@ export async function startServer(
   const saslCredentials = await followSaslCredentials(config, { log, clientLog }, replays);
   const declared = config.ensemble?.declared;
   let memberLink: MemberLink | undefined;
-  const { peer } = await createPeer(
+  const { peer, ops } = await createPeer(
     { config, version, hashSeed: randomInt(0x1_0000_0000) },
     {
       clock,
@@ -278,19 +278,19 @@ export async function startServer(
     () => resources.processorCount,
   );
   accept = (transport) => peer.accept(transport);
-  backend = peer.http;
+  backend = ops.http;
   loading.stop();
   peer.start();
   const answering = answerCommits(dataDirectories(config).snapDir, () =>
-    peer.backups.confirm(),
+    ops.backups.confirm(),
   ).catch(({ message: reason }: Error) => {
     log.warn({ reason }, 'cannot open the local socket for backups of the data directory');
     return null;
   });
   const hasConsole = config.http !== null && config.http.console !== 'off';
-  if (hasConsole) peer.sampleTraffic();
+  if (hasConsole) ops.sampleTraffic();
   const sampler = hasConsole
-    ? setInterval(() => peer.sampleTraffic(), SAMPLE_MS).unref()
+    ? setInterval(() => ops.sampleTraffic(), SAMPLE_MS).unref()
     : undefined;
   if (prepare !== null) void peer.reserveFor(() => prepare(accept, log));
   auditSelf('serverStart', 'success');
@@ -309,7 +309,7 @@ export async function startServer(
     port: port ?? securePort ?? NO_PORT,
     openPorts: portsOpenToNetwork(bound),
     describe: () => {
-      const status = peer.http.commands.status();
+      const status = ops.http.commands.status();
       if (!status.serving) return { mode: 'looking' };
       return {
         mode: status.mode,

@@ -3,35 +3,21 @@ import { expectedServers } from '../../config/expected-servers.ts';
 import { HIDDEN } from '../../config/given-settings.ts';
 import { formatEpochIds } from '../../election/lineage.ts';
 import type { LearnerReport, MemberReport } from '../../health/member-report.ts';
-import type { ClientService } from '../connection/client-service.ts';
-import type { Epochs } from '../replica/epochs.ts';
-import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
+import type { QuorumPeer } from '../quorum-peer.ts';
 import { LeadingRole } from '../role/leader/leading-role.ts';
 import type { Member } from '../role/member.ts';
-import type { MemberDirectory } from '../role/member-directory.ts';
-
-export type ReportedMember = {
-  readonly serverId: number;
-  readonly config: Config;
-  readonly member: Pick<
-    Member,
-    'role' | 'joining' | 'leaderId' | 'membership' | 'declared' | 'repair'
-  >;
-  readonly directory: MemberDirectory;
-  readonly epochs: Pick<Epochs, 'ids'>;
-  readonly progress: Pick<ProgressWatchdog, 'problem' | 'limitMs'>;
-};
 
 /** Returns what a member knows of itself and its ensemble. */
 export function reportMember(
-  parts: ReportedMember,
-  { mode, keeper }: Pick<ClientService, 'mode' | 'keeper'>,
+  { config, clients, progress }: QuorumPeer,
+  member: Member,
 ): MemberReport {
-  const { serverId, config, member, directory, epochs } = parts;
+  const { mode, keeper } = clients;
+  const { serverId, directory, epochs } = member;
   const showsSettings = config.fourLetterWords.has('conf');
   const hasLeader = mode !== null && mode !== 'read-only';
-  const learners = hasLeader ? learnersOf(parts) : [];
-  const stall = parts.progress.problem;
+  const learners = hasLeader ? learnersOf(member, progress.limitMs) : [];
+  const stall = progress.problem;
   const { waitsFor, reason } = member.joining;
   const repairs = member.repair.recent;
   return {
@@ -40,7 +26,7 @@ export function reportMember(
     mode,
     leaderId: hasLeader ? member.leaderId : null,
     epochIds: formatEpochIds(epochs.ids),
-    ...membersOf(parts),
+    ...membersOf(member, config),
     witnesses: [...(config.ensemble?.witnesses ?? [])],
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
@@ -61,11 +47,10 @@ function hasClientPortKey({ given, servers, serverId }: Config): boolean {
   return !hasHostInLine && given.some(({ name }) => name === 'clientPort');
 }
 
-function membersOf({
-  serverId,
-  config: { ensemble },
-  member: { membership, declared },
-}: ReportedMember): Pick<MemberReport, 'members' | 'declared'> {
+function membersOf(
+  { serverId, membership, declared }: Member,
+  { ensemble }: Config,
+): Pick<MemberReport, 'members' | 'declared'> {
   const { committed } = membership;
   if (!declared || !ensemble?.declared) return { members: committed.text };
   const { size } = declared;
@@ -74,11 +59,7 @@ function membersOf({
   return { members: members.text, declared: { size, knowsMembers } };
 }
 
-function learnersOf({
-  member: { role },
-  directory,
-  progress,
-}: ReportedMember): readonly LearnerReport[] {
+function learnersOf({ role, directory }: Member, stallLimitMs: number): readonly LearnerReport[] {
   if (!(role instanceof LeadingRole)) {
     const facts = { isObserver: true, isWitness: false, instance: null, differences: [] };
     return (role?.observers ?? []).map(({ serverId }) => ({ id: serverId, ...facts }));
@@ -86,7 +67,7 @@ function learnersOf({
   return [...role.leader.learners].flatMap((learner) => {
     const { sid: id, state, isObserver, isWitness } = learner;
     if (id === null || state !== 'active') return [];
-    const isStalled = (learner.diskWaitMs ?? 0) >= progress.limitMs;
+    const isStalled = (learner.diskWaitMs ?? 0) >= stallLimitMs;
     return [
       {
         id,

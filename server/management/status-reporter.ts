@@ -22,7 +22,7 @@ import type { MemoryGuard } from '../memory/memory-guard.ts';
 import { registerServerGauges, type ServerGaugeSource } from '../metrics/server-gauges.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock, PeerSystem } from '../ports.ts';
 import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
 import type { ReplicaStore } from '../replica/replica-store.ts';
 import type { Member } from '../role/member.ts';
@@ -33,19 +33,10 @@ import type { WatchTable } from '../watch/watch-table.ts';
 import { DirectoryFacts, type DirectoryReader } from './directory-facts.ts';
 
 /** Facts that only the process can provide. */
-export interface SystemFacts extends DirectoryReader {
-  /** Returns the port for clients; -1 if there is only one for TLS. */
-  clientPort(): number;
-  /** Returns the port for clients that use TLS; null if there is none. */
-  secureClientPort(): number | null;
+export interface SystemFacts extends PeerSystem, DirectoryReader {
   /** Returns the number of clients whose TLS handshake is not complete. */
   tlsHandshakeCount(): number;
   openFileDescriptorCount(): number;
-  maxFileDescriptorCount(): number;
-  /** Returns the directory to which relative paths in the configuration refer. */
-  workingDirectory(): string;
-  /** Returns whether the file of `oraclePath` begins with 1; false if it cannot be read. */
-  readOracle(file: string): boolean;
 }
 
 export type StatusReporterParts = {

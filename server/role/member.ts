@@ -283,6 +283,14 @@ export class Member implements RoleHost {
     this.#state = next;
   }
 
+  get serverId(): ServerId {
+    return this.#parts.serverId;
+  }
+
+  get directory(): MemberParts['directory'] {
+    return this.#parts.directory;
+  }
+
   get repair(): Repair {
     return this.#parts.repair;
   }

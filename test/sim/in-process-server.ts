@@ -3,6 +3,7 @@ import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { fullVersion } from '../../server/admin/version.ts';
 import type { AuditEvent } from '../../server/audit/audit-event.ts';
+import { ServerOps, type ServerOpsPorts } from '../../server/management/server-ops.ts';
 import type { SystemFacts } from '../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../server/memory/memory-levels.ts';
 import type { TreeReaders } from '../../server/ports.ts';
@@ -114,6 +115,7 @@ export class InProcessServer {
   readonly checkpoints: SimCheckpointStore | null;
   readonly log: SimLog;
   readonly peer: QuorumPeer;
+  readonly ops: ServerOps;
   /** Result of recovery. */
   readonly recovery: Recovery;
   /** Errors after which the server cannot continue; at most one. */
@@ -154,37 +156,37 @@ export class InProcessServer {
     const { database, checkpoint, txnCount: replayedTxnCount } = recovery;
     const newNonce = (): string => String(random.fraction());
     const onFatal = (error: Error, what: string): void => void fatals.push({ error, what });
-    this.peer = new QuorumPeer(
-      {
-        config,
-        version: fullVersion('0.0.0', 0),
-        start: { database, checkpoint, replayedTxnCount },
-        tree: treeOptionsOf(config, parts.seed),
-        epochs: { accepted: 0, current: 0 },
-        position: null,
-        configFiles: null,
-        secrets: new SecretStore(config, SIM_SECRETS, { disk, clock, log, newNonce, onFatal }),
-      },
-      {
-        clock,
-        disk: new WatchedDisk(disk),
-        checkpoints: parts.checkpoints,
-        gzip: SIM_GZIP,
-        log,
-        random: () => random.fraction(),
-        newNonce,
-        network: null,
-        memory: parts.memory,
-        ...(parts.readers === undefined ? {} : { readers: parts.readers }),
-        system: SYSTEM_FACTS,
-        environment: () => [['zookeeper.version', 'simulated']],
-        audit:
-          config.audit === null
-            ? null
-            : { output: { write: (event) => this.audited.push(event) }, serverUser: 'okapi' },
-        onFatal,
-      },
-    );
+    const start = { database, checkpoint, replayedTxnCount };
+    const options = {
+      config,
+      start,
+      tree: treeOptionsOf(config, parts.seed),
+      epochs: { accepted: 0, current: 0 },
+      position: null,
+      configFiles: null,
+      secrets: new SecretStore(config, SIM_SECRETS, { disk, clock, log, newNonce, onFatal }),
+    };
+    const ports: ServerOpsPorts = {
+      clock,
+      disk: new WatchedDisk(disk),
+      checkpoints: parts.checkpoints,
+      gzip: SIM_GZIP,
+      log,
+      random: () => random.fraction(),
+      newNonce,
+      network: null,
+      memory: parts.memory,
+      ...(parts.readers === undefined ? {} : { readers: parts.readers }),
+      system: SYSTEM_FACTS,
+      environment: () => [['zookeeper.version', 'simulated']],
+      audit:
+        config.audit === null
+          ? null
+          : { output: { write: (event) => this.audited.push(event) }, serverUser: 'okapi' },
+      onFatal,
+    };
+    this.peer = new QuorumPeer(options, ports);
+    this.ops = new ServerOps(this.peer, { version: fullVersion('0.0.0', 0), start }, ports);
     this.network = new SimNetwork((transport) => this.peer.accept(transport));
   }
 

@@ -140,10 +140,10 @@ export class InProcessPort {
 
 /** Returns the HTTP routes of a server, without those of its console. */
 function httpPortOf(server: InProcessServer, tokenFile: string): HttpPort {
-  const { config, log, peer, clock } = server;
-  const backend = peer.http;
+  const { config, log, ops, clock } = server;
+  const backend = ops.http;
   const cache = new HistoryCache();
-  const treeOf = ({ caller }: ApiRequest): ServerTree => new ServerTree(peer.consoleParts, caller);
+  const treeOf = ({ caller }: ApiRequest): ServerTree => new ServerTree(ops.consoleParts, caller);
   const routes = treeRoutes({ treeOf, clock });
   const router = new HttpRouter({
     config,

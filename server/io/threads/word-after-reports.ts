@@ -1,4 +1,4 @@
-import { fourLetterWordOfCode } from '../../admin/four-letter-word.ts';
+import { fourLetterWordOfCode } from '../../../config/four-letter-words.ts';
 import type { Transport, TransportHandler } from '../../ports.ts';
 import { ClientEvents } from '../sockets/client-events.ts';
 

@@ -129,12 +129,12 @@ export function httpTarget(): Target {
 /** Returns a function that sends a request, and tells whether its status is 200. */
 async function startRouter(): Promise<(parts: Partial<HttpRequest>) => Promise<boolean>> {
   const server = await startServer();
-  const { clock, log, peer } = server;
+  const { clock, log, ops } = server;
   const router = simRouter({
-    ...{ clock, log, backend: peer.http },
+    ...{ clock, log, backend: ops.http },
     lines: ['http.tokenFile=/token', '4lw.commands.whitelist=*'],
     routes: {
-      ...treeRoutes({ treeOf: ({ caller }) => new ServerTree(peer.consoleParts, caller), clock }),
+      ...treeRoutes({ treeOf: ({ caller }) => new ServerTree(ops.consoleParts, caller), clock }),
       // The stream of events has no end, and an undo needs the thread that reads the past.
       'GET events': () => ({ kind: 'json', value: {} }),
       'POST undo/plan': ({ body }) => ({ kind: 'json', value: parseTarget(body) }),

@@ -38,24 +38,24 @@ export function sourceOf(member: SimMember, process: ToolProcess, site: Site): S
 }
 
 /** Stands for the server's local socket. */
-function confirm({ peer, isPaused }: SimMember, site: Site): Promise<Currency> {
+function confirm({ ops, isPaused }: SimMember, site: Site): Promise<Currency> {
   return new Promise((resolve) => {
     const doubt = (): void => resolve({ doubt: 'the server does not confirm it' });
-    if (peer === null) return doubt();
+    if (ops === null) return doubt();
     site.world.in(SILENCE_MS, doubt);
-    if (!isPaused) peer.backups.confirm().then((zxid) => resolve({ zxid }), doubt);
+    if (!isPaused) ops.backups.confirm().then((zxid) => resolve({ zxid }), doubt);
   });
 }
 
 /** Stands for HTTP. */
 function send(request: BackupRequest, member: SimMember, site: Site): Promise<BackupReply> {
-  const { peer } = member;
+  const { ops } = member;
   return new Promise((resolve, reject) => {
-    if (peer === null) throw new Error('the connection was refused');
+    if (ops === null) throw new Error('the connection was refused');
     site.world.in(SILENCE_MS, () => reject(new Error('it does not answer')));
     if (member.isPaused || site.ensemble.network.isBlocked('job', member.name)) return;
-    void peer.http.backups!.answer(request, { ip: '10.0.1.1', user: 'super' }).then((reply) => {
-      if (member.peer === peer) resolve(reply);
+    void ops.http.backups!.answer(request, { ip: '10.0.1.1', user: 'super' }).then((reply) => {
+      if (member.ops === peer) resolve(reply);
     });
   });
 }

@@ -263,7 +263,7 @@ test('a member whose snapshot is newer than those of the others says why it stay
   await cluster.until('two ready servers', () => set.ready.length === 2);
   set.pending.clear();
   await world.run(LONG_MS);
-  const problems = last.peer!.http.readiness().map(({ problem }) => problem ?? '');
+  const problems = last.ops!.http.readiness().map(({ problem }) => problem ?? '');
   match(problems.join('\n'), /lacks writes.*version-2/);
   doesNotMatch(problems.join('\n'), /there is no leader/);
   equal(set.ready.length, 2);

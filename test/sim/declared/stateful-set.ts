@@ -114,9 +114,9 @@ export class StatefulSet {
   }
 
   #isReady(member: SimMember): boolean {
-    const { peer } = member;
+    const { peer, ops } = member;
     if (peer?.mode == null || this.#pods.get(member)?.killAtMs !== null) return false;
-    return !member.isPaused && peer.http.readiness().every(({ problem }) => problem === null);
+    return !member.isPaused && ops!.http.readiness().every(({ problem }) => problem === null);
   }
 
   #reconcile(): void {

@@ -34,7 +34,7 @@ export class HandOvers {
   /** Lets all servers accept clients again. */
   end(): void {
     this.#isOver = true;
-    for (const { peer } of this.#ensemble.members) peer?.http.commands.maintenance?.endDrain();
+    for (const { ops } of this.#ensemble.members) ops?.http.commands.maintenance?.endDrain();
   }
 
   #handOver(): void {
@@ -49,8 +49,8 @@ export class HandOvers {
     }
   }
 
-  #moveClients({ name, peer }: SimMember): void {
-    const maintenance = peer?.http.commands.maintenance ?? null;
+  #moveClients({ name, ops }: SimMember): void {
+    const maintenance = ops?.http.commands.maintenance ?? null;
     if (maintenance === null) return;
     const overMs = this.#random.pick([0, 500]);
     if (this.#random.chance(50)) {

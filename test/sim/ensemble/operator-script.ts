@@ -86,6 +86,6 @@ export class OperatorScript {
     await this.script.until(() => serves() || this.script.nowMs >= endMs);
     await this.run(0);
     equal(serves(), false, this.script.narrative.join('\n'));
-    for (const sid of sids) match(this.member(sid).peer!.http.readiness()[0]!.problem ?? '', why);
+    for (const sid of sids) match(this.member(sid).ops!.http.readiness()[0]!.problem ?? '', why);
   }
 }

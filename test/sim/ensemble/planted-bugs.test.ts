@@ -278,7 +278,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'know requests by the xids of clients': {
     sabotage: (peer) => {
       let lastXid = 0;
-      peer.requestIds.next = () => lastXid;
+      peer.shared.requestIds.next = () => lastXid;
       onServe(peer, ({ pipeline }) => {
         const submit = pipeline.submit.bind(pipeline);
         pipeline.submit = (connection, operation, xid, ...rest) => {

@@ -44,11 +44,11 @@ export class SessionEnds {
     const ids = clients().map(({ sessionId }) => sessionId);
     const id = this.#random.pick(ids);
     if (equalInt64(id, INT64_ZERO)) return;
-    for (const { name, peer } of ensemble.members) {
+    for (const { name, peer, ops } of ensemble.members) {
       if (peer?.mode !== 'leader') continue;
       world.tell(name, `is to end session ${int64ToHex(id)}`);
       checkers.life.onClosing(id);
-      peer.http.commands.endSession(id, OPERATOR).then(
+      ops!.http.commands.endSession(id, OPERATOR).then(
         (result) => world.count(`operator's end: ${result}`),
         (error) => world.fail(error),
       );

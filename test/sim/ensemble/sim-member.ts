@@ -3,6 +3,7 @@ import type { Config } from '../../../config/config-type.ts';
 import { isWitness } from '../../../config/read-witnesses.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { Log } from '../../../lib/log.ts';
+import type { ServerOps } from '../../../server/management/server-ops.ts';
 import type { MemorySource } from '../../../server/memory/memory-levels.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { NoSpaceForEpochError } from '../../../server/replica/open-epochs.ts';
@@ -190,6 +191,10 @@ export class SimMember implements Actor {
   /** The running server; null if there is none or it is still recovering. */
   get peer(): QuorumPeer | null {
     return this.#process?.peer ?? null;
+  }
+
+  get ops(): ServerOps | null {
+    return this.#process?.ops ?? null;
   }
 
   /** Starts the server. If it is stopping, it restarts after that. */

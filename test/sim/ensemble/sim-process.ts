@@ -2,6 +2,7 @@ import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
 import { fullVersion } from '../../../server/admin/version.ts';
 import { createPeer } from '../../../server/create-peer.ts';
+import type { ServerOps } from '../../../server/management/server-ops.ts';
 import type { SystemFacts } from '../../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../../server/memory/memory-levels.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
@@ -75,6 +76,8 @@ export class SimProcess {
   #inbox: (() => void)[] = [];
   #diskAtMs: number | undefined;
   #peer: QuorumPeer | null = null;
+  /** The operator's surface of `peer`. */
+  ops: ServerOps | null = null;
   #hasWorked = false;
   #isOver = false;
   #isPaused = false;
@@ -172,7 +175,7 @@ export class SimProcess {
     const { disk, checkpoints, log } = this.#ports;
     const { clock } = this;
     const config = await readConfig();
-    const { peer, recovery } = await createPeer(
+    const { peer, ops, recovery } = await createPeer(
       {
         config,
         version: fullVersion('0.0.0', 0),
@@ -197,6 +200,7 @@ export class SimProcess {
       },
     );
     this.#peer = peer;
+    this.ops = ops;
     this.#events.onRecovered(peer, recovery);
     this.#listen(peer);
     peer.start();

@@ -20,7 +20,7 @@ function create(path: string): ClientOperation {
 }
 
 function problemOf(member: SimMember, check: 'disk' | 'quorum' = 'disk'): string | null {
-  return member.peer!.http.readiness().find(({ name }) => name === check)!.problem;
+  return member.ops!.http.readiness().find(({ name }) => name === check)!.problem;
 }
 
 function epochOf(member: SimMember): number {

@@ -27,7 +27,7 @@ export class DisconnectCauses {
 
   /** Observes a server that has not started yet. */
   watch(member: SimMember, peer: QuorumPeer): void {
-    const { clients } = peer.consoleParts;
+    const { clients } = peer;
     const { connect, sessionOpened, onApplied, closed } = clients;
     let hasBeenElected = false;
     clients.connect = (connection, request) => {

@@ -3,7 +3,7 @@ import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { World } from '../ensemble/world.ts';
 
 /** Counts what becomes of the requests that are pending on a server when it loses its leader. */
-export function countOutcomes(world: World, { consoleParts: { clients } }: QuorumPeer): void {
+export function countOutcomes(world: World, { clients }: QuorumPeer): void {
   const serve = clients.serve.bind(clients);
   clients.serve = (service, whom) => {
     const { pipeline } = service;

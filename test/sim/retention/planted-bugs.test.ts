@@ -24,7 +24,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     events: ['kill the leader'],
   },
   'submit pending writes in another order': {
-    sabotage: ({ consoleParts: { clients } }) => {
+    sabotage: ({ clients }) => {
       const serve = clients.serve.bind(clients);
       clients.serve = (service, whom) => {
         const adopt = service.pipeline.adopt.bind(service.pipeline);
@@ -53,7 +53,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     events: ['reset the links of a learner'],
   },
   'overlook the fence of a client that has left': {
-    sabotage: ({ consoleParts: { clients } }) => {
+    sabotage: ({ clients }) => {
       const onApplying = clients.onApplying.bind(clients);
       clients.onApplying = (txn) => txn.header.cxid !== FENCE.xid && onApplying(txn);
     },
@@ -61,7 +61,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     events: ['leave a learner unnoticed'],
   },
   'stop reading from waiting clients, and so miss the end of a connection': {
-    sabotage: ({ consoleParts: { clients } }) => {
+    sabotage: ({ clients }) => {
       const opened = clients.opened.bind(clients);
       clients.opened = (connection) => opened(Object.assign(connection, { readAhead: () => {} }));
     },
@@ -102,7 +102,7 @@ for (const [bug, { sabotage, property, events }] of Object.entries(PLANTED)) {
   });
 }
 
-function retainOn({ consoleParts: { clients } }: QuorumPeer, terms: Partial<Retention>): void {
+function retainOn({ clients }: QuorumPeer, terms: Partial<Retention>): void {
   const retainClients = clients.retainClients.bind(clients);
   clients.retainClients = (reason, retention) => retainClients(reason, { ...retention, ...terms });
 }

@@ -254,7 +254,7 @@ const router = new HttpRouter({
   config: configWith(['http.tokenFile=/token']),
   hostNames: { own: [], allowed: ['.example.org'] },
   token: () => 'token',
-  backend: () => httpServer.peer.http,
+  backend: () => httpServer.ops.http,
   history: EMPTY_HISTORY,
   ...consolePorts(),
   log: httpServer.log,

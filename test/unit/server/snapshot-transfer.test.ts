@@ -32,7 +32,7 @@ async function finish<T>(server: InProcessServer, promise: Promise<T>): Promise<
 
 /** Takes a snapshot, and returns its file. */
 async function download(server: InProcessServer): Promise<Buffer> {
-  const snapshot = await finish(server, server.peer.http.commands.transfers.takeSnapshot());
+  const snapshot = await finish(server, server.ops.http.commands.transfers.takeSnapshot());
   assert.ok('bytes' in snapshot, JSON.stringify(snapshot));
   const chunks: Uint8Array[] = [];
   const read = async (): Promise<void> => {
@@ -49,14 +49,11 @@ function restore(
   server: InProcessServer,
   file: Buffer,
   { partBytes = 1000, areClientsStopped = false } = {},
-): ReturnType<InProcessServer['peer']['http']['commands']['transfers']['restore']> {
+): ReturnType<InProcessServer['ops']['http']['commands']['transfers']['restore']> {
   const parts = async function* (): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < file.length; at += partBytes) yield file.subarray(at, at + partBytes);
   };
-  return finish(
-    server,
-    server.peer.http.commands.transfers.restore(parts(), { areClientsStopped }),
-  );
+  return finish(server, server.ops.http.commands.transfers.restore(parts(), { areClientsStopped }));
 }
 
 function childrenOf(tree: DataTree): readonly string[] {
@@ -135,7 +132,7 @@ test('restore waits for the sessions of the server, also through a restart, unle
   server.advance(longMs - 1000);
   server = await server.crashAndRestart();
   const waitOf = (): unknown => {
-    const status = server.peer.http.commands.status();
+    const status = server.ops.http.commands.status();
     return status.serving && status.restoreWaitSeconds;
   };
   assert.equal(waitOf(), 300);
@@ -208,7 +205,7 @@ test('restore is refused while another one replaces the data, and after a stop',
   const server = await InProcessServer.start({ config: OFTEN });
   server.session().request(create('/a'));
   const file = await download(server);
-  const { transfers } = server.peer.http.commands;
+  const { transfers } = server.ops.http.commands;
   const whole = async function* (): AsyncGenerator<Uint8Array> {
     yield file;
   };
@@ -249,7 +246,7 @@ test('restore changes nothing when the snapshot is damaged or truncated', async 
 test('snapshot and restore are refused when a key disables them, or too soon after the last', async () => {
   const disabled = { http: { ...http, snapshotEnabled: false, restoreEnabled: false } };
   const off = await InProcessServer.start({ config: disabled });
-  const { transfers } = off.peer.http.commands;
+  const { transfers } = off.ops.http.commands;
   assert.deepEqual(await transfers.takeSnapshot(), {
     status: 503,
     reason: 'admin.snapshot.enabled is false',
@@ -270,7 +267,7 @@ test('snapshot and restore are refused when a key disables them, or too soon aft
   assert.equal(limited.peer.metrics.restoreRateLimitedCount.value, 1);
   await download(limited);
   // As in Apache ZooKeeper, the interval between snapshots is a thousandth.
-  assert.equal('status' in (await limited.peer.http.commands.transfers.takeSnapshot()), true);
+  assert.equal('status' in (await limited.ops.http.commands.transfers.takeSnapshot()), true);
   limited.advance(301);
   await download(limited);
 });

@@ -33,7 +33,7 @@ export class Leadership {
   /** Returns whether both a member and the leader hold that it follows. */
   isFollowedBy(member: SimMember): boolean {
     const { leader, serves } = this.#stage.machines;
-    const report = parseMemberReport(String(leader?.peer?.http.vitals.word(MEMBERS)));
+    const report = parseMemberReport(String(leader?.ops?.http.vitals.word(MEMBERS)));
     return serves(member) && report!.learners.some(({ id }) => id === member.sid);
   }
 

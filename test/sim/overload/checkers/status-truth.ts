@@ -81,6 +81,6 @@ function isMissing({ name, sid }: SimMember, { missing }: Verdict): boolean {
   return missing.includes(`${name}:${CLIENT_PORT}`) || missing.includes(`server.${sid}`);
 }
 
-function isReady({ peer }: SimMember): boolean {
-  return peer?.http.readiness().every(({ problem }) => problem === null) === true;
+function isReady({ ops }: SimMember): boolean {
+  return ops?.http.readiness().every(({ problem }) => problem === null) === true;
 }

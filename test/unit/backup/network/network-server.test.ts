@@ -18,7 +18,7 @@ import { mutateBytes } from '../../../support/mutate-bytes.ts';
 import { Random } from '../../../support/random.ts';
 
 const answer = (member: SimMember, request: BackupRequest) =>
-  member.peer!.backups.answer(request, { user: 'token', ip: '10.0.0.1' });
+  member.ops!.backups.answer(request, { user: 'token', ip: '10.0.0.1' });
 const unavailable = (message: RegExp) => ({ code: 'UNAVAILABLE', message });
 const pathOf = (member: SimMember, name: string): string =>
   `${dataDirectories(member.config).logDir}/${name}`;

@@ -211,7 +211,7 @@ for (const localSessionsEnabled of [false, true]) {
     const others = ALL.filter((sid) => sid !== leader);
     for (const sid of others) {
       assert.equal(await opensSession(script, sid), false);
-      const { problem } = script.ensemble.member(sid).peer!.http.readiness()[1]!;
+      const { problem } = script.ensemble.member(sid).ops!.http.readiness()[1]!;
       assert.match(problem!, /^no sessions for about \d s/);
     }
     await script.run(WAIT_MS / 2);

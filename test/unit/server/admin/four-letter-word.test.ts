@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { FOUR_LETTER_WORDS, type FourLetterWord } from '../../../../config/four-letter-words.ts';
+import {
+  FOUR_LETTER_WORDS,
+  type FourLetterWord,
+  fourLetterWordOfCode,
+} from '../../../../config/four-letter-words.ts';
 import { notWhitelisted } from '../../../../protocol/admin-words.ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { environmentOf } from '../../../../server/admin/environment.ts';
-import { fourLetterWord, fourLetterWordOfCode } from '../../../../server/admin/four-letter-word.ts';
+import { fourLetterWord } from '../../../../server/admin/four-letter-word.ts';
 import type {
   MemberStatus,
   NotServingStatus,

@@ -14,7 +14,7 @@ test('blame names the client of another server, as far as the server knows it', 
   await client.ask(auth('digest', 'bob:secret'));
   equal(await client.errorOf(create('/lock', { flags: 1 })), ErrorCode.OK);
   const reportOf = (sid: number): BlameReport | undefined =>
-    script.ensemble.member(sid).peer?.blame.blame('/lock');
+    script.ensemble.member(sid).ops?.blame.blame('/lock');
   await script.until(() => script.sids.every((sid) => reportOf(sid)?.exists === true));
   const [own, led, foreign] = [home!, leader, other!].map((sid) => reportOf(sid)?.holder);
   equal(own?.place, 'connected to this server');

@@ -14,7 +14,7 @@ test('blame names the holder of an ephemeral znode, and the last writer with zxi
   holder.request(create('/lock', { flags: 1 }));
   const other = server.session();
   other.request(setData('/lock', 'x'));
-  const report = server.peer.blame.blame('/lock');
+  const report = server.ops.blame.blame('/lock');
   deepEqual([report.exists, report.watcherCount], [true, 0]);
   deepEqual(report.holder?.users, ['digest:bob']);
   equal(report.holder?.place, 'connected to this server');
@@ -32,7 +32,7 @@ test('blame names who has deleted a znode, also after the client has left', asyn
   client.request(multi(OpCode.multi, [create('/b'), remove('/a')]));
   client.connection.reset();
   server.settle();
-  const { exists, lastWrite } = server.peer.blame.blame('/a');
+  const { exists, lastWrite } = server.ops.blame.blame('/a');
   deepEqual([exists, lastWrite?.operation], [false, 'delete']);
   deepEqual(
     [lastWrite?.client?.place, typeof lastWrite?.client?.address],
@@ -46,7 +46,7 @@ test('blame says that a znode was deleted with its session', async () => {
   client.request(create('/lock', { flags: 1 }));
   client.connection.reset();
   server.advance(10_000);
-  const { exists, holder, lastWrite } = server.peer.blame.blame('/lock');
+  const { exists, holder, lastWrite } = server.ops.blame.blame('/lock');
   deepEqual([exists, holder, lastWrite?.operation], [false, null, 'closeSession']);
 });
 
@@ -58,17 +58,17 @@ test('blame lists watchers of data, children and ancestors once', async () => {
   watcher.request(read(getData, '/a/b', true));
   watcher.request(read(getChildren, '/a/b', true));
   recursive.request(addWatch('/', 1));
-  equal(server.peer.blame.blame('/a/b').watcherCount, 2);
-  equal(server.peer.blame.blame('/a').watchers.length, 1);
+  equal(server.ops.blame.blame('/a/b').watcherCount, 2);
+  equal(server.ops.blame.blame('/a').watchers.length, 1);
 });
 
 test('blame knows zxid and time of a znode that was written before the start', async () => {
   const server = await InProcessServer.start();
   server.session().request(create('/a'));
   const restarted = await server.crashAndRestart();
-  const { lastWrite } = restarted.peer.blame.blame('/a');
+  const { lastWrite } = restarted.ops.blame.blame('/a');
   deepEqual([lastWrite?.operation, lastWrite?.zxid, lastWrite?.client], [null, '0x2', null]);
-  equal(restarted.peer.blame.blame('/none').lastWrite, null);
+  equal(restarted.ops.blame.blame('/none').lastWrite, null);
 });
 
 test('top has the busiest clients and paths of the last minute', async () => {
@@ -77,7 +77,7 @@ test('top has the busiest clients and paths of the last minute', async () => {
   busy.request(create('/a'));
   for (let count = 0; count < 20; count += 1) busy.request(read(getData, '/a'));
   calm.request(read(getData, '/'));
-  const { clients, paths } = server.peer.blame.top(1);
+  const { clients, paths } = server.ops.blame.top(1);
   deepEqual(
     clients.map(({ reads, writes }) => [reads, writes]),
     [[20, 1]],
@@ -87,7 +87,7 @@ test('top has the busiest clients and paths of the last minute', async () => {
     [['/a', 20, 1]],
   );
   server.advance(61_000);
-  deepEqual(server.peer.blame.top().paths, []);
+  deepEqual(server.ops.blame.top().paths, []);
 });
 
 test('no report shows digest credentials without a colon, which are a password', async () => {
@@ -95,7 +95,7 @@ test('no report shows digest credentials without a colon, which are a password',
   const client = server.session();
   client.send(auth('digest', 'secret'), -4);
   client.request(create('/lock', { flags: 1 }));
-  const { blame } = server.peer;
+  const { blame } = server.ops;
   deepEqual(blame.sessions().sessions[0]?.users, ['digest']);
   deepEqual(blame.blame('/lock').holder?.users, ['digest']);
 });

@@ -8,7 +8,7 @@ import { create } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
 
 function maintenanceOf(script: EnsembleScript, sid: number): Maintenance {
-  const { maintenance } = script.ensemble.member(sid).peer!.http.commands;
+  const { maintenance } = script.ensemble.member(sid).ops!.http.commands;
   assert(maintenance !== null);
   return maintenance;
 }
@@ -23,7 +23,7 @@ test('drain moves clients in slices, rejects new ones, and can be undone', async
   const clients: ScriptClient[] = [];
   for (let i = 0; i < 10; i++) clients.push(await script.session(sid));
   await script.run(100);
-  const { http } = script.ensemble.member(sid).peer!;
+  const { http } = script.ensemble.member(sid).ops!;
   const problems = (): unknown[] => http.readiness().filter(({ problem }) => problem !== null);
   assert.deepEqual(problems(), []);
   assert.equal(maintenanceOf(script, sid).drain(1000), 10);

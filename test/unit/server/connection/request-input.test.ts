@@ -43,7 +43,7 @@ test('a client receives the replies to all received reads when it is moved', asy
   const client = server.session();
   client.sendTogether(Array(900).fill(read(OpCode.exists, '/')));
   server.turn();
-  assert.equal(server.peer.http.commands.shedConnections(100), 1);
+  assert.equal(server.ops.http.commands.shedConnections(100), 1);
   server.settle();
   assert.equal(client.take().length, 900);
   assert.equal(client.ended, 'closed');

@@ -5,7 +5,7 @@ import { create } from '../../../vectors/requests.ts';
 
 test('shedConnections closes connections after the replies to their requests', async () => {
   const server = await InProcessServer.start();
-  const { commands } = server.peer.http;
+  const { commands } = server.ops.http;
   const clients = [server.session(), server.session()];
   assert.equal(commands.shedConnections(0), 0);
   for (const [i, client] of clients.entries()) client.send(create(`/n${i}`));

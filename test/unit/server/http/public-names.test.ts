@@ -35,7 +35,7 @@ async function shown(
     config,
     hostNames: { own: [], allowed: [] },
     token: () => TOKEN,
-    backend: () => server.peer.http,
+    backend: () => server.ops.http,
     history: EMPTY_HISTORY,
     ...consolePorts(),
     log: server.log,

@@ -125,7 +125,7 @@ for (const [name, isNumbered] of [
   test(`a large multi over a learner ${name} keeps the order of its requests`, async () => {
     const script = await EnsembleScript.start();
     const sid = script.inMode('follower');
-    const requestIds = script.ensemble.member(sid).peer?.requestIds;
+    const requestIds = script.ensemble.member(sid).peer?.shared.requestIds;
     let lastXid = 0;
     // Apache's servers forward the xids of their clients.
     if (!isNumbered && requestIds !== undefined) requestIds.next = () => ++lastXid;

@@ -23,7 +23,7 @@ test('the leader accepts no clients when leaderServes=no', async () => {
   assert.equal(await script.client(leader).handshake(), null);
   assert.match(await script.client(leader).word('srvr'), /not currently serving/);
   // As with Apache's server, commands by HTTP are executed.
-  const status = script.ensemble.member(leader).peer?.http.commands.status();
+  const status = script.ensemble.member(leader).ops?.http.commands.status();
   assert.equal(status?.serving === true && status.mode, 'leader');
   const client = await script.session(script.inMode('follower'));
   assert.equal(await client.errorOf(create('/a')), ErrorCode.OK);

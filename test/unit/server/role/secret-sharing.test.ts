@@ -38,7 +38,7 @@ async function restart(script: EnsembleScript, sids = script.sids) {
 
 async function rotate(script: EnsembleScript, sid: number) {
   let result: unknown;
-  const { commands } = script.ensemble.member(sid).peer!.http;
+  const { commands } = script.ensemble.member(sid).ops!.http;
   void commands.rotateToken({ user: 'token', ip: '::1' }).then((it) => {
     result = it;
   });

@@ -29,7 +29,7 @@ type Options = { readonly force?: boolean };
 
 /** Asks the leader to end a session. Returns a function that waits for its reply. */
 function beginEnd(script: EnsembleScript, holder: ScriptClient, options: Options = {}) {
-  const { commands } = script.ensemble.member(script.inMode('leader')).peer!.http;
+  const { commands } = script.ensemble.member(script.inMode('leader')).ops!.http;
   let result: SessionEnd | null = null;
   const operator = { user: 'super', ip: '10.0.1.1' };
   void commands.endSession(holder.credentials.sessionId, operator, options).then((end) => {

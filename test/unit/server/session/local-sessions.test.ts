@@ -96,7 +96,7 @@ test('a wrong password neither resumes a local session nor disconnects its clien
 test('an operator sees a local session on its server, and ends it there', async () => {
   const script = await EnsembleScript.start({ settings: LOCAL });
   for (const sid of script.sids) {
-    const { commands } = script.ensemble.member(sid).peer!.http;
+    const { commands } = script.ensemble.member(sid).ops!.http;
     const listed = (): unknown => {
       const status = commands.status();
       assert.ok(status.serving);

@@ -95,7 +95,7 @@ test('a server without a quorum rejects a read-only client that has seen later d
 
 test('an operator sees and ends a read-only session, but none of the ensemble', async () => {
   const { script, before } = await alone();
-  const { commands } = script.ensemble.member(1).peer!.http;
+  const { commands } = script.ensemble.member(1).ops!.http;
   const client = await script.session(1, { readOnly: true });
   const { sessionId } = client.credentials;
   const status = commands.status();

@@ -110,7 +110,7 @@ for (const timeOutMs of [4000, 40_000]) {
 test('a handshake that stays deferred is closed, but a deferred session is not', async () => {
   const server = await InProcessServer.start();
   const [old, fresh] = [server.session(), server.client()];
-  server.peer.consoleParts.clients.deferRequests();
+  server.peer.clients.deferRequests();
   old.send(create('/a'));
   fresh.handshake();
   server.advance(2 * server.config.sessionlessCnxnTimeoutMs);

@@ -169,7 +169,7 @@ test('a client that is disconnected for not reading a long list gets no new time
   const list = encodeRequest({ kind: 'listRecursive', path: '/p', limit: -1 });
   reader.sendTogether([list, list]);
   server.advance(8000);
-  const { replies } = [...server.peer.consoleParts.clients.connections].at(-1)!;
+  const { replies } = [...server.peer.clients.connections].at(-1)!;
   assert.ok(replies.output.hasStreamedReply);
   replies.disconnectSlowReader();
   server.advance(5000);

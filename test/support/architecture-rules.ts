@@ -94,7 +94,16 @@ const PURE_BUILT_INS: ReadonlySet<string> = new Set([
 ]);
 
 /** Packages without side effects. */
-const PURE_PACKAGES: ReadonlySet<string> = new Set(['diff', 'fast-string-width', 'prom-client']);
+const PURE_PACKAGES: ReadonlySet<string> = new Set([
+  '@stablelib/snappy',
+  'diff',
+  'fast-string-width',
+  'node-forge/lib/forge.js',
+  'node-forge/lib/pbe.js',
+  'prom-client',
+  're2js',
+  'snappyjs',
+]);
 
 /**
  * Globals that pure code must receive as arguments instead: time, randomness, environment and I/O.

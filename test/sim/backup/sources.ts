@@ -55,7 +55,7 @@ function send(request: BackupRequest, member: SimMember, site: Site): Promise<Ba
     site.world.in(SILENCE_MS, () => reject(new Error('it does not answer')));
     if (member.isPaused || site.ensemble.network.isBlocked('job', member.name)) return;
     void ops.http.backups!.answer(request, { ip: '10.0.1.1', user: 'super' }).then((reply) => {
-      if (member.ops === peer) resolve(reply);
+      if (member.ops === ops) resolve(reply);
     });
   });
 }

@@ -2,6 +2,7 @@ import type { Log } from '../lib/log.ts';
 import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { removeIfThere } from '../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../storage/disk/new-file.ts';
+import { fileSize, readSmallFile } from '../storage/disk/read-small-file.ts';
 import { temporaryPath } from '../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../storage/files/data-directories.ts';
 import { purgeAuthors } from '../storage/history/author-purge.ts';
@@ -42,12 +43,13 @@ export async function backUpAuthors(
     const first = files.findLastIndex(({ zxid }) => compareInt64(zxid, firstZxid) <= 0);
     for (const { name, path } of files.slice(Math.max(first, 0))) {
       const copy = copies.find((file) => file.name === name);
-      const bytes = await readIfLonger(path, await sizeOf(copy?.path, disk), disk);
+      const knownBytes = (copy && (await fileSize(disk, copy.path))) ?? 0;
+      const bytes = await readIfLonger(path, knownBytes, disk);
       if (bytes === null) continue;
       const temporary = temporaryPath(`${to}/authors`);
       await disk.makeDirectory(to);
       await removeIfThere(disk, temporary);
-      await writeNewFile(temporary, chunksOf(bytes), disk);
+      await writeNewFile(temporary, [bytes], disk);
       await disk.rename(temporary, `${to}/${name}`);
     }
     await purgeAuthors(to, { firstZxid, maxBytes: Infinity, openPath: null }, disk);
@@ -77,31 +79,9 @@ export async function verifyAuthors(version: string, disk: Disk): Promise<string
   return problems;
 }
 
-async function sizeOf(path: string | undefined, disk: Disk): Promise<number> {
-  if (path === undefined) return 0;
-  const file = await disk.openForReading(path);
-  await file.close();
-  return file.bytes;
-}
-
 /** Returns a file's content; null if it has at most `knownBytes`, or was purged meanwhile. */
 async function readIfLonger(path: string, knownBytes: number, disk: Disk): Promise<Buffer | null> {
-  try {
-    const file = await disk.openForReading(path);
-    try {
-      const length = Math.min(file.bytes, 2 * AUTHOR_FILE_BYTES);
-      if (length <= knownBytes) return null;
-      const bytes = Buffer.alloc(length);
-      return bytes.subarray(0, await file.read(bytes, 0, length, 0));
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
-    return null;
-  }
-}
-
-async function* chunksOf(bytes: Buffer): AsyncGenerator<Buffer> {
-  yield bytes;
+  const maxBytes = 2 * AUTHOR_FILE_BYTES;
+  const isLonger = Math.min((await fileSize(disk, path)) ?? 0, maxBytes) > knownBytes;
+  return isLonger ? readSmallFile(disk, path, maxBytes) : null;
 }

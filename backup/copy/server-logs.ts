@@ -1,5 +1,6 @@
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { isSuccessor, type Zxid } from '../../protocol/zxid.ts';
+import { readAt, withOpenFile } from '../../storage/disk/read-small-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { logsFrom, zxidOf } from '../../storage/log/log-search.ts';
 import {
@@ -65,15 +66,11 @@ async function hasTxnAt(
   zxid: Zxid,
   files: ServerFiles,
 ): Promise<boolean> {
-  const file = await files.openForReading(log.path);
-  try {
+  return withOpenFile(files, log.path, async (file) => {
     if (offset + ENTRY_PREFIX_BYTES >= file.bytes) return false;
-    const header = Buffer.alloc(TXN_HEADER_BYTES);
-    await file.read(header, 0, header.length, offset + ENTRY_PREFIX_BYTES);
+    const header = await readAt(file, offset + ENTRY_PREFIX_BYTES, TXN_HEADER_BYTES);
     return equalInt64(zxidOf(header), zxid);
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 async function* entriesOf(

@@ -1,5 +1,6 @@
 import { adler32 } from '../../storage/adler32.ts';
 import { firstBytes } from '../../storage/disk/new-file.ts';
+import { withOpenFile } from '../../storage/disk/read-small-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
@@ -46,17 +47,14 @@ export class ServerSnapshot {
 
   /** Returns null if the server never finished the snapshot, or is still writing it. */
   static async open(file: ZxidFile, context: CopyContext): Promise<ServerSnapshot | null> {
-    const opened = await context.files.openForReading(file.path);
-    try {
+    return withOpenFile(context.files, file.path, async (opened) => {
       const compression = parseSnapshotFileName(file.name)?.compression ?? 'none';
       if (!(await looksLikeSnapshot(opened, compression))) return null;
       const { bytes } = opened;
       const end = Buffer.alloc(Math.min(END_BYTES, bytes));
       await opened.read(end, 0, end.length, bytes - end.length);
       return new ServerSnapshot(file, { bytes, lastEntry: adler32(end, 0, end.length) }, context);
-    } finally {
-      await opened.close();
-    }
+    });
   }
 
   isCopiedAs({ name, bytes, lastEntry }: BackupFile): boolean {

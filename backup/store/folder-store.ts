@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { nullIfMissing } from '../../lib/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { removeIfThere, unlockDirectory } from '../../storage/disk/disk-promises.ts';
@@ -199,10 +200,7 @@ export class FolderStore implements BackupStore {
 
   /** Returns null if the file does not exist. */
   async #withFile<T>(path: string, use: (file: ReadableFile) => Promise<T>): Promise<T | null> {
-    const file = await this.#disk.openForReading(path).catch((error: { code?: unknown }) => {
-      if (error.code !== 'ENOENT') throw error;
-      return null;
-    });
+    const file = await this.#disk.openForReading(path).catch(nullIfMissing);
     try {
       return file === null ? null : await use(file);
     } finally {

@@ -1,3 +1,4 @@
+import { withOpenFile } from '../../storage/disk/read-small-file.ts';
 import type { Disk } from '../../storage/ports.ts';
 import { SNAPPY_MAGIC } from '../../storage/snapshot/snappy-stream.ts';
 
@@ -10,12 +11,7 @@ const LONGEST_MAGIC_BYTES = 8;
 export async function fileKindOf(path: string, disk: Disk): Promise<FileKind> {
   const start = Buffer.alloc(LONGEST_MAGIC_BYTES);
   try {
-    const file = await disk.openForReading(path);
-    try {
-      await file.read(start, 0, start.length, 0);
-    } finally {
-      await file.close();
-    }
+    await withOpenFile(disk, path, (file) => file.read(start, 0, start.length, 0));
   } catch (error) {
     const { code } = error as { code?: unknown };
     if (code === 'EISDIR') return 'directory';

@@ -1,7 +1,8 @@
+import { hasCode } from '../../lib/error-code.ts';
+
 /** Returns whether an error means that the disk, or a quota on it, is full. */
 export function isDiskFull(error: Error): boolean {
-  const { code } = error as NodeJS.ErrnoException;
-  return code === 'ENOSPC' || code === 'EDQUOT';
+  return hasCode(error, 'ENOSPC', 'EDQUOT');
 }
 
 /**
@@ -9,8 +10,7 @@ export function isDiskFull(error: Error): boolean {
  * opening a file can fail with these errors.
  */
 export function isOutOfFiles(error: Error): boolean {
-  const { code } = error as NodeJS.ErrnoException;
-  return code === 'EMFILE' || code === 'ENFILE';
+  return hasCode(error, 'EMFILE', 'ENFILE');
 }
 
 /**
@@ -26,7 +26,7 @@ export function isTemporary(error: Error): boolean {
  * sector is reported like this, and so is any flipped bit on ZFS or Btrfs.
  */
 export function isLostContent(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException | null)?.code === 'EIO';
+  return hasCode(error, 'EIO');
 }
 
 /** A file that the disk cannot read must not stop the snapshots and purges that replace it. */

@@ -4,6 +4,7 @@
  */
 
 import { basename, dirname } from 'node:path';
+import { nullIfMissing } from '../../lib/error-code.ts';
 import type { CreateFileOptions, Disk, Done, WritableFile } from '../ports.ts';
 
 /** `Disk.createFile`. */
@@ -42,13 +43,7 @@ export function unlockDirectory(disk: Disk, path: string): Promise<void> {
 
 /** `Disk.remove`, but a missing file is not an error. Returns whether the file existed. */
 export async function removeIfThere(disk: Disk, path: string): Promise<boolean> {
-  try {
-    await disk.remove(path);
-    return true;
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
-    return false;
-  }
+  return (await disk.remove(path).catch(nullIfMissing)) !== null;
 }
 
 /** Removes a folder with everything in it, if it exists. */

@@ -22,7 +22,7 @@ const SYNC_BYTES = 8 << 20;
  */
 export async function writeNewFile(
   path: string,
-  chunks: Chunks,
+  chunks: Chunks | readonly Buffer[],
   disk: Disk,
   like: string | null = null,
 ): Promise<number> {
@@ -45,7 +45,7 @@ export async function writeNewFile(
 async function writeAll(
   file: WritableFile,
   path: string,
-  chunks: Chunks,
+  chunks: Chunks | readonly Buffer[],
   disk: Disk,
 ): Promise<number> {
   let bytes = 0;

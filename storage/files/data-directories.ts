@@ -1,8 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import { withoutSlash } from '../../lib/file-path.ts';
-import { compareInt64, int64FromHex } from '../../protocol/int64.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
 import type { Disk } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
+import { parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
 import { zxidOfLogFile } from './log-file-name.ts';
 
 export type DataDirectoryOptions = {
@@ -142,11 +143,6 @@ export function zxidOfDataFile(name: string): Int64 | null {
   return zxidOfLogFile(name) ?? zxidOfSnapshotFile(name);
 }
 
-/**
- * Returns the zxid in `snapshot.<hex>`, with `.gz` or `.snappy` if compressed; null for any other
- * name.
- */
 function zxidOfSnapshotFile(name: string): Int64 | null {
-  const hex = /^snapshot\.([0-9a-fA-F]{1,16})(?:\.gz|\.snappy)?$/.exec(name)?.[1];
-  return hex === undefined ? null : (int64FromHex(hex) ?? null);
+  return parseSnapshotFileName(name)?.zxid ?? null;
 }

@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { ifLost } from '../disk/disk-full.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
+import { withOpenFile } from '../disk/read-small-file.ts';
 import type { Disk } from '../ports.ts';
 import { findAuthorFiles, parseLastThrough } from './authors.ts';
 
@@ -50,12 +51,9 @@ async function readEnd(
   path: string,
   disk: Disk,
 ): Promise<{ readonly bytes: number; readonly through: Int64 | null }> {
-  const file = await disk.openForReading(path);
-  try {
+  return withOpenFile(disk, path, async (file) => {
     const tail = Buffer.alloc(Math.min(file.bytes, TAIL_BYTES));
     await file.read(tail, 0, tail.length, file.bytes - tail.length);
     return { bytes: file.bytes, through: parseLastThrough(tail.toString()) };
-  } finally {
-    await file.close();
-  }
+  });
 }

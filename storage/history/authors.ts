@@ -13,8 +13,10 @@
  * damaged line. So lost lines make an author unknown, never wrong, and the answer of any one member
  * is certain without the files of the others.
  */
+
 import type { Int64 } from 'jute-ts';
 import { compareInt64, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
+import { readSmallFile } from '../disk/read-small-file.ts';
 import type { Disk } from '../ports.ts';
 
 export type AuthorUser = {
@@ -155,18 +157,8 @@ export function parseLastThrough(text: string): Int64 | null {
  * @throws the disk's errors
  */
 async function readAuthorFile(path: string, disk: Disk): Promise<AuthorEntries> {
-  try {
-    const file = await disk.openForReading(path);
-    try {
-      const bytes = Buffer.allocUnsafe(Math.min(file.bytes, 2 * AUTHOR_FILE_BYTES));
-      return parseAuthors(bytes.toString('utf8', 0, await file.read(bytes, 0, bytes.length, 0)));
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
-    return parseAuthors('');
-  }
+  const bytes = await readSmallFile(disk, path, 2 * AUTHOR_FILE_BYTES);
+  return parseAuthors(bytes?.toString() ?? '');
 }
 
 /**

@@ -1,3 +1,4 @@
+import { hasCode } from '../../lib/error-code.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { type DataDirectories, findDataFiles } from '../files/data-directories.ts';
@@ -9,7 +10,7 @@ import { BlockReader, blocksWithin } from './block-reader.ts';
 import { changesInPiece } from './changes-in-piece.ts';
 import { historicalSubtree } from './historical-subtree.ts';
 import { HistoryError } from './history-error.ts';
-import { type FileSource, type HistoryPorts, isMissingFile } from './history-files.ts';
+import type { FileSource, HistoryPorts } from './history-files.ts';
 import type {
   AclPart,
   Change,
@@ -113,7 +114,7 @@ export async function openFileHistory(
       const pieces = await readPieces({ ...options, cache }, source, bases);
       return new FileHistory(pieces, options, { source, bases });
     } catch (error) {
-      const isPurged = isMissingFile(error) || error instanceof HistoryError;
+      const isPurged = hasCode(error, 'ENOENT') || error instanceof HistoryError;
       if (!isPurged || attempt === MAX_ATTEMPTS) throw error;
     }
   }

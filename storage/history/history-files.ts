@@ -1,3 +1,4 @@
+import { hasCode } from '../../lib/error-code.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress, ReadableFile } from '../ports.ts';
@@ -28,17 +29,13 @@ export async function withFile<T>(
 ): Promise<T> {
   signal?.throwIfAborted();
   const opened = await disk.openForReading(file.path).catch((error: unknown) => {
-    throw isMissingFile(error) ? filesChanged(file) : error;
+    throw hasCode(error, 'ENOENT') ? filesChanged(file) : error;
   });
   try {
     return await use(opened);
   } finally {
     await opened.close();
   }
-}
-
-export function isMissingFile(error: unknown): boolean {
-  return (error as { code?: unknown } | null)?.code === 'ENOENT';
 }
 
 export function filesChanged({ name }: ZxidFile): HistoryError {

@@ -3,6 +3,7 @@ import { viewOf } from '../../lib/view-of.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import { readAt, withOpenFile } from '../disk/read-small-file.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import {
   ENTRY_OVERHEAD_BYTES,
@@ -96,15 +97,8 @@ async function isValid(
   return known.mark.bytes.equals(await readMark(file, known.mark.offset, disk));
 }
 
-async function readMark({ path }: ZxidFile, offset: number, disk: Disk): Promise<Buffer> {
-  const file = await disk.openForReading(path);
-  try {
-    const bytes = Buffer.alloc(MARK_BYTES);
-    await file.read(bytes, 0, MARK_BYTES, offset);
-    return bytes;
-  } finally {
-    await file.close();
-  }
+function readMark({ path }: ZxidFile, offset: number, disk: Disk): Promise<Buffer> {
+  return withOpenFile(disk, path, (file) => readAt(file, offset, MARK_BYTES));
 }
 
 /** Divides entries into blocks. Its fields describe the current block. */

@@ -1,6 +1,7 @@
 import { fchmod, fchown, fstat, promises } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { nullIfMissing } from '../../lib/error-code.ts';
 
 /** Mode of a file that only its owner can use. */
 export const PRIVATE_MODE = 0o600;
@@ -22,13 +23,8 @@ export type FileAccess = { readonly mode: number; readonly uid: number; readonly
 
 /** Returns the access to a file or directory; null if it does not exist. */
 export async function accessOf(path: string): Promise<FileAccess | null> {
-  try {
-    const { mode, uid, gid } = await promises.stat(path);
-    return { mode: mode & 0o777, uid, gid };
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
+  const stats = await promises.stat(path).catch(nullIfMissing);
+  return stats && { mode: stats.mode & 0o777, uid: stats.uid, gid: stats.gid };
 }
 
 /**

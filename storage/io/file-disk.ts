@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { nullIfMissing } from '../../lib/error-code.ts';
 import { isVolumeFailure } from '../disk/disk-full.ts';
 import type {
   CreateFileDone,
@@ -131,7 +132,7 @@ export class FileDisk implements Disk {
   }
 
   async listDirectory(directory: string): Promise<readonly DirectoryEntry[] | null> {
-    const entries = await unlessMissing(promises.readdir(directory, { withFileTypes: true }));
+    const entries = await promises.readdir(directory, { withFileTypes: true }).catch(nullIfMissing);
     if (entries === null) return null;
     return Promise.all(
       entries.map(async (entry) => {
@@ -139,7 +140,7 @@ export class FileDisk implements Disk {
         if (!entry.isSymbolicLink()) return { name, kind: kindOf(entry) };
         // A log may have been moved to another disk, so links are followed. A broken link is
         // ignored.
-        const target = await unlessMissing(promises.stat(path.join(directory, name)));
+        const target = await promises.stat(path.join(directory, name)).catch(nullIfMissing);
         return { name, kind: target === null ? 'other' : kindOf(target) };
       }),
     );
@@ -261,16 +262,6 @@ function kindOf(entry: { isFile(): boolean; isDirectory(): boolean }): Directory
 function isWithoutLinks({ code }: NodeJS.ErrnoException): boolean {
   const codes = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK'];
   return code !== undefined && codes.includes(code);
-}
-
-/** Returns null if the file or directory does not exist. */
-async function unlessMissing<T>(answer: Promise<T>): Promise<T | null> {
-  try {
-    return await answer;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
 }
 
 const makeDirectories = promisify(mkdir);

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { nullIfMissing } from '../../lib/error-code.ts';
 import { exists } from '../../lib/io/exists.ts';
 import { siblingModule } from '../../lib/io/sibling-module.ts';
 import {
@@ -174,10 +175,8 @@ export class LmdbCheckpointStore implements CheckpointStore {
     // A partly removed checkpoint could not be opened, so rename it before removing it.
     const target = path ?? this.#removedPath;
     if (path === null) await rm(target, { recursive: true, force: true });
-    await renameFile(this.path, target).catch((error: NodeJS.ErrnoException) => {
-      // The directory does not exist before the first checkpoint.
-      if (error.code !== 'ENOENT') throw error;
-    });
+    // The directory does not exist before the first checkpoint.
+    await renameFile(this.path, target).catch(nullIfMissing);
     for (const directory of new Set([dirname(target), dirname(this.path)]))
       await promisify(syncDirectory)(directory);
     if (path === null) await rm(target, { recursive: true, force: true });

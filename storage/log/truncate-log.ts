@@ -4,6 +4,7 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.
 import { zxidToString } from '../../protocol/zxid.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
+import { withOpenFile } from '../disk/read-small-file.ts';
 import { temporaryPath } from '../disk/replace-file.ts';
 import { type ReadingDisk, reportingReads } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
@@ -124,12 +125,9 @@ async function copyBeginning(
 ): Promise<void> {
   const temporary = temporaryPath(path);
   await removeIfThere(disk, temporary);
-  const file = await reportingReads(disk, progress, 'copying').openForReading(path);
-  try {
-    await writeNewFile(temporary, firstBytes(file, bytes), disk, path);
-  } finally {
-    await file.close();
-  }
+  await withOpenFile(reportingReads(disk, progress, 'copying'), path, (file) =>
+    writeNewFile(temporary, firstBytes(file, bytes), disk, path),
+  );
 }
 
 type Cut = {

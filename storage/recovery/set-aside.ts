@@ -3,6 +3,7 @@ import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
+import { withOpenFile } from '../disk/read-small-file.ts';
 import { type StartWritePorts, writeAtStart } from '../disk/retry-while-disk-full.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
@@ -86,8 +87,7 @@ export async function copyUncleanEnd(
 
 /** Leaves out the preallocated zeros, which take no space in the log, but would in the copy. */
 async function copyLog(path: string, copy: string, disk: Disk): Promise<void> {
-  const file = await disk.openForReading(path);
-  try {
+  return withOpenFile(disk, path, async (file) => {
     let [readBytes, usedBytes] = [0, 0];
     for await (const chunk of firstBytes(file, file.bytes)) {
       readBytes += chunk.length;
@@ -96,9 +96,7 @@ async function copyLog(path: string, copy: string, disk: Disk): Promise<void> {
     // A creation that fails on a full disk can leave the name.
     await removeIfThere(disk, copy);
     await writeNewFile(copy, firstBytes(file, usedBytes), disk, path);
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** Returns whether the folder could be made. */

@@ -7,6 +7,7 @@ import { loadCheckpoint, readMeta } from '../checkpoint/checkpoint-reader.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import { Database } from '../database.ts';
+import { withOpenFile } from '../disk/read-small-file.ts';
 import type { DataFiles, ZxidFile } from '../files/data-directories.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
 import { asDamage, RecoveryError } from '../recovery-error.ts';
@@ -222,12 +223,7 @@ async function refuseIncomplete(
   disk: Pick<Disk, 'openForReading'>,
 ): Promise<void> {
   const compression = parseSnapshotFileName(name)?.compression ?? 'none';
-  const file = await disk.openForReading(path);
-  try {
-    if (await looksLikeSnapshot(file, compression)) return;
-  } finally {
-    await file.close();
-  }
+  if (await withOpenFile(disk, path, (file) => looksLikeSnapshot(file, compression))) return;
   throw new IncompleteSnapshotError({
     code: 'DAMAGED_SNAPSHOT',
     file: path,

@@ -1,6 +1,8 @@
 import type { Int64 } from 'jute-ts';
+import { nullIfMissing } from '../../lib/error-code.ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
 import { ifLost } from '../disk/disk-full.ts';
+import { fileSize, withOpenFile } from '../disk/read-small-file.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
 import type { Disk, ReadableFile } from '../ports.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
@@ -30,7 +32,7 @@ export async function listFileSizes(
   const files = await findDataFiles(directories, disk);
   const logs: SizedFile[] = [];
   for (const file of files.logs) {
-    const bytes = await lookAt(file, disk, async (opened) => opened.bytes).catch(ifLost(0));
+    const bytes = await fileSize(disk, file.path).catch(ifLost(0));
     if (bytes !== null) logs.push({ ...file, bytes });
   }
   const snapshots: ListedSnapshot[] = [];
@@ -72,25 +74,15 @@ export function lastSnapshotOf(
   return { snapshot, logBytes: bytesOf(later) };
 }
 
-export function bytesOf(files: readonly SizedFile[]): number {
+export function bytesOf(files: readonly { readonly bytes: number }[]): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 /** Opens a file for `look`, and returns its result; null if the file no longer exists. */
-export async function lookAt<T>(
+export function lookAt<T>(
   { path }: ZxidFile,
   disk: Disk,
   look: (file: ReadableFile) => Promise<T>,
 ): Promise<T | null> {
-  try {
-    const file = await disk.openForReading(path);
-    try {
-      return await look(file);
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
-    return null;
-  }
+  return withOpenFile(disk, path, look).catch(nullIfMissing);
 }

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { compactUtcTime } from '../../lib/utc-time.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
+import { fileSize } from '../disk/read-small-file.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
   type DatedFolder,
@@ -12,6 +13,7 @@ import {
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { Disk, LogClock } from '../ports.ts';
+import { bytesOf } from './file-listing.ts';
 
 export type ReplacedFoldersOptions = {
   readonly directories: DataDirectories;
@@ -208,10 +210,6 @@ export function superfluousFolders(
   return superfluous;
 }
 
-function bytesOf(folders: readonly SizedFolder[]): number {
-  return folders.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
 /**
  * Returns the folders with their sizes, the oldest first.
  *
@@ -241,9 +239,9 @@ async function sizesOf(
   ]);
   for (const [dir, beside] of places) {
     for (const file of await filesBelow(dir, disk)) {
-      const size = await sizeOf(file, disk);
+      const size = await fileSize(disk, file);
       // If a file in use has the same name and size, both are hard links to the same file.
-      const sizeInUse = await sizeOf(`${beside}${file.slice(dir.length)}`, disk);
+      const sizeInUse = await fileSize(disk, `${beside}${file.slice(dir.length)}`);
       if (size !== null && size !== sizeInUse) bytes += size;
       fileCount++;
     }
@@ -294,16 +292,4 @@ async function filesBelow(dir: string, disk: Disk): Promise<string[]> {
     else files.push(`${dir}/${name}`);
   }
   return files;
-}
-
-/** Returns null if the file does not exist. */
-async function sizeOf(path: string, disk: Disk): Promise<number | null> {
-  try {
-    const file = await disk.openForReading(path);
-    await file.close();
-    return file.bytes;
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
-    return null;
-  }
 }

@@ -1,6 +1,8 @@
+import { nullIfMissing } from '../../../lib/error-code.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { IDLE_THREAD_BYTES, planThreads } from '../../../server/startup/thread-plan.ts';
 import { defaultLowWaterBytes } from '../../../storage/disk/disk-space.ts';
+import { fileSize } from '../../../storage/disk/read-small-file.ts';
 import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
 import type { DiskSpace } from '../../../storage/ports.ts';
 import { NODE_TAIL_BYTES } from '../../../storage/snapshot/snapshot-format.ts';
@@ -105,22 +107,10 @@ function judgeSpace(
 
 /** Returns the size of a file; 0 if it does not exist. */
 async function bytesOf(path: string, { disk }: DiskPorts): Promise<number> {
-  try {
-    const file = await disk.openForReading(path);
-    await file.close();
-    return file.bytes;
-  } catch (error) {
-    if ((error as { code?: unknown }).code === 'ENOENT') return 0;
-    throw error;
-  }
+  return (await fileSize(disk, path)) ?? 0;
 }
 
 /** Returns the space of a disk; null if the directory does not exist yet. */
 export async function spaceAt(path: string, { disk }: DiskPorts): Promise<DiskSpace | null> {
-  try {
-    return await disk.space(path);
-  } catch (error) {
-    if ((error as { code?: unknown }).code === 'ENOENT') return null;
-    throw error;
-  }
+  return disk.space(path).catch(nullIfMissing);
 }

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
+import { withOpenFile } from '../../../storage/disk/read-small-file.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
@@ -85,10 +86,5 @@ async function copySmallFiles(
 }
 
 async function copy(from: string, to: string, { disk }: DiskPorts): Promise<void> {
-  const file = await disk.openForReading(from);
-  try {
-    await writeNewFile(to, firstBytes(file, file.bytes), disk);
-  } finally {
-    await file.close();
-  }
+  await withOpenFile(disk, from, (file) => writeNewFile(to, firstBytes(file, file.bytes), disk));
 }

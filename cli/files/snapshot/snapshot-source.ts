@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
+import { readAt, withOpenFile } from '../../../storage/disk/read-small-file.ts';
 import { SNAPPY_MAGIC } from '../../../storage/snapshot/snappy-stream.ts';
 import {
   parseSnapshotFileName,
@@ -67,13 +68,7 @@ export async function compressionOf(
   path: string,
   { disk }: Pick<DiskPorts, 'disk'>,
 ): Promise<SnapshotCompression> {
-  const file = await disk.openForReading(path);
-  try {
-    const start = Buffer.alloc(SNAPPY_MAGIC.length);
-    await file.read(start, 0, start.length, 0);
-    if (start.equals(SNAPPY_MAGIC)) return 'snappy';
-    return start[0] === 0x1f && start[1] === 0x8b ? 'gz' : 'none';
-  } finally {
-    await file.close();
-  }
+  const start = await withOpenFile(disk, path, (file) => readAt(file, 0, SNAPPY_MAGIC.length));
+  if (start.equals(SNAPPY_MAGIC)) return 'snappy';
+  return start[0] === 0x1f && start[1] === 0x8b ? 'gz' : 'none';
 }

@@ -4,6 +4,7 @@ import { folderOf } from '../../../lib/file-path.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
+import { withOpenFile } from '../../../storage/disk/read-small-file.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import { keepBeginning } from '../../../storage/log/truncate-log.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
@@ -137,12 +138,8 @@ async function findCut(path: string, after: Int64, ports: DiskPorts): Promise<Cu
 }
 
 async function copy(path: string, bytes: number, target: string, ports: DiskPorts): Promise<void> {
-  const file = await ports.disk.openForReading(path);
-  try {
-    await writeNewFile(target, firstBytes(file, bytes), ports.disk);
-  } finally {
-    await file.close();
-  }
+  const { disk } = ports;
+  await withOpenFile(disk, path, (file) => writeNewFile(target, firstBytes(file, bytes), disk));
 }
 
 async function checkIsLog(path: string, disk: Disk): Promise<void> {

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { chown, mkdir, open, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { nullIfMissing } from '../../../lib/error-code.ts';
 import { MEMBER_ISSUER } from '../../../lib/tls/certificate-names.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import { renameFile } from '../../../storage/io/file-system.ts';
@@ -35,7 +36,7 @@ import { type CertificateRequest, issue, makeIssuer, revocationList } from './ce
 /** Resolves with null if the folder has no authority. @throws CommandError */
 export async function readAuthority(directory: string): Promise<Authority | null> {
   const file = path.join(directory, AUTHORITY_FILE);
-  const bytes = await readIfThere(file);
+  const bytes = await readFile(file).catch(nullIfMissing);
   return bytes === null ? null : parseAuthority(bytes.toString('utf8'), file);
 }
 
@@ -192,7 +193,7 @@ async function revocationTexts(
     const file = `${folder}/${FILES.revoked}`;
     // Each signature is different, so this line tells whether a file is up to date.
     const head = `# Revoked certificates: ${count}\n`;
-    const present = await readIfThere(path.join(directory, file));
+    const present = await readFile(path.join(directory, file)).catch(nullIfMissing);
     if (present?.toString('utf8').startsWith(head) !== true) texts.push([file, head + lists]);
   }
   return texts;
@@ -216,17 +217,10 @@ async function writePrivately(file: string, text: string): Promise<void> {
 }
 
 async function hashOfFile(file: string): Promise<string | null> {
-  const bytes = await readIfThere(file);
+  const bytes = await readFile(file).catch(nullIfMissing);
   return bytes === null ? null : hashOf(bytes);
 }
 
 function hashOf(content: string | Buffer): string {
   return createHash('sha256').update(content).digest('hex');
-}
-
-function readIfThere(file: string): Promise<Buffer | null> {
-  return readFile(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
 }

@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { decodeText } from '../../decode-text.ts';
+import { nullIfMissing } from '../../error-code.ts';
 import type { Krb5ConfFiles } from '../krb5-conf.ts';
 
 /** The files of this machine, for `readKrb5Conf`. */
@@ -11,8 +12,3 @@ export const KRB5_CONF_FILES: Krb5ConfFiles = {
       nullIfMissing,
     ),
 };
-
-function nullIfMissing(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOENT') return null;
-  throw error;
-}

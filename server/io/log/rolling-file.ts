@@ -1,6 +1,7 @@
 import { appendFileSync, writeSync } from 'node:fs';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import path from 'node:path';
+import { nullIfMissing } from '../../../lib/error-code.ts';
 import {
   accessOf,
   applyAccess,
@@ -79,9 +80,7 @@ export class RollingFile implements LogSink {
     await this.close();
     for (let number = keptCount; number >= 1; number -= 1) {
       const older = number === 1 ? file : `${file}.${number - 1}`;
-      await renameFile(older, `${file}.${number}`).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'ENOENT') throw error;
-      });
+      await renameFile(older, `${file}.${number}`).catch(nullIfMissing);
     }
   }
 }

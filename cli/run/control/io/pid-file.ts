@@ -1,6 +1,7 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseProperties } from '../../../../config/properties.ts';
+import { nullIfMissing } from '../../../../lib/error-code.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';
@@ -126,13 +127,8 @@ export class PidFile {
       : { kind: 'foreign', why: `process ${what}, and serves ${used}` };
   }
 
-  async #text(): Promise<string | null> {
-    try {
-      return await readFile(this.path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw error;
-    }
+  #text(): Promise<string | null> {
+    return readFile(this.path, 'utf8').catch(nullIfMissing);
   }
 }
 

@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { nullIfMissing } from '../../../../lib/error-code.ts';
 import { CommandError, InvocationError } from '../../../command/exit.ts';
 import type { ServiceMachine } from '../install-service.ts';
 
@@ -11,14 +12,7 @@ export const SYSTEM_SERVICES: ServiceMachine = {
   hasSystemd: existsSync('/run/systemd/system'),
   isRoot: process.getuid?.() === 0,
   unitPath: (name) => `/etc/systemd/system/${name}.service`,
-  read: async (path) => {
-    try {
-      return await readFile(path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw error;
-    }
-  },
+  read: (path) => readFile(path, 'utf8').catch(nullIfMissing),
   write: (path, text) => writeFile(path, text),
   remove: (path) => rm(path, { force: true }),
   systemctl: (...args) => runProgram('systemctl', args),

@@ -1,7 +1,7 @@
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
-import { type EnsembleCounts, EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
 import { World } from '../ensemble/world.ts';
+import { type Counts, RunFailure } from '../runner.ts';
 import { type BackupProfile, drawBackupProfile } from './backup-profile.ts';
 import { Operator } from './operator.ts';
 import { Site } from './site.ts';
@@ -27,8 +27,8 @@ export class BackupRun {
     this.site = new Site(new World(random, narrativeLines), { ...drawn, ...profile });
   }
 
-  /** @throws EnsembleRunFailure */
-  async run(): Promise<EnsembleCounts> {
+  /** @throws RunFailure */
+  async run(): Promise<Counts> {
     const { world } = this.site;
     const fail = (error: unknown): void => world.fail(error);
     let isDone = false;
@@ -42,7 +42,8 @@ export class BackupRun {
       }
       return { ...world.counts, 'virtual seconds': Math.round(world.nowMs / 1000) };
     } catch (error) {
-      throw new EnsembleRunFailure(this.#seed, error, world.narrative.lines, 'backup');
+      const narrative = world.narrative.lines;
+      throw new RunFailure({ seed: this.#seed, filter: 'backup', narrative }, error);
     } finally {
       process.off('unhandledRejection', fail);
     }

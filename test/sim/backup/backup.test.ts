@@ -1,6 +1,7 @@
-import { deepEqual, fail, ok } from 'node:assert/strict';
+import { fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { mustReach, mustRepeat, runSeeds } from '../runner.ts';
 import { ACCIDENTS, type Accident } from './backup-profile.ts';
 import { BackupRun } from './backup-run.ts';
 
@@ -40,11 +41,8 @@ const RARE: readonly string[] = [
 ];
 
 test(`backups and restores keep their rules through faults and accidents (${SEEDS} seeds)`, async () => {
-  const missing = new Set([...FREQUENT, ...usualOrFull([], RARE)]);
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const event of Object.keys(await new BackupRun({ seed }).run())) missing.delete(event);
-  }
-  deepEqual([...missing], []);
+  const total = await runSeeds(SEEDS, (seed) => new BackupRun({ seed }).run());
+  mustReach(total, [...FREQUENT, ...usualOrFull([], RARE)]);
 });
 
 test('they keep them when the ensemble discards txns that the backup has copied', async () => {
@@ -74,12 +72,9 @@ test('they keep them when a rehearsal takes the backup, and its owner takes it b
 });
 
 test('the same seed produces the same events', async () => {
-  const tell = async (): Promise<readonly string[]> => {
-    const run = new BackupRun({ seed: 1, narrativeLines: 100_000 });
-    await run.run();
-    return run.site.world.narrative.lines;
-  };
-  const first = await tell();
-  ok(first.length > 500);
-  deepEqual(await tell(), first);
+  await mustRepeat(
+    (options) => new BackupRun({ seed: 1, ...options }),
+    (run) => run.site.world,
+    500,
+  );
 });

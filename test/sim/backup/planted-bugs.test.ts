@@ -1,6 +1,5 @@
 /** Each of these bugs must be found, by the checker that exists for it. */
 
-import { fail } from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { BackupError, isBackupError } from '../../../backup/backup-error.ts';
 import { LogSegment } from '../../../backup/copy/log-segment.ts';
@@ -13,8 +12,7 @@ import { Database } from '../../../storage/database.ts';
 import { NeededFiles } from '../../../storage/retention/needed-files.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
 import { QUIET_ENSEMBLE } from '../ensemble/ensemble.ts';
-import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
-import { seedsFrom } from '../seeds-from.ts';
+import { firstFailure, seedsFrom } from '../runner.ts';
 import type { BackupProfile } from './backup-profile.ts';
 import { BackupRun } from './backup-run.ts';
 
@@ -198,16 +196,11 @@ const BUGS: readonly PlantedBug[] = [
 for (const { what, property, profile, first, plant } of BUGS) {
   test(`${property} finds that ${what}`, async (t) => {
     plant(t.mock);
-    const others: string[] = [];
-    for (const seed of seedsFrom({ first, count: 40 })) {
-      try {
-        await new BackupRun({ seed, profile: { ...USUAL, ...profile } }).run();
-      } catch (error) {
-        if (!(error instanceof EnsembleRunFailure)) throw error;
-        if (error.violation?.property === property) return t.diagnostic(`seed ${seed}`);
-        others.push(`seed ${seed}: ${error.cause}`);
-      }
-    }
-    fail(['no seed has found it', ...others].join('\n'));
+    const { summary } = await firstFailure(
+      seedsFrom({ first, count: 40 }),
+      (seed) => new BackupRun({ seed, profile: { ...USUAL, ...profile } }).run(),
+      (failure) => failure.property === property,
+    );
+    t.diagnostic(summary);
   });
 }

@@ -1,4 +1,4 @@
-import { ok, rejects } from 'node:assert/strict';
+import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PathBytes } from '../../../protocol/path-bytes.ts';
 import { PendingChanges, type Subtree } from '../../../server/request/write/pending-changes.ts';
@@ -6,19 +6,15 @@ import { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { ReadView } from '../../../storage/tree/read-view.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import { wrap } from '../checkers/wrap.ts';
+import { mustReach, runSeeds } from '../runner.ts';
 import { runCompactionSeed } from './compaction-run.ts';
 
 const SEEDS = usualOrFull(3, 20);
 
 test(`clients receive the same bytes with and without compaction (${SEEDS} seeds)`, async (t) => {
-  const total = { passes: 0, packedChunks: 0, freedSegments: 0 };
-  const names = Object.keys(total) as (keyof typeof total)[];
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const counts = await runCompactionSeed(seed);
-    for (const name of names) total[name] += counts[name];
-  }
+  const total = await runSeeds(SEEDS, runCompactionSeed);
   t.diagnostic(JSON.stringify(total));
-  for (const name of names) ok(total[name] > 0, `the seeds have no ${name}`);
+  mustReach(total, ['passes', 'packedChunks', 'freedSegments']);
 });
 
 /** Each function plants its bug in both runs of a seed, and returns one that removes it. */
@@ -55,9 +51,6 @@ const PLANTED: Readonly<Record<string, () => () => void>> = {
 for (const [name, plant] of Object.entries(PLANTED)) {
   test(`the same seeds find that ${name}`, async (t) => {
     t.after(plant());
-    const runSeeds = async (): Promise<void> => {
-      for (let seed = 1; seed <= SEEDS; seed++) await runCompactionSeed(seed);
-    };
-    await rejects(runSeeds, { property: 'CompactionIsInvisible' });
+    await rejects(runSeeds(SEEDS, runCompactionSeed), { property: 'CompactionIsInvisible' });
   });
 }

@@ -1,8 +1,8 @@
 import { Random } from '../../support/random.ts';
 import { ClientLoad } from '../ensemble/client-load.ts';
-import { type EnsembleCounts, EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
 import { Faults } from '../ensemble/faults.ts';
 import { Workload } from '../ensemble/workload.ts';
+import { type Counts, RunFailure } from '../runner.ts';
 import { converge } from './checkers/convergence.ts';
 import { HistoryLost } from './checkers/limits.ts';
 import { Cluster } from './cluster.ts';
@@ -28,8 +28,8 @@ export class DeclaredRun {
     this.cluster = new Cluster({ seed, ensemble: base.ensemble, pods, narrativeLines });
   }
 
-  /** @throws EnsembleRunFailure */
-  async run(): Promise<EnsembleCounts> {
+  /** @throws RunFailure */
+  async run(): Promise<Counts> {
     const { world, checkers } = this.cluster;
     const onRejection = (reason: unknown): void => world.fail(reason);
     process.on('unhandledRejection', onRejection);
@@ -40,7 +40,8 @@ export class DeclaredRun {
       world.count('converged');
     } catch (error) {
       if (!(error instanceof HistoryLost)) {
-        throw new EnsembleRunFailure(this.#seed, error, world.narrative.lines, 'declared');
+        const narrative = world.narrative.lines;
+        throw new RunFailure({ seed: this.#seed, filter: 'declared', narrative }, error);
       }
       world.count(`ended early: ${error.message}`);
     } finally {

@@ -1,6 +1,6 @@
-import { deepEqual, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { mustReach, mustRepeat, runSeeds } from '../runner.ts';
 import { ORIGINS, POD_FAULTS } from './declared-profile.ts';
 import { DeclaredRun } from './declared-run.ts';
 
@@ -22,24 +22,16 @@ const REACHED = [
 ];
 
 test(`ensembles reach their declared size through faults, and lose nothing (${SEEDS} seeds)`, async () => {
-  const missing = new Set(REACHED);
-  let convergedCount = 0;
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const counts = await new DeclaredRun({ seed }).run();
-    for (const what of Object.keys(counts)) missing.delete(what);
-    convergedCount += counts['converged'] ?? 0;
-  }
-  deepEqual([...missing], []);
-  ok(convergedCount >= 0.7 * SEEDS, `all but ${convergedCount} runs have ended early`);
+  const total = await runSeeds(SEEDS, (seed) => new DeclaredRun({ seed }).run());
+  mustReach(total, REACHED);
+  // The other runs have ended early.
+  mustReach(total, { converged: 0.7 * SEEDS });
 });
 
 test('the same seed produces the same events', async () => {
-  const tell = async (): Promise<readonly string[]> => {
-    const run = new DeclaredRun({ seed: 3, narrativeLines: 100_000 });
-    await run.run();
-    return run.cluster.world.narrative.lines;
-  };
-  const first = await tell();
-  ok(first.length > 200);
-  deepEqual(await tell(), first);
+  await mustRepeat(
+    (options) => new DeclaredRun({ seed: 3, ...options }),
+    (run) => run.cluster.world,
+    200,
+  );
 });

@@ -6,6 +6,7 @@ import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { SimClock } from '../clock.ts';
 import { SimPeerNetwork } from '../peer-network.ts';
+import { RunFailure } from '../runner.ts';
 import { Narrative } from '../storage/narrative.ts';
 import { ElectionCheckers } from './election-checkers.ts';
 import { ElectionFaults } from './election-faults.ts';
@@ -45,32 +46,6 @@ export type ElectionRunOptions = {
   readonly faults: Faults;
   readonly sabotage?: Sabotage;
 };
-
-/** Failure of a run that found a bug. */
-export class ElectionRunFailure extends Error {
-  override readonly name: string = 'ElectionRunFailure';
-  readonly violation: unknown;
-
-  constructor(
-    options: ElectionRunOptions,
-    profile: ElectionProfile,
-    narrative: Narrative,
-    cause: unknown,
-  ) {
-    const why = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
-    super(
-      [
-        `elections with ${options.faults}, seed ${options.seed}: ${cause instanceof Error ? cause.message : why}`,
-        `  again: npm run sim -- --seed ${options.seed} --filter election-${options.faults}`,
-        `  settings: ${JSON.stringify(profile)}`,
-        '  what happened last (seconds of virtual time):',
-        ...narrative.lines,
-        why,
-      ].join('\n'),
-    );
-    this.violation = cause;
-  }
-}
 
 /**
  * Simulates an ensemble that only holds elections, determined by one seed. After a phase with
@@ -123,7 +98,7 @@ export class ElectionRun {
     );
   }
 
-  /** @throws ElectionRunFailure */
+  /** @throws RunFailure */
   run(): ElectionCounts {
     try {
       this.#counts.hierarchies = this.#profile.hierarchy.length > 0 ? 1 : 0;
@@ -140,7 +115,9 @@ export class ElectionRun {
       this.#counts.cuts = this.#faults.cutCount;
       return this.#counts;
     } catch (error) {
-      throw new ElectionRunFailure(this.#options, this.#profile, this.#narrative, error);
+      const { seed, faults } = this.#options;
+      const details = { settings: this.#profile, narrative: this.#narrative.lines };
+      throw new RunFailure({ seed, filter: `election-${faults}`, ...details }, error);
     } finally {
       for (const voter of this.#voters.values()) voter.crash();
     }

@@ -3,10 +3,9 @@ import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Clock, Link, Network } from '../../../election/ports.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { Violation } from '../checkers/violation.ts';
-import { seedsFrom } from '../seeds-from.ts';
+import { firstFailure, seedsFrom } from '../runner.ts';
 import type { Faults } from './election-profile.ts';
-import { ElectionRun, ElectionRunFailure } from './election-run.ts';
+import { ElectionRun } from './election-run.ts';
 import type { Sabotage } from './sabotage.ts';
 
 type Planted = {
@@ -78,21 +77,12 @@ const BUGS: readonly Planted[] = [
 ];
 
 for (const { bug, faults, sabotage, breaks, seeds, firstSeed } of BUGS) {
-  test(`the simulation finds it if ${bug}`, (t) => {
-    for (const seed of seedsFrom({ first: firstSeed, count: seeds })) {
-      try {
-        new ElectionRun({ seed, faults, sabotage }).run();
-      } catch (error) {
-        ok(
-          error instanceof ElectionRunFailure && error.violation instanceof Violation,
-          String(error),
-        );
-        ok(breaks.includes(error.violation.property), error.message);
-        t.diagnostic(`seed ${seed}: ${error.violation.message}`);
-        return;
-      }
-    }
-    throw new Error(`${seeds} seeds did not find it`);
+  test(`the simulation finds it if ${bug}`, async (t) => {
+    const failure = await firstFailure(seedsFrom({ first: firstSeed, count: seeds }), (seed) =>
+      new ElectionRun({ seed, faults, sabotage }).run(),
+    );
+    ok(breaks.includes(failure.property), failure.message);
+    t.diagnostic(failure.summary);
   });
 }
 

@@ -4,7 +4,7 @@ import { zxidToString } from '../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
-import { commitOfSeed } from '../commit-of-seed.ts';
+import { type Counts, RunFailure } from '../runner.ts';
 import { ClientLoad, type NextOperation } from './client-load.ts';
 import { Ensemble } from './ensemble.ts';
 import { EnsembleCheckers } from './ensemble-checkers.ts';
@@ -49,44 +49,6 @@ export interface Applications {
 }
 
 export type Sabotage = (peer: QuorumPeer, member: SimMember) => void;
-
-/** Failure of a run that found a bug, with the information that reproduces it. */
-export class EnsembleRunFailure extends Error {
-  override readonly name: string = 'EnsembleRunFailure';
-  /** The violated property. Null if a server has thrown an error or ended without a reason. */
-  readonly violation: Violation | null;
-
-  constructor(seed: number, cause: unknown, narrative: readonly string[], filter = 'ensemble') {
-    super(
-      [
-        `seed ${seed} (${filter}), at commit ${commitOfSeed()}: ${cause}`,
-        `  again: npm run sim -- --seed ${seed} --filter ${filter}`,
-        '  what happened last (seconds of virtual time):',
-        ...narrative,
-        ...stacksOf(cause),
-        '',
-      ].join('\n'),
-      { cause },
-    );
-    this.violation = violationIn(cause);
-  }
-}
-
-/**
- * Returns the violation in an error or in its causes. A violation that is thrown within a server
- * may end it with another error.
- */
-function violationIn(error: unknown): Violation | null {
-  if (error instanceof Violation) return error;
-  return error instanceof Error ? violationIn(error.cause) : null;
-}
-
-function stacksOf(error: unknown): string[] {
-  return error instanceof Error ? ['', error.stack ?? '', ...stacksOf(error.cause)] : [];
-}
-
-/** Number of occurrences of each event. */
-export type EnsembleCounts = Readonly<Record<string, number>>;
 
 /** Time in which an ensemble without faults must recover, in ms. */
 const CONVERGENCE_MS = 30_000;
@@ -172,13 +134,14 @@ export class EnsembleRun {
     this.#filter = this.#applications?.filter ?? (hasKeeper ? 'keeper' : filter);
   }
 
-  /** @throws EnsembleRunFailure */
-  async run(): Promise<EnsembleCounts> {
+  /** @throws RunFailure */
+  async run(): Promise<Counts> {
     try {
       await this.#run();
       return this.counts;
     } catch (error) {
-      throw new EnsembleRunFailure(this.#seed, error, this.world.narrative.lines, this.#filter);
+      const narrative = this.world.narrative.lines;
+      throw new RunFailure({ seed: this.#seed, filter: this.#filter, narrative }, error);
     }
   }
 
@@ -213,7 +176,7 @@ export class EnsembleRun {
     }
   }
 
-  get counts(): EnsembleCounts {
+  get counts(): Counts {
     const { order, proposals, watches, life, owners } = this.checkers;
     return {
       'virtual seconds': Math.round(this.world.nowMs / 1000),

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertEqualsModel } from '../../unit/storage/history/history-model.ts';
+import { forEachSeed } from '../runner.ts';
 import { HistoryRun } from './history-run.ts';
 
 test('on each member, each past state and change equals the model or is out of reach', async () => {
   const total = { states: 0, refused: 0, changes: 0 };
   const causes = new Set<string>();
-  const play = async (seed: number): Promise<void> => {
+  await forEachSeed(6, async (seed) => {
     const run = await HistoryRun.start(seed);
     for (let round = 0; round < 2; round++) {
       await run.play(100);
@@ -27,10 +28,7 @@ test('on each member, each past state and change equals the model or is out of r
         total.changes += changes;
       }
     }
-  };
-  for (let seed = 1; seed <= 6; seed++) {
-    await play(seed).catch((cause) => Promise.reject(new Error(`seed ${seed}`, { cause })));
-  }
+  });
   assert(total.states > 500 && total.refused > 0 && total.changes > 500, JSON.stringify(total));
   assert.deepEqual([...causes].sort(), ['client', 'container', 'session end', 'ttl']);
 });

@@ -1,9 +1,10 @@
 /** Ensembles whose clients send the requests of ClickHouse Keeper. */
 
-import { deepEqual, equal } from 'node:assert/strict';
+import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { API_VERSION_PATH, FLAGS_PATH } from '../../support/keeper-requests.ts';
+import { mustReach, runSeeds } from '../runner.ts';
 import { EnsembleRun } from './ensemble-run.ts';
 import { largeMultiOf } from './keeper-workload.ts';
 import { KEEPER } from './profile.ts';
@@ -24,13 +25,8 @@ const LEAST = {
 };
 
 test(`no client gets a wrong answer, whichever servers have the key (${SEEDS} seeds)`, async () => {
-  const total: Record<string, number> = {};
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const counts = await new EnsembleRun({ seed, profile: KEEPER }).run();
-    for (const [what, count] of Object.entries(counts)) total[what] = (total[what] ?? 0) + count;
-  }
-  const rare = Object.entries(LEAST).filter(([what, count]) => (total[what] ?? 0) < count);
-  deepEqual(rare, [], JSON.stringify(total));
+  const total = await runSeeds(SEEDS, (seed) => new EnsembleRun({ seed, profile: KEEPER }).run());
+  mustReach(total, LEAST);
 });
 
 test('after a rollover, the flags may be announced before an observer without the key is back', async () => {

@@ -1,4 +1,4 @@
-import { fail, ok } from 'node:assert/strict';
+import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import { writeDeleteRequest } from '../../../protocol/generated/proto.ts';
@@ -10,10 +10,10 @@ import { ownOrigin, type Request } from '../../../server/request/request.ts';
 import { LeaderSessions } from '../../../server/session/leader-sessions.ts';
 import { LearnerSessions } from '../../../server/session/learner-sessions.ts';
 import { adler32 } from '../../../storage/adler32.ts';
-import { seedsFrom } from '../seeds-from.ts';
+import { firstFailure, seedsFrom } from '../runner.ts';
 import { keepViewsForReads } from '../stale-views.ts';
 import { QUIET_ENSEMBLE } from './ensemble.ts';
-import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.ts';
+import { EnsembleRun, type Sabotage } from './ensemble-run.ts';
 import type { Profile } from './profile.ts';
 
 type PlantedBug = {
@@ -449,26 +449,12 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
 for (const [bug, planted] of Object.entries(PLANTED)) {
   const { sabotage, properties, profile = {}, seeds, firstSeed } = planted;
   test(`the checkers find within ${seeds} seeds: ${bug}`, async (t) => {
-    for (const seed of seedsFrom({ first: firstSeed, count: seeds })) {
-      const failure = await failureOf(new EnsembleRun({ seed, profile, sabotage }));
-      if (failure === null) continue;
-      const property = failure.violation?.property ?? '';
-      ok(properties.includes(property), failure.message);
-      t.diagnostic(`seed ${seed}: ${failure.violation?.message}`);
-      return;
-    }
-    fail(`${seeds} seeds pass with a bug in the servers`);
+    const failure = await firstFailure(seedsFrom({ first: firstSeed, count: seeds }), (seed) =>
+      new EnsembleRun({ seed, profile, sabotage }).run(),
+    );
+    ok(properties.includes(failure.property), failure.message);
+    t.diagnostic(failure.summary);
   });
-}
-
-async function failureOf(run: EnsembleRun): Promise<EnsembleRunFailure | null> {
-  try {
-    await run.run();
-    return null;
-  } catch (error) {
-    if (error instanceof EnsembleRunFailure) return error;
-    throw error;
-  }
 }
 
 /** Returns whether a path is a log or snapshot in a folder of replaced files. */

@@ -9,7 +9,9 @@ import type { HistoricalNode } from '../../../storage/history/history-types.ts';
 import type { ApiMissing } from '../../../znodes/api/undo-types.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import type { ModelState } from '../../unit/storage/history/history-model.ts';
-import { forEachSeed, refused, type UndoRun } from './undo-run.ts';
+import { forEachSeed } from '../runner.ts';
+import { HistoryRun } from './history-run.ts';
+import { refused, UndoRun } from './undo-run.ts';
 
 const TOP = '/p';
 const QUEUE = '/p/queue';
@@ -102,7 +104,8 @@ class Accident {
 
 test('after deletes that break off and are repeated, undo reports exactly what is missing', async () => {
   const seen = { lost: 0, ephemeral: 0, excepted: 0, other: 0, whole: 0, interruptions: 0 };
-  await forEachSeed(usualOrFull(24, 300), async (run) => {
+  await forEachSeed(usualOrFull(24, 300), async (seed) => {
+    const run = new UndoRun(await HistoryRun.start(seed));
     const { random } = run.storedHistory;
     const accident = await Accident.cause(run);
     const { session, before, after } = random.pick(accident.attempts);

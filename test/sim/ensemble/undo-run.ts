@@ -12,7 +12,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
 import { HistoryReader } from '../../../znodes/history/history-reader.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../support/tool-run.ts';
 import type { ModelState } from '../../unit/storage/history/history-model.ts';
-import { HistoryRun } from './history-run.ts';
+import type { HistoryRun } from './history-run.ts';
 import { hostName } from './sim-member.ts';
 import { CLIENT_PORT } from './sim-process.ts';
 
@@ -25,16 +25,6 @@ const SEALED = ['ann', 'bob'].map((name) => [
   { perms: Permission.READ | Permission.DELETE | Permission.ADMIN, id: USER },
   reader(name),
 ]);
-
-export async function forEachSeed(
-  count: number,
-  play: (run: UndoRun) => Promise<void>,
-): Promise<void> {
-  for (let seed = 1; seed <= count; seed++) {
-    const run = new UndoRun(await HistoryRun.start(seed));
-    await play(run).catch((cause) => Promise.reject(new Error(`seed ${seed}`, { cause })));
-  }
-}
 
 export function refused(error: unknown): void {
   if (!isZkError(error) || error.code === ErrorCode.CONNECTIONLOSS) throw error;

@@ -5,8 +5,9 @@ import { zxidToString } from '../../../protocol/zxid.ts';
 import type { HistoricalNode } from '../../../storage/history/history-types.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import type { ModelState } from '../../unit/storage/history/history-model.ts';
-
-import { forEachSeed, refused, type UndoRun, USER } from './undo-run.ts';
+import { forEachSeed } from '../runner.ts';
+import { HistoryRun } from './history-run.ts';
+import { refused, UndoRun, USER } from './undo-run.ts';
 
 /** Makes about two writes a multi. */
 const SMALL_PARTS = ['--max-bytes', '400'];
@@ -14,7 +15,8 @@ const SMALL_PARTS = ['--max-bytes', '400'];
 test('after undo --to, data and ACLs are those of then, also after interruptions', async () => {
   const total = { interruptions: 0, interim: 0 };
   let runCount = 0;
-  await forEachSeed(usualOrFull(3, 12), async (run) => {
+  await forEachSeed(usualOrFull(3, 12), async (seed) => {
+    const run = new UndoRun(await HistoryRun.start(seed));
     await run.storedHistory.play(40);
     await run.drive((client) => run.fill(client));
     const then = run.state;
@@ -59,7 +61,8 @@ async function repeatUntilRestored(
   target: (path: string, zxid: string) => string[],
 ): Promise<void> {
   let interruptions = 0;
-  await forEachSeed(usualOrFull(3, 12), async (run) => {
+  await forEachSeed(usualOrFull(3, 12), async (seed) => {
+    const run = new UndoRun(await HistoryRun.start(seed));
     await run.drive((client) => run.fill(client));
     await run.drive(async (client) => {
       for (let i = 0; i < 4; i++) await client.create('/p/n/q-', null, { mode: 2 }).catch(refused);

@@ -4,22 +4,18 @@ import { test } from 'node:test';
 import { Broadcast } from '../../../election/zab/broadcast.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
+import { firstFailure, mustReach, runSeeds } from '../runner.ts';
 import type { EnsembleOptions } from './ensemble.ts';
-import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.ts';
+import { EnsembleRun, type Sabotage } from './ensemble-run.ts';
 import { type Profile, ZAB } from './profile.ts';
 import { Scenario } from './scenario.ts';
 
 const SEEDS = 20;
 
 test(`ensembles keep their promises if elections name any server (${SEEDS} seeds)`, async () => {
-  const total: Record<string, number> = {};
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const counts = await new EnsembleRun({ seed, profile: ZAB }).run();
-    for (const [what, count] of Object.entries(counts)) total[what] = (total[what] ?? 0) + count;
-  }
+  const total = await runSeeds(SEEDS, (seed) => new EnsembleRun({ seed, profile: ZAB }).run());
   const least = { epochs: 60, 'wrong election': 40, 'lost a write': 20, 'histories restorable': 3 };
-  const rare = Object.entries(least).filter(([what, count]) => (total[what] ?? 0) < count);
-  deepEqual(rare, [], JSON.stringify(total));
+  mustReach(total, least);
 });
 
 const PLANTED: Readonly<Record<string, [property: string, Sabotage]>> = {
@@ -56,15 +52,10 @@ const PLANTED: Readonly<Record<string, [property: string, Sabotage]>> = {
 for (const [bug, [property, sabotage]] of Object.entries(PLANTED)) {
   test(`the checkers find within ${SEEDS} seeds: ${bug}`, async () => {
     const profile: Partial<Profile> = { ...ZAB, faults: ['reset'], faultMs: 500 };
-    const run = async (): Promise<void> => {
-      for (let seed = 1; seed <= SEEDS; seed++)
-        await new EnsembleRun({ seed, profile, sabotage }).run();
-    };
-    await rejects(run, (error) => {
-      ok(error instanceof EnsembleRunFailure);
-      equal(error.violation?.property, property, error.message);
-      return true;
-    });
+    const failure = await firstFailure(SEEDS, (seed) =>
+      new EnsembleRun({ seed, profile, sabotage }).run(),
+    );
+    equal(failure.property, property, failure.message);
   });
 }
 

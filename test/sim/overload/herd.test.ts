@@ -1,16 +1,16 @@
-import { match, ok, rejects } from 'node:assert/strict';
+import { match } from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
 import { SlowReaders } from '../../../server/connection/slow-readers.ts';
 import { usualOrFull } from '../../support/full-run.ts';
-import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
+import { firstFailure, runSeeds } from '../runner.ts';
 import { herdRun } from './herd-run.ts';
 
 /** Twelve seeds cover all profiles. */
 const SEEDS = usualOrFull(4, 36);
 
 test(`a herd is served within the memory budget (${SEEDS} seeds)`, async () => {
-  for (let seed = 1; seed <= SEEDS; seed++) await herdRun(seed).run();
+  await runSeeds(SEEDS, (seed) => herdRun(seed).run());
 });
 
 const BUGS: Readonly<Record<string, readonly [(t: TestContext) => void, RegExp]>> = {
@@ -27,10 +27,7 @@ const BUGS: Readonly<Record<string, readonly [(t: TestContext) => void, RegExp]>
 for (const [name, [plant, violation]] of Object.entries(BUGS)) {
   test(`the simulation finds that ${name}`, async (t) => {
     plant(t);
-    await rejects(herdRun(1, { killed: 'none' }).run(), (error) => {
-      ok(error instanceof EnsembleRunFailure);
-      match(String(error.cause), violation, error.message);
-      return true;
-    });
+    const failure = await firstFailure(1, (seed) => herdRun(seed, { killed: 'none' }).run());
+    match(String(failure.cause), violation, failure.message);
   });
 }

@@ -1,6 +1,7 @@
-import { deepEqual, ok } from 'node:assert/strict';
+import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { mustReach, mustRepeat, runSeeds } from '../runner.ts';
 import { TROUBLES } from './overload-profile.ts';
 import { overloadRun } from './overload-run.ts';
 import { PLAIN, SMALL_BURST } from './plain-profile.ts';
@@ -17,11 +18,7 @@ const REACHED = [
 ];
 
 test(`ensembles slow down under overload, and report sick disks (${SEEDS} seeds)`, async () => {
-  const missing = new Set(REACHED);
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const what of Object.keys(await overloadRun({ seed }).run())) missing.delete(what);
-  }
-  deepEqual([...missing], []);
+  mustReach(await runSeeds(SEEDS, (seed) => overloadRun({ seed }).run()), REACHED);
 });
 
 test('clients that have waited for a slow follower keep their sessions after a disconnect', async () => {
@@ -31,13 +28,10 @@ test('clients that have waited for a slow follower keep their sessions after a d
 });
 
 test('the same seed produces the same events', async () => {
-  const tell = async (): Promise<readonly string[]> => {
-    const profile = { ...PLAIN, trouble: "the leader's disk hangs", burst: SMALL_BURST } as const;
-    const run = overloadRun({ seed: 1, profile, narrativeLines: 100_000 });
-    await run.run();
-    return run.world.narrative.lines;
-  };
-  const first = await tell();
-  ok(first.length > 200);
-  deepEqual(await tell(), first);
+  const profile = { ...PLAIN, trouble: "the leader's disk hangs", burst: SMALL_BURST } as const;
+  await mustRepeat(
+    (options) => overloadRun({ seed: 1, profile, ...options }),
+    (run) => run.world,
+    200,
+  );
 });

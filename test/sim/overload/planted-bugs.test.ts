@@ -1,4 +1,4 @@
-import { match, ok, rejects } from 'node:assert/strict';
+import { match } from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ConnectedLearners } from '../../../election/zab/connected-learners.ts';
 import { LearnerQueue } from '../../../election/zab/learner-queue.ts';
@@ -12,8 +12,8 @@ import { LeadingRole } from '../../../server/role/leader/leading-role.ts';
 import { Resignation } from '../../../server/role/leader/resignation.ts';
 import { Member } from '../../../server/role/member.ts';
 import { wrap } from '../checkers/wrap.ts';
-import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
 import { SimLink } from '../peer-network.ts';
+import { firstFailure } from '../runner.ts';
 import { MIB, type OverloadProfile } from './overload-profile.ts';
 import { overloadRun } from './overload-run.ts';
 import { NO_BURST, PLAIN, SMALL_BURST } from './plain-profile.ts';
@@ -113,10 +113,9 @@ const BUGS: Readonly<Record<string, Bug>> = {
 for (const [name, { profile, plant, violation }] of Object.entries(BUGS)) {
   test(`the simulation finds that ${name}`, async (t) => {
     plant(t);
-    await rejects(overloadRun({ seed: 1, profile: { ...PLAIN, ...profile } }).run(), (error) => {
-      ok(error instanceof EnsembleRunFailure);
-      match(String(error.cause), violation, error.message);
-      return true;
-    });
+    const failure = await firstFailure(1, (seed) =>
+      overloadRun({ seed, profile: { ...PLAIN, ...profile } }).run(),
+    );
+    match(String(failure.cause), violation, failure.message);
   });
 }

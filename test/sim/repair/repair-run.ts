@@ -1,12 +1,9 @@
 import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import { Random } from '../../support/random.ts';
-import {
-  type EnsembleCounts,
-  EnsembleRunFailure,
-  type Sabotage,
-} from '../ensemble/ensemble-run.ts';
+import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import { Faults } from '../ensemble/faults.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
+import { type Counts, RunFailure } from '../runner.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { DamageFaults, DETECTABLE } from './damage-faults.ts';
 import { drawRepairProfile, type RepairProfile } from './repair-profile.ts';
@@ -38,8 +35,8 @@ export class RepairRun {
     this.#damages = new DamageFaults(this.site, interruptedPercent);
   }
 
-  /** @throws EnsembleRunFailure */
-  async run(): Promise<EnsembleCounts> {
+  /** @throws RunFailure */
+  async run(): Promise<Counts> {
     const { site } = this;
     const { world } = site;
     const { layout } = this.profile;
@@ -52,7 +49,8 @@ export class RepairRun {
       await this.#runFaults();
       await this.#runEnding();
     } catch (error) {
-      throw new EnsembleRunFailure(this.#seed, error, world.narrative.lines, 'repair');
+      const narrative = world.narrative.lines;
+      throw new RunFailure({ seed: this.#seed, filter: 'repair', narrative }, error);
     } finally {
       process.off('unhandledRejection', onRejection);
     }

@@ -1,6 +1,7 @@
-import { deepEqual, ok } from 'node:assert/strict';
+import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { mustReach, mustRepeat, runSeeds } from '../runner.ts';
 import { RepairRun } from './repair-run.ts';
 
 const SEEDS = usualOrFull(60, 1000);
@@ -33,11 +34,8 @@ function damaged(subject: string): string {
 }
 
 test(`damaged members return by themselves, and nothing is lost (${SEEDS} seeds)`, async () => {
-  const missing = new Set([...FREQUENT, ...usualOrFull([], RARE)]);
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const event of Object.keys(await new RepairRun({ seed }).run())) missing.delete(event);
-  }
-  deepEqual([...missing], []);
+  const total = await runSeeds(SEEDS, (seed) => new RepairRun({ seed }).run());
+  mustReach(total, [...FREQUENT, ...usualOrFull([], RARE)]);
 });
 
 for (const [seed, after] of [
@@ -50,12 +48,9 @@ for (const [seed, after] of [
 }
 
 test('the same seed produces the same events', async () => {
-  const tell = async (): Promise<readonly string[]> => {
-    const run = new RepairRun({ seed: 1, narrativeLines: 100_000 });
-    await run.run();
-    return run.site.world.narrative.lines;
-  };
-  const first = await tell();
-  ok(first.length > 50);
-  deepEqual(await tell(), first);
+  await mustRepeat(
+    (options) => new RepairRun({ seed: 1, ...options }),
+    (run) => run.site.world,
+    50,
+  );
 });

@@ -1,9 +1,9 @@
-import { fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Retention } from '../../../server/connection/retained-clients.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { FENCE } from '../../../server/request/session-fence.ts';
-import { EnsembleRunFailure, type Sabotage } from '../ensemble/ensemble-run.ts';
+import type { Sabotage } from '../ensemble/ensemble-run.ts';
+import { firstFailure } from '../runner.ts';
 import type { Event } from './events.ts';
 import { retentionRun } from './retention-run.ts';
 
@@ -87,18 +87,12 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
 
 for (const [bug, { sabotage, property, events }] of Object.entries(PLANTED)) {
   test(`the checkers find within ${SEEDS} seeds: ${bug}`, async (t) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      try {
-        await retentionRun({ seed, sabotage, events }).run();
-      } catch (error) {
-        ok(error instanceof EnsembleRunFailure, String(error));
-        // A bug can violate several properties, and a run ends at the first.
-        if (error.violation?.property !== property) continue;
-        t.diagnostic(`seed ${seed}: ${error.violation.message}`);
-        return;
-      }
-    }
-    fail(`no seed violates ${property}`);
+    const { summary } = await firstFailure(
+      SEEDS,
+      (seed) => retentionRun({ seed, sabotage, events }).run(),
+      (failure) => failure.property === property,
+    );
+    t.diagnostic(summary);
   });
 }
 

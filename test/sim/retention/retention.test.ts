@@ -1,6 +1,6 @@
-import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { mustReach, runSeeds } from '../runner.ts';
 import { EVENTS } from './events.ts';
 import { retentionRun } from './retention-run.ts';
 
@@ -9,16 +9,9 @@ const SEEDS = usualOrFull(40, 300);
 const FIRST_EVENTS = EVENTS.slice(0, 13);
 
 test(`clients stay connected through failovers, and each write happens once (${SEEDS} seeds)`, async () => {
-  const total = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const [what, count] of Object.entries(await retentionRun({ seed }).run())) {
-      total.set(what, (total.get(what) ?? 0) + count);
-    }
-  }
+  const total = await runSeeds(SEEDS, (seed) => retentionRun({ seed }).run());
   const outcomes = ['answered from the history', 'closed in the history', 'submitted again'];
-  for (const what of [...EVENTS, ...outcomes, 'disconnect: isolated', 'abandoned writes']) {
-    ok(total.has(what), `no seed has reached '${what}'`);
-  }
+  mustReach(total, [...EVENTS, ...outcomes, 'disconnect: isolated', 'abandoned writes']);
 });
 
 test('two outages in a row do not merge into one that exceeds the wait of clients', async () => {

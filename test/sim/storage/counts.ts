@@ -53,10 +53,4 @@ export class Counts {
   'large value' = 0;
   /** Disk operations. */
   steps = 0;
-
-  add(other: Counts): void {
-    for (const name of Object.keys(this) as (keyof Counts)[]) {
-      if (name !== 'add') this[name] += other[name];
-    }
-  }
 }

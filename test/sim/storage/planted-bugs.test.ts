@@ -1,4 +1,4 @@
-import { match, ok } from 'node:assert/strict';
+import { match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type {
   CheckpointStore,
@@ -8,10 +8,11 @@ import type {
   WritableFile,
 } from '../../../storage/ports.ts';
 import { CheckpointTable } from '../../../storage/ports.ts';
+import { firstFailure } from '../runner.ts';
 import { keepViewsForCuts } from '../stale-views.ts';
 import type { Faults } from './profile.ts';
 import type { Sabotage } from './sabotage.ts';
-import { StorageRun, StorageRunFailure } from './storage-run.ts';
+import { StorageRun } from './storage-run.ts';
 import { LOG_DIR } from './storage-stack.ts';
 
 /**
@@ -181,17 +182,11 @@ const BUGS: readonly PlantedBug[] = [
 
 for (const { name, faults, sabotage, found } of BUGS) {
   test(`it finds out that ${name}`, async (t) => {
-    for (let seed = 1; seed <= MAX_SEEDS; seed++) {
-      try {
-        await new StorageRun({ seed, faults, sabotage: sabotage() }).run();
-      } catch (error) {
-        ok(error instanceof StorageRunFailure, String(error));
-        match(error.message, found);
-        t.diagnostic(`seed ${seed}: ${error.message.slice(0, 160)}`);
-        return;
-      }
-    }
-    ok(false, `${MAX_SEEDS} seeds did not find it`);
+    const { summary } = await firstFailure(MAX_SEEDS, (seed) =>
+      new StorageRun({ seed, faults, sabotage: sabotage() }).run(),
+    );
+    match(summary, found);
+    t.diagnostic(summary.slice(0, 200));
   });
 }
 

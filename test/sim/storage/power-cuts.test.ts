@@ -1,8 +1,9 @@
 import { test } from 'node:test';
-import { mustReach, runSeeds } from './run-seeds.ts';
+import { mustReach, runSeeds } from '../runner.ts';
+import { StorageRun } from './storage-run.ts';
 
 test('after power cuts and kills at any moment, all that was acknowledged is there and nothing else (72 seeds)', async () => {
-  const total = await runSeeds('power', 72);
+  const total = await runSeeds(72, (seed) => new StorageRun({ seed, faults: 'power' }).run());
   mustReach(total, {
     powerCuts: 100,
     kills: 50,

@@ -17,6 +17,7 @@ import { SimCheckpointStore } from '../checkpoint-store.ts';
 import { SimClock } from '../clock.ts';
 import { ConstantCompaction } from '../constant-compaction.ts';
 import { diskError, SimDisk } from '../disk.ts';
+import { RunFailure } from '../runner.ts';
 import { Counts } from './counts.ts';
 import { NarratedLog, Narrative, narratedDisk, narratedStore } from './narrative.ts';
 import { Operator } from './operator.ts';
@@ -42,23 +43,6 @@ export type StorageRunOptions = {
   /** Whether to test a stop before each disk operation; see StopAnywhere. Defaults to false. */
   readonly stopsAnywhere?: boolean;
 };
-
-/** Failure of a run that found a bug, with the last events. */
-export class StorageRunFailure extends Error {
-  override readonly name: string = 'StorageRunFailure';
-  readonly seed: number;
-  readonly profile: Profile;
-  readonly life: number;
-  readonly narrative: readonly string[];
-
-  constructor(run: StorageRun, cause: unknown) {
-    super(cause instanceof Error ? cause.message : String(cause), { cause });
-    this.seed = run.seed;
-    this.profile = run.profile;
-    this.life = run.counts.lives;
-    this.narrative = run.narrative.lines;
-  }
-}
 
 /** Number of turns without any activity after which a promise counts as never settled. */
 const MAX_IDLE_TURNS = 100;
@@ -106,14 +90,17 @@ export class StorageRun {
     this.#store = new SimCheckpointStore(this.#random.fork());
   }
 
-  /** @throws StorageRunFailure */
-  async run(): Promise<Counts> {
+  /** @throws RunFailure */
+  async run(): Promise<Record<keyof Counts, number>> {
     try {
       for (let life = 0; life < this.profile.lives && !this.#isRefused; life++) await this.#live();
       // The result of the last life is checked too.
       if (!this.#isRefused) await this.#begin();
     } catch (error) {
-      throw new StorageRunFailure(this, error);
+      const { faults: filter, ...profile } = this.profile;
+      const settings = { life: this.counts.lives, ...profile };
+      const narrative = this.narrative.lines;
+      throw new RunFailure({ seed: this.seed, filter, settings, narrative }, error);
     }
     return this.counts;
   }

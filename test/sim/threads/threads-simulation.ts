@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
-import { commitOfSeed } from '../commit-of-seed.ts';
+import { RunFailure } from '../runner.ts';
 import { checkRecords, ReplyChecker } from './checkers.ts';
 import { count } from './history.ts';
 import { drawProfile } from './profile.ts';
@@ -16,21 +16,6 @@ export type RunSummary = {
   /** Hash of all replies and records, and of their times. */
   readonly digest: string;
 };
-
-/** Reports a violation, with the command that repeats it. */
-export class ThreadsRunFailure extends Error {
-  override readonly name: string = 'ThreadsRunFailure';
-  readonly property: string;
-
-  constructor(seed: number, violation: Violation) {
-    super(
-      `seed ${seed} of commit ${commitOfSeed()} violates ${violation.message}\n` +
-        `${JSON.stringify(drawProfile(seed))}\n` +
-        `Repeat it: npm run sim -- --seed ${seed} --filter threads\n`,
-    );
-    this.property = violation.property;
-  }
-}
 
 /**
  * Runs a complete server with two socket threads on three workers, of which the Scheduler lets one
@@ -48,7 +33,7 @@ export class ThreadsSimulation {
   /**
    * Runs one seed, with a bug of `planted-bugs.ts` if one is named.
    *
-   * @throws ThreadsRunFailure
+   * @throws RunFailure
    */
   async run(seed: number, bug: string | null = null): Promise<RunSummary> {
     const profile = drawProfile(seed);
@@ -65,7 +50,8 @@ export class ThreadsSimulation {
         if (violation !== null) throw new Violation(violation.property, violation.what);
       }
     } catch (error) {
-      throw error instanceof Violation ? new ThreadsRunFailure(seed, error) : error;
+      if (!(error instanceof Violation)) throw error;
+      throw new RunFailure({ seed, filter: 'threads', settings: profile }, error);
     }
     const events = threads.map(({ clients, taken }) => [clients, [...taken]]);
     return { counts, digest: createHash('sha1').update(JSON.stringify(events)).digest('hex') };

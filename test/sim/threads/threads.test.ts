@@ -1,6 +1,6 @@
-import { equal, notEqual, ok } from 'node:assert/strict';
+import { equal, notEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import { count } from './history.ts';
+import { mustReach, runSeeds } from '../runner.ts';
 import { ThreadsSimulation } from './threads-simulation.ts';
 
 const SEEDS = 150;
@@ -39,14 +39,7 @@ const LEAST: Readonly<Record<string, number>> = {
 const simulation = new ThreadsSimulation();
 
 test('socket threads keep all guarantees in every schedule of the seeds', async () => {
-  const total = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const [what, often] of (await simulation.run(seed)).counts) count(total, what, often);
-  }
-  for (const [what, least] of Object.entries(LEAST)) {
-    const often = total.get(what) ?? 0;
-    ok(often >= least, `'${what}' happens ${often} times, less than ${least}`);
-  }
+  mustReach(await runSeeds(SEEDS, async (seed) => (await simulation.run(seed)).counts), LEAST);
 });
 
 test('the same seed produces the same run, also on new workers', async () => {

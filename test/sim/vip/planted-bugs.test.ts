@@ -1,9 +1,10 @@
-import { fail, match } from 'node:assert/strict';
+import { match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Random } from '../../support/random.ts';
+import { firstFailure, runSeeds } from '../runner.ts';
 import { SABOTAGES, type Sabotage } from './sabotage.ts';
 import { drawNamedProfile, type VipProfile } from './vip-profile.ts';
-import { VipRun, VipRunFailure } from './vip-run.ts';
+import { VipRun } from './vip-run.ts';
 
 /** Number of seeds in which a mistake must be found. One seed in five finds each of them. */
 const SEEDS = 60;
@@ -47,26 +48,14 @@ const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile>>> = {
 
 for (const sabotage of SABOTAGES) {
   const isSafe = sabotage === 'close a connection after 500 ms';
-  test(`the simulation finds ${isSafe ? 'no holder' : 'two holders'} when agents ${sabotage}`, () => {
-    const { violation } = firstFailure(sabotage);
-    match(violation?.property ?? '', isSafe ? /^(Progress|Stability)$/ : /^OneHolder$/);
+  test(`the simulation finds ${isSafe ? 'no holder' : 'two holders'} when agents ${sabotage}`, async () => {
+    const { property } = await firstFailure(SEEDS, (seed) =>
+      new VipRun({ seed, sabotage, profile: OPTIONS[sabotage] }).run(),
+    );
+    match(property, isSafe ? /^(Progress|Stability)$/ : /^OneHolder$/);
   });
 
-  test(`correct agents pass the seeds for: ${sabotage}`, () => {
-    for (let seed = 1; seed <= CORRECT_SEEDS; seed++) {
-      new VipRun({ seed, profile: OPTIONS[sabotage] }).run();
-    }
+  test(`correct agents pass the seeds for: ${sabotage}`, async () => {
+    await runSeeds(CORRECT_SEEDS, (seed) => new VipRun({ seed, profile: OPTIONS[sabotage] }).run());
   });
-}
-
-function firstFailure(sabotage: Sabotage): VipRunFailure {
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    try {
-      new VipRun({ seed, sabotage, profile: OPTIONS[sabotage] }).run();
-    } catch (error) {
-      if (error instanceof VipRunFailure) return error;
-      throw error;
-    }
-  }
-  return fail(`${SEEDS} seeds pass with a mistake in the agents`);
 }

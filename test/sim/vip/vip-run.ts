@@ -2,6 +2,7 @@ import { UNCONFIRMED_FAULT_MS } from '../../../vip/kernel/kernel-health.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { SimClock } from '../clock.ts';
+import { RunFailure } from '../runner.ts';
 import { Narrative } from '../storage/narrative.ts';
 import { latencyOf, progressLimitMs } from './progress.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -23,32 +24,6 @@ export type FailoverRunOptions = {
   readonly sabotage?: Sabotage;
   readonly profile?: Partial<VipProfile>;
 };
-
-/** Failure of a run that found a bug. */
-export class VipRunFailure extends Error {
-  override readonly name: string = 'VipRunFailure';
-  readonly violation: Violation | null;
-
-  constructor(
-    { seed, isNamed }: FailoverRunOptions,
-    profile: VipProfile,
-    narrative: Narrative,
-    cause: unknown,
-  ) {
-    const why = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
-    super(
-      [
-        `vip, seed ${seed}: ${cause instanceof Error ? cause.message : why}`,
-        `  again: npm run sim -- --seed ${seed} --filter ${isNamed ? 'named-lease' : 'vip'}`,
-        `  settings: ${JSON.stringify(profile)}`,
-        '  what happened last (seconds of virtual time):',
-        ...narrative.lines,
-        why,
-      ].join('\n'),
-    );
-    this.violation = cause instanceof Violation ? cause : null;
-  }
-}
 
 /**
  * Simulates machines that share addresses through leases, determined by one seed. Agents,
@@ -111,7 +86,7 @@ export class VipRun {
   /**
    * Returns the number of occurrences of each event.
    *
-   * @throws VipRunFailure
+   * @throws RunFailure
    */
   run(): ReadonlyMap<string, number> {
     try {
@@ -134,7 +109,9 @@ export class VipRun {
       for (const routerId of routerIds) this.#converge(routerId);
       return this.#counts;
     } catch (error) {
-      throw new VipRunFailure(this.#options, this.#profile, this.#narrative, error);
+      const { seed, isNamed } = this.#options;
+      const details = { settings: this.#profile, narrative: this.#narrative.lines };
+      throw new RunFailure({ seed, filter: isNamed ? 'named-lease' : 'vip', ...details }, error);
     }
   }
 

@@ -1,5 +1,6 @@
 import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { mustReach, runSeeds } from '../runner.ts';
 import { VipRun } from './vip-run.ts';
 
 const SEEDS = 60;
@@ -23,18 +24,10 @@ const MUST_REACH: Readonly<Record<string, number>> = {
   'stopped: stopped by command': 50,
 };
 
-test(`never do two machines answer, and somebody does when faults are over (${SEEDS} seeds)`, (t) => {
-  const total = new Map<string, number>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    for (const [what, count] of new VipRun({ seed }).run()) {
-      total.set(what, (total.get(what) ?? 0) + count);
-    }
-  }
-  t.diagnostic(JSON.stringify(Object.fromEntries(total)));
-  for (const [what, least] of Object.entries(MUST_REACH)) {
-    const count = total.get(what) ?? 0;
-    ok(count >= least, `'${what}' happens ${count} times, less than ${least}`);
-  }
+test(`never do two machines answer, and somebody does when faults are over (${SEEDS} seeds)`, async (t) => {
+  const total = await runSeeds(SEEDS, (seed) => new VipRun({ seed }).run());
+  t.diagnostic(JSON.stringify(total));
+  mustReach(total, MUST_REACH);
 });
 
 test('on a slow disk, a machine on probation does not starve a healthy one', () => {

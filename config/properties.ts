@@ -78,7 +78,7 @@ const WHITE_SPACE = ' \t\f';
 function* logicalLines(
   text: string,
 ): Generator<{ line: number; lineCount: number; content: string }> {
-  const naturalLines = text.replace(/^\uFEFF/, '').split(/\r\n|\r|\n/);
+  const naturalLines = text.split(/\r\n|\r|\n/);
   for (let i = 0; i < naturalLines.length; i++) {
     const line = i + 1;
     let part = withoutIndent(naturalLines[i]!);

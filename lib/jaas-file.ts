@@ -1,3 +1,5 @@
+import { isUndecodable, NOT_UTF8 } from './decode-text.ts';
+
 /** A login module of a section, with its options. */
 export type LoginModule = {
   /** Java class. */
@@ -105,7 +107,7 @@ function remedyFor(expected: Token['kind'], found: Token, before: Token | undefi
  * A single slash begins a comment, too, so that paths must be in quotes. At the end of a line, it
  * makes the next line a comment.
  */
-const BLANK = /(?:[\0- ]|\/\*[\s\S]*?(?:\*\/|$)|\/[\s\S]?[^\r\n]*)+/y;
+const BLANK = /(?:(?!\0)[\0- ]|\/\*[\s\S]*?(?:\*\/|$)|\/[\s\S]?[^\r\n]*)+/y;
 const WORD = /[\w$*\xa0-\uffff][\w$*.\xa0-\uffff-]*/y;
 /** A string ends with its line, even without a quote. */
 const STRING = /"((?:\\[\s\S]|[^"\\\r\n])*)"?/y;
@@ -130,6 +132,8 @@ function tokensOf(text: string): readonly Token[] {
     }
     const string = take(STRING);
     const word = string === null ? take(WORD) : null;
+    if (isUndecodable((string ?? word)?.[0] ?? text[at]!))
+      throw new JaasError(line, `the line ${NOT_UTF8}`);
     if (string !== null) {
       tokens.push({ kind: 'text', text: unescaped(string[1]!), line });
       line += countLines(string[0]);

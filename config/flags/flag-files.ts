@@ -1,4 +1,5 @@
 import { isAbsolute } from 'node:path';
+import { NOT_UTF8, undecodableLine } from '../../lib/decode-text.ts';
 import { folderOf } from '../../lib/file-path.ts';
 import type { Findings } from '../config-error.ts';
 import {
@@ -11,6 +12,9 @@ import { type ShellVariables, UNKNOWN } from './shell-variables.ts';
 /** Limit for files that include each other. */
 const MAX_FILES = 64;
 const REMEDY = 'write the necessary ones to zoo.cfg, such as jute.maxbuffer';
+
+/** A line up to the end of its comment; the group is the text before that. */
+export const COMMENT: RegExp = /^((?:(?:[^"'\n]|"[^"\n]*"|'[^'\n]*')*?[ \t])??)#.*/gm;
 
 /** Reads the files through which flags reach the JVM, and reports those that it cannot follow. */
 export class FlagFiles {
@@ -35,7 +39,8 @@ export class FlagFiles {
     { isCertain }: { readonly isCertain: boolean } = { isCertain: true },
   ): Promise<void> {
     if (file.kind === 'unreadable') return this.#reportUnreadable(file);
-    const { path: source, text } = file;
+    const source = file.path;
+    const text = this.#checkedText(file);
     this.texts.set(source, text);
     for (const inclusion of shell.walk(text, { source, isCertain })) {
       let isFollowed = inclusion.paths.length > 0;
@@ -64,7 +69,7 @@ export class FlagFiles {
     const paths = [...new Set(commands.flatMap(([, words]) => words!.match(/[^\s"']+/g) ?? []))];
     for (const path of await this.#withMatches(paths)) {
       const file = await this.#find(path.includes('$') ? UNKNOWN + path : path);
-      if (file?.kind === 'read') this.texts.set(file.path, file.text);
+      if (file?.kind === 'read') this.texts.set(file.path, this.#checkedText(file));
       else if (file !== null) this.#reportUnreadable(file);
     }
   }
@@ -84,7 +89,7 @@ export class FlagFiles {
         this.warn(source, `the file of ${name} is not found, so JVM flags in it have no effect`);
       } else if (file.kind === 'unreadable') this.#reportUnreadable(file);
       else {
-        const inner = await this.expand(argumentsOf(file.text), source);
+        const inner = await this.expand(argumentsOf(this.#checkedText(file)), source);
         all.push(...(file.path === path ? inner : inner.map((it) => UNKNOWN + it)));
       }
     }
@@ -124,6 +129,15 @@ export class FlagFiles {
       all.push(...(entries === undefined ? [path] : matches.map((name) => folder + name)));
     }
     return all;
+  }
+
+  /** Returns the text of a file, and reports invalid bytes outside its comments. */
+  #checkedText({ path, text }: Extract<EnvironmentFile, { kind: 'read' }>): string {
+    const line = undecodableLine(text.replace(COMMENT, '$1'));
+    if (line !== null) {
+      this.#findings.error('SYNTAX', { source: path, line }, '', `the line ${NOT_UTF8}`);
+    }
+    return text;
   }
 
   #reportUnreadable({ path, reason }: Extract<EnvironmentFile, { kind: 'unreadable' }>): void {

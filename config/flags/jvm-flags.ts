@@ -9,7 +9,7 @@ import {
   readServiceFiles,
   readStartScripts,
 } from './environment-files.ts';
-import { FlagFiles } from './flag-files.ts';
+import { COMMENT, FlagFiles } from './flag-files.ts';
 import { type ShellVariable, ShellVariables, UNKNOWN } from './shell-variables.ts';
 
 /** A `-Dkey=value` that the scripts of Apache ZooKeeper pass to the JVM. */
@@ -54,9 +54,6 @@ export const JVM_FLAG_VARIABLES: readonly string[] = [
 /** Ways to assign a variable that `ShellVariables` does not follow, such as arrays and `eval`. */
 const UNFOLLOWED =
   /^[^#\n]*(?:\b(?:eval|read|printf -v)\s|[\w\]]\+?=\(|\]=)|^\s*\w+=[^\s"'#]*[ \t]+-D/m;
-
-/** A line up to the end of its comment; the group is the text before that. */
-const COMMENT = /^((?:(?:[^"'\n]|"[^"\n]*"|'[^'\n]*')*?[ \t])??)#.*/gm;
 
 /** An assignment of the flags of zkCli.sh, which can have several lines. */
 const CLIENT_ASSIGNMENT = /CLIENT_JVMFLAGS\+?=(?:"[^"]*"|'[^']*'|\([^()]*\)|[ \t]+-|[^\s"';(])*/g;

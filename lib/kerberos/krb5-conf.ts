@@ -1,3 +1,5 @@
+import { isUndecodable, NOT_UTF8 } from '../decode-text.ts';
+
 /** Where Java and MIT's programs look for the configuration if nothing names a file. */
 export const DEFAULT_KRB5_CONF = '/etc/krb5.conf';
 
@@ -151,6 +153,11 @@ function parseEntries(text: string, file: string): readonly (Relation | Include)
     if (line === '' || /^[#;]/.test(line)) continue;
     const place = `${file}:${index + 1}`;
     const directive = /^(include|includedir)\s+([^\s=].*)$/.exec(line);
+    // The file belongs to the whole machine, and other sections can have texts for other programs.
+    const isUsed = directive !== null || /^(libdefaults|realms|domain_realm)$/.test(open[0] ?? '');
+    if (line.includes('\0') || (isUsed && isUndecodable(withoutComment(line)))) {
+      throw new Krb5ConfError(`${place}: the line ${NOT_UTF8}`);
+    }
     const equals = line.indexOf('=');
     let block: string | null = null;
     const previousKey = bareKey;

@@ -30,11 +30,10 @@ value, and a backslash is an escape character, so write \`C:/zk/data\` or \`C:\\
 reports such mistakes and suggests a corrected line. It refuses to start if the misread value points
 to a directory without data while the intended directory exists.
 
-Files can be encoded in UTF-8, UTF-16 or Windows-1252, with or without a byte order mark. Apache
-ZooKeeper always reads Latin-1, so a non-ASCII path can resolve to a different directory there.
-Okapi uses whichever directory contains data (if several do, the one with the highest zxid) and logs
-its choice as a warning. For a path that both servers read identically, use escapes:
-\`dataDir=/data/z\\u00fcrich\`.
+Files are UTF-8, or UTF-16 with a byte order mark. Invalid bytes are an error, except in comments.
+Apache ZooKeeper reads Latin-1, so write other characters than ASCII in a path as escapes:
+\`dataDir=/data/z\\u00fcrich\`. If the data is in the directory that Apache read from an unescaped
+path, the server refuses to start, and prints the line to write.
 
 ## Validation
 

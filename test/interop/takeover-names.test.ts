@@ -1,6 +1,6 @@
 /**
  * Apache ZooKeeper may store the data of `dataDir=…/zürich` in a directory with another name. Okapi
- * must find it there.
+ * must not start empty beside it.
  */
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
-test('Okapi finds the data of Apache ZooKeeper when Java has changed characters of the directory name', {
+test('Okapi names the directory of Apache ZooKeeper when Java has changed characters of its name', {
   skip: skipWithoutApache() || skipWithoutOkapi(),
 }, async (t) => {
   const temp = await makeTempDir('names');
@@ -28,11 +28,12 @@ test('Okapi finds the data of Apache ZooKeeper when Java has changed characters 
   await apache.kill('SIGTERM');
   assert.deepEqual((await readdir(temp.path)).toSorted(), ['zÃ¼rich', 'zürich']);
 
-  const okapi = await startOkapi({ dataDir });
+  const remedy = /the newest data is in .*; write dataDir=(.*z\\u00c3\\u00bcrich),/;
+  await assert.rejects(startOkapi({ dataDir }), remedy);
+  const okapi = await startOkapi({ dataDir: path.join(temp.path, 'z\\u00c3\\u00bcrich') });
   t.after(() => okapi.stop());
   const after = await connect({ servers: `127.0.0.1:${okapi.port}` });
   t.after(() => after.close());
   assert.equal((await after.getData('/a')).data?.toString(), 'data');
-  assert.match(okapi.log(), /zürich: the data is in .*, as Apache ZooKeeper reads the value/);
   assert.deepEqual(await readdir(dataDir), [], 'nothing is made under the other name');
 });

@@ -1,8 +1,8 @@
 import path from 'node:path';
+import { isUndecodable } from '../../lib/decode-text.ts';
 import type { ConfigFiles, ConfigText } from './config-files.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { isPattern, matchingPaths } from './file-pattern.ts';
-import { plainCharacters, withoutComment } from './plain-line.ts';
 import type { SourceLocation } from './source-location.ts';
 
 /** A line without comment, and without blanks at its ends. It can be empty. */
@@ -91,20 +91,17 @@ class SourceReader implements SourceLines {
 
   /** Returns a line without its comment and without what editors and other tools put into it. */
   #clean(line: string, place: SourceLocation): string {
-    const plain = plainCharacters(line);
-    const { text, end } = withoutComment(plain);
-    const topic = 'the file has typographic quotes, dashes or blanks, as web pages have them';
-    if (plain.slice(0, end) !== line.slice(0, end) && this.#diagnostics.isNew(topic)) {
-      this.#diagnostics.warn(place, {
-        what: topic,
-        instead: 'the plain characters count',
-        keepalived: 'takes them for letters, so that it does not know the words',
-        remedy: `type them anew; grep -nP '[^ -~\\t]' ${place.file} finds them`,
+    const { text, end } = withoutComment(line);
+    if (isUndecodable(text) && this.#diagnostics.isNew(`the encoding of ${place.file}`)) {
+      this.#diagnostics.error(place, {
+        what: 'the line is not valid UTF-8',
+        instead: 'there is no configuration',
+        remedy: 'save the file as UTF-8',
       });
     }
-    if (/\S$/.test(plain.slice(0, end)) && end < plain.length && text.startsWith('auth_pass')) {
+    if (/\S$/.test(line.slice(0, end)) && end < line.length && text.startsWith('auth_pass')) {
       this.#diagnostics.note(place, {
-        what: `the password ends before ${plain[end]}, which begins a comment`,
+        what: `the password ends before ${line[end]}, which begins a comment`,
         instead: 'the part before it counts, as in keepalived',
         remedy: 'write it in double quotes on every machine',
       });
@@ -177,4 +174,28 @@ class SourceReader implements SourceLines {
       }
     }
   }
+}
+
+/**
+ * Returns a line without its comment, which begins with `#` or `!` outside of double quotes, and
+ * the offset of that character. `\#` and `\!` stand for the characters themselves.
+ */
+function withoutComment(line: string): { readonly text: string; readonly end: number } {
+  let text = '';
+  let isQuoted = false;
+  for (let at = 0; at < line.length; at++) {
+    const character = line[at]!;
+    const next = line[at + 1];
+    if (character === '\\' && next !== undefined) {
+      text += !isQuoted && (next === '#' || next === '!') ? next : character + next;
+      at++;
+      continue;
+    }
+    if (character === '"') isQuoted = !isQuoted;
+    else if (!isQuoted && (character === '#' || character === '!')) {
+      return { text: text.trim(), end: at };
+    }
+    text += character;
+  }
+  return { text: text.trim(), end: line.length };
 }

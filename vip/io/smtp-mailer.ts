@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
+import { decodeText, NOT_UTF8, undecodableLine } from '../../lib/decode-text.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
 import type { MailSettings, OkapiSettings } from '../config/model.ts';
 import type { Mail } from '../notify/mail.ts';
@@ -96,6 +97,8 @@ async function readLogin({
   smtpPasswordFile: file,
 }: SmtpSettings['okapi']): Promise<{ readonly user: string; readonly pass: string } | null> {
   if (user === null) return null;
-  const password = file === null ? '' : await readFile(file, 'utf8');
-  return { user, pass: password.replace(/^\uFEFF|\r?\n$/g, '') };
+  const password = file === null ? '' : decodeText(await readFile(file));
+  const line = undecodableLine(password);
+  if (line !== null) throw new Error(`${file}:${line}: the password ${NOT_UTF8}`);
+  return { user, pass: password.replace(/\r?\n$/g, '') };
 }

@@ -1,3 +1,4 @@
+import type { Line } from '../../lib/decode-text.ts';
 import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import { fromLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
@@ -7,7 +8,7 @@ import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import type { Counters } from '../tree/counters.ts';
 import { MAX_SEQUENCE } from '../tree/counters.ts';
 import { EXPORT_FORMAT, EXPORT_VERSION } from './export-format.ts';
-import { ExportError, type Line, lineError } from './export-lines.ts';
+import { ExportError, lineError } from './export-lines.ts';
 
 /** A znode of a file or of an ensemble, with its path there. */
 export type SourceNode = {

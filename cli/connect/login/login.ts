@@ -1,4 +1,5 @@
 import type { SaslOptions, SaslUser } from '../../../client/sasl-options.ts';
+import { NOT_UTF8, undecodableLine } from '../../../lib/decode-text.ts';
 import { DIGEST_MODULE, JaasError, parseJaasFile } from '../../../lib/jaas-file.ts';
 import { isKerberosModule } from '../../../lib/kerberos/login-options.ts';
 import { InvocationError } from '../../command/exit.ts';
@@ -120,7 +121,7 @@ async function readAuth(source: Secret, ports: LoginPorts): Promise<Identity> {
   const where = 'file' in source ? `${source.file} (${source.origin})` : source.origin;
   // Blanks can be a part of a password.
   const text =
-    'file' in source ? (await readFile(source, ports)).replace(/[\r\n]+$/, '') : source.text;
+    'file' in source ? (await readSecret(source, ports)).replace(/[\r\n]+$/, '') : source.text;
   if (text === KERBEROS) return { scheme: KERBEROS, id: '' };
   const [, scheme, id] = /^([^:]+):(.*)$/s.exec(text) ?? [];
   if (scheme === undefined || id === undefined || ('file' in source && /[\r\n]/.test(text))) {
@@ -174,7 +175,7 @@ function saslUserOf(id: string): SaslUser {
 }
 
 async function readToken(source: Secret, ports: LoginPorts): Promise<string> {
-  const token = ('file' in source ? await readFile(source, ports) : source.text).trim();
+  const token = ('file' in source ? await readSecret(source, ports) : source.text).trim();
   if (token !== '' && !/[\r\n]/.test(token)) return token;
   const where = 'file' in source ? `${source.file} (${source.origin})` : source.origin;
   throw new InvocationError(
@@ -220,10 +221,16 @@ function propertiesOf(flags: string): ReadonlyMap<string, string> {
   return new Map([...flags.matchAll(/(?:^|\s)-D([^=\s]+)=(\S*)/g)].map((it) => [it[1]!, it[2]!]));
 }
 
-function readFile(
-  { origin, file }: { readonly origin: string; readonly file: string },
-  ports: LoginPorts,
-): Promise<string> {
+type NamedFile = { readonly origin: string; readonly file: string };
+
+async function readSecret(source: NamedFile, ports: LoginPorts): Promise<string> {
+  const text = await readFile(source, ports);
+  const line = undecodableLine(text);
+  if (line === null) return text;
+  throw new InvocationError(`${source.file}:${line} (${source.origin}): the secret ${NOT_UTF8}`);
+}
+
+function readFile({ origin, file }: NamedFile, ports: LoginPorts): Promise<string> {
   return ports.readText(file).catch((error: Error) => {
     throw new InvocationError(
       `cannot read ${file} (${origin}): ${error.message}; check its path and its permissions`,

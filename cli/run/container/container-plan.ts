@@ -1,6 +1,7 @@
 import type { SystemProperties } from '../../../config/config.ts';
 import { flagsOfVariable, flagVariablesOf } from '../../../config/flags/jvm-flags.ts';
 import { parseProperties } from '../../../config/properties.ts';
+import { isUndecodable } from '../../../lib/decode-text.ts';
 import { LOG_LEVELS } from '../../../server/admin/log-level.ts';
 import { checkZooCfg, type ServerId } from './check-zoo-cfg.ts';
 import {
@@ -81,7 +82,9 @@ export function layoutInFile(text: string): DataLayout | null {
   const [dataDir, dataLogDir] = ['dataDir', 'dataLogDir'].map((key) =>
     properties.findLast((it) => it.key === key)?.value.replace(/(.)\/+$/, '$1'),
   );
-  return dataDir ? { dataDir, dataLogDir: dataLogDir || dataDir } : null;
+  // The server refuses an undecodable name, so no directory of that name is prepared.
+  if (!dataDir || isUndecodable(`${dataDir}${dataLogDir}`)) return null;
+  return { dataDir, dataLogDir: dataLogDir || dataDir };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { NOT_UTF8, undecodableLine } from '../../../lib/decode-text.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { EXTRA_LINES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
 
@@ -35,6 +36,8 @@ export async function readVariables(
     if (text === null) {
       throw new Error(`${name}=${path}: there is no such file; mount it, or remove the variable`);
     }
+    const line = undecodableLine(text);
+    if (line !== null) throw new Error(`${name}=${path}: line ${line} ${NOT_UTF8}`);
     const variable = name.slice(0, -FILE_SUFFIX.length);
     const value = plainValue(variable, text);
     if (value !== '') variables.set(variable, value);

@@ -45,7 +45,7 @@ export function encodeRecord(instance: ServiceInstance): string {
 
 /** Returns the instance in a znode's data; null if it is no valid record. Ignores other fields. */
 export function decodeRecord<Payload>(data: Buffer | null): ServiceInstance<Payload> | null {
-  const record = parseJson(data?.toString('utf8').replace(/^\uFEFF/, '') ?? '');
+  const record = parseJson(new TextDecoder().decode(data ?? undefined));
   if (!isObject(record)) return null;
   const { name, id, address = null, port = null, sslPort = null, payload = null } = record;
   const registrationTimeUTC = record['registrationTimeUTC'] ?? 0;

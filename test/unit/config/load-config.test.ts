@@ -212,6 +212,25 @@ test('loadConfig reads JVM flags from the environment', async () => {
   assert.equal(config.juteMaxBufferBytes, 6000);
 });
 
+test('loadConfig refuses invalid bytes in java.env, unless they are in a comment', async () => {
+  const loadWith = (script: string): Promise<ParsedConfig> =>
+    loadConfig(
+      { file: '/none/zoo.cfg', text: 'dataDir=/none\nclientPort=1', systemProperties: new Map() },
+      {
+        disk: new FileDisk(),
+        readText: async (name) => (name === '/none/java.env' ? decodeText(latin1(script)) : null),
+        environmentVariable: () => undefined,
+      },
+      parseConfig,
+    );
+  const { config } = await loadWith('# für\r\nJVMFLAGS=-Djute.maxbuffer=6000 # größer\r\n');
+  assert.equal(config.juteMaxBufferBytes, 6000);
+  await assert.rejects(
+    loadWith('# für\nJVMFLAGS=-Dzookeeper.ssl.keyStore.password=hüsh'),
+    /java\.env:2: the line is not valid UTF-8; save the file as UTF-8/,
+  );
+});
+
 test('loadConfig reports a dynamicConfigFile that cannot be read', async () => {
   const text = `dataDir=${dir.path}/none\ndynamicConfigFile=${dir.path}/closed`;
   const file = path.join(dir.path, 'zoo.cfg');

@@ -77,10 +77,6 @@ test('parseProperties returns a fault when a \\u escape is invalid', () => {
   }
 });
 
-test('parseProperties ignores a byte order mark', () => {
-  assert.equal(parseProperties('\uFEFFa=1').properties[0]?.key, 'a');
-});
-
 const ALPHABET = [
   'a',
   'Z',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeText, isUndecodable } from '../../../lib/decode-text.ts';
+import { decodeLines, decodeText, isUndecodable } from '../../../lib/decode-text.ts';
 
 const TEXT = '# Zürich €😀\r\ndataDir=/data\r\n';
 
@@ -22,4 +22,25 @@ test('an invalid byte makes only its own line undecodable', () => {
 test('UTF-16 is undecodable without a byte order mark, or with half a character', () => {
   assert.ok(isUndecodable(decodeText(Buffer.from('a=1', 'utf16le'))));
   assert.ok(isUndecodable(decodeText(Buffer.from('\uFEFFa=\ud83d', 'utf16le'))));
+});
+
+async function linesOf(bytes: Buffer): Promise<readonly (string | null)[]> {
+  const lines: (string | null)[] = [];
+  for await (const { text, isValid } of decodeLines([...bytes].map((it) => Uint8Array.of(it)))) {
+    lines.push(isValid ? text : null);
+  }
+  return lines;
+}
+
+test('decodeLines reads a script as Windows saves it, in pieces of any size', async () => {
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const bytes = Buffer.from('\ufeffls /ü\r\n\r\nset /a \u2028\ufffd\rget /a', encoding);
+    assert.deepEqual(await linesOf(bytes), ['ls /ü', '', 'set /a \u2028\ufffd', 'get /a']);
+  }
+  assert.deepEqual(await linesOf(Buffer.from('a')), ['a']);
+});
+
+test('decodeLines marks the lines with invalid bytes, also at the end', async () => {
+  const bytes = Buffer.from('a\n\xe9\nb\n\xe2\x82', 'latin1');
+  assert.deepEqual(await linesOf(bytes), ['a', null, 'b', null]);
 });

@@ -130,3 +130,12 @@ test('parseJaasFile returns what was written, however it is laid out', () => {
     }
   }
 });
+
+test('invalid bytes are ignored in a comment, and refused in a value with their line', () => {
+  const file = (password: string): string =>
+    `// f\ufffdr\nA { B required\nuser_bob="${password}"; };`;
+  assert.equal(parseJaasFile(file('é')).get('A')?.[0]?.options.get('user_bob'), 'é');
+  const message = 'the line is not valid UTF-8; save the file as UTF-8';
+  assert.throws(() => parseJaasFile(file('h\ufffdsh')), { line: 3, message });
+  assert.throws(() => parseJaasFile('A\0 \0{\0'), { line: 1, message });
+});

@@ -33,7 +33,7 @@ export class HistoryFile {
     let kept: string[] = [];
     this.#use((descriptor) => {
       const text = decodeText(readFileSync(descriptor));
-      const lines = text.split(/\r?\n/).filter((it) => it !== '' && !/\p{Cc}/u.test(it));
+      const lines = text.split(/\r?\n/).filter((it) => it !== '' && !/[\p{Cc}\ufffd]/u.test(it));
       kept = lines.slice(-HISTORY_SIZE);
       if (lines.length < 2 * HISTORY_SIZE) return;
       // Windows cannot truncate through a descriptor that appends.

@@ -1,5 +1,6 @@
 import { openClient } from '../../../../client/io/connect.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import { decodeLines, NOT_UTF8 } from '../../../../lib/decode-text.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Command, CommandTable } from '../../../command/command.ts';
 import type { SystemContext } from '../../../command/context.ts';
@@ -14,7 +15,6 @@ import { serverVersion } from '../../../io/version.ts';
 import { OutputClosedError } from '../../../output/output.ts';
 import { visibleText } from '../../../output/visible-text.ts';
 import { connectedClient } from '../okapi-commands.ts';
-import { scriptLines } from '../script-lines.ts';
 import { Shell } from '../shell.ts';
 import { dataCommands } from '../shell-commands.ts';
 import { ShellSession } from '../shell-session.ts';
@@ -138,7 +138,11 @@ async function runScript(shell: Shell, words: readonly string[], { out }: Contex
   if (words.length > 0) return shell.runWords(words, new AbortController().signal);
   out.line('Welcome to ZooKeeper!\nJLine support is disabled');
   out.flush();
-  for await (const line of scriptLines(process.stdin)) {
+  for await (const { number, text: line, isValid } of decodeLines(process.stdin)) {
+    // No command begins with #, so people use such lines as comments.
+    if (!isValid && !/^\s*#/.test(line)) {
+      throw new InvocationError(`line ${number} of standard input ${NOT_UTF8}`);
+    }
     // Nothing aborts a line: SIGINT ends the process.
     await shell.runLine(line, new AbortController().signal);
     out.flush();

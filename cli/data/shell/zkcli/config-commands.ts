@@ -2,6 +2,7 @@
 
 import { parseProperties } from '../../../../config/properties.ts';
 import { parseServerLine } from '../../../../election/server-line.ts';
+import { isUndecodable, NOT_UTF8 } from '../../../../lib/decode-text.ts';
 import { INT64_MINUS_ONE, int64FromHex } from '../../../../protocol/int64.ts';
 import {
   dataOrNull,
@@ -90,6 +91,8 @@ async function readMembers(file: string, ports: ZkCliPorts): Promise<string> {
   };
   const text = await ports.readText(file).catch((error: Error) => fail(error.message));
   const { properties } = parseProperties(text ?? fail(`${file} (No such file or directory)`));
+  const broken = properties.find(({ key, raw }) => isUndecodable(key + raw));
+  if (broken !== undefined) fail(`:${broken.line}: the line ${NOT_UTF8}`);
   const members = properties.filter(({ key }) => key !== 'version');
   const other = members.find(({ key }) => !/^(server\.|group|weight)/.test(key));
   if (other !== undefined) fail(`Unrecognised parameter: ${other.key}`);

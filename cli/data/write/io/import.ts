@@ -27,7 +27,7 @@ export const importNodes: Command = {
       'nothing if the file is corrupt or an existing znode differs. Identical znodes are left ' +
       'untouched, so an interrupted import can be run again. Nothing is deleted. Ephemeral ' +
       'znodes are reported and skipped.\n\n' +
-      'The file can be UTF-8 or UTF-16, with any line endings.',
+      'The file can be UTF-8, or UTF-16 with a BOM, with any line endings.',
     operands: [
       { name: 'file', describe: 'the export file; default - (standard input)', required: false },
       {

@@ -165,3 +165,9 @@ test('included files are read from the disk, and an unreadable one is named', as
     message: /^cannot read .+conf\.d: EISDIR.+; make it readable/,
   });
 });
+
+test('invalid bytes are refused with their line, but only in values that Okapi uses', async () => {
+  const start = '# f\ufffdr\n[appdefaults]\nbanner = f\ufffdr\n[libdefaults]\n';
+  assert.equal((await read(`${start}default_realm = A # f\ufffdr`)).defaultRealm, 'A');
+  await assert.rejects(read(`${start}default_realm = \ufffd`), /main:5: the line is not valid UTF-8/);
+});

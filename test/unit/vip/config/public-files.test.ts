@@ -86,3 +86,11 @@ for (const [how, change] of SAVED) {
     }
   });
 }
+
+test('loadConfig ignores invalid bytes in a comment, and refuses them in a value', async () => {
+  const text = read(NAMES[0]!);
+  assert.deepEqual(summary(await load(`# f\ufffdr\n${text}`)), summary(await load(text)));
+  const loaded = await load(`# f\ufffdr\nglobal_defs { router_id Z\ufffdrich }\n${text}`);
+  const errors = loaded.diagnostics.filter(({ what }) => what === 'the line is not valid UTF-8');
+  assert.deepEqual([loaded.canStart, errors.map(({ place }) => place?.line)], [false, [2]]);
+});

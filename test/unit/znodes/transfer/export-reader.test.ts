@@ -49,7 +49,7 @@ test('each encoding and line end gives the same znodes and line numbers, in any 
     (text: string) => Buffer.from(text, 'utf16le').swap16(),
   ];
   for (const encode of encoders) {
-    for (const mark of ['', '\ufeff']) {
+    for (const mark of encode === encoders[0] ? ['', '\ufeff'] : ['\ufeff']) {
       for (const end of ['\n', '\r\n', '\r']) {
         const text = mark + FILE.replaceAll('\n', end);
         assert.deepEqual(await read(...split(encode(text), random)), NODES);
@@ -94,6 +94,7 @@ test('a damaged file is refused with line and cause', async () => {
   await assert.rejects(read(gzipSync(FILE)), /f: the file is compressed; run gunzip/);
   const latin1 = Buffer.from(FILE.replace(/[^\0-\xff]/g, ''), 'latin1');
   await assert.rejects(read(latin1), /f:3: the line is not valid UTF-8/);
+  await assert.rejects(read(Buffer.from(FILE, 'utf16le')), /f:1: the line is not valid UTF-8/);
   await assert.rejects(read(Buffer.alloc(9 << 20, 'x')), /f:1: the line exceeds 8 MiB/);
 });
 

@@ -20,6 +20,7 @@ const FILES: Readonly<Record<string, string>> = {
   '/lone': 'hush\n',
   '/two': 'digest:a:hush\ndigest:b:hush\n',
   '/empty': '\n',
+  '/latin1': 'digest:a:h\ufffdsh\n',
 };
 
 type Given = {
@@ -168,4 +169,12 @@ test('a host without a port gets the port of the client configuration', () => {
     'zk1:2281,[::1]:2282,zk1:5,one,x/a',
   );
   assert.throws(() => parseClientConfiguration('okapi.servers=a:b', 'f'), /f:1: okapi.servers/);
+});
+
+test('a password or token file that is not UTF-8 is refused without showing it', async () => {
+  for (const option of ['auth-file', 'token-file']) {
+    await assert.rejects(login({ options: { [option]: '/latin1' } }), {
+      message: `/latin1:1 (--${option}): the secret is not valid UTF-8; save the file as UTF-8`,
+    });
+  }
 });

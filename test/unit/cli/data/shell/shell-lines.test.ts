@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { completeLine } from '../../../../../cli/data/shell/complete-line.ts';
 import { javaDateFormat } from '../../../../../cli/data/shell/io/java-date.ts';
 import { checkPromptLine } from '../../../../../cli/data/shell/prompt-guards.ts';
 import { splitPromptLine } from '../../../../../cli/data/shell/prompt-words.ts';
 import { maySave } from '../../../../../cli/data/shell/saved-lines.ts';
-import { scriptLines } from '../../../../../cli/data/shell/script-lines.ts';
 import { isZkCliLine } from '../../../../../cli/data/shell/shell-commands.ts';
 import { parseOptions, splitScriptLine } from '../../../../../cli/data/shell/zkcli/syntax.ts';
 import { ZKCLI_USAGES } from '../../../../../cli/data/shell/zkcli/zkcli.ts';
@@ -84,16 +82,6 @@ test('commands, options and paths are completed, with quotes where needed', asyn
   for (const [line, ...expected] of cases) {
     const ports = { entries: [], workingDirectory: '/', children };
     assert.deepEqual(await completeLine(line, ports), expected, line);
-  }
-});
-
-test('a script is read as Windows saves it, in pieces of any size', async () => {
-  for (const encoding of ['utf8', 'utf16le'] as const) {
-    const bytes = [...Buffer.from('\ufeffls /ü\r\n\r\nget /a', encoding)];
-    const lines: string[] = [];
-    const input = Readable.from(bytes.map((it) => Uint8Array.of(it)));
-    for await (const line of scriptLines(input)) lines.push(line);
-    assert.deepEqual(lines, ['ls /ü', 'get /a']);
   }
 });
 

@@ -179,3 +179,10 @@ test('no comment hides a pair that the official image applies', { skip }, async 
   const { lines } = await planOf({ ZOO_CFG_EXTRA: '#snapCount=5 maxCnxns=7' });
   assert(lines.includes('maxCnxns=7'));
 });
+
+test('a file of a variable that is not UTF-8 is refused', async () => {
+  await assert.rejects(
+    readVariables({ ZOO_CFG_superDigest_FILE: '/secret' }, async () => 'h\ufffdsh\n'),
+    /_FILE=\/secret: line 1 is not valid UTF-8; save the file as UTF-8/,
+  );
+});

@@ -2,14 +2,12 @@ import { INT64_ZERO } from '../protocol/int64.ts';
 import { RecoveryError } from '../storage/recovery-error.ts';
 import { BackupError, isBackupError } from './backup-error.ts';
 import type { CopyContext, Damage, JobPorts, KnownSnapshot } from './copy/copy-context.ts';
-import { checkDatedLineage } from './copy/dated-lineage.ts';
 import { type Claim, standingOf } from './copy/ownership.ts';
 import { Shipment } from './copy/shipment.ts';
 import { takeBack } from './copy/take-back.ts';
 import type { ServerFiles, SourceServer } from './ports.ts';
 import { expire, findExpired, type RetentionOptions } from './retention.ts';
 import { BackupWriter, type IndexLimits } from './store/backup-writer.ts';
-import { FolderStore } from './store/folder-store.ts';
 import {
   type BackupFile,
   type BackupManifest,
@@ -195,9 +193,6 @@ export class BackupJob {
     wish: { readonly mayLeaveGap: boolean; readonly isTakenBack?: true },
   ): Promise<BackupRun | null> {
     const { writer, files, standing, gaps, notes, problems } = context;
-    const { store, retention } = this.#options;
-    const dated = store instanceof FolderStore ? store.dated : null;
-    if (dated !== null) await checkDatedLineage(dated, context);
     const hasNewNames = writer.manifest.owners.at(-1)?.names.join() !== standing.names.join();
     // Nothing is committed before the server has passed the checks.
     writer.set({ owners: standing.nextOwners });
@@ -226,9 +221,6 @@ export class BackupJob {
     const { doubt } = shipment;
     if (isComplete && doubt === null) await this.#report(files, writer.manifest.asOfMs!);
     const manifest = await this.#collectGarbage(shipment, problems);
-    if (isComplete && problems.size === 0) {
-      await dated?.expire(writer.catalog, retention, this.#ports.time.nowMs());
-    }
     this.#hint = { sequence: manifest.sequence, cursor: manifest.cursor };
     this.#preferred = context.serverName;
     const copied = [...writer.written.values()];

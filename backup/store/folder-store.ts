@@ -12,7 +12,6 @@ import type { Chunks, Disk, ReadableFile } from '../../storage/ports.ts';
 import { BackupError } from '../backup-error.ts';
 import type { ListedObject, Versioned } from '../ports.ts';
 import { Checksum } from './checksum.ts';
-import { DatedFolders } from './dated-folders.ts';
 import { type BackupManifest, MANIFEST_NAME } from './manifest.ts';
 import { type BackupStore, LOCK_NAME, placeOf } from './store.ts';
 import { holderOf, otherWriter } from './writer-lock.ts';
@@ -38,7 +37,6 @@ export class FolderStore implements BackupStore {
   readonly isFolder: boolean = true;
   /** Directory of the logs and snapshots. */
   readonly version: string;
-  readonly dated: DatedFolders;
   readonly #disk: Disk;
   #isOpen = false;
   #holder: string | null = null;
@@ -46,7 +44,6 @@ export class FolderStore implements BackupStore {
   constructor(path: string, disk: Disk) {
     this.name = path;
     this.version = `${path}/version-2`;
-    this.dated = new DatedFolders(path, disk);
     this.#disk = disk;
   }
 
@@ -91,8 +88,7 @@ export class FolderStore implements BackupStore {
     const inVersion = await this.#names(this.version);
     const names = await this.#names(this.name);
     const isEmpty =
-      inVersion.length === 0 &&
-      (names.every((it) => HARMLESS_NAMES.includes(it)) || (await this.dated.isChartVolume()));
+      inVersion.length === 0 && names.every((it) => HARMLESS_NAMES.includes(it));
     if (!isEmpty && !names.includes(MANIFEST_NAME)) {
       throw new BackupError(
         'UNUSABLE',
@@ -126,7 +122,6 @@ export class FolderStore implements BackupStore {
   /** Frees the space that interrupted writes have taken. */
   async onLocked(lock: Buffer): Promise<void> {
     this.#holder = holderOf(lock);
-    await this.dated.removeUnfinished();
     for (const name of await this.#names(this.version)) {
       if (name.startsWith(TEMPORARY_PREFIX)) await this.remove(name);
     }

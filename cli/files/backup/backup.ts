@@ -3,7 +3,6 @@ import { BackupError, isBackupError } from '../../../backup/backup-error.ts';
 import { BackupJob } from '../../../backup/backup-job.ts';
 import { backupMetricsText } from '../../../backup/backup-reports.ts';
 import { verifyBackup } from '../../../backup/read/verify-backup.ts';
-import { datedText } from '../../../backup/store/dated-folders.ts';
 import { FolderStore } from '../../../backup/store/folder-store.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import {
@@ -25,7 +24,6 @@ import { OWNER_VARIABLE } from './backup-claim.ts';
 import { openStore } from './backup-location.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
-import { loadPlace } from './restore-source.ts';
 
 export const backup: Command = {
   text: {
@@ -159,11 +157,6 @@ async function verify(args: Arguments, ports: DiskPorts): Promise<Exit> {
   const ofAuthors =
     store instanceof FolderStore ? await verifyAuthors(store.version, ports.disk) : [];
   const found = { ...ofData, problems: [...ofData.problems, ...ofAuthors] };
-  for (const { path } of store instanceof FolderStore ? await store.dated.list() : []) {
-    await loadPlace(path, { kind: 'newest' }, args, ports).catch((error: Error) =>
-      found.problems.push(error.message),
-    );
-  }
   if (args.flag('json')) ports.out.json(verificationJson(found));
   else for (const line of verificationLines(found)) ports.out.line(line);
   return found.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
@@ -183,9 +176,6 @@ async function once(
   }
   if (args.flag('json')) ports.out.json(runJson(done));
   else for (const line of runLines(done)) ports.out.line(line);
-  if (store instanceof FolderStore && plan.everyMs === null && !args.flag('json')) {
-    for (const folder of await store.dated.list()) ports.out.line(datedText(folder));
-  }
   for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
   for (const problem of done.problems) ports.out.error(problem);
   const isStale = doubt !== null && !args.flag('allow-stale');

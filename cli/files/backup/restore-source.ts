@@ -31,7 +31,6 @@ import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../
 import { originText } from '../origin-text.ts';
 import { readReplacedFacts } from '../replaced-facts.ts';
 import { findHistoryLocation } from './backup-location.ts';
-import { findDatedSource } from './dated-source.ts';
 import {
   findPoint,
   type LoggedFacts,
@@ -70,22 +69,7 @@ export async function loadRestoreSource(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
-  const dated = await findDatedSource(args.operand(0), target, ports);
-  const loaded = await loadPlace(dated?.place ?? args.operand(0), target, args, ports);
-  if (dated === null) return loaded;
-  const highestEpoch = Math.max(loaded.highestEpoch, dated.highestEpoch);
-  const origin = `${loaded.origin}, in ${dated.place}`;
-  return { ...loaded, origin, highestEpoch, newestMs: dated.newestMs };
-}
-
-/** Loads a state from one backup or data directory. */
-export async function loadPlace(
-  name: string,
-  target: RestoreTarget,
-  args: Arguments,
-  ports: DiskPorts,
-): Promise<RestoreSource> {
-  const place = await findHistoryLocation(name, args, ports);
+  const place = await findHistoryLocation(args.operand(0), args, ports);
   const wish = { target, isExact: args.flag('exact') };
   if (place.kind === 'data') return fromDirectory(place.source, wish, ports);
   return readBackup(

@@ -185,15 +185,18 @@ for (const { version, directory, states } of VECTORS.filter(({ name }) => name =
 
 for (const vector of VECTORS.filter(({ name }) => name === 'saved')) {
   const { version, directory } = vector;
-  test(`a saved snapshot of version ${version} starts and restores, also as a backup of its chart`, async () => {
+  test(`a saved snapshot of version ${version} starts and restores, also as a dated backup of chart 0.3.0`, async () => {
     const at = (name: string): string => path.join(temp.path, version, 'saved', name);
     const dated = at('claim/20260301T120000Z');
     await cp(directory, dated, { recursive: true });
-    for (const [i, source] of [dated, at('claim')].entries()) {
-      const run = await runOkapiTool(['restore', source, at(`${i}`), '--exact']);
-      assert.deepEqual([run.exitCode, run.errors], [0, []]);
-      checkRecordedState((await start(at(`${i}`))).database, stateOf(vector));
-    }
+    const run = await runOkapiTool(['restore', dated, at('restored'), '--exact']);
+    assert.deepEqual([run.exitCode, run.errors], [0, []]);
+    checkRecordedState((await start(at('restored'))).database, stateOf(vector));
+    // Without --exact, as the chart restores the folder that restore.folder names.
+    const ofChart = await runOkapiTool(['restore', dated, at('new')]);
+    assert.deepEqual([ofChart.exitCode, ofChart.errors], [0, []]);
+    const ofClaim = await runOkapiTool(['restore', at('claim'), at('none')]);
+    assert.notEqual(ofClaim.exitCode, 0, 'a claim without a manifest restores no empty tree');
     checkRecordedState((await start(dated)).database, stateOf(vector));
   });
 }

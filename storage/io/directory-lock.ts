@@ -1,7 +1,7 @@
-import { type BigIntStats, close, closeSync, fstat, open, promises, statSync } from 'node:fs';
+import { type BigIntStats, close, closeSync, fstat, open, promises } from 'node:fs';
 import { promisify } from 'node:util';
-import { hasCode, type LockHolder, type OwnLock } from '../../lib/io/lock/lock-socket.ts';
-import { findLockHolder, holderText, rivalText, takeLock } from '../../lib/io/lock/process-lock.ts';
+import { hasCode, type OwnLock } from '../../lib/io/lock/lock-socket.ts';
+import { findLockHolder, holderText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { findJavaWriter } from './java-writer.ts';
 
 /** Linux's flag for a descriptor that only refers to a file, and needs no permission on it. */
@@ -43,7 +43,6 @@ export class DirectoryLock {
       const lock = await takeLock(await nameOf(directory, stats), {
         subject: directory,
         isOptional: true,
-        onRival: (rival) => yieldTo(rival, directory, stats),
       });
       if (lock.kind === 'holder') throw inUse(directory, holderText(lock));
       return new DirectoryLock({ lock, fd });
@@ -78,25 +77,10 @@ export class DirectoryLock {
   }
 }
 
-/** Returns the name of a directory's lock. Earlier releases use the same on Linux. */
+/** Returns the name of a directory's lock. It must be the same in all releases. */
 async function nameOf(directory: string, { dev, ino }: BigIntStats): Promise<string> {
   const name = `okapi-directory-lock:${dev}:${ino}`;
   return process.platform === 'win32' ? `${name}:${await promises.realpath(directory)}` : name;
-}
-
-/**
- * Ends this process by an uncaught error, because two writers lose acknowledged data, and the other
- * one does not know of this one. Any user can bind a name, so a process of a stranger only causes a
- * warning.
- */
-function yieldTo(rival: LockHolder, directory: string, { uid }: BigIntStats): void {
-  const text = rivalText(directory, rival);
-  const folder =
-    rival.pid === null ? undefined : statSync(`/proc/${rival.pid}`, { throwIfNoEntry: false });
-  if (folder !== undefined && [Number(uid), process.getuid?.()].includes(folder.uid)) {
-    throw new Error(text);
-  }
-  process.emitWarning(text);
 }
 
 function inUse(directory: string, holder: string): Error {

@@ -6,17 +6,12 @@ import path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { buildRelease } from '../support/earlier-release.ts';
+import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeFolder, makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { HAS_NODE_PACKAGES, installNode, REPOSITORY } from './installation.ts';
 
 const VERSIONS = ['20.19.0', '22.3.0', '24', '26'];
-/** The versions on which an earlier release binds an address that the first version cannot. */
-const UNREACHABLE = new Map([
-  ['20.19.0', VERSIONS.slice(1)],
-  ['22.3.0', ['20.19.0']],
-]);
 const CURRENT = path.join(REPOSITORY, 'dist');
 
 type Place = { readonly dist: string; readonly version: string; readonly data: string };
@@ -33,8 +28,7 @@ describe('the directory lock', { skip: !HAS_NODE_PACKAGES && 'needs Linux on x64
   before(async () => {
     temp = await makeTempDir('nodes');
     await Promise.all(VERSIONS.map(async (it) => nodes.set(it, await installNode(it, temp))));
-    // 0.2.0, whose lock does not hold between versions of Node.js.
-    earlier = await buildRelease('e89c71f3', makeFolder('release'));
+    earlier = await buildRelease(LAST_RELEASE.commit, makeFolder('release'));
   });
   after(() => temp.remove());
 
@@ -58,13 +52,11 @@ describe('the directory lock', { skip: !HAS_NODE_PACKAGES && 'needs Linux on x64
   }
 
   for (const version of VERSIONS) {
-    const unreachable = UNREACHABLE.get(version) ?? [];
-
-    test(`on Node.js ${version} refuses this release and an earlier one`, async (t) => {
+    test(`on Node.js ${version} refuses this release and the last one`, async (t) => {
       const data = makeFolder('data');
       const first = await whenServing(await start(t, { dist: CURRENT, version, data }));
       for (const other of VERSIONS) {
-        for (const dist of unreachable.includes(other) ? [CURRENT] : [CURRENT, earlier]) {
+        for (const dist of [CURRENT, earlier]) {
           await assertFails(
             await start(t, { dist, version: other, data }),
             `in use by process ${first.handle.pid};`,
@@ -74,7 +66,7 @@ describe('the directory lock', { skip: !HAS_NODE_PACKAGES && 'needs Linux on x64
       await whenServing(first);
     });
 
-    test(`of an earlier release on Node.js ${version} refuses this release`, async (t) => {
+    test(`of the last release on Node.js ${version} refuses this release`, async (t) => {
       const data = makeFolder('data');
       const first = await whenServing(await start(t, { dist: earlier, version, data }));
       for (const other of VERSIONS) {
@@ -84,15 +76,5 @@ describe('the directory lock', { skip: !HAS_NODE_PACKAGES && 'needs Linux on x64
         );
       }
     });
-
-    for (const other of unreachable) {
-      test(`on Node.js ${version} yields to an earlier release on ${other}`, async (t) => {
-        const data = makeFolder('data');
-        const first = await whenServing(await start(t, { dist: CURRENT, version, data }));
-        const second = await start(t, { dist: earlier, version: other, data });
-        await assertFails(first, `is broken: process ${second.handle.pid},`);
-        await whenServing(second);
-      });
-    }
   }
 });

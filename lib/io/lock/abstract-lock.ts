@@ -9,17 +9,13 @@
  *   24 and 26 (1.52)      works                      works
  *
  * So the lock is an address of 108 bytes without padding, which is the same in all versions.
- * Earlier releases bind the short name. Against them, the holder also binds both spellings of it.
- * A spelling that this Node.js cannot bind is looked up in /proc/net/unix, at the start and then
- * periodically, because nothing keeps an earlier release from binding it later.
+ * That address is a digest, so the holder also binds the name itself, for `listAbstractLocks`.
  */
-import { randomUUID } from 'node:crypto';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import {
   ask,
   bind,
   digestOf,
-  hasCode,
   isForbidden,
   type LockHolder,
   type LockMethod,
@@ -29,20 +25,17 @@ import {
 
 /** Size of `sun_path`. */
 const ADDRESS_BYTES = 108;
-/** Limits the time for which two processes have a lock without knowing it. */
-const RIVAL_CHECK_MS = 1000;
 
 export const ABSTRACT_LOCK: LockMethod = { take, findHolder };
 
 async function take(name: string, options: LockOptions): Promise<OwnLock | LockHolder> {
-  const { usable, unusable } = await addressesOf(name);
   const undo: (() => void)[] = [];
-  // The common address is bound first and closed last, so contenders meet only there.
+  // The lock's address is bound first and closed last, so contenders meet only there.
   const release = (): void => {
     for (const step of undo.splice(0).reverse()) step();
   };
   try {
-    for (const path of usable) {
+    for (const path of [addressOf(name), `\0${name}`.slice(0, ADDRESS_BYTES)]) {
       const socket = await bind({ path }, options.answer);
       if (socket === null) {
         release();
@@ -50,10 +43,7 @@ async function take(name: string, options: LockOptions): Promise<OwnLock | LockH
       }
       undo.push(socket.release);
     }
-    const holder = await findEarlierRelease(unusable);
-    if (holder !== null) release();
-    else if (unusable.length > 0) undo.push(watch(unusable, options.onRival));
-    return holder ?? { kind: 'own', release };
+    return { kind: 'own', release };
   } catch (error) {
     release();
     throw error;
@@ -62,15 +52,10 @@ async function take(name: string, options: LockOptions): Promise<OwnLock | LockH
 
 async function findHolder(name: string): Promise<LockHolder | null> {
   try {
-    const { usable, unusable } = await addressesOf(name);
-    for (const path of usable) {
-      const holder = await identify(path);
-      if (holder !== null) return holder;
-    }
-    return await findEarlierRelease(unusable);
+    return await identify(addressOf(name));
   } catch (error) {
     if (!isForbidden(error)) throw error;
-    return findListed(spellingsOf(name));
+    return findListed(addressOf(name));
   }
 }
 
@@ -80,81 +65,20 @@ export async function listAbstractLocks(prefix: string): Promise<readonly string
   return [...new Set(names.filter((name) => name.startsWith(prefix)))];
 }
 
-/** Returns the addresses of a lock, by whether this Node.js can bind them and connect to them. */
-async function addressesOf(name: string): Promise<{ usable: string[]; unusable: string[] }> {
-  const common = `\0okapi-lock-${digestOf(name)}`.padEnd(ADDRESS_BYTES, '.');
-  const [short, padded] = spellingsOf(name);
-  if (short === padded) return { usable: [common, short], unusable: [] };
-  // A trial, because distributions combine Node.js with other versions of libuv.
-  const trial = spellingsOf(`okapi-trial-${randomUUID()}`);
-  const first = await bind({ path: trial[0] }, '');
-  try {
-    const second = await bind({ path: trial[1] }, '');
-    if (second === null) return { usable: [common, padded], unusable: [short] };
-    second.release();
-    return { usable: [common, short, padded], unusable: [] };
-  } catch (error) {
-    if (!hasCode(error, 'EINVAL')) throw error;
-    return { usable: [common, short], unusable: [padded] };
-  } finally {
-    first?.release();
-  }
-}
-
-function spellingsOf(name: string): readonly [short: string, padded: string] {
-  const short = `\0${name}`.slice(0, ADDRESS_BYTES);
-  return [short, short.padEnd(ADDRESS_BYTES, '\0')];
+function addressOf(name: string): string {
+  return `\0okapi-lock-${digestOf(name)}`.padEnd(ADDRESS_BYTES, '.');
 }
 
 /** Like `ask`, but also finds the pid of a holder that is paused or busy. */
 async function identify(path: string): Promise<LockHolder | null> {
   const holder = await ask(path);
   if (holder === null || holder.pid !== null) return holder;
-  return (await findListed([path]).catch(() => null)) ?? ask(path);
+  return (await findListed(path).catch(() => null)) ?? ask(path);
 }
 
-async function findEarlierRelease(addresses: readonly string[]): Promise<LockHolder | null> {
-  if (addresses.length === 0) return null;
-  try {
-    return await findListed(addresses);
-  } catch (error) {
-    if (!hasCode(error, 'ENOENT') && !isForbidden(error)) throw error;
-    process.emitWarning(
-      'cannot see the locks of earlier Okapi releases on other versions of Node.js: /proc/net/unix cannot be read; make sure that none runs, or use Node.js 24',
-    );
-    return null;
-  }
-}
-
-/** Reports each time that one of the addresses gets bound, until the result is called. */
-function watch(addresses: readonly string[], onRival: LockOptions['onRival']): () => void {
-  let isWatching = true;
-  let reported: string | undefined;
-  const check = async (): Promise<void> => {
-    // After a failure, as for lack of descriptors, the next check tries again.
-    const inode = await findInode(addresses).catch(() => reported);
-    if (inode !== undefined && inode !== reported) {
-      reported = inode;
-      const pid = await findOwner(inode);
-      if (isWatching) onRival({ kind: 'holder', pid });
-    }
-    if (isWatching) timer.refresh();
-  };
-  const timer = setTimeout(() => void check(), RIVAL_CHECK_MS).unref();
-  return () => {
-    isWatching = false;
-    clearTimeout(timer);
-  };
-}
-
-async function findListed(addresses: readonly string[]): Promise<LockHolder | null> {
-  const inode = await findInode(addresses);
+async function findListed(address: string): Promise<LockHolder | null> {
+  const inode = (await listSockets()).get(address);
   return inode === undefined ? null : { kind: 'holder', pid: await findOwner(inode) };
-}
-
-async function findInode(addresses: readonly string[]): Promise<string | undefined> {
-  const sockets = await listSockets();
-  return addresses.flatMap((address) => sockets.get(address) ?? [])[0];
 }
 
 /** Returns the inodes of the listening abstract sockets, by address. */

@@ -18,8 +18,6 @@ export type LockHolder = {
 export type LockOptions = {
   /** What the holder sends to those who connect; it ends with the pid. It must not reject. */
   readonly answer: string | (() => Promise<string>);
-  /** Called if an earlier release has taken the lock too; see `abstract-lock.ts`. */
-  readonly onRival: (rival: LockHolder) => void;
 };
 
 /** How one operating system locks a name. Both methods reject if they cannot tell. */

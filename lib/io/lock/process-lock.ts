@@ -28,9 +28,8 @@ export type TakeOptions = Partial<LockOptions> & {
  */
 export async function takeLock(name: string, options: TakeOptions): Promise<OwnLock | LockHolder> {
   const { subject, isOptional = false, answer = String(process.pid) } = options;
-  const { onRival = (rival) => process.emitWarning(rivalText(subject, rival)) } = options;
   try {
-    return await method().take(name, { answer, onRival });
+    return await method().take(name, { answer });
   } catch (cause) {
     const error = failure(`cannot lock ${subject}`, cause);
     if (!isOptional || !isForbidden(cause)) throw error;
@@ -58,11 +57,6 @@ export async function findLockHolder(
 /** Returns `process 4711` or `another process`. */
 export function holderText({ pid }: LockHolder): string {
   return pid === null ? 'another process' : `process ${pid}`;
-}
-
-/** Returns the message for `LockOptions.onRival`. */
-export function rivalText(subject: string, rival: LockHolder): string {
-  return `the lock of ${subject} is broken: ${holderText(rival)}, an earlier release of Okapi on another version of Node.js, has taken it too; stop that process, and upgrade it`;
 }
 
 function method(): LockMethod {

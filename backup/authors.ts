@@ -18,8 +18,8 @@ import { type BackupManifest, newestZxid } from './store/manifest.ts';
 
 /**
  * Copies the files of authors that are new or have grown, and removes those whose logs the backup
- * no longer has. The manifest does not name them, so earlier releases can read and continue the
- * backup. An error is only a warning, because the data is complete without authors.
+ * no longer has. The manifest does not name them. An error is only a warning, because the data is
+ * complete without authors.
  */
 export async function backUpAuthors(
   source: DataDirectories,

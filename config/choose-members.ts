@@ -88,7 +88,7 @@ export function chooseMembers(
   const inFile = (kept: StoredMembers): ChosenMembers =>
     fromFile(given, kept, sources, { settings, findings });
   const byVersion = compareInt64(given.quorum?.version ?? INT64_ZERO, committed.version);
-  // Apache's server, or an earlier release, has run on this data since.
+  // Apache's server has run on this data since.
   if (byVersion > 0) return inFile({ ...stored, proposed: null });
   if (given.quorum?.withVersion(committed.version).text === committed.text) {
     return byVersion === 0 || !isChangeable ? inFile(stored) : fromData(given.quorum);

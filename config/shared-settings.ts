@@ -228,11 +228,8 @@ export function compareSettings(
   values: SettingValues,
   expectedValues: SettingValues,
 ): readonly SettingDifference[] {
-  return SHARED_SETTINGS.flatMap(({ key, form }) => {
-    // Earlier releases send a hash for a secret.
-    const [value, expected] = [values[key], expectedValues[key]].map((text) =>
-      form === 'secret' && text ? HIDDEN : text,
-    );
+  return SHARED_SETTINGS.flatMap(({ key }) => {
+    const [value, expected] = [values[key], expectedValues[key]];
     if (value === undefined || expected === undefined || value === expected) return [];
     return [{ key, value, expected }];
   });

@@ -78,8 +78,8 @@ function toWord(value: number): string {
 
 /**
  * Returns the ids as `epoch:id`, separated by spaces, earliest first. The halves of a base precede
- * the id in the same form, `epoch:high epoch:low epoch:id`, because earlier releases accept no
- * other form, and keep the last word of an epoch.
+ * the id in the same form, `epoch:high epoch:low epoch:id`, which stored files and members of
+ * 0.5.0 have.
  */
 export function formatEpochIds(ids: EpochIds): string {
   const parts = [...ids].flatMap(([epoch, id]) => {

@@ -10,7 +10,7 @@ export type SessionFacts = {
 };
 
 /** How servers are asked. No method rejects, and none sends credentials other than those of TLS. */
-export interface EnsemblePorts {
+export interface ProbePorts {
   /** Whether servers are asked with TLS, so possibly at other ports than in plain text. */
   readonly usesTls: boolean;
   /** Resolves with the addresses of a name, or with null. If absent, each name is one server. */
@@ -19,6 +19,10 @@ export interface EnsemblePorts {
   askWord(address: Address, word: string): Promise<string | NoReply>;
   /** Opens a session and closes it again. Resolves with null if there is none. */
   askSession(address: Address): Promise<SessionFacts | null>;
+}
+
+/** Adds HTTP, which is not needed to learn the members of an ensemble. */
+export interface EnsemblePorts extends ProbePorts {
   /** Sends GET to the client port. Resolves with null if the server does not answer HTTP. */
   askHttp(
     address: Address,

@@ -1,7 +1,7 @@
 import { toServerId } from '../election/server-id.ts';
 import { type Address, addressText } from './address.ts';
 import { assessHealth } from './assess-health.ts';
-import type { EnsemblePorts } from './ensemble-ports.ts';
+import type { ProbePorts } from './ensemble-ports.ts';
 import type { EnsembleHints, LearnedEnsemble } from './learned-ensemble.ts';
 import { namedServers } from './named-servers.ts';
 import { identifyBySession, type ProbeResult, probeServer } from './probe-result.ts';
@@ -17,7 +17,7 @@ const MAX_ROUNDS = 4;
  */
 export async function learnEnsemble(
   given: EnsembleHints,
-  ports: EnsemblePorts,
+  ports: ProbePorts,
 ): Promise<LearnedEnsemble> {
   const hints = { ...given, named: await namedServers(given.named, ports) };
   const probeResults: ProbeResult[] = [];

@@ -73,7 +73,7 @@ export type LearnerReport = {
   readonly id: number;
   readonly isObserver: boolean;
   readonly isWitness: boolean;
-  /** Null if it has not sent its profile, as Apache's servers and earlier releases. */
+  /** Null if it has not sent its profile, as Apache's servers. */
   readonly instance: string | null;
   /** Its settings that differ from the leader's. All values are hidden if `settings` is null. */
   readonly differences: readonly SettingDifference[];
@@ -150,7 +150,7 @@ export function listeningPort(host: string | null, port: number | null): Listeni
 /** What `/settings` tells an administrator. The words tell it only if the whitelist has `conf`. */
 export type MemberSettings = { readonly dataDir: string; readonly settings: SettingValues };
 
-/** Parses a reply of `/settings`; null if it is a refusal, or that of an earlier release. */
+/** Parses a reply of `/settings`; null if it is a refusal, or the server is of 0.5.0. */
 export function parseMemberSettings(text: string): MemberSettings | null {
   return parseShaped(text, objectOf<MemberSettings>({ dataDir: TEXT, settings: recordOf(TEXT) }));
 }

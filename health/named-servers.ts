@@ -1,5 +1,5 @@
 import { type Address, addressText } from './address.ts';
-import type { EnsemblePorts } from './ensemble-ports.ts';
+import type { ProbePorts } from './ensemble-ports.ts';
 import { identifyBySession, type ProbeResult, probeServer, roleOf } from './probe-result.ts';
 import { isSameHost } from './same-ensemble.ts';
 
@@ -9,7 +9,7 @@ import { isSameHost } from './same-ensemble.ts';
  */
 export async function namedServers(
   named: readonly Address[],
-  ports: EnsemblePorts,
+  ports: ProbePorts,
 ): Promise<readonly Address[]> {
   const given = new Set(named.map(addressText));
   const lists = named.map(async (name) =>
@@ -18,7 +18,7 @@ export async function namedServers(
   return (await Promise.all(lists)).flat();
 }
 
-async function serversOf(name: Address, ports: EnsemblePorts): Promise<readonly Address[]> {
+async function serversOf(name: Address, ports: ProbePorts): Promise<readonly Address[]> {
   const addresses = (await ports.resolve?.(name)) ?? [];
   // SRV records name each server.
   if (addresses.some(({ host }) => host !== name.host)) return addresses;

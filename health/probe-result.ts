@@ -1,19 +1,10 @@
 import type { SettingValues } from '../config/shared-settings.ts';
 import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/server-id.ts';
-import {
-  BOOLEAN,
-  INTEGER,
-  listOf,
-  objectOf,
-  parseShaped,
-  recordOf,
-  TEXT,
-} from '../lib/json-shape.ts';
 import { MEMBERS } from '../protocol/admin-words.ts';
 import { isLogWorking, NO_FACTS } from '../protocol/word-replies.ts';
 import type { Address } from './address.ts';
-import type { EnsemblePorts } from './ensemble-ports.ts';
+import type { ProbePorts } from './ensemble-ports.ts';
 import { examineMember, type MemberAnswer, NO_LEADER } from './member-answer.ts';
 import { type MemberReport, parseMemberReport } from './member-report.ts';
 
@@ -24,7 +15,7 @@ export type ProbeResult = {
   readonly id: ServerId | null;
   /** The members of its ensemble. */
   readonly config: QuorumConfig | null;
-  /** Only Okapi's servers have one, and not those of the first releases. */
+  /** Only Okapi's servers have one. */
   readonly report: MemberReport | null;
   /** Shared settings; only a few of them without a report. */
   readonly settings: SettingValues | null;
@@ -63,7 +54,7 @@ export function anonymousProbeResult(address: Address, answer: MemberAnswer): Pr
 }
 
 /** Asks a server what it does, and who it is, by the four-letter words that it permits. */
-export async function probeServer(address: Address, ports: EnsemblePorts): Promise<ProbeResult> {
+export async function probeServer(address: Address, ports: ProbePorts): Promise<ProbeResult> {
   const textOf = async (word: string): Promise<string> => {
     const reply = await ports.askWord(address, word);
     return typeof reply === 'string' ? reply : '';
@@ -76,7 +67,7 @@ export async function probeServer(address: Address, ports: EnsemblePorts): Promi
   const isApache = answer.kind === 'serves' && answer.facts.isOkapi === false;
   const report = isApache ? null : parseMemberReport(await textOf(MEMBERS));
   if (report !== null) return withReport(seen, report);
-  if (answer.kind !== 'serves') return (await probeLeaderWithoutClients(seen, ports)) ?? seen;
+  if (answer.kind !== 'serves') return seen;
   const identified = withConf(seen, await textOf('conf'));
   if (!isApache || roleOf(seen) !== 'leader') return identified;
   const mntr = await textOf('mntr');
@@ -92,7 +83,7 @@ export async function probeServer(address: Address, ports: EnsemblePorts): Promi
  */
 export async function identifyBySession(
   seen: ProbeResult,
-  ports: EnsemblePorts,
+  ports: ProbePorts,
 ): Promise<ProbeResult> {
   const role = roleOf(seen);
   const hasSessions =
@@ -129,44 +120,6 @@ function withConf(seen: ProbeResult, conf: string): ProbeResult {
     id: toServerId(Number(id)),
     config: configIn(/^membership: *\n(.*)/ms.exec(conf)?.[1] ?? ''),
     settings: Object.fromEntries(settings),
-  };
-}
-
-const LEADER_REPLY = objectOf<{ is_leader: boolean; leader_id: number }>({
-  is_leader: BOOLEAN,
-  leader_id: INTEGER,
-});
-
-type Voter = { server_addresses: readonly string[]; election_addresses: readonly string[] };
-
-const VOTING_VIEW = objectOf<{ current_config: Readonly<Record<string, Voter>> }>({
-  current_config: recordOf(
-    objectOf<Voter>({ server_addresses: listOf(TEXT), election_addresses: listOf(TEXT) }),
-  ),
-});
-
-/**
- * Identifies a leader of an earlier release with `leaderServes=no`, which answers only by HTTP.
- * Its `config` has only the voters.
- */
-async function probeLeaderWithoutClients(
-  seen: ProbeResult,
-  ports: EnsemblePorts,
-): Promise<ProbeResult | null> {
-  const ask = async (command: string): Promise<string> =>
-    (await ports.askHttp(seen.address, `/commands/${command}`))?.text ?? '';
-  const leader = parseShaped(await ask('leader'), LEADER_REPLY);
-  if (leader?.is_leader !== true) return null;
-  const voters = parseShaped(await ask('voting_view'), VOTING_VIEW)?.current_config ?? {};
-  const lines = Object.entries(voters).map(
-    ([id, it]) =>
-      `server.${id}=${it.server_addresses[0]}:${it.election_addresses[0]?.split(':').at(-1)}`,
-  );
-  return {
-    ...seen,
-    answer: { kind: 'serves', facts: { ...NO_FACTS, role: 'leader' } },
-    id: toServerId(leader.leader_id),
-    config: configIn(lines.join('\n')),
   };
 }
 

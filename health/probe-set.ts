@@ -48,10 +48,7 @@ export class ProbeSet {
     this.own = anchor === null ? [] : probeResults.filter((it) => isSameEnsemble(anchor, it));
     this.#anchor = anchor;
     this.leader = anchor === null ? null : leaderOf(anchor, this.own);
-    // Of a leader without clients, earlier releases tell only the voters.
-    const hasWholeList =
-      this.leader !== null && (this.leader.report !== null || epochOf(this.leader) >= 0);
-    const told = hasWholeList ? this.leader : this.own.find((it) => isFollowing(it));
+    const told = this.leader ?? this.own.find((it) => isFollowing(it));
     const isGiven = hints.isCommitted === true;
     this.config =
       (isGiven ? hints.config : told?.config) ??

@@ -59,8 +59,8 @@ export function routerIdOf({ instances }: LeaseUnit): number | null {
  * machines. So the link is named by the lowest other address of the unit; without one, by the
  * router id; and if instances share that, too, by the name of the instance.
  *
- * Earlier releases have one node for the bare address. They share the node of another address with
- * this release. Where there is no other address, the first instance also leases the bare one.
+ * Where there is no other address, the first instance also leases the bare one, as agents of 0.5.0
+ * do: the agents of a pair must agree on their nodes during an upgrade.
  */
 function nodesOf(unit: Omit<LeaseUnit, 'nodes'>, all: readonly VrrpInstance[]): readonly string[] {
   const ipsOf = ({ addresses }: VrrpInstance): readonly string[] => addresses.map(({ ip }) => ip);

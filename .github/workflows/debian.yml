@@ -13,7 +13,7 @@ jobs:
       image: node:24-bookworm
       options: --privileged --init --volume /dev:/dev --volume /var/tmp
     steps:
-      # The tests build earlier releases from the history.
+      # The tests build the last release from the history.
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
       - uses: mamba-org/setup-micromamba@v2

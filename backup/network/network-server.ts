@@ -145,7 +145,7 @@ class NetworkFiles implements ServerFiles {
     }
     if (status === 404) {
       this.#fail(
-        'it is an earlier release of Okapi, or this is not its client port; upgrade it, or back up its data directory',
+        'this is not the client port of an Okapi server; name that port, or back up the data directory',
       );
     }
     const reason = shortened(body.toString().trim(), MAX_REASON_LENGTH) || `HTTP status ${status}`;

@@ -87,8 +87,7 @@ export class FolderStore implements BackupStore {
   async open(): Promise<void> {
     const inVersion = await this.#names(this.version);
     const names = await this.#names(this.name);
-    const isEmpty =
-      inVersion.length === 0 && names.every((it) => HARMLESS_NAMES.includes(it));
+    const isEmpty = inVersion.length === 0 && names.every((it) => HARMLESS_NAMES.includes(it));
     if (!isEmpty && !names.includes(MANIFEST_NAME)) {
       throw new BackupError(
         'UNUSABLE',

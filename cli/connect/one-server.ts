@@ -1,5 +1,5 @@
 import { type Address, addressText } from '../../health/address.ts';
-import type { EnsemblePorts } from '../../health/ensemble-ports.ts';
+import type { ProbePorts } from '../../health/ensemble-ports.ts';
 import { examineMember } from '../../health/member-answer.ts';
 import { namedServers } from '../../health/named-servers.ts';
 import { InvocationError } from '../command/exit.ts';
@@ -7,7 +7,7 @@ import { InvocationError } from '../command/exit.ts';
 /** Resolves with the first running server of a name, and says so if the name has several. */
 export async function firstServer(
   name: Address,
-  ports: EnsemblePorts,
+  ports: ProbePorts,
   warn: (text: string) => void,
 ): Promise<Address> {
   const servers = await namedServers([name], ports);
@@ -21,7 +21,7 @@ export async function firstServer(
 /** Resolves with the first of these servers that serves clients, or else the first of all. */
 export async function firstServing(
   servers: readonly Address[],
-  ports: EnsemblePorts,
+  ports: ProbePorts,
 ): Promise<Address> {
   for (const address of servers.length > 1 ? servers : []) {
     const { kind } = await examineMember((word) => ports.askWord(address, word));
@@ -35,7 +35,7 @@ export async function firstServing(
  *
  * @throws InvocationError if it is the name of several
  */
-export async function oneServer(name: Address, ports: EnsemblePorts): Promise<Address> {
+export async function oneServer(name: Address, ports: ProbePorts): Promise<Address> {
   const servers = await namedServers([name], ports);
   if (servers.length === 1) return servers[0]!;
   throw new InvocationError(

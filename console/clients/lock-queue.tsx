@@ -34,7 +34,7 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
             : 'No session holds this znode: it is not ephemeral, and has no ephemeral children.'}
         </p>
       )}
-      {owners.length > 0 && !isLock(query.data) && (
+      {owners.length > 0 && !query.data.isLock && (
         <p class="muted">
           This is not a lock of a known recipe. These sessions own its ephemeral znodes.
         </p>
@@ -46,23 +46,16 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
   );
 }
 
-/** `okapi console` can pass on the reply of an earlier release. */
-export function isLock(blame: ApiBlame): boolean {
-  return blame.isLock ?? (!blame.isAssumed && blame.owners.some((it) => it.state === 'holds'));
-}
-
 /** The holders and waiters in a reply of `blame`, in the order in which they get the lock. */
 export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
   const { skippedCount } = blame;
-  const owners = blame.owners.map(
-    (it): ApiOwner => (isLock(blame) ? it : { ...it, state: 'owns' }),
-  );
+  const owners = blame.owners.map((it): ApiOwner => (blame.isLock ? it : { ...it, state: 'owns' }));
   const holderCount = owners.filter((it) => it.state === 'holds').length;
   const restCount = skippedCount + Math.max(0, owners.length - MAX_ROWS);
   return (
     <>
       {owners.length > 0 && (
-        <ol class="lock-queue" aria-label={isLock(blame) ? 'Holder and waiters' : 'Owners'}>
+        <ol class="lock-queue" aria-label={blame.isLock ? 'Holder and waiters' : 'Owners'}>
           {owners.slice(0, MAX_ROWS).map((owner, index) => (
             <Owner key={owner.path} owner={owner} place={index + 1 - holderCount} />
           ))}

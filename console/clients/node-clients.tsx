@@ -6,7 +6,7 @@ import { useQuery } from '../api/use-query.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { PartialList } from '../ui/notices.tsx';
 import { ClientLink, Users } from './client-name.tsx';
-import { isLock, Owners } from './lock-queue.tsx';
+import { Owners } from './lock-queue.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
 
 const MAX_WATCHERS = 10;
@@ -27,7 +27,7 @@ export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | nu
     [path, hasChildren],
     { everyMs },
   );
-  const hasQueue = blame !== undefined && isLock(blame);
+  const hasQueue = blame?.isLock === true;
   useEffect(() => setEveryMs(hasQueue ? LOCK_MS : PLAIN_MS), [hasQueue]);
   const owners = blame?.owners ?? [];
   const watchers = blame?.watchers ?? [];

@@ -231,7 +231,7 @@ function joined(page: ApiRows, known: ApiRows, rows: readonly Entry[]): ApiRows 
     (it) => it.kind === 'row' && it.repeats && BigInt(it.repeats.firstZxid) < zxidOf(last),
   );
   if (isFolded) return null;
-  return { ...all, rows: rows.slice(0, MAX_LIVE_ROWS + 1), next: last.next ?? last.lastZxid };
+  return { ...all, rows: rows.slice(0, MAX_LIVE_ROWS + 1), next: last.next };
 }
 
 function sumOf(a: ApiRows, b: ApiRows): Pick<ApiRows, 'folded' | 'anonymous'> {

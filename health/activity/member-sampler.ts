@@ -1,7 +1,7 @@
 import { parseShaped, type Shape } from '../../lib/json-shape.ts';
 import { parseRefusal } from '../../protocol/word-replies.ts';
 import { type Address, addressText } from '../address.ts';
-import type { EnsemblePorts } from '../ensemble-ports.ts';
+import type { ProbePorts } from '../ensemble-ports.ts';
 import { learnEnsemble } from '../learn-ensemble.ts';
 import { type EnsembleHints, type LearnedEnsemble, nameOf } from '../learned-ensemble.ts';
 import { examineMember, type MemberAnswer } from '../member-answer.ts';
@@ -38,7 +38,7 @@ export type NoReport = {
 };
 
 export type SamplerPorts = {
-  readonly servers: EnsemblePorts;
+  readonly servers: ProbePorts;
   /** Sends GET with a proof, and resolves with the body of a reply with the status 200. */
   askReport(member: Member, path: string): Promise<string | NoReport>;
 };
@@ -49,7 +49,7 @@ export type SamplerPorts = {
  */
 export class MemberSampler {
   readonly #ports: SamplerPorts;
-  readonly #servers: EnsemblePorts;
+  readonly #servers: ProbePorts;
   readonly #wordCounts = new Map<string, number>();
   /** Why a member gives no reports, by its name. */
   readonly #lacks = new Map<string, NoReport>();
@@ -57,11 +57,10 @@ export class MemberSampler {
 
   constructor(ports: SamplerPorts) {
     const { servers } = ports;
-    const sessions = new Map<string, Awaited<ReturnType<EnsemblePorts['askSession']>>>();
+    const sessions = new Map<string, Awaited<ReturnType<ProbePorts['askSession']>>>();
     this.#ports = ports;
     this.#servers = {
       usesTls: servers.usesTls,
-      askHttp: (address, path) => servers.askHttp(address, path),
       askWord: (address, word) => {
         const name = addressText(address);
         this.#wordCounts.set(name, (this.#wordCounts.get(name) ?? 0) + 1);

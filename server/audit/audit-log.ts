@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { shortened } from '../../lib/client-text.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
+import { int64ToHex } from '../../protocol/int64.ts';
 import { isKeeperOp } from '../../protocol/keeper.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath } from '../../protocol/path.ts';
@@ -118,8 +118,7 @@ export class AuditLog implements RequestObserver {
   }
 
   /**
-   * Writes what the server has deleted itself: containers, TTL nodes, and the first of very many
-   * ephemeral nodes of a session.
+   * Writes what the server has deleted itself: containers and TTL nodes.
    *
    * deviates: Apache's server does not audit the deletion of containers and TTL nodes.
    */
@@ -127,17 +126,12 @@ export class AuditLog implements RequestObserver {
     if (txn.type === OpCode.deleteContainer) {
       const znode = pathText(txn.op);
       this.#output({ user: this.#parts.serverUser, operation: 'delete', znode, result: 'success' });
-    } else if (txn.type === OpCode.multi) {
-      // A leader of an earlier version deletes the ephemerals of a large session in this way.
-      for (const op of txn.ops) {
-        if (op.type === OpCode.delete) this.#ephemeralDeleted(INT64_ZERO, op);
-      }
     }
   }
 
   #ephemeralDeleted(session: Int64, op: EncodedOp): void {
     this.#output({
-      session: session === INT64_ZERO ? null : `0x${int64ToHex(session)}`,
+      session: `0x${int64ToHex(session)}`,
       user: this.#parts.serverUser,
       operation: 'ephemeralZNodeDeletionOnSessionCloseOrExpire',
       znode: pathText(op),

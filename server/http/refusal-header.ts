@@ -38,18 +38,3 @@ export function refusalIn(headers: Headers): RefusalParts | null {
   if (code === null || reason === null) return null;
   return { code, reason, offersPassword: parts.get('password') !== 'false' };
 }
-
-/** Returns the parts of a refusal. Servers up to 0.2.0 have them only in the text. */
-export function readRefusal(reply: {
-  readonly headers?: Headers;
-  readonly text: string;
-}): RefusalParts {
-  const { headers = {}, text } = reply;
-  const reason = text.trim().split(/[;,]/)[0]!;
-  return refusalIn(headers) ?? { code: codeOfEarlierRelease(text), reason, offersPassword: true };
-}
-
-function codeOfEarlierRelease(text: string): RefusalCode {
-  if (text.includes('has no token and no super user')) return 'NO_ADMINISTRATOR';
-  return text.includes('needs authorization') ? 'NO_CREDENTIALS' : 'REFUSED';
-}

@@ -6,7 +6,6 @@ import {
   REVOCATION_KEYS,
   type SettingDifference,
   type SettingValues,
-  SHARED_SETTINGS,
   sharedSettingsOf,
 } from '../../config/shared-settings.ts';
 import type { LearnerHandler } from '../../election/zab/learner-handler.ts';
@@ -37,16 +36,8 @@ export type MemberDirectoryParts = {
 
 /** Data of a PROFILE packet from a leader. */
 type LeaderNote = {
-  /**
-   * Asks for the profile of the learner; else null. Learners of earlier releases reply with an HMAC
-   * of each secret under this key.
-   */
+  /** Any text asks for the profile of the learner. */
   readonly challenge: string | null;
-  /**
-   * With a challenge: the secrets whose values a leader of an earlier release wants to compare.
-   * It is sent empty, so that learners of such a release tell only whether each secret is set.
-   */
-  readonly offers?: SettingValues;
   readonly addresses: readonly MemberAddress[];
   /** Settings of the receiver that differ from those of the leader. */
   readonly differences: readonly SettingDifference[];
@@ -63,8 +54,6 @@ type Examined = Pick<LearnerReport, 'instance' | 'differences'>;
 
 const LEADER_NOTE = objectOf<LeaderNote>({
   challenge: nullable(TEXT),
-  offers: (value): value is SettingValues | undefined =>
-    value === undefined || recordOf(TEXT)(value),
   addresses: listOf(MEMBER_ADDRESS),
   differences: listOf(SETTING_DIFFERENCE),
 });
@@ -94,8 +83,6 @@ export class MemberDirectory {
   readonly #addresses = new Map<number, MemberAddress>();
   readonly #examined = new WeakMap<LearnerHandler, Examined>();
   readonly #profiles = new WeakMap<LearnerHandler, Profile>();
-  /** The last request of a leader for the profile of this server. */
-  #request: LeaderNote | null = null;
   #instance: string | null = null;
 
   constructor(parts: MemberDirectoryParts) {
@@ -132,7 +119,7 @@ export class MemberDirectory {
   onLearnerActive(learner: LearnerHandler): void {
     if (learner.capabilities.knowsProfiles) {
       const { instance: challenge, addresses } = this;
-      send(learner, { challenge, offers: {}, addresses, differences: [] });
+      send(learner, { challenge, addresses, differences: [] });
     } else if (learner.sid !== null) {
       // Another program has this id now, and may have another port.
       this.#addresses.delete(learner.sid);
@@ -185,21 +172,13 @@ export class MemberDirectory {
     const { serverId } = this.#parts;
     for (const address of note.addresses) this.#remember(address);
     if (note.differences.length > 0) this.#warn(serverId, note.differences);
-    if (note.challenge === null) return null;
-    this.#request = note;
-    return this.profile();
+    return note.challenge === null ? null : this.profile();
   }
 
-  /** Returns the data of a PROFILE packet for the leader that has asked last. */
+  /** Returns the data of a PROFILE packet for the leader. */
   profile(): Buffer {
-    const offers = this.#request?.offers;
-    const settings: Record<string, string> = { ...this.settings };
-    for (const { key, form } of SHARED_SETTINGS) {
-      // A leader that compares the value would take `HIDDEN` for another one.
-      const wantsValue = offers === undefined || offers[key] !== undefined;
-      if (form === 'secret' && settings[key] !== '' && wantsValue) delete settings[key];
-    }
-    const profile: Profile = { instance: this.instance, ...this.#parts.ownPorts(), settings };
+    const { instance, settings } = this;
+    const profile: Profile = { instance, ...this.#parts.ownPorts(), settings };
     return Buffer.from(JSON.stringify(profile));
   }
 
@@ -229,7 +208,7 @@ function knownFieldsOf(port: ListeningPort | null): ListeningPort | null {
 }
 
 function send(learner: LearnerHandler, note: LeaderNote): void {
-  learner.send(
-    encodePacket(PacketType.PROFILE, INT64_MINUS_ONE, Buffer.from(JSON.stringify(note))),
-  );
+  // Without `offers`, a learner of 0.5.0 leaves its secrets out of the comparison.
+  const data = Buffer.from(JSON.stringify({ ...note, offers: {} }));
+  learner.send(encodePacket(PacketType.PROFILE, INT64_MINUS_ONE, data));
 }

@@ -25,7 +25,7 @@ import { isGeneratedToken, isSharedToken } from '../secrets/admin-token.ts';
 import type { SecretStore, Secrets } from '../secrets/secret-store.ts';
 import type { Membership } from './membership.ts';
 
-/** What a server has on its disk. Apache's servers and earlier releases have no keys. */
+/** What a server has on its disk. Apache's servers and those of 0.5.0 have no keys. */
 export type Holder = {
   readonly sid: number;
   readonly hasKeys: boolean;

@@ -11,7 +11,7 @@ import { CRC_BYTES, isRecordIntact, sealRecord } from './record-checksum.ts';
  *
  *     record  = crc:int body           crc: CRC-32 of table:int, key:long and body
  *     meta    = version:int zxid:long lastNodeId:long nodeCount:long sessionCount:int flags:int digest:long
- *               [time:long]            with HAS_TIME; earlier releases ignore it
+ *               [time:long]            with HAS_TIME
  *     acl     = vector<ACL>            by the id that nodes refer to
  *     session = timeoutMs:int
  *     node    = contentCrc:int digest:int acl:int pathBytes:int path data:buffer StatPersisted

@@ -6,9 +6,9 @@ export function checksumOf(text: string): string {
 }
 
 /**
- * Returns the fields of a JSON file with a last one, `checksum`, which earlier releases ignore. It
- * covers the values and not their layout. Later formats must keep it, so that a reader can tell
- * them from a flipped bit in `format`.
+ * Returns the fields of a JSON file with a last one, `checksum`. It covers the values and not their
+ * layout. Later formats must keep it, so that a reader can tell them from a flipped bit in
+ * `format`.
  */
 export function withChecksum(fields: object): object {
   return { ...fields, checksum: checksumOf(JSON.stringify(fields)) };

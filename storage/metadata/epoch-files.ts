@@ -98,9 +98,8 @@ export function splitEpochIds(text: string): (readonly [epoch: number, word: str
 
 /**
  * Writes the text with the ids of epochs, atomically like `writeEpoch`. It follows
- * `<first epoch>:<crc32>`, which is marked by a space before it and two after it. Earlier releases
- * read that as one more word of the first epoch, which its later words overrule, and leave it out
- * when they write the file.
+ * `<first epoch>:<crc32>`, which is marked by a space before it and two after it. It has the
+ * form of one more word of the first epoch, which its later words overrule.
  */
 export function writeEpochIds(snapDir: string, text: string, disk: Disk): Promise<void> {
   const path = `${snapDir}/${METADATA.snapDir.epochIds}`;

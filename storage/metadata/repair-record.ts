@@ -2,8 +2,8 @@ import { hasWrongChecksum, withChecksum } from './checksum.ts';
 import type { Stored } from './stored.ts';
 
 /**
- * The damage that a member has found in its files, in `version-2/repairs`. Apache's server and
- * earlier releases ignore it. It is JSON:
+ * The damage that a member has found in its files, in `version-2/repairs`. Apache's server
+ * ignores it. It is JSON:
  *
  *   { "format": 1, "pending": problem | null, "done": [{ "atMs": time, "problem": problem }...],
  *     "checksum": see `withChecksum` }

@@ -3,7 +3,7 @@ import type { Stored } from './stored.ts';
 
 /**
  * The secrets from which the passwords of sessions derive, in `version-2/sessionKeys`. Apache's
- * server and earlier releases ignore it. It is JSON:
+ * server and release 0.5.0 ignore it. It is JSON:
  *
  *   { "format": 1, "keys": [64 hexadecimal digits...], "isInUse": boolean,
  *     "checksum": see `withChecksum` }

@@ -177,7 +177,7 @@ test('the doctor says what the way back needs, also after the key was removed', 
   const examine = async (line: string): Promise<string> => {
     await writeFile(file, `dataDir=${dataDir}\nclientPort=0\n${line}`);
     const { out } = await runOkapiTool(['doctor', file]);
-    return /^(\w+) +way back: .*\n.*Apache.*earlier release/m.exec(out.join('\n'))?.[1] ?? '';
+    return /^(\w+) +way back: .*\n.*Apache.*jute\.maxbuffer=/m.exec(out.join('\n'))?.[1] ?? '';
   };
   await mkdir(dataDir);
   const keyed = await startOkapi({ dataDir, config: KEY });

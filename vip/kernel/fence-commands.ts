@@ -73,7 +73,7 @@ export class FenceCommands {
   }
 
   /**
-   * Creates the tables, or replaces all their rules, also those in the chains of earlier releases.
+   * Creates the tables, or replaces all their rules, whichever agent has left them.
    *
    * @param elements whether addresses that pass at the moment go on to
    */

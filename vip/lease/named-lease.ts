@@ -25,9 +25,9 @@ const EMPTY = new Uint8Array();
 
 /**
  * The ensemble as the agent of a unit without addresses sees it. The lease is in the *common* node
- * `VI_1`, the only one that earlier releases know, until a second `virtual_router_id` uses that
- * name. From then on, each router id has its *own* node, such as `VI_1@51`. The agent always names
- * the common node.
+ * `VI_1`, where agents of 0.5.0 hold it, until a second `virtual_router_id` uses that name. From
+ * then on, each router id has its *own* node, such as `VI_1@51`. The agent always names the common
+ * node.
  *
  * Invariants, which keep a router id from having a holder in each node:
  * - No own node has a record until the common node is retired. No release takes a retired node.
@@ -280,7 +280,7 @@ export class NamedLease implements Ensemble {
     this.#followRequests?.();
   }
 
-  /** Adds the layout and the router id. Earlier releases neither read nor copy them. */
+  /** Adds the layout and the router id. */
   #signed(data: Uint8Array): Uint8Array {
     return Buffer.from(
       JSON.stringify({ ...parseObject(data), version: LAYOUT_VERSION, routerId: this.#routerId }),

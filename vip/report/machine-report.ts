@@ -53,7 +53,7 @@ export function decodeReport(data: Uint8Array): MachineReport | null {
   const found = parseObject(data);
   if (found === null) return null;
   const { machine, unit, addresses, priority, problems, changes } = found;
-  // Earlier versions do not report them.
+  // A stored report of release 0.1.0 lacks them.
   const { virtualServers = [] } = found;
   const isValid =
     typeof machine === 'string' &&

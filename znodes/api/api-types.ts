@@ -255,12 +255,12 @@ export type ApiRow = {
   readonly changes: readonly ApiChange[];
   /** Present if the row is, or may be, a part: the undo that takes back the whole. */
   readonly whole?: ApiWhole;
-  /** It can reach beyond the query. Absent, as is `next`, in the rows of earlier releases. */
-  readonly action?: ApiAction | null;
+  /** It can reach beyond the query. */
+  readonly action: ApiAction | null;
   /** Of a move whose two ends are in the row. `into` is the highest znode that it has written. */
   readonly move?: { readonly from: string; readonly into: string };
   /** The cursor that continues after this row. */
-  readonly next?: string;
+  readonly next: string;
   /** With `fold`: this row is the newest of `count` in which its session has set these znodes. */
   readonly repeats?: {
     readonly count: number;

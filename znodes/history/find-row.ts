@@ -22,7 +22,7 @@ type Found = { row: FoundRow | ApiGap | null; reach: ApiReach };
 export async function findRow(history: History, { zxid, ...scope }: RowQuery): Promise<Found> {
   const { row, reach } = await rowAt(history, scope, zxid);
   if (row === null) return { row: await actionOutside(history, scope, zxid), reach };
-  if (row.kind === 'gap' || row.action === undefined) return { row, reach };
+  if (row.kind === 'gap') return { row, reach };
   const { source, session, action } = row;
   /** Returns whether the session has a matching row from `zxid` on, before its next pause. */
   const goesOn = (query: RowsQuery, last: ApiRow, matches: (it: ApiRow) => boolean) => {

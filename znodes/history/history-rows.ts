@@ -1,7 +1,6 @@
 /** Reads the rows of a history page by page, from whichever member has them. */
 
 import { parseTime } from '../../lib/text/moment.ts';
-import { foldRepeats } from '../../lib/text/repeats.ts';
 import type {
   ApiGap,
   ApiHistory,
@@ -17,10 +16,9 @@ import {
   compareHex,
   type History,
   type HistorySource,
-  isApiError,
   unlessRefused,
 } from './history.ts';
-import { cutPage, hasKind } from './page-filter.ts';
+import { cutPage } from './page-filter.ts';
 import { type FoundRow, wholeRows } from './whole-rows.ts';
 
 export type { FoundRow };
@@ -73,7 +71,7 @@ export async function openHistoryRows(
       if (page.next === null) return;
       part = { ...query, before: page.next };
       const next = { ...part, limit: limitOf(number) };
-      start = { source, page: await ask(source, next), unread };
+      start = { source, page: await source.api.history(next), unread };
       if (unread === undefined || start.page.next === null)
         start = await bestOf(history, next, start);
     }
@@ -110,23 +108,10 @@ type Start = {
   readonly unread?: readonly string[] | undefined;
 };
 
-/** Reads a page. An earlier release refuses `kinds` and `fold`, so they are then applied here. */
-async function ask({ api }: HistorySource, query: HistoryQuery): Promise<ApiHistory> {
-  const { kinds, fold, ...known } = query;
-  try {
-    return await api.history(query);
-  } catch (error) {
-    if (!isApiError(error, 'BAD_REQUEST') || (kinds ?? fold) === undefined) throw error;
-    const page = await api.history(known);
-    const rows = page.rows.filter((it) => it.kind === 'gap' || hasKind(it, kinds));
-    return { ...page, rows: fold === true ? foldRepeats(rows) : rows };
-  }
-}
-
 async function findStart(history: History, query: HistoryQuery): Promise<Start> {
   const first = await askAnyMember(history, async (source) => ({
     source,
-    page: await ask(source, query),
+    page: await source.api.history(query),
   }));
   return bestOf(history, query, first);
 }
@@ -150,7 +135,7 @@ async function bestOf(history: History, query: HistoryQuery, start: Start): Prom
       source.api.history({ path: query.path, since: reach.to.zxid, until: reach.to.zxid }),
     );
     if (probe !== null && !reachesFurther(probe.reach, best.page.reach, isAtEnd)) continue;
-    const page = probe && (await unlessRefused(ask(source, query)));
+    const page = probe && (await unlessRefused(source.api.history(query)));
     if (page === null) unread.push(source.name);
     else best = { source, page };
   }
@@ -227,7 +212,7 @@ async function* fillGap(
   for (const source of [history, ...(await history.others()).sources].filter(
     (it) => !asked.has(it),
   )) {
-    let page = await unlessRefused(ask(source, { ...part, limit }));
+    let page = await unlessRefused(source.api.history({ ...part, limit }));
     const from = page?.reach.changesFrom ?? null;
     if (page === null || from === null) continue;
     if (compareHex(from.zxid, addToHex(gap.after.zxid, 1)) > 0) continue;
@@ -236,7 +221,7 @@ async function* fillGap(
       yield* rowsOf(history, part, { source, page }, new Set([...asked, source]));
       if (page.next === null) return;
       part = { ...part, before: page.next };
-      page = await ask(source, { ...part, limit });
+      page = await source.api.history({ ...part, limit });
     }
   }
   yield [gap];

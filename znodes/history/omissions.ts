@@ -34,7 +34,6 @@ export function omissionsOf(facts: ListFacts): Omission[] {
   const { reach, since, unread = [], hasGap = reach.gaps.length > 0, anonymous = 0 } = facts;
   const isCovered = [reach.from, reach.changesFrom].some((it) => it !== null && isFrom(since, it));
   const applies: Record<Omission, boolean> = {
-    // Earlier releases do not tell.
     acl: reach.aclsApply !== false,
     open: reach.isNamedOnly === true,
     reach: reach.from?.zxid !== '0x0' && !isCovered,

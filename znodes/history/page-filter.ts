@@ -21,9 +21,7 @@ export function cutPage<Row extends ApiRow>(
     const from = row.repeats?.firstZxid;
     if (from !== undefined && compareHex(from, foldedFrom ?? row.lastZxid) < 0) foldedFrom = from;
     if (++count < limit || compareHex(foldedFrom ?? row.lastZxid, row.lastZxid) < 0) continue;
-    // The rows of earlier releases have no cursor.
-    const next = row.next ?? `${row.lastZxid},${row.session}@${row.firstZxid}`;
-    return { rows: rows.slice(0, index + 1), next };
+    return { rows: rows.slice(0, index + 1), next: row.next };
   }
   return null;
 }

@@ -44,7 +44,7 @@ export function wholeRows(
     );
     if (found?.kind !== 'row') return { ...part, whole };
     const isWhole = wider === scope && hasEnds(found);
-    return { ...found, ...(!isWhole && { whole }), next: row.next!, source, scope: wider };
+    return { ...found, ...(!isWhole && { whole }), next: row.next, source, scope: wider };
   };
 }
 

@@ -1,12 +1,7 @@
-/**
- * First line of the completions of a znode, after which a shell does not offer files. Only scripts
- * that set {@link MARKER_VARIABLE} get it; scripts of earlier versions would offer the line itself.
- */
+/** First line of the completions of a znode, after which a shell does not offer files. */
 export const ZNODES_MARKER = ':znodes';
-export const MARKER_VARIABLE = 'OKAPI_COMPLETES_ZNODES';
 
-const ask = (shell: string): string =>
-  `env ${MARKER_VARIABLE}=1 SHELL=${shell} okapi --get-yargs-completions`;
+const ask = (shell: string): string => `env SHELL=${shell} okapi --get-yargs-completions`;
 
 /** The script with which each shell asks `okapi` for the completions of the word at the cursor. */
 export const COMPLETION_SCRIPTS: ReadonlyMap<string, string> = new Map([

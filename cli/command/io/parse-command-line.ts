@@ -181,8 +181,8 @@ function completion(line: readonly string[], table: CommandTable): Invocation {
     const text = (await entry?.load())?.text;
     const { completeZnodes } = await import('../completion/complete-znodes.ts');
     const znodes = text && (await completeZnodes([...others, ...words.slice(-1)], text, context));
-    const { MARKER_VARIABLE, ZNODES_MARKER } = await import('../completion/scripts.ts');
-    if (znodes && context.environmentVariable(MARKER_VARIABLE)) out.line(ZNODES_MARKER);
+    const { ZNODES_MARKER } = await import('../completion/scripts.ts');
+    if (znodes) out.line(ZNODES_MARKER);
     const candidates =
       znodes ?? (await (await import('./yargs-parser.ts')).complete(words, entries, text));
     for (const candidate of candidates) out.line(candidate);

@@ -21,7 +21,7 @@ const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
 
 /**
  * Replaces other remedies likewise. Whether a login would help depends on the configuration of the
- * server, which may be of an earlier release, and tells that only in this text.
+ * server, which tells that only in this text.
  */
 export function commandRemedy(remedy: string): string {
   if (!/^log in\b/i.test(remedy)) return remedy;

@@ -6,7 +6,7 @@ import {
   type NoReport,
 } from '../../../health/activity/member-sampler.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
-import { type RefusalParts, readRefusal } from '../../../server/http/refusal-header.ts';
+import { type RefusalParts, refusalIn } from '../../../server/http/refusal-header.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { GIVE_TOKEN, refusalWords, remedyWords } from '../../connect/login/refusal-words.ts';
@@ -55,8 +55,12 @@ async function askReport(
     const answer = await target.http('GET', path, name);
     const { status, text } = answer;
     if (status === 200) return text;
-    if (status === 401 || status === 403) return noReportOf(readRefusal(answer));
-    return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
+    if (status !== 401 && status !== 403)
+      return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
+    const reason = text.trim().split(/[;,]/)[0]!;
+    return noReportOf(
+      refusalIn(answer.headers ?? {}) ?? { code: 'REFUSED', reason, offersPassword: true },
+    );
   } catch (error) {
     if (error instanceof CommandError) return { remedy: error.message, isFinal: false };
     // Such a login is for sessions only.

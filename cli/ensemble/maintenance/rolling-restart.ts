@@ -279,7 +279,7 @@ function continuation(
 
 /**
  * Returns what a reply to `/readyz` says against a restarted member; null if it is ready. Some
- * members accept no clients in any case. Earlier releases tell that only in the text.
+ * members accept no clients in any case. They tell that only in the text.
  */
 export function problemIn(readiness: string): string | null {
   const problems = [...readiness.matchAll(/^\[-\] \w+: (.*)$/gm)].map(([, problem]) => problem);

@@ -123,7 +123,7 @@ async function writeState(
   await disk.makeDirectory(dir);
   // Two recoveries form two ensembles, even from the same state.
   const id = newEpochId(ports.hashSeed / 0x1_0000_0000);
-  // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
+  // The earlier epochs get the new id, too, so that no epoch is common to both ensembles.
   const ids = await readEpochIds(dataDirectoriesOf(source).snapDir, disk);
   await writeFirstState(database, { dir, epochs: { epoch, id, earlier: [...ids.keys()] } }, ports);
   // The passwords of the sessions that continue derive from these keys.

@@ -1,7 +1,7 @@
 import { addressText } from '../../../health/address.ts';
 import { assessHealth } from '../../../health/assess-health.ts';
 import { differenceText, WITHHELD_FLAGS } from '../../../health/difference-text.ts';
-import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import type { ProbePorts } from '../../../health/ensemble-ports.ts';
 import {
   judgeEnsemble,
   type Verdict,
@@ -46,7 +46,7 @@ const HIDDEN = 'The other members are unknown; name them, or add conf to 4lw.com
 export async function askStatus(
   given: EnsembleHints,
   { showsAll }: { readonly showsAll: boolean },
-  ports: EnsemblePorts,
+  ports: ProbePorts,
 ): Promise<StatusReport> {
   const hints = { ...given, named: await namedServers(given.named, ports) };
   const [address, ...more] = hints.named;

@@ -7,7 +7,7 @@ import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { DataSource } from '../data-source.ts';
 
-/** Not an option, so that one command line can serve several deployments, and earlier releases. */
+/** Not an option, so that one command line can serve several deployments. */
 export const OWNER_VARIABLE = 'OKAPI_BACKUP_OWNER';
 
 /** Returns what a job says of the deployment that it reads. @throws InvocationError */

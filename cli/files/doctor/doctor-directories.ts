@@ -61,13 +61,6 @@ async function examineNames(
       } else if (name.startsWith(TEMPORARY_PREFIX)) {
         const what = `${path} is an unfinished file of a stopped server, and is ignored`;
         diagnosis.note({ topic: 'files', what, remedy: null });
-      } else if (name === 'checkpoint.outdated') {
-        diagnosis.warn({
-          topic: 'files',
-          what: `${path} was moved aside by version 0.1, and may be the only copy of data that the data of a leader has replaced`,
-          remedy:
-            'to examine it, copy it to version-2/checkpoint in a new directory, create the file version-2/use-checkpoint, and start a server there; remove it if you do not need it',
-        });
       } else if (isSetAside(name)) {
         diagnosis.note({
           topic: 'files',

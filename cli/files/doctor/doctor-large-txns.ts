@@ -29,7 +29,7 @@ export async function examineLargeTxns(
       : config.juteMaxBufferBytes + config.juteMaxBufferExtraBytes;
   const longest = await longestTxn(source, ports);
   const setting = `jute.maxbuffer=${Math.max(ENOUGH_BYTES, longest.bytes)}`;
-  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS; an earlier release of Okapi reads such txns, but accepts new ones only with ${setting} in the zoo.cfg of all members`;
+  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS`;
   // Apache's server ignores jute.maxbuffer in zoo.cfg, so a larger limit here proves nothing.
   if (longest.bytes > Math.min(limitBytes, DEFAULT_LIMIT_BYTES)) {
     const exceeds = longest.bytes > limitBytes;

@@ -9,7 +9,7 @@ import {
   valueText,
   WITHHELD_FLAGS,
 } from '../../../health/difference-text.ts';
-import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import type { ProbePorts } from '../../../health/ensemble-ports.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import { withholdsKeeperFlags } from '../../../health/learned-ensemble.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
@@ -26,16 +26,15 @@ export async function examineMembers(
   const place = config === null ? null : clientEndpointOf(config);
   if (config === null || config.ensemble === null || place === null) return;
   const { tls } = place;
-  const ports: EnsemblePorts = {
+  const ports: ProbePorts = {
     usesTls: tls !== null,
     askWord: async (address, word) =>
       (await machine.askWord({ ...address, tls }, word)) ?? {
         kind: 'failed',
         reason: 'does not answer',
       },
-    // The doctor writes nothing, and neither way reveals settings.
+    // The doctor writes nothing, and a session reveals no settings.
     askSession: async () => null,
-    askHttp: async () => null,
   };
   const hints = hintsOfConfig(config, { file: config.file ?? 'zoo.cfg', usesTls: ports.usesTls });
   const ensemble = await learnEnsemble(hints, ports);

@@ -35,7 +35,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
     gzip: new NodeGzip(),
     openScratch: () => openScratchFile(),
     checkpoints: (directory, { readOnly, isUnused }) => {
-      // On other systems, a server of an earlier release takes no lock.
+      // Only the lock of Linux proves that no server runs: that of macOS can be lost.
       const isKnown = process.platform === 'linux' && isUnused === true;
       const reading = isKnown ? 'read unshared' : 'read';
       return new LmdbCheckpointStore(directory, readOnly ? reading : 'write');

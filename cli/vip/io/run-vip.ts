@@ -30,7 +30,6 @@ import { type AgentPorts, identifyMachine, openAgentPorts } from './agent-ports.
 import { dryRun } from './dry-run.ts';
 import { dumpOnSignals } from './dump-files.ts';
 import { DEFAULT_PID_FILE, KeepalivedPidFile, takeKeepalivedName } from './keepalived-pid-file.ts';
-import { leaveRealTime } from './leave-real-time.ts';
 import { type AgentConfig, loadForAgent } from './load-for-agent.ts';
 import { MetricsPort } from './metrics-port.ts';
 import { serveStartReports } from './start-socket.ts';
@@ -76,7 +75,6 @@ async function runAgent(
   },
 ): Promise<number> {
   if (args.flag('dry-run')) return dryRun(args, log, { tls: access.tls, ...login });
-  leaveRealTime(ports.log);
   const locks = new InstanceLocks();
   const load = async (): ReturnType<typeof loadForAgent> => {
     const loaded = await loadForAgent(args, log);

@@ -202,8 +202,6 @@ export class TreeReader {
           const { code } = result.error;
           const isHidden = code === ErrorCode.NOAUTH && !this.#isFirstRead;
           if (code === ErrorCode.NONODE || isHidden) tree.remove(place);
-          // Earlier releases of Okapi execute no further read once the reply is very long.
-          else if (code === ErrorCode.MARSHALLINGERROR && index > 0) nextReads.push(read);
           else throw result.error;
           break;
         }

@@ -56,7 +56,7 @@ export type ApiMember = {
   readonly id: number | null;
   /** Whether this is the server that answers the caller. */
   readonly isSelf: boolean;
-  /** Where an Okapi server answers HTTP, as in `https://zk2:2281`. Earlier releases omit it. */
+  /** Where an Okapi server answers HTTP, as in `https://zk2:2281`. */
   readonly origins?: readonly string[];
   readonly state: 'serves' | 'missing' | 'unknown';
   /** `leader`, `follower`, `observer`, `witness`, `standalone` or `read-only`. */
@@ -65,7 +65,7 @@ export type ApiMember = {
   readonly kind: 'voter' | 'witness' | 'observer' | 'standalone' | null;
   /** Completes a sentence about the member, as in `runs, but has no leader yet`. */
   readonly problem: string | null;
-  /** What it waits for, if it runs and does not serve yet. Earlier releases omit it. */
+  /** What it waits for, if it runs and does not serve yet. */
   readonly waitsFor?: 'data' | 'leader';
   /** Why it does not serve, with the remedy. docs/troubleshooting.md lists the kinds. */
   readonly reason?: { readonly kind: string; readonly text: string };
@@ -73,7 +73,7 @@ export type ApiMember = {
   readonly repairs?: readonly { readonly atMs: number; readonly problem: string }[];
   /** Present if it runs, but its disk or its quorum makes no progress. */
   readonly isStalled?: true;
-  /** As in `okapi 0.3.0`, or `3.9.5` for Apache ZooKeeper. */
+  /** As in `okapi 0.5.0`, or `3.9.5` for Apache ZooKeeper. */
   readonly version: string | null;
   /** Only Okapi's servers can be drained, and hand over. */
   readonly isOkapi: boolean;
@@ -226,10 +226,8 @@ export type ApiBlame = ApiPartial & {
   readonly exists: boolean;
   /** Holders first, then those that wait, in order; then other ephemeral children. */
   readonly owners: readonly ApiOwner[];
-  /** Whether the znodes are those of a known recipe. Earlier releases omit it. */
-  readonly isLock?: boolean;
-  /** True only from earlier releases, which took any numbered children for a queue. */
-  readonly isAssumed: boolean;
+  /** Whether the znodes are those of a known recipe. */
+  readonly isLock: boolean;
   /** Number of children that were not examined. */
   readonly skippedCount: number;
   readonly lastWrite: {

@@ -90,6 +90,6 @@ export function noReply(round: ProbeRound, silent: readonly ServerId[]): Reason 
     const absent = own.hasDeclaredSize ? silent : silentOf(round, silent);
     return reason('no-reply', silent, `${text}; ${startRemedy(round, absent)}${otherwise}`);
   }
-  const untold = `${namesOf(silent)} may have the latest data, and does not tell, as Apache ZooKeeper and earlier releases`;
+  const untold = `${namesOf(silent)} may have the latest data, and does not tell, as Apache ZooKeeper`;
   return reason('damaged', silent, `${untold}; run it with this release${otherwise}`);
 }

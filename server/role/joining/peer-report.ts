@@ -62,7 +62,7 @@ export function formatReport(report: PeerReport): string {
   const committed = damage?.committed ? int64ToHex(damage.committed) : null;
   const fields = {
     ...rest,
-    // To earlier releases, a server without members is one that may have lost something.
+    // A server without members counts as one that may have lost something.
     members: damage === null ? texts : null,
     position: position && [position.peerEpoch, position.zxid].map(int64ToHex),
     ...(damage && { damage: { needsQuorum: damage.needsQuorum, committed, members: texts } }),

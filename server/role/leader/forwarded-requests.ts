@@ -30,7 +30,7 @@ const STUCK_MS = 1000;
  * Forwarded requests that wait on a leader. Those of one learner keep their order, and learners
  * take turns.
  *
- * Apache's servers and earlier releases forward any number of bytes. As a last resort, the leader
+ * Apache's servers forward any number of bytes. As a last resort, the leader
  * stops reading from them, which also delays their ACKs and the reads of Apache's clients. If
  * commits stop, that can be the cause, so those that owe an ACK are read until the next commit.
  */

@@ -55,7 +55,7 @@ function isFaster(follower: Follower, { nowMs, limitMs, durable }: StalledLeader
   const silentMs = nowMs - follower.answeredPing.sentMs;
   if (Math.max(silentMs, follower.diskWaitMs ?? 0) > limitMs * FASTER_PART) return false;
   if (follower.diskWaitMs !== null) return true;
-  // Apache's servers and earlier releases do not report their disks, so only a write is a proof.
+  // Apache's servers do not report their disks, so only a write is a proof.
   return follower.awaitedSteps < LATE_STEPS && compareInt64(follower.lastAcknowledged, durable) > 0;
 }
 

@@ -1,6 +1,6 @@
 /** What `okapi vip install` asks of the agent: a dry run, and reports about its start. */
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { json, text } from 'node:stream/consumers';
@@ -51,16 +51,4 @@ test('a dry run tries the ensemble, and an agent reports its start', async (t) =
   });
   assert.equal(((await json(connect(socket))) as StartReport).outcome, 'failed');
   assert.match(await absent, /^2 .*does not accept the lease of VI_1.*start a quorum/s);
-});
-
-test('an agent leaves the real-time scheduling that the unit of an earlier release sets', async (t) => {
-  const realTime = ['chrt', '--reset-on-fork', '--rr', '1'];
-  const network = AddressNetwork.make(t, ['a']);
-  if (network === null) return;
-  const [program = '', ...args] = network.commandOn('a', ...realTime, 'true');
-  if (spawnSync(program, args).status !== 0) return t.skip('real-time scheduling is not permitted');
-  const programs = new VipPrograms(t, network);
-  const command = [...realTime, ...programs.agentCommand('a', { priority: 100 })];
-  const { pid } = await programs.start('a', /real-time scheduling/, command);
-  assert.match(spawnSync('chrt', ['--pid', String(pid)]).stdout.toString(), /SCHED_OTHER/);
 });

@@ -162,11 +162,11 @@ test('the kernel silences an address when its timeout ends', async (t) => {
   });
 });
 
-test('the rules of an earlier release are replaced, and an open address stays open', async (t) => {
+test('rules in another chain are replaced, and an open address stays open', async (t) => {
   const network = AddressNetwork.make(t, ['a'], 'upgrade');
   if (network === null) return;
   const table = 'inet okapi-vip-VI.201';
-  // nftables 0.9.8 rejects the chain, so that no earlier release has left one there.
+  // nftables 0.9.8 rejects the chain.
   if (network.run('a', 'nft', '--version').includes('v0.9')) return t.skip('needs nftables 1.0');
   network.run(
     'a',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { firstServer, oneServer } from '../../../cli/connect/one-server.ts';
 import { type Address, addressText } from '../../../health/address.ts';
-import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
+import type { ProbePorts } from '../../../health/ensemble-ports.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import { namedServers } from '../../../health/named-servers.ts';
 import { linesOf, ModelNetwork } from '../cli/connect/members/model-network.ts';
@@ -11,7 +11,7 @@ const NAME = { host: 'all', port: 2181 };
 const OWN = { host: 'zk1', port: 2181 };
 
 /** Returns a network in which the addresses of both names lead to these hosts. */
-function portsWith(kind: 'okapi' | 'apache', hosts: Record<string, string>): EnsemblePorts {
+function portsWith(kind: 'okapi' | 'apache', hosts: Record<string, string>): ProbePorts {
   const network = new ModelNetwork();
   network.add(kind, linesOf(1, 2, 3));
   const at = ({ host, port, address = '' }: Address) => ({ host: hosts[address] ?? host, port });
@@ -21,7 +21,6 @@ function portsWith(kind: 'okapi' | 'apache', hosts: Record<string, string>): Ens
       it === NAME || it === OWN ? Object.keys(hosts).map((address) => ({ ...it, address })) : [it],
     askWord: (address, word) => network.askWord(at(address), word),
     askSession: (address) => network.askSession(at(address)),
-    askHttp: async () => null,
   };
 }
 

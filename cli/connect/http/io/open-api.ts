@@ -14,7 +14,6 @@ import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 /** Longest silence of a query: more than the time after which the server ends it. */
 const QUERY_SILENCE_MS = 330_000;
-const PROBE_SILENCE_MS = 2000;
 const FROM_FILES = 'read its data directory or a backup with --from';
 
 /**
@@ -28,7 +27,7 @@ export async function openApi(
   { login, access }: { readonly login: Login; readonly access: ServerAccess },
 ): Promise<ApiClient> {
   const token = await login.token();
-  let held = await ticketOf(session, access);
+  let held = await ticketOf(session);
   return new ApiClient(addressText(held.address), async (target) => {
     const send = async (): Promise<LinesReply> => {
       const credentials = new ConnectionCredentials(token && `Bearer ${token}`);
@@ -38,7 +37,7 @@ export async function openApi(
       const { denial, hasLocalToken } = credentials;
       if (reply.status === 403 && denial !== null) return withRemedy(reply, denial);
       if (reply.status !== 401 || !hasLocalToken) return reply;
-      // A member of an earlier release, or one that has had no leader yet, lacks this token.
+      // A member of 0.5.0, or one that has had no leader yet, lacks this token.
       await arrayOf(reply.lines);
       return get(held.address, query, access);
     };
@@ -47,7 +46,7 @@ export async function openApi(
     // The session may have another connection by now.
     const { ticket } = held;
     const lines = await arrayOf(reply.lines);
-    held = await ticketOf(session, access);
+    held = await ticketOf(session);
     return held.ticket === ticket ? { ...reply, lines } : send();
   });
 }
@@ -69,7 +68,6 @@ async function arrayOf(lines: LinesReply['lines']): Promise<string[]> {
 
 async function ticketOf(
   session: OkapiClient,
-  access: ServerAccess,
 ): Promise<{ readonly address: Address; readonly ticket: string }> {
   await session.whenConnected();
   const address = session.endpoint;
@@ -87,22 +85,11 @@ async function ticketOf(
   // The server closes the connection. A request fails until the client has noticed that.
   await session.exists('/').catch(() => null);
   throw new CommandError(
-    (await answersHttp(address, access))
-      ? `${failure}: its release of Okapi has no history; upgrade it, or ${FROM_FILES}`
-      : `${failure}: it is Apache ZooKeeper, or an earlier Okapi, which serve no history; ${FROM_FILES}`,
-    { code: 'NO_HISTORY' },
+    `${failure}: it is Apache ZooKeeper, which serves no history; ${FROM_FILES}`,
+    {
+      code: 'NO_HISTORY',
+    },
   );
-}
-
-async function answersHttp(address: Address, access: ServerAccess): Promise<boolean> {
-  try {
-    const probe = { target: '/livez', headers: {}, silenceMs: PROBE_SILENCE_MS };
-    for await (const _ of (await get(address, probe, access)).lines) break;
-    return true;
-  } catch (error) {
-    if (error instanceof CommandError) return false;
-    throw error;
-  }
 }
 
 type Get = {

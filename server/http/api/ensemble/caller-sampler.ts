@@ -30,7 +30,6 @@ export class CallerSampler extends MemberSampler {
         usesTls: servers.usesTls,
         askWord: async (address, word) =>
           caller.allowsWord(word) ? servers.askWord(address, word) : notWhitelisted(word),
-        askHttp: async () => null,
         askSession: async () => null,
       },
       askReport: (member, path) => askReport(caller, member, path),

@@ -192,7 +192,6 @@ export class ClientReports {
         client,
       })),
       isLock: read?.isLock ?? false,
-      isAssumed: false,
       skippedCount: read?.skippedCount ?? 0,
       lastWrite: lastWrite && {
         operation: lastWrite.operation,

@@ -54,8 +54,6 @@ export class EnsembleWatch {
       usesTls: source.servers.usesTls,
       askWord: (address, word) => probeOf(address).askWord(word),
       askSession: (address) => probeOf(address).askSession(),
-      // Only a leader of the first releases needs it, and Apache's server logs each attempt.
-      askHttp: async () => null,
     });
     this.#probes = probes;
     const rows = rowsOf(ensemble, []).map((it) => ({ ...it, probe: probes.get(it.name) ?? null }));

@@ -210,5 +210,8 @@ test('a damaged survey fails as unavailable, or names only logs and snapshots', 
 
 test('a server without the routes is explained', async () => {
   const server = new NetworkServer('zk', async () => ({ status: 404, body: Buffer.alloc(0) }));
-  await assert.rejects(server.open(), unavailable(/^cannot back up zk: it is an earlier release/));
+  await assert.rejects(
+    server.open(),
+    unavailable(/^cannot back up zk: this is not the client port/),
+  );
 });

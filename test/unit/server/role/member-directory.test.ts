@@ -128,7 +128,7 @@ test('further fields of an address are not passed on, however deeply they are ne
   assert.deepEqual(directory.addresses.at(-1)?.plain, { host: null, port: 2181 });
 });
 
-test('members of earlier releases and this one compare only whether a secret is set', async () => {
+test('members compare only whether a secret is set', async () => {
   const key = 'DigestAuthenticationProvider.superDigest';
   const script = await EnsembleScript.start({ config: { superDigest: 'super:one' } });
   const { role } = script.ensemble.member(script.inMode('leader')).peer!.member!;
@@ -140,20 +140,16 @@ test('members of earlier releases and this one compare only whether a secret is 
     newNonce: () => 'nonce',
     log: { warn: () => {} },
   });
-  const told = [undefined, { [key]: 'an offer' }, {}].map((offers) => {
-    const note = JSON.stringify({ challenge: 'a', offers, addresses: [], differences: [] });
-    const { settings } = JSON.parse(`${directory.onLeaderNote(Buffer.from(note))}`);
-    assert.equal(settings.superUser, '');
-    return settings[key];
-  });
-  assert.deepEqual(told, [undefined, undefined, '***']);
+  const note = JSON.stringify({ challenge: 'a', offers: {}, addresses: [], differences: [] });
+  const { settings } = JSON.parse(`${directory.onLeaderNote(Buffer.from(note))}`);
+  assert.deepEqual([settings.superUser, settings[key]], ['', '***']);
   const [learner] = role.leader.learners;
-  const counts = ['a hash', '***', ''].map((value) => {
+  const counts = ['***', ''].map((value) => {
     const profile = { instance: 'i', plain: null, secure: null, settings: { [key]: value } };
     directory.onProfile(learner!, Buffer.from(JSON.stringify(profile)), []);
     return directory.examined(learner!).differences.length;
   });
-  assert.deepEqual(counts, [0, 0, 1]);
+  assert.deepEqual(counts, [0, 1]);
 });
 
 test('revocation lists are compared by what they revoke, and each difference is logged once', async () => {

@@ -15,7 +15,14 @@ const point = (zxid: number) => ({ zxid: hex(zxid), wallMs: zxid });
 function rowAt(zxid: number): ApiRow {
   const range = { firstZxid: hex(zxid), lastZxid: hex(zxid), firstWallMs: zxid, lastWallMs: zxid };
   const counts = { create: 0, set: 1, acl: 0, delete: 0 };
-  const what = { path: '/a', counts, isEphemeral: false, changes: [] };
+  const what = {
+    path: '/a',
+    counts,
+    isEphemeral: false,
+    changes: [],
+    action: null,
+    next: `${hex(zxid)},0x1@${hex(zxid)}`,
+  };
   return { kind: 'row', ...range, session: '0x1', cause: 'client', ...what };
 }
 

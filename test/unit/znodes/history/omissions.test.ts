@@ -9,7 +9,7 @@ const PURGED = { ...WHOLE, from: at(4), changesFrom: at(5) };
 
 for (const [title, facts, expected] of [
   ['all logs and all rights', { reach: WHOLE }, []],
-  ['a server of an earlier release', { reach: UNTOLD }, ['acl']],
+  ['a reach that does not tell of ACLs', { reach: UNTOLD }, ['acl']],
   ['a period that begins before the logs', { reach: PURGED, since: '0x3' }, ['reach']],
   ['a period within the logs', { reach: PURGED, since: '0x4' }, []],
   ['a gap', { reach: WHOLE, hasGap: true }, ['gap']],

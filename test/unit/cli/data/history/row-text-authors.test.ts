@@ -16,6 +16,8 @@ const ROW: ApiRow = {
   counts: { create: 0, set: 1, acl: 0, delete: 0 },
   isEphemeral: false,
   changes: [],
+  action: null,
+  next: '',
 };
 
 test('the super user is named once, and a client that only claims the name is marked', () => {

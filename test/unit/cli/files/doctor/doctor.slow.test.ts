@@ -262,14 +262,11 @@ const CASES: readonly Case[] = [
       await writeFile(path.join(version, 'snapshot.5.bak'), '');
       await writeFile(path.join(version, 'new.snapshot.50'), '');
       await mkdir(path.join(version, 'checkpoint.damaged'));
-      await mkdir(path.join(version, 'checkpoint.outdated'));
       await writeFile(path.join(data, 'initialize'), '');
     },
     says: [
       /^note {5}files: version-2\/checkpoint\.damaged was moved aside/,
       /-> remove it when you no longer need it/,
-      /^warning {2}files: version-2\/checkpoint\.outdated was moved aside by version 0\.1, and may be the only copy/,
-      /-> to examine it, copy it to version-2\/checkpoint in a new directory, create the file version-2\/use-checkpoint/,
       /^note {5}files: version-2\/new\.snapshot\.50 is an unfinished file/,
       /^warning {2}files: version-2\/snapshot\.5\.bak is ignored: .* Apache ZooKeeper would read it/,
       /-> move it to another directory/,

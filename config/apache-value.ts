@@ -1,10 +1,11 @@
-import type { ConfigKey, Value } from './keys/key.ts';
+import type { KeyName, KnownKey } from './keys/keys.ts';
+import type { Value } from './keys/value-types.ts';
 
 /**
  * Keys that the parser of Apache ZooKeeper reads itself, only from zoo.cfg. It does not start if a
  * value is invalid. All other keys become Java properties.
  */
-const PARSED: ReadonlySet<string> = new Set([
+const PARSED: ReadonlySet<KeyName> = new Set([
   'dataDir',
   'dataLogDir',
   'clientPort',
@@ -47,7 +48,7 @@ const PARSED: ReadonlySet<string> = new Set([
  * Properties with an invalid value of which Apache ZooKeeper does not start. It replaces invalid
  * values of all others by the default.
  */
-const STRICT: ReadonlySet<string> = new Set([
+const STRICT: ReadonlySet<KeyName> = new Set([
   'cnxTimeout',
   'connection_throttle_drop_increase',
   'connection_throttle_drop_decrease',
@@ -56,16 +57,16 @@ const STRICT: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys that decide whether clients need a password. No invalid value counts as `false`. */
-const ENFORCING: ReadonlySet<string> = new Set([
+const ENFORCING: ReadonlySet<KeyName> = new Set([
   'enforce.auth.enabled',
   'sessionRequireClientSASLAuth',
 ]);
 
 /** Properties that are decimal numbers. In all others a leading zero makes the number octal. */
-const DECIMAL: ReadonlySet<string> = new Set(['preAllocSize', 'commitLogCount']);
+const DECIMAL: ReadonlySet<KeyName> = new Set(['preAllocSize', 'commitLogCount']);
 
 /** Numbers that Apache ZooKeeper replaces by the default if they are too small. */
-const DEFAULT_IF_TOO_SMALL: ReadonlySet<string> = new Set([
+const DEFAULT_IF_TOO_SMALL: ReadonlySet<KeyName> = new Set([
   'connection_throttle_global_session_weight',
   'connection_throttle_local_session_weight',
   'connection_throttle_renew_session_weight',
@@ -76,7 +77,7 @@ const DEFAULT_IF_TOO_SMALL: ReadonlySet<string> = new Set([
  * Whether a flag of the JVM with this name sets a key: Apache ZooKeeper reads that property, or the
  * key is Okapi's own and has the prefix `zookeeper.`.
  */
-export function isSetByProperty(key: ConfigKey, property: string): boolean {
+export function isSetByProperty(key: KnownKey, property: string): boolean {
   const { name, family, jvmOnly } = key;
   if (PARSED.has(name)) return false;
   if (jvmOnly === true) return property === name;
@@ -90,7 +91,7 @@ export function isSetByProperty(key: ConfigKey, property: string): boolean {
  * everything else the default. Undefined if Apache ZooKeeper does not start, if it does not
  * know the key, if its value is unknown, or if using it would be dangerous.
  */
-export function valueInApache(key: ConfigKey, text: string): Value | undefined {
+export function valueInApache(key: KnownKey, text: string): Value | undefined {
   const { name, type } = key;
   if (key.own === true) return undefined;
   const isRead = ![PARSED, STRICT, ENFORCING].some((names) => names.has(name));

@@ -57,7 +57,7 @@ export function chooseMembers(
   if (typeof stored === 'string') {
     return withoutStored(membersFile!, stored, sources, { settings, findings });
   }
-  if (settings.text('declaredSize') !== null) {
+  if (settings.value('declaredSize') !== null) {
     return fromDeclared(readMembers(settings, dynamicText, findings), stored, settings, findings);
   }
   const committed = stored?.committed ?? null;
@@ -69,7 +69,7 @@ export function chooseMembers(
   }
   const { path } = membersFile;
   const place = { source: file, line: null };
-  const isChangeable = settings.boolean('reconfigEnabled');
+  const isChangeable = settings.value('reconfigEnabled');
   const fromData = (quorum: QuorumConfig | null): ChosenMembers => ({
     servers: [...committed.servers.values()],
     quorum: committed,
@@ -77,7 +77,7 @@ export function chooseMembers(
     stored,
     overridden: { quorum },
   });
-  const dynamicFile = settings.text('dynamicConfigFile');
+  const dynamicFile = settings.value('dynamicConfigFile');
   if (dynamicFile !== null && dynamicText === null) {
     const text = `dynamicConfigFile=${dynamicFile} cannot be read, so the members in ${path} are used`;
     findings.warn('STORED_MEMBERS', place, 'dynamicConfigFile', text);
@@ -154,8 +154,8 @@ function withoutStored(
   const place = { source: path, line: null };
   const chosen = chooseMembers({ ...sources, membersFile: null }, settings, findings);
   const isDamaged = typeof content === 'string' ? !isLaterFormat(content) : isLostContent(content);
-  const isRepairable = isDamaged && settings.boolean('selfRepair');
-  const isCopy = settings.boolean('reconfigEnabled') && chosen.quorum !== null;
+  const isRepairable = isDamaged && settings.value('selfRepair');
+  const isCopy = settings.value('reconfigEnabled') && chosen.quorum !== null;
   if (!isRepairable || !(chosen.declared || isCopy)) {
     findings.error('UNREADABLE', place, 'server.N', refusal);
     return chosen;
@@ -176,13 +176,13 @@ function fromFile(
   { settings, findings }: { readonly settings: Settings; readonly findings: Findings },
 ): ChosenMembers {
   const chosen = { servers, quorum, proposed: null, stored, overridden: null };
-  if (quorum === null || !settings.boolean('reconfigEnabled')) return chosen;
+  if (quorum === null || !settings.value('reconfigEnabled')) return chosen;
   const isStoredCurrent = stored !== null && isOf(stored, quorum);
   const inNextFile =
     isStoredCurrent || stored?.proposed ? readUnlogged(sources) : readProposed(sources, findings);
   const ofData = laterThan(quorum, stored?.proposed ?? null);
   const proposed = laterThan(ofData ?? quorum, inNextFile) ?? ofData;
-  if (settings.text('dynamicConfigFile') !== null) return { ...chosen, proposed };
+  if (settings.value('dynamicConfigFile') !== null) return { ...chosen, proposed };
   // The first leader has only given the server lines a version. As in Apache's server, other
   // differences do not count: an operator has changed the lines since.
   return proposed?.equals(quorum) === true ? { ...chosen, quorum: proposed } : chosen;

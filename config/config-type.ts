@@ -7,10 +7,10 @@ import type { Krb5Conf } from '../lib/kerberos/krb5-conf.ts';
 import type { LoginOptions } from '../lib/kerberos/login-options.ts';
 import type { Principal } from '../lib/kerberos/principal.ts';
 import type { TlsSettings } from '../lib/tls/tls-settings.ts';
-import type { SnapshotCompression } from '../storage/snapshot/snapshot-format.ts';
 import type { ConfigProblem, SourceLocation } from './config-error.ts';
 import type { DeclaredConfig } from './declared-config.ts';
 import type { GivenSetting } from './given-settings.ts';
+import type { Fields } from './keys/keys.ts';
 import type { StoredMembers } from './stored-members.ts';
 
 /**
@@ -19,9 +19,10 @@ import type { StoredMembers } from './stored-members.ts';
  *
  * Names carry their unit; ticks are converted to ms and KiB to bytes when the text is read, so that
  * nothing behind this type knows how zoo.cfg spells a value. `null` says "switched off" or "not
- * given". The keys, their defaults and ranges are in `keys.ts`.
+ * given". Most fields are named by a row in `config/keys/`, which describes them. Those that are
+ * listed here are derived from several keys, or from other files.
  */
-export type Config = {
+export type Config = Fields<''> & {
   /**
    * The configuration file as it was named on the command line; null for arguments or no
    * configuration.
@@ -35,12 +36,6 @@ export type Config = {
   readonly dataDir: string;
   /** Transaction logs; equal to `dataDir` unless `dataLogDir` is given. */
   readonly dataLogDir: string;
-  /** Whether missing data directories are created. If not, a missing directory is an error. */
-  readonly datadirAutocreate: boolean;
-  /** Whether a server without data may start with an empty database. */
-  readonly dbAutocreate: boolean;
-  /** Whether the server may start from logs without a snapshot. */
-  readonly trustEmptySnapshot: boolean;
   /**
    * TCP port for clients; 0 lets the operating system choose; -1 if there is none beside
    * `secureClient`, or only `withMyid` can tell it from the server lines.
@@ -60,12 +55,6 @@ export type Config = {
     readonly tls: ClientTls | null;
     readonly problems: readonly ConfigProblem[];
   };
-  /** Accept backlog of the client listener; null for the default of 4096. */
-  readonly listenBacklog: number | null;
-  /** SO_KEEPALIVE on client connections (`clientTcpKeepAlive`). */
-  readonly tcpKeepAlive: boolean;
-  /** Okapi's own `socketThreads`: threads for client connections; 0: the main thread has them. */
-  readonly socketThreads: number | 'auto';
 
   // -- who --------------------------------------------------------------------------------------
   /** This server's id from `myid`; null when there is none, as a standalone server may be. */
@@ -80,136 +69,28 @@ export type Config = {
   /** What a member of an ensemble needs to know of it; null for a standalone server. */
   readonly ensemble: EnsembleConfig | null;
 
-  // -- time and sessions ------------------------------------------------------------------------
-  /** The base of session timeouts and of session expiry's buckets. */
-  readonly tickTimeMs: number;
+  // -- limits -----------------------------------------------------------------------------------
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
-  /** Whether new sessions get Apache's public passwords, although no member needs them. */
-  readonly keepsApachePasswords: boolean;
-  /** Sessions known to one server only. Without effect on a standalone server. */
-  readonly localSessionsEnabled: boolean;
-  readonly localSessionsUpgradingEnabled: boolean;
   /**
-   * Serve read-only clients while there is no quorum. On a standalone server it only lets `isro`
-   * through.
-   */
-  readonly readOnlyModeEnabled: boolean;
-  /** How long a connection may stay without a session before it is closed. */
-  readonly sessionlessCnxnTimeoutMs: number;
-  /** Write the paths to be removed into the close-session transaction. */
-  readonly closeSessionTxnEnabled: boolean;
-
-  // -- limits -----------------------------------------------------------------------------------
-  /** Connections from one address; 0 is unlimited. */
-  readonly maxClientCnxns: number;
-  /** Connections altogether; 0 is unlimited. */
-  readonly maxCnxns: number;
-  /** Requests in the pipeline above which connections with requests outstanding are not read. */
-  readonly globalOutstandingLimit: number;
-  /** `jute.maxbuffer`: largest frame and largest field accepted. */
-  readonly juteMaxBufferBytes: number;
-  /**
-   * `jute.maxbuffer.extrasize`: bytes by which a transaction, or a request that a learner passes
-   * on, may exceed the above. Apache's servers read no longer ones from their logs and from their
-   * leader.
+   * Bytes by which a transaction, or a request that a learner passes on, may exceed
+   * `juteMaxBufferBytes`. Apache's servers read no longer ones from their logs and their leader.
    */
   readonly juteMaxBufferExtraBytes: number;
-  /** Bytes of large requests in the pipeline at one time. */
-  readonly largeRequestMaxBytes: number;
-  /** A request above this is large; null: no request is. */
-  readonly largeRequestThresholdBytes: number | null;
   readonly requestThrottle: RequestThrottleConfig;
-  /** A request that waited longer in the throttle's queue is answered THROTTLEDOP; null: never. */
-  readonly throttledOpWaitMs: number | null;
-  /**
-   * Okapi's own `maxChildrenReplyBytes`: longest reply to getChildren2. A create that would make a
-   * longer one is rejected. Null: there is no limit.
-   */
-  readonly maxChildrenReplyBytes: number | null;
   readonly multiRead: MultiReadLimits;
   readonly connectionThrottle: ConnectionThrottleConfig;
-
-  // -- transaction log --------------------------------------------------------------------------
-  /** How far a log file is extended at a time; 0 switches preallocation off. */
-  readonly preAllocBytes: number;
-  /** A log file longer than this is followed by a new one; null: size does not matter. */
-  readonly txnLogSizeLimitBytes: number | null;
-  /** Whether a write is synced to disk before it is acknowledged. Off, a power cut loses writes. */
-  readonly forceSync: boolean;
-  /** A sync that takes longer is logged. */
-  readonly fsyncWarningMs: number;
-  /** Longest time a batch may wait for more transactions before it is flushed; 0: none. */
-  readonly flushDelayMs: number;
   /** Longest time to wait for one more transaction while a batch is delayed. */
   readonly maxWriteQueuePollMs: number;
-  /** Transactions in a batch above which it is flushed without delay; null: no limit. */
-  readonly maxBatchCount: number | null;
-  /**
-   * Okapi's own `diskLowWaterInKb`: with fewer free bytes on a disk of data or logs, clients can't
-   * add data; 0: never; null: 128 MiB, and no more than 5% of the disk.
-   */
-  readonly diskLowWaterBytes: number | null;
-  /**
-   * Okapi's own `memoryLowWaterInKb`: with fewer available bytes of memory clients can't add data;
-   * 0: never; null: see `defaultLowWaterBytes` of MemoryGuard.
-   */
-  readonly memoryLowWaterBytes: number | null;
-  /** Transactions between snapshots. */
-  readonly snapCount: number;
-  /** Bytes of log between snapshots; null: size does not matter. */
-  readonly snapSizeLimitBytes: number | null;
-  /** How snapshot files are compressed. */
-  readonly snapshotCompression: SnapshotCompression;
-  /** Snapshot files name their last zxid once more at their end. */
-  readonly serializeLastProcessedZxid: boolean;
-  /** Snapshot files that purging keeps. */
-  readonly snapRetainCount: number;
-  /**
-   * Bytes of logs and snapshot files above which it keeps fewer; null: their size does not matter.
-   */
-  readonly retainBytes: number | null;
-  /** Hours between purges; null: never. */
-  readonly purgeIntervalHours: number | null;
   /** Hours for which purging keeps logs and snapshots for the history; null: not by time. */
   readonly historyHours: number | null;
-  /** Limit of the files that only the history needs, in bytes; null: a share of the disk. */
-  readonly historyBytes: number | null;
-  /** Whether the addresses and users of clients that write are stored. */
-  readonly recordsAuthors: boolean;
-  /** Whether a member replaces files that it cannot load with the data of its leader. */
-  readonly selfRepair: boolean;
-  /** Days for which redundant replaced files are kept; null: until somebody removes them. */
-  readonly replacedRetainDays: number | null;
-
-  // -- the znode tree ---------------------------------------------------------------------------
-  /** Keep and check the digest of the tree. */
-  readonly digestEnabled: boolean;
   /** TTL nodes. */
   readonly extendedTypesEnabled: boolean;
   /** Null unless the server has the requests of ClickHouse Keeper (`clickhouse.enabled`). */
   readonly keeper: KeeperConfig | null;
-  /** Read ephemeral owners of TTL nodes as ZooKeeper 3.5.3 wrote them. */
-  readonly emulate353TtlNodes: boolean;
-  /** Refuse writes that exceed a hard quota. */
-  readonly enforceQuota: boolean;
-  /** Whether the ensemble may be changed by a request. */
-  readonly reconfigEnabled: boolean;
   readonly container: ContainerConfig;
 
   // -- access -----------------------------------------------------------------------------------
-  /** No ACL is checked at all. */
-  readonly skipAcl: boolean;
-  /** The digest scheme. */
-  readonly digestAuthEnabled: boolean;
-  /** `super:base64(hash)`: who presents it passes every ACL; null: nobody. */
-  readonly superDigest: string | null;
-  /** Hash of the digest scheme, as Node names it (`sha1`, `sha256`). */
-  readonly digestAlg: string;
-  /** Subject of the client certificate that passes every ACL; null: there is none. */
-  readonly superCertificate: string | null;
-  /** Names of this ensemble, which clients can present; empty: every name is accepted. */
-  readonly ensembleNames: readonly string[];
   /** `authProvider.N` lines, in the order of their keys. */
   readonly authProviders: readonly AuthProviderConfig[];
   readonly enforceAuth: EnforceAuthConfig;
@@ -220,14 +101,6 @@ export type Config = {
   readonly fourLetterWords: ReadonlySet<string>;
   /** Whether `4lw.commands.whitelist` is given, so that the operator has chosen these words. */
   readonly hasWordWhitelist: boolean;
-  /** Time after the start in which a learner is not ready, for caches of DNS to expire. */
-  readonly readyDelayMs: number;
-  /** Time between the signal to stop and the stop, for load balancers to notice. */
-  readonly stopDelayMs: number;
-  /** Time after `stopDelayMs` at which the process ends, whatever the stop waits for. */
-  readonly stopTimeoutMs: number;
-  /** Okapi's own `slowRequestThresholdMs`: requests that take as long are logged; null: none. */
-  readonly slowRequestMs: number | null;
   /** The audit log; null if it is disabled. */
   readonly audit: AuditConfig | null;
   /** HTTP on the client port and others; null if it is disabled. */
@@ -278,45 +151,21 @@ export type AuditConfig = {
 };
 
 /** Keys of HTTP: `http.*`, `admin.*` and `metricsProvider.*`. */
-export type HttpConfig = {
-  /** Names under which callers may address the server, besides its own. */
-  readonly allowedHosts: readonly string[];
-  /** File with the token that authorizes requests; null if there is none. */
-  readonly tokenFile: string | null;
-  /** Whether the API answers questions about the past. */
-  readonly hasHistory: boolean;
-  /** How far back it answers them without a proof (`history.retainHours`). */
-  readonly openHistoryHours: number;
-  /** Whether the address of a request to the API is an identity of the scheme `ip`. */
-  readonly hasIpAcls: boolean;
-  /** Whether `world:anyone` grants znodes and their history to callers without a proof. */
-  readonly isAnonymous: boolean;
+export type HttpConfig = Fields<'http.'> & {
   /** Whether `admin.enableServer` is set. Apache's default is false from 3.10 on. */
   readonly isAdminKeySet: boolean;
   /** Whether Apache's server would open the port of the metrics, too. */
   readonly hasPrometheusProvider: boolean;
-  /** Whether the client ports have the console, and whether it can change anything. */
-  readonly console: 'on' | 'readOnly' | 'off';
   /** Where the AdminServer would listen; null unless the configuration asks for it. */
   readonly admin: HttpAddress | null;
   /** TLS on that port; null if it accepts plain text only. */
   readonly adminTls: AdminTls | null;
   /** What keeps the commands of the AdminServer from the client ports; null if nothing does. */
   readonly adminRestriction: AdminRestriction | null;
-  /** Whether the scheme `ip` on the port of the AdminServer believes `X-Forwarded-For`. */
-  readonly trustsForwardedFor: boolean;
   /** Where the Prometheus endpoint would listen; null unless the configuration asks for it. */
   readonly metrics: HttpAddress | null;
-  /** Path of the commands, without a slash at its end. */
-  readonly commandUrl: string;
-  /** Time after which an idle connection is closed. */
-  readonly idleTimeoutMs: number;
-  /** Time between two snapshots, and between two restores. */
-  readonly rateLimitMs: number;
-  readonly snapshotEnabled: boolean;
   /** Whether `admin.snapshot.enabled` is set. It then decides alone about backups over HTTP. */
   readonly isSnapshotKeySet: boolean;
-  readonly restoreEnabled: boolean;
 };
 
 /** A setting that disables the AdminServer, or limits who reaches it. */
@@ -342,7 +191,7 @@ export type HttpAddress = {
 };
 
 /** The ensemble that a server is a member of. Ticks are of `tickTimeMs`. */
-export type EnsembleConfig = {
+export type EnsembleConfig = Fields<'ensemble.'> & {
   /** Who is in it, and what is a quorum: `server.N`, `group.N`, `weight.N`. */
   readonly quorum: QuorumConfig;
   /** A change of `quorum` that was proposed and may not be committed; null if there is none. */
@@ -364,84 +213,30 @@ export type EnsembleConfig = {
   readonly declared: DeclaredConfig | null;
   /** Okapi's own `witness`: the servers that vote without data. */
   readonly witnesses: ReadonlySet<ServerId>;
-  /** Whether a server without others is standalone, and reconfig needs two voters. */
-  readonly standaloneEnabled: boolean;
-  /** File of the oracle that decides between two voters; null if there is none. */
-  readonly oraclePath: string | null;
-  /** Whether reconfig accepts several addresses for one server (`multiAddress.enabled`). */
-  readonly multiAddressEnabled: boolean;
   /** Ticks a learner may take to connect and to get its history. */
   readonly initLimitTicks: number;
   /** Ticks a learner may lag behind. */
   readonly syncLimitTicks: number;
   /** Ticks in which a learner must reach its leader (`connectToLearnerMasterLimit`). */
   readonly connectLimitTicks: number;
-  /** Time between attempts to reach it (`leaderConnectDelayDuringRetryMs`). */
-  readonly connectRetryDelayMs: number;
-  /** Listen for peers on every address, not on that of the own server line alone. */
-  readonly listensOnAllIps: boolean;
 
   /** TLS between the members; null if they use plain text only. */
   readonly tls: PeerTls | null;
   /** SASL between the members; null if they do not authenticate by it. */
   readonly sasl: PeerSaslConfig | null;
 
-  // -- elections --
-  /** How long connecting to a peer may take (`cnxTimeout`). */
-  readonly electionConnectTimeoutMs: number;
-  /** How often listening on the election port is tried again; null: for ever. */
-  readonly electionPortBindRetryCount: number | null;
-  readonly minNotificationIntervalMs: number;
-  readonly maxNotificationIntervalMs: number;
-
-  // -- as leader --
-  /** Whether a leader distributes the clients after a member has joined (`rebalanceClients`). */
-  readonly rebalancesClients: boolean;
-  /** Whether clients are served while this server leads (`leaderServes`). */
-  readonly leaderServes: boolean;
-  /**
-   * How long a leader waits for its epoch after a voter has gone on looking; null: as long as
-   * initLimit.
-   */
-  readonly maxTimeToWaitForEpochMs: number | null;
-  readonly maxConcurrentSnapSyncs: number;
-  readonly maxConcurrentDiffSyncs: number;
-  readonly forceSnapshotSync: boolean;
-  /** Committed txns kept in memory for learners that were away for a moment. */
-  readonly commitLogCount: number;
-  /**
-   * Size of the log over that of a snapshot up to which a learner gets the log; null: it never
-   * does.
-   */
-  readonly snapshotSizeFactor: number | null;
   /**
    * Okapi's own `learnerQueueLimitInKb`: with more waiting for a learner, its connection is closed.
    * Null if it is not set.
    */
   readonly learnerQueueLimitBytes: number | null;
 
-  // -- observers --
   /** Whether an observer writes logs and snapshots. */
   readonly observerLogs: boolean;
-  /** Before an observer connects again. */
-  readonly observerReconnectDelayMs: number;
-  /** Before an observer looks for a leader, at most. */
-  readonly observerElectionDelayMs: number;
-  /** Where followers serve observers; null: only the leader does. */
-  readonly observerMasterPort: number | null;
-  /** Bytes of committed txns that a follower keeps for its observers. */
-  readonly observerMasterLimitBytes: number;
 };
 
 /** `request_throttle_*`: a queue in front of the pipeline. */
-export type RequestThrottleConfig = {
-  /** Requests in the pipeline above which others wait; null: the throttle is off. */
-  readonly maxRequests: number | null;
-  /** Drop a stale request, and with it its connection, rather than let it wait. */
-  readonly dropStale: boolean;
-  /** A request is stale when it waited longer than its session's timeout. */
-  readonly staleLatencyCheck: boolean;
-};
+export type RequestThrottleConfig = Fields<'requestThrottle.'>;
 
 /** What a server offers to ClickHouse. */
 export type KeeperConfig = {
@@ -466,29 +261,16 @@ export type MultiReadLimits = {
  * `tokens` and `fillCount` are already multiplied by `globalSessionWeight` when weights are
  * enabled.
  */
-export type ConnectionThrottleConfig = {
+export type ConnectionThrottleConfig = Fields<'connectionThrottle.'> & {
   /** Size of the bucket; null: the throttle is off. */
   readonly tokens: number | null;
-  readonly fillTimeMs: number;
   readonly fillCount: number;
-  /** Time between adjustments of the probability to drop; null: it is not adjusted. */
-  readonly freezeTimeMs: number | null;
-  readonly dropIncrease: number;
-  readonly dropDecrease: number;
-  readonly decreaseRatio: number;
-  /** Whether kinds of sessions cost differently; off, each connection costs one token. */
-  readonly weightEnabled: boolean;
   readonly globalSessionWeight: number;
   readonly renewSessionWeight: number;
 };
 
 /** `znode.container.*`: the reaper of containers and TTL nodes. */
-export type ContainerConfig = {
-  readonly checkIntervalMs: number;
-  readonly maxPerMinute: number;
-  /** A container that never had a child is reaped after this long; null: never. */
-  readonly maxNeverUsedMs: number | null;
-};
+export type ContainerConfig = Fields<'container.'>;
 
 /** `enforce.auth.*`: requests before authentication are refused. */
 export type EnforceAuthConfig = {
@@ -498,7 +280,7 @@ export type EnforceAuthConfig = {
 };
 
 /** Authentication of clients by SASL with DIGEST-MD5. */
-export type SaslConfig = {
+export type SaslConfig = Fields<'sasl.'> & {
   /** Null if no JAAS file is named. */
   readonly jaas: JaasSource | null;
   /** Passwords by user; null if clients have none, or before the JAAS file is read. */
@@ -507,14 +289,8 @@ export type SaslConfig = {
   readonly kerberos: ClientKerberos | null;
   readonly krb5: Krb5Source;
   readonly names: KerberosNames;
-  /** Replaces the password of the user `super`; null if the JAAS file has the valid one. */
-  readonly superPassword: string | null;
   /** Users that pass every ACL. */
   readonly superUsers: ReadonlySet<string>;
-  /** Id in ACLs that stands for every user (`letAnySaslUserDoX`); null if there is none. */
-  readonly anyUserId: string | null;
-  /** Whether a client stays connected after its authentication has failed. */
-  readonly keepsFailedClients: boolean;
 };
 
 /** Authentication of the members of an ensemble by SASL, with DIGEST-MD5 or Kerberos. */

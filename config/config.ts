@@ -60,7 +60,7 @@ export function dynamicConfigFileOf(text: string, options: ConfigTextOptions): s
   const findings = new Findings();
   const { file, systemProperties } = options;
   const properties = parseFile(text, file, findings);
-  return new Settings({ file, properties, systemProperties }, findings).text('dynamicConfigFile');
+  return new Settings({ file, properties, systemProperties }, findings).value('dynamicConfigFile');
 }
 
 /**

@@ -34,7 +34,7 @@ export function readSizeSource(
   findings: Findings,
 ): SizeSource | null {
   const setting = settings.get(KEY);
-  const text = settings.text(KEY);
+  const text = settings.value(KEY);
   if (setting === undefined || text === null) return null;
   const refuse = (code: 'BAD_VALUE' | 'CONFLICT', why: string): null => {
     findings.error(code, setting, KEY, `${KEY}=${text} ${why}`);
@@ -44,8 +44,8 @@ export function readSizeSource(
     return refuse('CONFLICT', 'needs two or more server lines; list every possible member');
   }
   const rivals = [
-    ...(settings.boolean('reconfigEnabled') ? ['reconfigEnabled=true'] : []),
-    ...(['dynamicConfigFile', 'witness', 'oraclePath'] as const).filter((it) => settings.text(it)),
+    ...(settings.value('reconfigEnabled') ? ['reconfigEnabled=true'] : []),
+    ...(['dynamicConfigFile', 'witness', 'oraclePath'] as const).filter((it) => settings.value(it)),
     ...(lines.hasGroups ? ['groups and weights'] : []),
     ...(lines.voters.size < lines.servers.size ? ['observers'] : []),
   ];

@@ -19,7 +19,7 @@ export type NamedDirectory = SourceLocation & {
 export function namedDirectories(settings: Settings): readonly NamedDirectory[] {
   return (['dataDir', 'dataLogDir'] as const).flatMap((key) => {
     const setting = settings.get(key);
-    const path = settings.text(key);
+    const path = settings.value(key);
     if (setting === undefined || path === null || setting.source === null) return [];
     const { source, line, raw } = setting;
     return line === null ? [] : [{ key, source, line, path, raw }];

@@ -1,12 +1,12 @@
 import { nearestName } from '../lib/nearest-name.ts';
 import type { ConfigKey } from './keys/key.ts';
-import { findKey, KEY_NAMES, unknownTrustKey } from './keys/keys.ts';
+import { findKey, KEY_NAMES, type KeyName, unknownTrustKey } from './keys/keys.ts';
 import { findSlip } from './value-slip.ts';
 
 /** Keys that protect only the ports between members, which a standalone server does not open. */
 const BETWEEN_MEMBERS = /^(quorum\.auth\.|sslQuorum|portUnification$)/;
 /** Keys with which a server can be a member, whatever the number of its server lines. */
-const OTHER_MEMBERS: readonly string[] = ['dynamicConfigFile', 'reconfigEnabled', 'declaredSize'];
+const OTHER_MEMBERS: readonly KeyName[] = ['dynamicConfigFile', 'reconfigEnabled', 'declaredSize'];
 
 /** Whether a server can be less protected if this value of a key is lost. See `protects`. */
 export function asksForProtection(key: ConfigKey, text: string): boolean {

@@ -39,7 +39,7 @@ export function readMembers(
   findings: Findings,
 ): Members {
   const pointer = settings.get('dynamicConfigFile');
-  const dynamicFile = settings.text('dynamicConfigFile');
+  const dynamicFile = settings.value('dynamicConfigFile');
   if (pointer === undefined || dynamicFile === null) {
     return membersOf(settings, settings, { hi: 0, lo: 0 }, findings);
   }
@@ -177,7 +177,7 @@ function isEnsemble(
   const observers = servers.filter(({ role }) => role === 'observer');
   const participantCount = servers.length - observers.length;
   if (participantCount > 1) return true;
-  if (!settings.boolean('standaloneEnabled')) {
+  if (!settings.value('standaloneEnabled')) {
     if (participantCount === 1) return true;
     const place = settings.get('standaloneEnabled')!;
     const text =

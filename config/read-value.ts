@@ -1,6 +1,6 @@
 import { valueInApache } from './apache-value.ts';
 import type { Findings } from './config-error.ts';
-import type { Value, ValueType } from './keys/key.ts';
+import type { Value, ValueType } from './keys/value-types.ts';
 import { meansFalse } from './protection.ts';
 import type { Setting } from './setting.ts';
 import { findSlip } from './value-slip.ts';

@@ -1,9 +1,9 @@
 import type { SourceLocation } from './config-error.ts';
-import type { ConfigKey } from './keys/key.ts';
+import type { KnownKey } from './keys/keys.ts';
 
 /** An accepted setting with its key, text and place. */
 export type Setting = SourceLocation & {
-  readonly key: ConfigKey;
+  readonly key: KnownKey;
   /** Name as written, without `zookeeper.`: the key, an alias, or a member of a family. */
   readonly name: string;
   readonly text: string;

@@ -1,10 +1,17 @@
-import assert from 'node:assert';
 import { isSetByProperty } from './apache-value.ts';
 import type { ConfigWarningCode, Findings, SourceLocation } from './config-error.ts';
 import type { JvmFlag } from './flags/jvm-flags.ts';
 import { isSecretName } from './given-settings.ts';
-import type { ConfigKey, Value } from './keys/key.ts';
-import { findKey, unknownTrustKey } from './keys/keys.ts';
+import type { ConfigKey } from './keys/key.ts';
+import {
+  type Fields,
+  findKey,
+  KEYS,
+  type KeyName,
+  type KeyValues,
+  unknownTrustKey,
+} from './keys/keys.ts';
+import type { Value } from './keys/value-types.ts';
 import type { Property } from './properties.ts';
 import { asksForProtection, intendedName, isInUse, whyTrustUnknown } from './protection.ts';
 import { readValue } from './read-value.ts';
@@ -81,12 +88,16 @@ export class Settings {
   }
 
   /** Returns the setting of a key; undefined if it is not set. */
-  get(name: string): Setting | undefined {
+  get(name: KeyName): Setting | undefined {
     return this.#byName.get(name);
   }
 
+  has(name: KeyName): boolean {
+    return this.#byName.has(name);
+  }
+
   /** Returns the settings of a family (`server.N`) in their order. */
-  family(name: string): readonly Setting[] {
+  family(name: KeyName): readonly Setting[] {
     return [...this.#byName.values()].filter(({ key }) => key.name === name);
   }
 
@@ -95,7 +106,7 @@ export class Settings {
    *
    * @param remedy what to add
    */
-  missing(name: string, place: SourceLocation, text: string, remedy: string): void {
+  missing(name: KeyName, place: SourceLocation, text: string, remedy: string): void {
     const lookalike = this.#lookalikes.get(name);
     if (lookalike === undefined) {
       this.#findings.error('MISSING_KEY', place, name, `${text}; ${remedy}`);
@@ -108,48 +119,20 @@ export class Settings {
     this.#findings.error('MISSING_KEY', lookalike, name, message);
   }
 
-  boolean(name: string): boolean {
-    const value = this.#value(name);
-    assert(typeof value === 'boolean', `${name} is a boolean key`);
-    return value;
+  /** Returns the value of a key; its default if it is not set or invalid. */
+  value<Name extends KeyName>(name: Name): KeyValues[Name] {
+    const setting = this.get(name);
+    const key = setting?.key ?? findKey(name)!;
+    return key.read((setting && this.#read(setting)) ?? key.type.default) as KeyValues[Name];
   }
 
-  /** Returns the value of a key with a default. */
-  number(name: string): number {
-    const value = this.#value(name);
-    assert(typeof value === 'number', `${name} is a number with a default`);
-    return value;
-  }
-
-  /** Returns a limit; null for 0 and less, which disable it. */
-  limit(name: string): number | null {
-    const value = this.number(name);
-    return value > 0 ? value : null;
-  }
-
-  /** Returns a number; null if the key has no default and is not set, or its value is invalid. */
-  numberOrNull(name: string): number | null {
-    const value = this.#value(name);
-    assert(value === null || typeof value === 'number', `${name} is a number`);
-    return value;
-  }
-
-  /**
-   * Returns a text; null if the key has no default and is not set, or its value is invalid or
-   * empty.
-   */
-  text(name: string): string | null {
-    const value = this.#value(name);
-    assert(value === null || typeof value === 'string', `${name} is a text`);
-    return value === '' ? null : value;
-  }
-
-  #value(name: string): Value {
-    const setting = this.#byName.get(name);
-    if (setting !== undefined) return this.#read(setting) ?? setting.key.type.default;
-    const key = findKey(name);
-    assert(key !== undefined, `${name} is in the table of keys`);
-    return key.type.default;
+  /** Returns the fields that keys name in `Config` (`''`), or in a part of it (as in `'http.'`). */
+  fields<Prefix extends string>(prefix: Prefix): Fields<Prefix> {
+    const entries = KEYS.flatMap(({ name, field }) => {
+      const isHere = field?.startsWith(prefix) && !field.includes('.', prefix.length);
+      return isHere ? [[field!.slice(prefix.length), this.value(name)]] : [];
+    });
+    return Object.fromEntries(entries);
   }
 
   /** Converts a setting only once, so that an error is reported once. */
@@ -301,7 +284,7 @@ export class Settings {
 }
 
 /** Keys whose values other functions check, by their format or on the disk. */
-const EXAMINED_ELSEWHERE: ReadonlySet<string> = new Set([
+const EXAMINED_ELSEWHERE: ReadonlySet<KeyName> = new Set([
   'server.N',
   'group.N',
   'weight.N',

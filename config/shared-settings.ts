@@ -1,17 +1,18 @@
+import assert from 'node:assert';
 import { createHash } from 'node:crypto';
 import { isWildcard } from '../protocol/election-handshake.ts';
 import type { Config, HttpAddress, HttpConfig, PeerTls, TlsConfig } from './config-type.ts';
 import { HIDDEN } from './given-settings.ts';
-import { DIGEST_ALGORITHMS } from './keys/keys-security.ts';
+import { KEYS, type KeyName, type KnownKey } from './keys/keys.ts';
+import type { TlsPrefix } from './keys/keys-tls.ts';
+import { sortedList } from './keys/value-types.ts';
+import { isWitness } from './read-witnesses.ts';
 
 /** A setting that must be equal on all members of an ensemble. */
 export type SharedSetting = {
   /** Key in zoo.cfg. */
-  readonly key: string;
-  /**
-   * Whether a difference changes what happens to data, to sessions or to rights. Other differences
-   * are only reported.
-   */
+  readonly key: SharedName;
+  /** See the column `shared` of a key. */
   readonly isCritical: boolean;
   /**
    * `plain`: the value can be written to a zoo.cfg. `secret`: only whether it is set leaves the
@@ -25,7 +26,7 @@ export type SharedSetting = {
 };
 
 /** Values of shared settings by key. Servers of other releases can know more or fewer keys. */
-export type SettingValues = Readonly<Record<string, string>>;
+export type SettingValues = Readonly<Partial<Record<SharedName, string>>>;
 
 /** A key with two values. Secrets are `HIDDEN`, or empty if they are not set. */
 export type SettingDifference = {
@@ -42,174 +43,107 @@ export const SUPER_DIGEST = 'DigestAuthenticationProvider.superDigest';
  */
 const EXPLICIT_BACKUPS = 'admin.snapshot.enabled=true';
 
-type Row = readonly [key: string, omitted: string | null, read: (config: Config) => unknown];
+/** The names under which members exchange their settings. */
+export type SharedName = KeyName | typeof EXPLICIT_BACKUPS;
 
-const CRITICAL: readonly Row[] = [
-  // Sessions expire, and leaders are replaced, by the ticks of different servers.
-  ['tickTime', null, (it) => it.tickTimeMs],
-  ['syncLimit', null, (it) => it.ensemble?.syncLimitTicks],
-  ['reconfigEnabled', 'false', (it) => it.reconfigEnabled],
-  // The leader decides by these which writes succeed, and which znodes are deleted.
-  ['extendedTypesEnabled', 'false', (it) => it.extendedTypesEnabled],
-  ['emulate353TTLNodes', 'false', (it) => it.emulate353TtlNodes],
-  ['znode.container.maxNeverUsedIntervalMs', '0', (it) => it.container.maxNeverUsedMs ?? 0],
-  ['enforceQuota', 'false', (it) => it.enforceQuota],
-  ['jute.maxbuffer', '1048575', (it) => it.juteMaxBufferBytes],
-  ['localSessionsEnabled', 'false', (it) => it.localSessionsEnabled],
-  ['localSessionsUpgradingEnabled', 'false', (it) => it.localSessionsUpgradingEnabled],
-  // One member without it takes the feature flags from ClickHouse on all.
-  ['clickhouse.enabled', 'false', (it) => it.keeper !== null],
-  // A client has the same permissions on every member only if these are equal.
-  ['skipACL', 'no', (it) => (it.skipAcl ? 'yes' : 'no')],
-  ['DigestAuthenticationProvider.enabled', 'true', (it) => it.digestAuthEnabled],
-  ['DigestAuthenticationProvider.digestAlg', 'SHA1', (it) => javaNameOf(it.digestAlg)],
-  ['enforce.auth.enabled', 'false', (it) => it.enforceAuth.enabled],
-  [
-    'enforce.auth.schemes',
-    '',
-    (it) => (it.enforceAuth.enabled ? listOf(it.enforceAuth.schemes) : ''),
-  ],
-  ['letAnySaslUserDoX', '', (it) => it.sasl.anyUserId],
-  ['kerberos.removeHostFromPrincipal', 'false', (it) => it.sasl.names.removesHost],
-  ['kerberos.removeRealmFromPrincipal', 'false', (it) => it.sasl.names.removesRealm],
-  ['ensembleAuthName', '', (it) => listOf(it.ensembleNames)],
-];
+/**
+ * Returns the effective value of a key. Undefined means that the key does not apply to this server,
+ * so that a feature that is switched off is one difference and not many.
+ */
+type Reader = (config: Config) => string | number | boolean | undefined;
+type Readers = Readonly<Partial<Record<KeyName, Reader>>>;
 
-const SECRET: readonly Row[] = [
-  [SUPER_DIGEST, '', (it) => it.superDigest],
-  ['X509AuthenticationProvider.superUser', '', (it) => it.superCertificate],
-  ['superUser', '', (it) => listOf(it.sasl.superUsers)],
-  ['SASLAuthenticationProvider.superPassword', '', (it) => it.sasl.superPassword],
-];
+/** Values of the shared keys that have no `field`, and those that a standalone server tells. */
+const DERIVED: Readers = {
+  initLimit: (it) => it.ensemble?.initLimitTicks ?? '',
+  syncLimit: (it) => it.ensemble?.syncLimitTicks ?? '',
+  standaloneEnabled: (it) => it.ensemble?.standaloneEnabled ?? '',
+  witness: (it) => sortedList(it.ensemble?.witnesses ?? []),
+  observerMasterPort: (it) => it.ensemble?.observerMasterPort ?? 0,
+  minSessionTimeout: (it) => unless(it.minSessionTimeoutMs, 2 * it.tickTimeMs, '-1'),
+  maxSessionTimeout: (it) => unless(it.maxSessionTimeoutMs, 20 * it.tickTimeMs, '-1'),
+  'jute.maxbuffer.extrasize': (it) =>
+    unless(it.juteMaxBufferExtraBytes, Math.max(1024, it.juteMaxBufferBytes), ''),
+  extendedTypesEnabled: (it) => it.extendedTypesEnabled,
+  'clickhouse.enabled': (it) => it.keeper !== null,
+  'enforce.auth.enabled': (it) => it.enforceAuth.enabled,
+  'enforce.auth.schemes': ({ enforceAuth: it }) => (it.enabled ? sortedList(it.schemes) : ''),
+  superUser: (it) => sortedList(it.sasl.superUsers),
+  'kerberos.removeHostFromPrincipal': (it) => it.sasl.names.removesHost,
+  'kerberos.removeRealmFromPrincipal': (it) => it.sasl.names.removesRealm,
+  '4lw.commands.whitelist': (it) => (it.hasWordWhitelist ? sortedList(it.fourLetterWords) : ''),
+  'http.enabled': (it) => it.http !== null,
+  'admin.enableServer': ofHttp((it) => it.adminRestriction?.setting !== 'admin.enableServer=false'),
+};
 
-const MINOR: readonly Row[] = [
-  ['initLimit', null, (it) => it.ensemble?.initLimitTicks],
-  ['minSessionTimeout', '-1', (it) => unless(it.minSessionTimeoutMs, 2 * it.tickTimeMs, '-1')],
-  ['maxSessionTimeout', '-1', (it) => unless(it.maxSessionTimeoutMs, 20 * it.tickTimeMs, '-1')],
-  ['standaloneEnabled', 'true', (it) => it.ensemble?.standaloneEnabled],
-  ['witness', '', (it) => listOf(it.ensemble?.witnesses ?? [])],
-  ['observerMasterPort', '0', (it) => it.ensemble?.observerMasterPort ?? 0],
-  ['digest.enabled', 'true', (it) => it.digestEnabled],
-  ['closeSessionTxn.enabled', 'true', (it) => it.closeSessionTxnEnabled],
-  ['maxChildrenReplyBytes', '', (it) => it.maxChildrenReplyBytes],
-  [
-    'jute.maxbuffer.extrasize',
-    '',
-    (it) => unless(it.juteMaxBufferExtraBytes, Math.max(1024, it.juteMaxBufferBytes), ''),
-  ],
-];
-
-const SCHEMES: Row = [
-  'authProvider.N',
-  '',
-  (it) =>
-    listOf(
-      it.authProviders.flatMap(({ scheme }) =>
-        scheme === 'sasl' || scheme === 'x509' ? scheme : [],
-      ),
-    ),
-];
-
-/** The rules can be longer than all that a member may tell about itself. */
-const NAME_RULES: Row = [
-  'security.auth_to_local',
-  'DEFAULT',
-  (it) => {
+/**
+ * Values that a new member cannot copy to its zoo.cfg. Names, addresses, ports and paths can differ
+ * between machines, so only their effect counts.
+ */
+const SUMMARIES: Readers = {
+  'authProvider.N': ({ authProviders }) =>
+    ['sasl', 'x509'].filter((name) => authProviders.some((it) => it.scheme === name)).join(),
+  // The rules can be longer than all that a member may tell about itself.
+  'security.auth_to_local': (it) => {
     const rules = it.sasl.names.rules.text.trim().replace(/\s*(?=RULE:|DEFAULT)/g, '');
     if (rules === 'DEFAULT') return rules;
     return `rules with the hash ${createHash('sha256').update(rules).digest('hex').slice(0, 8)}`;
   },
-];
+  clientPort: (it) => (it.clientPort < 0 ? 'closed' : 'open'),
+  'readonlymode.enabled': (it) => it.readOnlyModeEnabled,
+  'http.allowedHosts': ofHttp((it) => (it.allowedHosts.includes('*') ? '*' : 'limited')),
+  'http.tokenFile': ofHttp((it) => (it.tokenFile === null ? '' : HIDDEN)),
+  'admin.serverAddress': ofHttp((it) => reachOf(it.admin)),
+  'admin.forceHttps': ofHttp((it) => it.adminTls?.acceptsPlainText === false),
+  'admin.needClientAuth': ofHttp((it) => it.adminTls?.clientAuth === 'need'),
+  'metricsProvider.httpHost': ofHttp((it) => reachOf(it.metrics)),
+  ...tlsSummaries('ssl.', (it) => it.clientTls),
+  'ssl.clientHostnameVerification': (it) => it.clientTls?.checksAddresses,
+  sslQuorum: (it) => it.ensemble?.tls?.dialsTls === true,
+  portUnification: (it) => it.ensemble?.tls?.acceptsPlainText,
+  ...tlsSummaries('ssl.quorum.', (it) => it.ensemble?.tls),
+  'ssl.quorum.hostnameVerification': (it) => it.ensemble?.tls?.checksNames,
+  'ssl.quorum.clientHostnameVerification': (it) =>
+    withNames(it)?.acceptsOwnIssuer ? '' : withNames(it)?.checksAddresses,
+  'ssl.quorum.allowAnyMemberAddress': (it) => withNames(it)?.acceptsAnyMember,
+  'fips-mode': (it) => withNames(it)?.followsHttps,
+  'quorum.auth.serverRequireSasl': (it) => it.ensemble?.sasl?.isRequired === true,
+};
 
-/*
- * The following rows decide what is open to whom. One that returns undefined does not apply to a
- * server, so that a feature that is switched off is one difference and not many.
- */
-const OPEN_TO_CLIENTS: readonly Row[] = [
-  ['4lw.commands.whitelist', '', (it) => (it.hasWordWhitelist ? listOf(it.fourLetterWords) : '')],
-  ['apacheSessionPasswords', 'false', (it) => it.keepsApachePasswords],
-  ['allowSaslFailedClients', 'false', (it) => it.sasl.keepsFailedClients],
-  ['http.enabled', 'true', (it) => it.http !== null],
-  ['http.history', 'true', (it) => it.http?.hasHistory],
-  ['http.console', 'true', ({ http }) => (http ? CONSOLE_VALUES[http.console] : undefined)],
-  ['http.anonymous', 'false', (it) => it.http?.isAnonymous],
-  ['http.ipAcls', 'false', (it) => it.http?.hasIpAcls],
-  ['history.retainHours', '24', (it) => it.http?.openHistoryHours],
-  ['history.authors', 'true', (it) => it.recordsAuthors],
-  ['IPAuthenticationProvider.usexforwardedfor', 'false', (it) => it.http?.trustsForwardedFor],
-  [
-    'admin.enableServer',
-    'true',
-    ({ http }) =>
-      http ? http.adminRestriction?.setting !== 'admin.enableServer=false' : undefined,
-  ],
-  ['admin.snapshot.enabled', 'true', (it) => it.http?.snapshotEnabled],
-  ['admin.restore.enabled', 'true', (it) => it.http?.restoreEnabled],
-];
-
-const CONSOLE_VALUES = { on: 'true', readOnly: 'readOnly', off: 'false' } as const;
-
-/** Names, addresses, ports and paths can differ between machines, so only their effect counts. */
-const PORTS_FOR_CLIENTS: readonly Row[] = [
-  ['clientPort', 'open', (it) => (it.clientPort < 0 ? 'closed' : 'open')],
-  ['ssl.clientAuth', 'need', (it) => it.clientTls?.clientAuth],
-  ['ssl.clientHostnameVerification', 'false', (it) => it.clientTls?.checksAddresses],
-  ...trustRows('ssl.', (it) => it.clientTls, 'false'),
-  [
-    'http.allowedHosts',
-    'limited',
-    ofHttp((it) => (it.allowedHosts.includes('*') ? '*' : 'limited')),
-  ],
-  ['http.tokenFile', '', ofHttp((it) => (it.tokenFile === null ? '' : HIDDEN))],
-  ['admin.serverAddress', '', ofHttp((it) => reachOf(it.admin))],
-  ['admin.forceHttps', 'false', ofHttp((it) => it.adminTls?.acceptsPlainText === false)],
-  ['admin.needClientAuth', 'false', ofHttp((it) => it.adminTls?.clientAuth === 'need')],
-  [
-    EXPLICIT_BACKUPS,
-    '',
-    ({ http }) => {
-      if (!http?.snapshotEnabled || http.adminRestriction === null) return undefined;
-      return http.isSnapshotKeySet ? HIDDEN : '';
-    },
-  ],
-  ['metricsProvider.httpHost', '', ofHttp((it) => reachOf(it.metrics))],
-  ['readonlymode.enabled', 'false', (it) => it.readOnlyModeEnabled],
-];
-
-const PORTS_FOR_MEMBERS: readonly Row[] = [
-  ['sslQuorum', 'false', (it) => it.ensemble?.tls?.dialsTls === true],
-  ['portUnification', 'false', (it) => it.ensemble?.tls?.acceptsPlainText],
-  ['ssl.quorum.clientAuth', 'need', (it) => it.ensemble?.tls?.clientAuth],
-  ['ssl.quorum.hostnameVerification', 'true', (it) => it.ensemble?.tls?.checksNames],
-  [
-    'ssl.quorum.clientHostnameVerification',
-    '',
-    (it) => (withNames(it)?.acceptsOwnIssuer ? '' : withNames(it)?.checksAddresses),
-  ],
-  ['ssl.quorum.allowAnyMemberAddress', 'false', (it) => withNames(it)?.acceptsAnyMember],
-  ['fips-mode', 'true', (it) => withNames(it)?.followsHttps],
-  ...trustRows('ssl.quorum.', (it) => it.ensemble?.tls, 'true'),
-  ['quorum.auth.serverRequireSasl', 'false', (it) => it.ensemble?.sasl?.isRequired === true],
-];
+/** Values of `omitted` that are not the default of their key. */
+const OMITTED: Readonly<Partial<Record<KeyName, string | null>>> = {
+  tickTime: null,
+  initLimit: null,
+  syncLimit: null,
+  clientPort: 'open',
+  'http.allowedHosts': 'limited',
+  'admin.serverAddress': '',
+  'metricsProvider.httpHost': '',
+  'ssl.quorum.clientHostnameVerification': '',
+};
 
 /** Keys whose files are compared by what they revoke. Only a running server has their values. */
 export const REVOCATION_KEYS = {
   client: 'ssl.crl.location',
   quorum: 'ssl.quorum.crl.location',
-} as const;
+} as const satisfies Record<string, KeyName>;
 
 /** The settings that the members of an ensemble compare, and that a new member receives. */
 export const SHARED_SETTINGS: readonly SharedSetting[] = [
-  ...CRITICAL.map((row) => settingOf(row, { isCritical: true, form: 'plain' })),
-  ...SECRET.map((row) => settingOf(row, { isCritical: true, form: 'secret' })),
-  ...[SCHEMES, NAME_RULES].map((row) => settingOf(row, { isCritical: true, form: 'summary' })),
-  ...MINOR.map((row) => settingOf(row, { isCritical: false, form: 'plain' })),
-  ...OPEN_TO_CLIENTS.map((row) => accessSettingOf(unlessWitness(row), 'plain')),
-  ...PORTS_FOR_CLIENTS.map((row) => accessSettingOf(unlessWitness(row), 'summary')),
-  ...PORTS_FOR_MEMBERS.map((row) => accessSettingOf(row, 'summary')),
-  ...Object.values(REVOCATION_KEYS).map((key) =>
-    accessSettingOf([key, '', () => undefined], 'summary'),
+  ...['critical', 'secret', 'minor', 'access'].flatMap((kind) =>
+    KEYS.filter(({ shared }) => shared === kind).map(settingOf),
   ),
+  {
+    key: EXPLICIT_BACKUPS,
+    isCritical: false,
+    form: 'summary',
+    omitted: '',
+    read: (config) => {
+      const { http } = config;
+      if (isWitness(config) || !http?.snapshotEnabled || !http.adminRestriction) return null;
+      return http.isSnapshotKeySet ? HIDDEN : '';
+    },
+  },
 ];
 
 /** Returns the shared settings of a server. A secret that is set is `HIDDEN`. */
@@ -240,46 +174,55 @@ export function isCriticalSetting(key: string): boolean {
   return SHARED_SETTINGS.some((it) => it.key === key && it.isCritical);
 }
 
-function settingOf(
-  [key, omitted, read]: Row,
-  facts: Pick<SharedSetting, 'isCritical' | 'form'>,
-): SharedSetting {
-  return { key, omitted, ...facts, read: (config) => String(read(config) ?? '') };
-}
-
-function accessSettingOf([key, omitted, read]: Row, form: SharedSetting['form']): SharedSetting {
-  return { key, omitted, isCritical: false, form, read: (it) => read(it)?.toString() ?? null };
-}
-
-/** A witness has neither data nor clients. */
-function unlessWitness([key, omitted, read]: Row): Row {
-  const isWitness = ({ ensemble, serverId }: Config): boolean =>
-    [...(ensemble?.witnesses ?? [])].some((id) => id === serverId);
-  return [key, omitted, (it) => (isWitness(it) ? undefined : read(it))];
-}
-
-/** @param lookUpDefault default of `allowReverseDnsLookup` */
-function trustRows(
-  prefix: string,
-  tlsOf: (config: Config) => TlsConfig | null | undefined,
-  lookUpDefault: string,
-): readonly Row[] {
-  const of = (read: (tls: TlsConfig) => boolean) => (config: Config) => {
-    const tls = tlsOf(config);
-    return tls ? read(tls) : undefined;
+function settingOf(row: KnownKey): SharedSetting {
+  const { name: key, shared, type } = row;
+  const { [key]: omitted = row.write(row.read(type.default)) } = OMITTED;
+  const read = SUMMARIES[key] ?? DERIVED[key] ?? fieldReader(row);
+  return {
+    key,
+    isCritical: shared === 'critical' || shared === 'secret',
+    form: shared === 'secret' ? 'secret' : key in SUMMARIES ? 'summary' : 'plain',
+    omitted,
+    read: (it) => (shared === 'access' && isWitness(it) ? null : (read(it)?.toString() ?? null)),
   };
-  return [
-    [`${prefix}allowReverseDnsLookup`, lookUpDefault, of((it) => it.looksUpNames)],
-    [`${prefix}allowSha1`, 'false', of((it) => it.settings.allowSha1 === true)],
-    [`${prefix}crl`, 'false', of((it) => it.settings.revocation?.fetches === true)],
+}
+
+function fieldReader({ name, field, write }: KnownKey): Reader {
+  assert(field !== undefined, `${name} is shared, so it needs a field or a line in DERIVED`);
+  const path = field.split('.');
+  return (config) => {
+    const value = path.reduce<unknown>((part, step) => Object(part)[step], config);
+    return value === undefined ? undefined : write(value);
+  };
+}
+
+/** Returns the summaries of the keys that exist for clients and for peers. */
+function tlsSummaries(
+  prefix: TlsPrefix,
+  tlsOf: (it: Config) => TlsConfig | null | undefined,
+): Readers {
+  const of =
+    (read: (tls: TlsConfig) => string | boolean): Reader =>
+    (config) => {
+      const tls = tlsOf(config);
+      return tls ? read(tls) : undefined;
+    };
+  const readers: readonly (readonly [KeyName, Reader])[] = [
+    [`${prefix}clientAuth`, of((it) => it.clientAuth)],
+    [`${prefix}allowReverseDnsLookup`, of((it) => it.looksUpNames)],
+    [`${prefix}allowSha1`, of((it) => it.settings.allowSha1 === true)],
+    [`${prefix}crl`, of((it) => it.settings.revocation?.fetches === true)],
+    // See `REVOCATION_KEYS`.
+    [`${prefix}crl.location`, () => undefined],
   ];
+  return Object.fromEntries(readers);
 }
 
 function withNames({ ensemble }: Config): PeerTls | undefined {
   return ensemble?.tls?.checksNames === true ? ensemble.tls : undefined;
 }
 
-function ofHttp(read: (http: HttpConfig) => unknown): Row[2] {
+function ofHttp(read: (http: HttpConfig) => string | boolean): Reader {
   return ({ http }) => (http === null ? undefined : read(http));
 }
 
@@ -288,15 +231,6 @@ function reachOf(address: HttpAddress | null): string {
   return address.host === null || isWildcard(address.host) ? 'every address' : 'one address';
 }
 
-function listOf(items: Iterable<string | number>): string {
-  return [...new Set(items)].sort().join();
-}
-
 function unless(value: number, usual: number, instead: string): string {
   return value === usual ? instead : `${value}`;
-}
-
-/** Returns the first name in zoo.cfg of a hash that Node.js knows as `name`. */
-function javaNameOf(name: string): string {
-  return [...DIGEST_ALGORITHMS].find(([, node]) => node === name)?.[0] ?? name;
 }

@@ -1,94 +1,75 @@
-import {
-  boolean,
-  type ConfigKey,
-  integer,
-  later,
-  notApplicable,
-  own,
-  refused,
-  text,
-  used,
-} from './key.ts';
+import { later, notApplicable, own, refused, used } from './key.ts';
+import { boolean, integer, kib, limit, MAX_KIB, text, unlessNegative } from './value-types.ts';
 
 /** Default of `learnerQueueLimitInKb`, if the machine has enough memory. */
-export const LEARNER_QUEUE_BYTES: number = 128 << 20;
+export const LEARNER_QUEUE_BYTES = 128 << 20;
 
 const packetLog = later('the log of packets');
 const testHooks = later('hooks for tests');
 
 /** Keys of the communication between the servers of an ensemble. */
-export const QUORUM_KEYS: readonly ConfigKey[] = [
-  used(
-    'cnxTimeout',
-    integer(5000, { min: 1 }),
-    'connect timeout for leader election connections in ms',
-  ),
+export const QUORUM_KEYS = [
+  used('cnxTimeout', integer(5000, { min: 1 }), {
+    meaning: 'connect timeout for leader election connections in ms',
+    field: 'ensemble.electionConnectTimeoutMs',
+  }),
   notApplicable('quorumCnxnTimeoutMs', 'read timeout while an election connection is being set up'),
-  used(
-    'electionPortBindRetry',
-    integer(3, { min: 0 }),
-    'number of times to retry binding the election port; 0: unlimited',
-  ),
-  used(
-    'fastleader.minNotificationInterval',
-    integer(200, { min: 1 }),
-    'initial interval in ms before a server resends its vote',
-  ),
-  used(
-    'fastleader.maxNotificationInterval',
-    integer(60_000, { min: 1 }),
-    'maximum interval in ms between resent votes',
-  ),
-  used(
-    'leader.maxTimeToWaitForEpoch',
-    integer(-1),
-    'time in ms after which a new leader without a quorum steps down if a voter is still LOOKING; -1: only initLimit applies',
-    {
-      aliases: ['maxTimeToWaitForEpoch'],
-    },
-  ),
-  used(
-    'leader.maxConcurrentSnapSyncs',
-    integer(10, { min: 1 }),
-    'maximum number of followers that receive a snapshot at the same time',
-    {
-      aliases: ['maxConcurrentSnapSyncs'],
-    },
-  ),
-  used(
-    'leader.maxConcurrentDiffSyncs',
-    integer(100, { min: 1 }),
-    'maximum number of followers that receive transactions from the log at the same time',
-    {
-      aliases: ['maxConcurrentDiffSyncs'],
-    },
-  ),
+  used('electionPortBindRetry', limit(integer(3, { min: 0 })), {
+    meaning: 'number of times to retry binding the election port; 0: unlimited',
+    field: 'ensemble.electionPortBindRetryCount',
+  }),
+  used('fastleader.minNotificationInterval', integer(200, { min: 1 }), {
+    meaning: 'initial interval in ms before a server resends its vote',
+    field: 'ensemble.minNotificationIntervalMs',
+  }),
+  used('fastleader.maxNotificationInterval', integer(60_000, { min: 1 }), {
+    meaning: 'maximum interval in ms between resent votes',
+    field: 'ensemble.maxNotificationIntervalMs',
+  }),
+  used('leader.maxTimeToWaitForEpoch', unlessNegative(integer(-1)), {
+    meaning:
+      'time in ms after which a new leader without a quorum steps down if a voter is still LOOKING; -1: only initLimit applies',
+    field: 'ensemble.maxTimeToWaitForEpochMs',
+    aliases: ['maxTimeToWaitForEpoch'],
+  }),
+  used('leader.maxConcurrentSnapSyncs', integer(10, { min: 1 }), {
+    meaning: 'maximum number of followers that receive a snapshot at the same time',
+    field: 'ensemble.maxConcurrentSnapSyncs',
+    aliases: ['maxConcurrentSnapSyncs'],
+  }),
+  used('leader.maxConcurrentDiffSyncs', integer(100, { min: 1 }), {
+    meaning: 'maximum number of followers that receive transactions from the log at the same time',
+    field: 'ensemble.maxConcurrentDiffSyncs',
+    aliases: ['maxConcurrentDiffSyncs'],
+  }),
   notApplicable('leader.ackLoggingFrequency', 'sampling frequency for acknowledgement latency'),
-  used(
-    'leaderConnectDelayDuringRetryMs',
-    integer(100, { min: 0 }),
-    'delay in ms between attempts to connect to the leader',
-  ),
+  used('leaderConnectDelayDuringRetryMs', integer(100, { min: 0 }), {
+    meaning: 'delay in ms between attempts to connect to the leader',
+    field: 'ensemble.connectRetryDelayMs',
+  }),
   notApplicable('leader.closeSocketAsync', 'close learner connections on a separate thread'),
   notApplicable('learner.closeSocketAsync', 'close the leader connection on a separate thread'),
   notApplicable('learner.asyncSending', 'send to the leader on a separate thread'),
-  own(
-    'declaredSize',
-    text(),
-    'reconfigure the ensemble automatically to the first N server lines; the value is N, a file containing N, or statefulset/NAME',
-  ),
-  own(
-    'witness',
-    text(),
-    'ids of the witnesses (participants that vote but store no data), separated by commas',
-  ),
-  used('forceSnapshotSync', boolean(false), 'always send snapshots to followers'),
-  own('rebalanceClients', boolean(false), 'rebalance client connections 10 s after a member joins'),
-  own(
-    'learnerQueueLimitInKb',
-    integer(LEARNER_QUEUE_BYTES / 1024, { min: 1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'send queue size in KiB above which a follower is disconnected, unless the quorum needs it; the default is lower with less than 1 GiB of memory',
-  ),
+  own('declaredSize', text(), {
+    meaning:
+      'reconfigure the ensemble automatically to the first N server lines; the value is N, a file containing N, or statefulset/NAME',
+  }),
+  own('witness', text(), {
+    meaning: 'ids of the witnesses (participants that vote but store no data), separated by commas',
+    shared: 'minor',
+  }),
+  used('forceSnapshotSync', boolean(false), {
+    meaning: 'always send snapshots to followers',
+    field: 'ensemble.forceSnapshotSync',
+  }),
+  own('rebalanceClients', boolean(false), {
+    meaning: 'rebalance client connections 10 s after a member joins',
+    field: 'ensemble.rebalancesClients',
+  }),
+  own('learnerQueueLimitInKb', kib(integer(LEARNER_QUEUE_BYTES / 1024, { min: 1, max: MAX_KIB })), {
+    meaning:
+      'send queue size in KiB above which a follower is disconnected, unless the quorum needs it; the default is lower with less than 1 GiB of memory',
+  }),
   notApplicable(
     'forward_learner_requests_to_commit_processor_disabled',
     'a follower’s requests bypass the commit processor',
@@ -97,86 +78,72 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     'follower.skipLearnerRequestToNextProcessor',
     'an observer’s requests bypass the next processor',
   ),
-  used(
-    'observer.reconnectDelayMs',
-    integer(0, { floor: 0 }),
-    'delay in ms before an observer reconnects',
-  ),
-  used(
-    'observer.election.DelayMs',
-    integer(200, { min: 0 }),
-    'maximum delay in ms before an observer looks for a leader',
-  ),
-  used(
-    'observerMasterPort',
-    integer(0, { max: 65_535 }),
-    'port on which a follower serves observers; 0: none',
-  ),
-  used(
-    'observerMaster.sizeLimit',
-    integer(33_554_432, { min: 1 }),
-    'send queue size in bytes above which a follower disconnects an observer',
-  ),
-  used(
-    'oraclePath',
-    text(),
-    'oracle file for an ensemble of two voters; if it begins with 1, this voter may continue alone',
-  ),
-  used(
-    'multiAddress.enabled',
-    boolean(false),
-    'accept multiple addresses per server in reconfig requests; server lines always accept them',
-  ),
+  used('observer.reconnectDelayMs', integer(0, { floor: 0 }), {
+    meaning: 'delay in ms before an observer reconnects',
+    field: 'ensemble.observerReconnectDelayMs',
+  }),
+  used('observer.election.DelayMs', integer(200, { min: 0 }), {
+    meaning: 'maximum delay in ms before an observer looks for a leader',
+    field: 'ensemble.observerElectionDelayMs',
+  }),
+  used('observerMasterPort', limit(integer(0, { max: 65_535 })), {
+    meaning: 'port on which a follower serves observers; 0: none',
+    field: 'ensemble.observerMasterPort',
+    shared: 'minor',
+  }),
+  used('observerMaster.sizeLimit', integer(33_554_432, { min: 1 }), {
+    meaning: 'send queue size in bytes above which a follower disconnects an observer',
+    field: 'ensemble.observerMasterLimitBytes',
+  }),
+  used('oraclePath', text(), {
+    meaning:
+      'oracle file for an ensemble of two voters; if it begins with 1, this voter may continue alone',
+    field: 'ensemble.oraclePath',
+  }),
+  used('multiAddress.enabled', boolean(false), {
+    meaning:
+      'accept multiple addresses per server in reconfig requests; server lines always accept them',
+    field: 'ensemble.multiAddressEnabled',
+  }),
   notApplicable('multiAddress.reachabilityCheckEnabled', 'check which addresses are reachable'),
   notApplicable('multiAddress.reachabilityCheckTimeoutMs', 'timeout for the reachability check'),
-  used('quorum.auth.enableSasl', boolean(false), 'enable SASL authentication between servers', {
+  used('quorum.auth.enableSasl', boolean(false), {
+    meaning: 'enable SASL authentication between servers',
     protects: true,
   }),
-  used(
-    'quorum.auth.serverRequireSasl',
-    boolean(false),
-    'require SASL authentication from connecting servers',
-    { protects: true },
-  ),
-  used(
-    'quorum.auth.learnerRequireSasl',
-    boolean(false),
-    'authenticate when connecting to other servers',
-    { protects: true },
-  ),
-  used(
-    'quorum.auth.server.saslLoginContext',
-    text('QuorumServer'),
-    'JAAS section used to authenticate connecting servers',
-    { protects: true, onlyWith: ['quorum.auth.enableSasl'] },
-  ),
-  used(
-    'quorum.auth.learner.saslLoginContext',
-    text('QuorumLearner'),
-    'JAAS section with the credentials that this server presents',
-    { protects: true, onlyWith: ['quorum.auth.enableSasl'] },
-  ),
-  used(
-    'quorum.auth.kerberos.servicePrincipal',
-    text('zkquorum/localhost'),
-    'service principal of the other servers; _HOST is replaced with the host in each server line',
-  ),
-  own(
-    'quorum.auth.kerberos.trustedRealms',
-    text(),
-    'realms accepted for members in addition to this server’s realm, separated by commas',
-  ),
-  own(
-    'quorum.auth.kerberos.trustedPrincipals',
-    text(),
-    'principals that may connect as any server, separated by commas',
-  ),
+  used('quorum.auth.serverRequireSasl', boolean(false), {
+    meaning: 'require SASL authentication from connecting servers',
+    shared: 'minor',
+    protects: true,
+  }),
+  used('quorum.auth.learnerRequireSasl', boolean(false), {
+    meaning: 'authenticate when connecting to other servers',
+    protects: true,
+  }),
+  used('quorum.auth.server.saslLoginContext', text('QuorumServer'), {
+    meaning: 'JAAS section used to authenticate connecting servers',
+    protects: true,
+    onlyWith: ['quorum.auth.enableSasl'],
+  }),
+  used('quorum.auth.learner.saslLoginContext', text('QuorumLearner'), {
+    meaning: 'JAAS section with the credentials that this server presents',
+    protects: true,
+    onlyWith: ['quorum.auth.enableSasl'],
+  }),
+  used('quorum.auth.kerberos.servicePrincipal', text('zkquorum/localhost'), {
+    meaning:
+      'service principal of the other servers; _HOST is replaced with the host in each server line',
+  }),
+  own('quorum.auth.kerberos.trustedRealms', text(), {
+    meaning: 'realms accepted for members in addition to this server’s realm, separated by commas',
+  }),
+  own('quorum.auth.kerberos.trustedPrincipals', text(), {
+    meaning: 'principals that may connect as any server, separated by commas',
+  }),
   notApplicable('quorum.cnxn.threads.size', 'number of threads for authenticating peers'),
-  used(
-    'kerberos.canonicalizeHostNames',
-    boolean(false),
-    'use canonical host names in server principals',
-  ),
+  used('kerberos.canonicalizeHostNames', boolean(false), {
+    meaning: 'use canonical host names in server principals',
+  }),
   notApplicable('commitProcessor.numWorkerThreads', 'number of commit processor worker threads'),
   notApplicable('commitProcessor.maxReadBatchSize', 'maximum number of reads between commits'),
   notApplicable('commitProcessor.maxCommitBatchSize', 'maximum number of commits between reads'),

@@ -1,14 +1,15 @@
-import { boolean, type ConfigKey, choice, notApplicable, own, text, used } from './key.ts';
+import { notApplicable, own, used } from './key.ts';
+import { boolean, list, named, text } from './value-types.ts';
 
-const WITH_JAAS: readonly string[] = ['java.security.auth.login.config'];
+const WITH_JAAS = ['java.security.auth.login.config'] as const;
 
 /** Keys that many installations with Kerberos have, and that no release reads. */
-const DEAD_KEYS: readonly string[] = [
+const DEAD_KEYS = [
   'jaasLoginRenew',
   'requireClientAuthScheme',
   'quorum.auth.server.loginContext',
   'quorum.auth.learner.loginContext',
-];
+] as const;
 
 /** Hashes of the digest scheme by Java's names (in any case), with the names of Node.js. */
 export const DIGEST_ALGORITHMS: ReadonlyMap<string, string> = new Map([
@@ -29,127 +30,141 @@ export const DIGEST_ALGORITHMS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Keys of authentication and access control. */
-export const SECURITY_KEYS: readonly ConfigKey[] = [
-  used('authProvider.N', text(), 'Java class of an authentication scheme', {
+export const SECURITY_KEYS = [
+  used('authProvider.N', text(), {
+    meaning: 'Java class of an authentication scheme',
+    shared: 'critical',
     family: /^authProvider\./,
   }),
-  used('DigestAuthenticationProvider.enabled', boolean(true), 'enable the digest scheme', {
+  used('DigestAuthenticationProvider.enabled', boolean(true), {
+    meaning: 'enable the digest scheme',
+    field: 'digestAuthEnabled',
+    shared: 'critical',
     protects: 'ifFalse',
   }),
-  used(
-    'DigestAuthenticationProvider.superDigest',
-    text(),
-    'user:hash of the super user, who bypasses all ACLs',
-    {
-      protects: false,
-      secret: true,
-    },
-  ),
-  used(
-    'DigestAuthenticationProvider.digestAlg',
-    choice('SHA1', [...DIGEST_ALGORITHMS.keys()]),
-    'hash algorithm for the digest scheme; must be the same on all servers and clients',
-  ),
-  used(
-    'X509AuthenticationProvider.superUser',
-    text(),
-    'certificate subject of the super user, who bypasses all ACLs',
-    { protects: false },
-  ),
-  used('superUser', text(), 'SASL super user, who bypasses all ACLs', { protects: false }),
-  used('superUser.N', text(), 'additional SASL super users', {
-    protects: false,
-    family: /^superUser\./,
-  }),
-  used('SASLAuthenticationProvider.superPassword', text(), 'password of the SASL user super', {
+  used('DigestAuthenticationProvider.superDigest', text(), {
+    meaning: 'user:hash of the super user, who bypasses all ACLs',
+    field: 'superDigest',
+    shared: 'secret',
     protects: false,
     secret: true,
   }),
-  used('letAnySaslUserDoX', text(), 'ACL id that matches any SASL user', {
-    protects: false,
-  }),
   used(
-    'allowSaslFailedClients',
-    boolean(false),
-    'keep a connection open after its SASL authentication fails',
+    'DigestAuthenticationProvider.digestAlg',
+    named('SHA1', Object.fromEntries(DIGEST_ALGORITHMS)),
     {
-      protects: false,
+      meaning: 'hash algorithm for the digest scheme; must be the same on all servers and clients',
+      field: 'digestAlg',
+      shared: 'critical',
     },
   ),
-  used(
-    'sessionRequireClientSASLAuth',
-    boolean(false),
-    'reject requests from clients that have not authenticated with SASL',
-  ),
-  used('enforce.auth.enabled', boolean(false), 'reject requests from unauthenticated clients'),
-  used(
-    'enforce.auth.schemes',
-    text(),
-    'authentication schemes that satisfy enforce.auth.enabled, separated by commas',
-    { onlyWith: ['enforce.auth.enabled'] },
-  ),
+  used('X509AuthenticationProvider.superUser', text(), {
+    meaning: 'certificate subject of the super user, who bypasses all ACLs',
+    field: 'superCertificate',
+    shared: 'secret',
+    protects: false,
+  }),
+  used('superUser', text(), {
+    meaning: 'SASL super user, who bypasses all ACLs',
+    shared: 'secret',
+    protects: false,
+  }),
+  used('superUser.N', text(), {
+    meaning: 'additional SASL super users',
+    protects: false,
+    family: /^superUser\./,
+  }),
+  used('SASLAuthenticationProvider.superPassword', text(), {
+    meaning: 'password of the SASL user super',
+    field: 'sasl.superPassword',
+    shared: 'secret',
+    protects: false,
+    secret: true,
+  }),
+  used('letAnySaslUserDoX', text(), {
+    meaning: 'ACL id that matches any SASL user',
+    field: 'sasl.anyUserId',
+    shared: 'critical',
+    protects: false,
+  }),
+  used('allowSaslFailedClients', boolean(false), {
+    meaning: 'keep a connection open after its SASL authentication fails',
+    field: 'sasl.keepsFailedClients',
+    shared: 'access',
+    protects: false,
+  }),
+  used('sessionRequireClientSASLAuth', boolean(false), {
+    meaning: 'reject requests from clients that have not authenticated with SASL',
+  }),
+  used('enforce.auth.enabled', boolean(false), {
+    meaning: 'reject requests from unauthenticated clients',
+    shared: 'critical',
+  }),
+  used('enforce.auth.schemes', list(), {
+    meaning: 'authentication schemes that satisfy enforce.auth.enabled, separated by commas',
+    shared: 'critical',
+    onlyWith: ['enforce.auth.enabled'],
+  }),
   notApplicable(
     'enableEagerACLCheck',
     'check ACLs before a write is forwarded; the leader always checks them',
   ),
-  used(
-    'ensembleAuthName',
-    text(),
-    'names of this ensemble, separated by commas; a client that presents a different name is disconnected. Needs authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider',
-  ),
-  used(
-    'IPAuthenticationProvider.usexforwardedfor',
-    boolean(false),
-    'trust X-Forwarded-For for the ip scheme in AdminServer requests',
-  ),
-  used('sasl.serverconfig', text('Server'), 'JAAS section used to authenticate clients', {
+  used('ensembleAuthName', list(), {
+    meaning:
+      'names of this ensemble, separated by commas; a client that presents a different name is disconnected. Needs authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider',
+    field: 'ensembleNames',
+    shared: 'critical',
+  }),
+  used('IPAuthenticationProvider.usexforwardedfor', boolean(false), {
+    meaning: 'trust X-Forwarded-For for the ip scheme in AdminServer requests',
+    field: 'http.trustsForwardedFor',
+    shared: 'access',
+  }),
+  used('sasl.serverconfig', text('Server'), {
+    meaning: 'JAAS section used to authenticate clients',
     onlyWith: ['authProvider.N'],
   }),
-  used(
-    'java.security.auth.login.config',
-    text(),
-    'JAAS file that defines the SASL users or the keytab',
-    {
-      onlyWith: ['authProvider.N', 'quorum.auth.enableSasl'],
-      jvmOnly: true,
-    },
-  ),
-  own(
-    'sasl.ignoreUnusableConfig',
-    boolean(false),
-    'start without SASL for clients if the JAAS file or its keytab is not usable',
-    { protects: false },
-  ),
-  used('java.security.krb5.conf', text(), 'path to krb5.conf; default: /etc/krb5.conf', {
+  used('java.security.auth.login.config', text(), {
+    meaning: 'JAAS file that defines the SASL users or the keytab',
+    onlyWith: ['authProvider.N', 'quorum.auth.enableSasl'],
+    jvmOnly: true,
+  }),
+  own('sasl.ignoreUnusableConfig', boolean(false), {
+    meaning: 'start without SASL for clients if the JAAS file or its keytab is not usable',
+    protects: false,
+  }),
+  used('java.security.krb5.conf', text(), {
+    meaning: 'path to krb5.conf; default: /etc/krb5.conf',
     jvmOnly: true,
     onlyWith: WITH_JAAS,
   }),
-  used('java.security.krb5.realm', text(), 'default realm; overrides krb5.conf', {
+  used('java.security.krb5.realm', text(), {
+    meaning: 'default realm; overrides krb5.conf',
     jvmOnly: true,
     onlyWith: WITH_JAAS,
   }),
-  used('java.security.krb5.kdc', text(), 'KDCs of the default realm, separated by colons', {
+  used('java.security.krb5.kdc', text(), {
+    meaning: 'KDCs of the default realm, separated by colons',
     jvmOnly: true,
     onlyWith: WITH_JAAS,
   }),
-  used(
-    'kerberos.removeHostFromPrincipal',
-    boolean(false),
-    'strip the host from the ids of Kerberos clients',
-    {
-      onlyWith: WITH_JAAS,
-    },
-  ),
-  used(
-    'kerberos.removeRealmFromPrincipal',
-    boolean(false),
-    'strip the realm from the ids of Kerberos clients',
-    { onlyWith: WITH_JAAS },
-  ),
-  used('security.auth_to_local', text('DEFAULT'), 'rules that map principals to short names', {
+  used('kerberos.removeHostFromPrincipal', boolean(false), {
+    meaning: 'strip the host from the ids of Kerberos clients',
+    shared: 'critical',
     onlyWith: WITH_JAAS,
   }),
-  used('requireKerberosConfig', boolean(false), 'do not use Kerberos without a default realm', {
+  used('kerberos.removeRealmFromPrincipal', boolean(false), {
+    meaning: 'strip the realm from the ids of Kerberos clients',
+    shared: 'critical',
+    onlyWith: WITH_JAAS,
+  }),
+  used('security.auth_to_local', text('DEFAULT'), {
+    meaning: 'rules that map principals to short names',
+    shared: 'critical',
+    onlyWith: WITH_JAAS,
+  }),
+  used('requireKerberosConfig', boolean(false), {
+    meaning: 'do not use Kerberos without a default realm',
     onlyWith: WITH_JAAS,
   }),
   notApplicable('kinit', 'program that Java runs to renew tickets'),
@@ -158,19 +173,14 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   ...DEAD_KEYS.map((name) =>
     notApplicable(name, 'appears in old guides; Apache ZooKeeper also ignores it'),
   ),
-  used('audit.enable', boolean(false), 'enable the audit log'),
-  own(
-    'audit.excludeSetData',
-    text(),
-    'subtrees in which a successful setData is not audited, as paths separated by commas',
-    { protects: false, onlyWith: ['audit.enable'] },
-  ),
-  used(
-    'audit.impl.class',
-    text(),
-    'Java class of the audit logger; only Apache ZooKeeper’s built-in class is accepted',
-    {
-      onlyWith: ['audit.enable'],
-    },
-  ),
+  used('audit.enable', boolean(false), { meaning: 'enable the audit log' }),
+  own('audit.excludeSetData', list(), {
+    meaning: 'subtrees in which a successful setData is not audited, as paths separated by commas',
+    protects: false,
+    onlyWith: ['audit.enable'],
+  }),
+  used('audit.impl.class', text(), {
+    meaning: 'Java class of the audit logger; only Apache ZooKeeper’s built-in class is accepted',
+    onlyWith: ['audit.enable'],
+  }),
 ];

@@ -1,5 +1,6 @@
 import type { Findings, SourceLocation } from '../config-error.ts';
 import type { EnforceAuthConfig, KerberosNames, Krb5Source, SaslConfig } from '../config-type.ts';
+import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
 
 /** Key that names the file with the users of SASL. */
@@ -25,7 +26,7 @@ export function readSasl(
   { enforced, isMember }: { readonly enforced: EnforceAuthConfig; readonly isMember: boolean },
 ): SaslConfig {
   const setting = settings.get(JAAS_FILE);
-  const path = settings.text(JAAS_FILE);
+  const path = settings.value(JAAS_FILE);
   const { schemes } = enforced;
   const isRequired =
     enforced.enabled && schemes.length > 0 && schemes.every((scheme) => scheme === 'sasl');
@@ -41,10 +42,11 @@ export function readSasl(
       findings.warn('DISABLED', cause, JAAS_FILE, `${text}; all requests are rejected; ${remedy}`);
   }
   const superUsers = [
-    settings.text('superUser'),
+    settings.value('superUser'),
     ...settings.family('superUser.N').map(({ text }) => text),
   ];
   return {
+    ...settings.fields('sasl.'),
     jaas:
       setting === undefined || path === null
         ? null
@@ -52,54 +54,53 @@ export function readSasl(
             source: setting.source,
             line: setting.line,
             path: pathOf(path),
-            section: settings.text('sasl.serverconfig') ?? DEFAULT_SECTION,
+            section: settings.value('sasl.serverconfig'),
             isRequired,
-            mayBeUnusable: !isRequired && settings.boolean(IGNORE_UNUSABLE),
+            mayBeUnusable: !isRequired && settings.value(IGNORE_UNUSABLE),
           },
     users: null,
     kerberos: null,
     krb5: readKrb5Source(settings),
     names: readKerberosNames(settings, findings),
-    superPassword: settings.text('SASLAuthenticationProvider.superPassword'),
     superUsers: new Set(superUsers.filter((user): user is string => user !== null && user !== '')),
-    anyUserId: settings.text('letAnySaslUserDoX'),
-    keepsFailedClients: settings.boolean('allowSaslFailedClients'),
   };
 }
 
 function readKrb5Source(settings: Settings): Krb5Source {
-  const path = settings.text(KRB5_FILE);
+  const path = settings.value(KRB5_FILE);
   // Java separates KDCs by colons; a number after a colon is a port.
   const kdcs = settings
-    .text('java.security.krb5.kdc')
+    .value('java.security.krb5.kdc')
     ?.match(/(?:\[.*?\]|[^\s:,]+)(?::\d+(?![^\s:,]))?/g);
   return {
     file: path === null ? null : { ...placeOf(settings, KRB5_FILE), path },
-    realm: settings.text('java.security.krb5.realm'),
+    realm: settings.value('java.security.krb5.realm'),
     kdcs: [...(kdcs ?? [])],
-    needsDefaultRealm: settings.boolean('requireKerberosConfig'),
+    needsDefaultRealm: settings.value('requireKerberosConfig'),
   };
 }
 
 function readKerberosNames(settings: Settings, findings: Findings): KerberosNames {
   // Apache ZooKeeper compares with "true", and the ids must be the same on all servers.
-  const isOn = (key: string): boolean => {
+  const isOn = (key: KeyName): boolean => {
     const setting = settings.get(key);
-    if (setting === undefined || !settings.boolean(key)) return false;
+    if (setting === undefined || !settings.value(key)) return false;
     if (setting.text === 'true') return true;
     const text = `${key}=${setting.text} counts as false, as in Apache ZooKeeper`;
     const remedy = 'write false to retain the ids of clients, or true to shorten them';
     findings.warn('AS_APACHE', setting, key, `${text}; ${remedy}`);
     return false;
   };
+  // An empty value means no rules, and not the default ones.
+  const rules = settings.get(NAME_RULES)?.text ?? settings.value(NAME_RULES);
   return {
-    rules: { ...placeOf(settings, NAME_RULES), text: settings.text(NAME_RULES) ?? '' },
+    rules: { ...placeOf(settings, NAME_RULES), text: rules },
     removesHost: isOn('kerberos.removeHostFromPrincipal'),
     removesRealm: isOn('kerberos.removeRealmFromPrincipal'),
   };
 }
 
-function placeOf(settings: Settings, key: string): SourceLocation {
+function placeOf(settings: Settings, key: KeyName): SourceLocation {
   const { source = null, line = null } = settings.get(key) ?? {};
   return { source, line };
 }

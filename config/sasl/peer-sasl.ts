@@ -2,6 +2,7 @@ import { DIGEST_MODULE } from '../../lib/jaas-file.ts';
 import { isKerberosModule, KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import type { Findings } from '../config-error.ts';
 import type { Config, PeerSaslConfig } from '../config-type.ts';
+import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
 import { JAAS_FILE } from './build-sasl.ts';
 import { checkValues, exampleOf, type SaslFiles, type Sections, usersOf } from './jaas-section.ts';
@@ -14,11 +15,11 @@ export function readPeerSasl(settings: Settings, findings: Findings): PeerSaslCo
   const enable = 'quorum.auth.enableSasl';
   const accept = 'quorum.auth.serverRequireSasl';
   const dial = 'quorum.auth.learnerRequireSasl';
-  const isEnabled = settings.boolean(enable);
-  const isRequired = settings.boolean(accept);
-  const dialsSasl = settings.boolean(dial);
+  const isEnabled = settings.value(enable);
+  const isRequired = settings.value(accept);
+  const dialsSasl = settings.value(dial);
   // Apache ZooKeeper does not start either.
-  const needs = (key: string, other: string): void => {
+  const needs = (key: KeyName, other: KeyName): void => {
     const text = `${key}=true needs ${other}=true; add it`;
     findings.error('CONFLICT', settings.get(key)!, key, text);
   };
@@ -28,25 +29,24 @@ export function readPeerSasl(settings: Settings, findings: Findings): PeerSaslCo
     return null;
   }
   if (isRequired && !dialsSasl) needs(accept, dial);
-  if (settings.text(JAAS_FILE) === null) {
+  if (settings.value(JAAS_FILE) === null) {
     const text = `${enable}=true needs passwords or keytabs, and ${JAAS_FILE} is missing`;
     const remedy = `add ${JAAS_FILE}=<file with the sections QuorumServer and QuorumLearner>`;
     const place = settings.get(enable)!;
     if (isRequired || dialsSasl) settings.missing(JAAS_FILE, place, text, remedy);
     else findings.warn('DISABLED', place, enable, `${text}; ${remedy}`);
   }
-  const list = (key: string): readonly string[] => settings.text(key)?.match(/[^\s,]+/g) ?? [];
+  const list = (key: KeyName): readonly string[] => settings.get(key)?.text.match(/[^\s,]+/g) ?? [];
   return {
-    serverSection: settings.text('quorum.auth.server.saslLoginContext') ?? 'QuorumServer',
-    learnerSection: settings.text('quorum.auth.learner.saslLoginContext') ?? 'QuorumLearner',
+    serverSection: settings.value('quorum.auth.server.saslLoginContext'),
+    learnerSection: settings.value('quorum.auth.learner.saslLoginContext'),
     isRequired,
     dialsSasl,
     users: new Map(),
     own: null,
     kerberosSettings: {
-      servicePrincipal:
-        settings.text('quorum.auth.kerberos.servicePrincipal') ?? 'zkquorum/localhost',
-      canonicalizesHosts: settings.boolean('kerberos.canonicalizeHostNames'),
+      servicePrincipal: settings.value('quorum.auth.kerberos.servicePrincipal'),
+      canonicalizesHosts: settings.value('kerberos.canonicalizeHostNames'),
       trustedRealms: list('quorum.auth.kerberos.trustedRealms'),
       trustedPrincipals: list('quorum.auth.kerberos.trustedPrincipals'),
     },

@@ -1,11 +1,9 @@
 import { nearestName } from '../../lib/nearest-name.ts';
 import type { Findings } from '../config-error.ts';
-import type { AuthProviderConfig, Config, EnforceAuthConfig } from '../config-type.ts';
+import type { AuthProviderConfig, EnforceAuthConfig } from '../config-type.ts';
 import { SASL_LINE } from '../config-type.ts';
-import { DIGEST_ALGORITHMS } from '../keys/keys-security.ts';
 import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
 import type { Settings } from '../settings.ts';
-import { namesIn } from './names-in.ts';
 
 /** Schemes of Apache ZooKeeper's own classes, and whether this release supports them. */
 const SCHEMES_BY_CLASS: ReadonlyMap<string, { scheme: string; here: boolean }> = new Map([
@@ -19,18 +17,6 @@ const SCHEMES_BY_CLASS: ReadonlyMap<string, { scheme: string; here: boolean }> =
 ]);
 const CLASSES_HERE = [...SCHEMES_BY_CLASS].flatMap(([name, { here }]) => (here ? name : []));
 const CLASS_PREFIX = 'org.apache.zookeeper.server.auth.';
-type Access = Pick<
-  Config,
-  | 'skipAcl'
-  | 'digestAuthEnabled'
-  | 'superDigest'
-  | 'digestAlg'
-  | 'superCertificate'
-  | 'ensembleNames'
-  | 'authProviders'
-  | 'enforceAuth'
-  | 'sasl'
->;
 
 /**
  * Reads the keys of authentication and access control.
@@ -41,34 +27,23 @@ export function readAccess(
   settings: Settings,
   findings: Findings,
   { isMember, hasTlsLines }: { readonly isMember: boolean; readonly hasTlsLines: boolean },
-): Access {
-  const skipAcl = settings.boolean('skipACL');
-  const unsafe = settings.get('skipACL');
-  if (skipAcl && unsafe !== undefined) {
+) {
+  if (settings.value('skipACL')) {
     const text = 'skipACL=yes: every client can read and change everything; remove the line';
-    findings.warn('UNSAFE', unsafe, 'skipACL', text);
+    findings.warn('UNSAFE', settings.get('skipACL')!, 'skipACL', text);
   }
-  const digestAuthEnabled = settings.boolean('DigestAuthenticationProvider.enabled');
   const authProviders = readAuthProviders(settings, findings);
   const enforceAuth = readEnforceAuth(settings, findings, [
-    ...(digestAuthEnabled ? ['digest'] : []),
+    ...(settings.value('DigestAuthenticationProvider.enabled') ? ['digest'] : []),
     'ip',
     ...(authProviders.some(({ scheme }) => scheme === 'sasl') ? ['sasl'] : []),
-    ...(hasTlsLines ||
-    settings.get('secureClientPort') !== undefined ||
-    settings.boolean('client.portUnification')
+    ...(hasTlsLines || settings.has('secureClientPort') || settings.value('client.portUnification')
       ? ['x509']
       : []),
   ]);
   warnOfIdleSettings(settings, findings, enforceAuth);
-  const javaName = settings.text('DigestAuthenticationProvider.digestAlg') ?? 'SHA1';
+  warnOfSuperPassword(settings, findings);
   return {
-    skipAcl,
-    digestAuthEnabled,
-    superDigest: readSuperDigest(settings, findings),
-    digestAlg: DIGEST_ALGORITHMS.get(javaName) ?? 'sha1',
-    superCertificate: settings.text('X509AuthenticationProvider.superUser'),
-    ensembleNames: namesIn(settings.text('ensembleAuthName') ?? ''),
     authProviders,
     enforceAuth,
     sasl: readSasl(settings, findings, { enforced: enforceAuth, isMember }),
@@ -82,7 +57,7 @@ function warnOfIdleSettings(
   { enabled, schemes }: EnforceAuthConfig,
 ): void {
   const named = settings.get('enforce.auth.schemes');
-  if (named !== undefined && !enabled && settings.get('enforce.auth.enabled') === undefined) {
+  if (named !== undefined && !enabled && !settings.has('enforce.auth.enabled')) {
     const text = `${named.name} has no effect: clients need not authenticate; add enforce.auth.enabled=true`;
     if (schemes.length > 0) findings.warn('AS_APACHE', named, named.name, text);
   }
@@ -100,23 +75,21 @@ function warnOfIdleSettings(
     .find(({ text }) => text === `${CLASS_PREFIX}SASLAuthenticationProvider`);
   // `readSasl` reports a missing file if SASL is required.
   const isRequired = enabled && schemes.every((scheme) => scheme === 'sasl');
-  if (provider !== undefined && !isRequired && settings.text(JAAS_FILE) === null) {
+  if (provider !== undefined && !isRequired && settings.value(JAAS_FILE) === null) {
     const text = `${provider.name}: no client can authenticate by SASL, because ${JAAS_FILE} is missing; add ${JAAS_FILE}=<file with the section Server>`;
     findings.warn('DISABLED', provider, provider.name, text);
   }
 }
 
-/** Reads the superuser, and warns if the value has a password in place of its hash. */
-function readSuperDigest(settings: Settings, findings: Findings): string | null {
+/** Warns if the superuser has a password in place of its hash. */
+function warnOfSuperPassword(settings: Settings, findings: Findings): void {
   const key = 'DigestAuthenticationProvider.superDigest';
   const setting = settings.get(key);
-  const value = settings.text(key);
   // Base64 pads the hashes of all algorithms, except those of 384 bits.
-  if (setting !== undefined && value && !/:(.*=|[A-Za-z0-9+/]{64})/.test(value)) {
+  if (setting?.text && !/:(.*=|[A-Za-z0-9+/]{64})/.test(setting.text)) {
     const text = `${key} matches no password: it is not user:hash; write super: and the output of printf super:PASSWORD | openssl dgst -binary -sha1 | base64`;
     findings.warn('AS_APACHE', setting, key, text);
   }
-  return value;
 }
 
 function readAuthProviders(settings: Settings, findings: Findings): AuthProviderConfig[] {
@@ -147,15 +120,15 @@ function readEnforceAuth(
   available: readonly string[],
 ): EnforceAuthConfig {
   const required = settings.get('sessionRequireClientSASLAuth');
-  if (required !== undefined && settings.boolean('sessionRequireClientSASLAuth')) {
+  if (required !== undefined && settings.value('sessionRequireClientSASLAuth')) {
     if (!available.includes('sasl')) {
       const text = `sessionRequireClientSASLAuth=true needs the scheme sasl; add ${SASL_LINE}`;
       findings.error('MISSING_KEY', required, 'authProvider.N', text);
     }
     return { enabled: true, schemes: ['sasl'] };
   }
-  const enabled = settings.boolean('enforce.auth.enabled');
-  const schemes = namesIn(settings.text('enforce.auth.schemes') ?? '');
+  const enabled = settings.value('enforce.auth.enabled');
+  const schemes = settings.value('enforce.auth.schemes');
   const place = settings.get('enforce.auth.schemes') ?? settings.get('enforce.auth.enabled');
   if (!enabled || place === undefined) return { enabled, schemes };
   if (schemes.length === 0) {

@@ -1,14 +1,14 @@
 import { incomingTrustStore } from '../../lib/tls/tls-settings.ts';
 import { Findings } from '../config-error.ts';
 import type { AdminRestriction, AdminTls, HttpConfig } from '../config-type.ts';
+import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
 import { readTlsSettings } from './build-tls.ts';
-import { addressOf } from './http-address.ts';
 
 /** Keys whose presence shows that somebody wants the port of the AdminServer. */
-const ADMIN_KEYS = ['admin.enableServer', 'admin.serverPort', 'admin.serverAddress'];
+const ADMIN_KEYS = ['admin.enableServer', 'admin.serverPort', 'admin.serverAddress'] as const;
 /** Keys that ask for TLS on it. */
-const TLS_KEYS = ['admin.forceHttps', 'admin.portUnification', 'admin.needClientAuth'];
+const TLS_KEYS = ['admin.forceHttps', 'admin.portUnification', 'admin.needClientAuth'] as const;
 
 const EVERY_IPV6_ADDRESS = /^\[?[0:]*:[0:]*\]?$/;
 
@@ -24,11 +24,11 @@ const CLOSED: AdminPort = { admin: null, adminTls: null };
  * restricts them.
  */
 export function readAdmin(settings: Settings, findings: Findings): AdminPort {
-  const tlsKey = TLS_KEYS.find((name) => settings.boolean(name));
-  const isWanted =
-    tlsKey !== undefined || ADMIN_KEYS.some((name) => settings.get(name) !== undefined);
-  if (!isWanted || !settings.boolean('admin.enableServer')) return CLOSED;
-  const admin = addressOf(settings, 'admin.serverAddress', 'admin.serverPort');
+  const tlsKey = TLS_KEYS.find((name) => settings.value(name));
+  const isWanted = tlsKey !== undefined || ADMIN_KEYS.some((name) => settings.has(name));
+  if (!isWanted || !settings.value('admin.enableServer')) return CLOSED;
+  const host = settings.value('admin.serverAddress');
+  const admin = { host, port: settings.value('admin.serverPort') };
   if (tlsKey === undefined) return { admin, adminTls: null };
   const adminTls = readAdminTls(tlsKey, settings, findings);
   return adminTls === null ? CLOSED : { admin, adminTls };
@@ -37,12 +37,12 @@ export function readAdmin(settings: Settings, findings: Findings): AdminPort {
 /** Reads which setting, if any, disables the AdminServer or limits who reaches it. */
 export function readAdminRestriction(settings: Settings): AdminRestriction | null {
   const strict = (setting: string): AdminRestriction => ({ setting, isMetByTls: false });
-  if (!settings.boolean('admin.enableServer')) return strict('admin.enableServer=false');
-  const { host } = addressOf(settings, 'admin.serverAddress', 'admin.serverPort');
+  if (!settings.value('admin.enableServer')) return strict('admin.enableServer=false');
+  const host = settings.value('admin.serverAddress');
   if (host !== null && !EVERY_IPV6_ADDRESS.test(host)) return strict(`admin.serverAddress=${host}`);
   // The client ports have another trust store than the AdminServer.
-  if (settings.boolean('admin.needClientAuth')) return strict('admin.needClientAuth=true');
-  if (!settings.boolean('admin.forceHttps')) return null;
+  if (settings.value('admin.needClientAuth')) return strict('admin.needClientAuth=true');
+  if (!settings.value('admin.forceHttps')) return null;
   return { setting: 'admin.forceHttps=true', isMetByTls: true };
 }
 
@@ -51,7 +51,7 @@ export function readAdminRestriction(settings: Settings): AdminRestriction | nul
  *
  * deviates: Apache's server starts then, without the AdminServer.
  */
-function readAdminTls(cause: string, settings: Settings, findings: Findings): AdminTls | null {
+function readAdminTls(cause: KeyName, settings: Settings, findings: Findings): AdminTls | null {
   const own = new Findings();
   // As in Apache's JettyAdminServer, the separate stores apply only between members.
   const {
@@ -60,7 +60,7 @@ function readAdminTls(cause: string, settings: Settings, findings: Findings): Ad
     ...files
   } = readTlsSettings('ssl.quorum.', settings, own);
   // deviates: Apache's server ignores this key without one of the other two.
-  const needsCertificate = settings.boolean('admin.needClientAuth');
+  const needsCertificate = settings.value('admin.needClientAuth');
   const missing = [
     ...(files.keyStore === null ? ['ssl.quorum.keyStore.location'] : []),
     ...(files.trustStore === null && needsCertificate ? ['ssl.quorum.trustStore.location'] : []),
@@ -80,7 +80,7 @@ function readAdminTls(cause: string, settings: Settings, findings: Findings): Ad
     clientTrustStore: incomingTrustStore(readTlsSettings('ssl.', settings, new Findings())),
     clientAuth: needsCertificate ? 'need' : 'none',
     acceptsPlainText:
-      settings.boolean('admin.portUnification') && !settings.boolean('admin.forceHttps'),
-    reloadsFiles: settings.boolean('sslQuorumReloadCertFiles'),
+      settings.value('admin.portUnification') && !settings.value('admin.forceHttps'),
+    reloadsFiles: settings.value('sslQuorumReloadCertFiles'),
   };
 }

@@ -1,4 +1,4 @@
-import { listenHost, type ServerLine } from '../../election/server-line.ts';
+import { listenHost } from '../../election/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { chooseMembers, type MemberSources } from '../choose-members.ts';
 import type { Findings, SourceLocation } from '../config-error.ts';
@@ -14,11 +14,8 @@ import { readAccess } from './build-access.ts';
 import { readAudit } from './build-audit.ts';
 import { readEnsemble } from './build-ensemble.ts';
 import { readHttp } from './build-http.ts';
-import { readKeeper } from './build-keeper.ts';
-import { readLimits } from './build-limits.ts';
-import { readStorage } from './build-storage.ts';
+import { readKeeper, readLimits } from './build-limits.ts';
 import { readClientTls, readStandbyTls } from './build-tls.ts';
-import { namesIn } from './names-in.ts';
 
 /** Sources of a Config. */
 export type ConfigSources = MemberSources & {
@@ -31,29 +28,28 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
   const { file, settings, given } = sources;
   const members = chooseMembers(sources, settings, findings);
   const { servers, quorum } = members;
-  const times = readTimes(file, settings, findings);
+  const timeouts = readSessionTimeouts(file, settings, findings);
   if (quorum === null) readWitnesses(null, settings, findings);
   const hasTlsLines = servers.some(({ secureClient }) => secureClient !== undefined);
   const config: Config = {
     file,
     given,
-    ...readStorage(file, settings, findings),
+    ...settings.fields(''),
+    container: settings.fields('container.'),
+    requestThrottle: settings.fields('requestThrottle.'),
+    ...readDirectories(file, settings, findings),
     ...readListener(file, settings, { ...members, hasTlsLines }, findings),
     ...readLimits(settings),
     ...readAccess(settings, findings, { isMember: quorum !== null, hasTlsLines }),
-    ...times,
+    ...timeouts,
     serverId: null,
     servers,
-    peerType: readPeerType(settings),
+    peerType: settings.has('peerType') ? settings.value('peerType') : null,
     ensemble:
       quorum === null ? null : readEnsemble(file, { ...members, quorum }, settings, findings),
     fourLetterWords: readFourLetterWords(settings, findings),
-    hasWordWhitelist: settings.get('4lw.commands.whitelist') !== undefined,
-    readyDelayMs: settings.number('readyDelayMs'),
-    stopDelayMs: settings.number('stopDelayMs'),
-    stopTimeoutMs: settings.number('stopTimeoutMs'),
-    slowRequestMs: settings.limit('slowRequestThresholdMs'),
-    keeper: readKeeper(settings, findings),
+    hasWordWhitelist: settings.has('4lw.commands.whitelist'),
+    ...readKeeper(settings, findings),
     audit: readAudit(settings, findings),
     http: readHttp(settings, findings),
   };
@@ -61,28 +57,24 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
   return quorum === null ? withSecurePort(config, servers[0], findings) : config;
 }
 
-function readPeerType(settings: Settings): ServerLine['role'] | null {
-  if (settings.get('peerType') === undefined) return null;
-  return settings.text('peerType') === 'observer' ? 'observer' : 'participant';
+function readDirectories(file: string | null, settings: Settings, findings: Findings) {
+  const dataDir = settings.value('dataDir') ?? '';
+  if (dataDir === '') {
+    const place = settings.get('dataDir') ?? { source: file, line: null };
+    const remedy = 'add dataDir=<directory for snapshots and myid>';
+    settings.missing('dataDir', place, 'dataDir is missing', remedy);
+  }
+  if (!settings.value('forceSync')) {
+    const text = 'forceSync=no: a power cut loses acknowledged writes; remove the line';
+    findings.warn('UNSAFE', settings.get('forceSync')!, 'forceSync', text);
+  }
+  return { dataDir, dataLogDir: settings.value('dataLogDir') ?? dataDir };
 }
 
-type Times = Pick<
-  Config,
-  | 'tickTimeMs'
-  | 'minSessionTimeoutMs'
-  | 'maxSessionTimeoutMs'
-  | 'keepsApachePasswords'
-  | 'localSessionsEnabled'
-  | 'localSessionsUpgradingEnabled'
-  | 'readOnlyModeEnabled'
-  | 'sessionlessCnxnTimeoutMs'
-  | 'closeSessionTxnEnabled'
->;
-
-function readTimes(file: string | null, settings: Settings, findings: Findings): Times {
-  const tickTimeMs = settings.number('tickTime');
-  const min = settings.number('minSessionTimeout');
-  const max = settings.number('maxSessionTimeout');
+function readSessionTimeouts(file: string | null, settings: Settings, findings: Findings) {
+  const tickTimeMs = settings.value('tickTime');
+  const min = settings.value('minSessionTimeout');
+  const max = settings.value('maxSessionTimeout');
   const minSessionTimeoutMs = min === -1 ? 2 * tickTimeMs : min;
   const maxSessionTimeoutMs = max === -1 ? 20 * tickTimeMs : max;
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
@@ -97,64 +89,37 @@ function readTimes(file: string | null, settings: Settings, findings: Findings):
         `maxSessionTimeout=${maxSessionTimeoutMs}${given(max, 20)}; lower the one or raise the other`,
     );
   }
-  return {
-    tickTimeMs,
-    minSessionTimeoutMs,
-    maxSessionTimeoutMs,
-    keepsApachePasswords: settings.boolean('apacheSessionPasswords'),
-    localSessionsEnabled: settings.boolean('localSessionsEnabled'),
-    localSessionsUpgradingEnabled: settings.boolean('localSessionsUpgradingEnabled'),
-    readOnlyModeEnabled: settings.boolean('readonlymode.enabled'),
-    sessionlessCnxnTimeoutMs: settings.number('nio.sessionlessCnxnTimeout'),
-    closeSessionTxnEnabled: settings.boolean('closeSessionTxn.enabled'),
-  };
+  return { minSessionTimeoutMs, maxSessionTimeoutMs };
 }
-
-type Listener = Pick<
-  Config,
-  | 'clientPort'
-  | 'clientPortAddress'
-  | 'secureClient'
-  | 'clientTls'
-  | 'standby'
-  | 'listenBacklog'
-  | 'tcpKeepAlive'
-  | 'socketThreads'
->;
 
 function readListener(
   file: string | null,
   settings: Settings,
   { servers, quorum, hasTlsLines }: Members & { readonly hasTlsLines: boolean },
   findings: Findings,
-): Listener {
-  const port = settings.numberOrNull('clientPort');
-  const securePort = settings.numberOrNull('secureClientPort');
-  const secureAddress = settings.text('secureClientPortAddress');
-  const address = settings.text('clientPortAddress');
+) {
+  const port = settings.value('clientPort');
+  const securePort = settings.value('secureClientPort');
+  const secureAddress = settings.value('secureClientPortAddress');
+  const address = settings.value('clientPortAddress');
   const fromLine = servers.length === 1 ? servers[0]!.client : null;
   // With several lines, only `myid` selects the one of this server.
   const isInLines =
     hasTlsLines || (quorum !== null && servers.some(({ client }) => client !== null));
   const isMissing = fromLine === null && !isInLines && securePort === null;
-  if (settings.get('clientPort') === undefined && (isMissing || address !== null)) {
+  if (!settings.has('clientPort') && (isMissing || address !== null)) {
     const place: SourceLocation = settings.get('clientPortAddress') ?? { source: file, line: null };
     const because = address === null ? '' : ' although clientPortAddress is given';
     settings.missing('clientPort', place, `clientPort is missing${because}`, 'add clientPort=2181');
   }
   const secure = settings.get('secureClientPortAddress');
-  if (
-    secure !== undefined &&
-    secureAddress !== null &&
-    settings.get('secureClientPort') === undefined
-  ) {
+  if (secure !== undefined && secureAddress !== null && !settings.has('secureClientPort')) {
     // Apache ZooKeeper does not start either.
     const text = 'secureClientPort is missing although secureClientPortAddress is given';
     settings.missing('secureClientPort', secure, text, 'add secureClientPort=2281');
   }
   const clientTls = readClientTls(settings, findings);
-  const mayGetTlsPort = hasTlsLines || (quorum !== null && settings.boolean('reconfigEnabled'));
-  const backlog = settings.number('clientPortListenBacklog');
+  const mayGetTlsPort = hasTlsLines || (quorum !== null && settings.value('reconfigEnabled'));
   return {
     clientPort: port ?? fromLine?.port ?? (isInLines || securePort !== null ? UNKNOWN_PORT : 0),
     clientPortAddress:
@@ -168,9 +133,6 @@ function readListener(
           },
     clientTls,
     ...(clientTls === null && mayGetTlsPort && { standby: readStandbyTls(file, settings) }),
-    listenBacklog: backlog < 1 ? null : backlog,
-    tcpKeepAlive: settings.boolean('clientTcpKeepAlive'),
-    socketThreads: settings.numberOrNull('socketThreads') ?? 'auto',
   };
 }
 
@@ -182,12 +144,12 @@ function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySe
   const setting = settings.get('4lw.commands.whitelist');
   if (setting === undefined) return new Set(wordsAllowed('by default'));
   const words = new Set(['srvr']);
-  if (settings.boolean('readonlymode.enabled')) words.add('isro');
-  for (const word of namesIn(setting.text)) {
+  if (settings.value('readonlymode.enabled')) words.add('isro');
+  for (const word of settings.value('4lw.commands.whitelist')) {
     if (word === '*') return new Set(FOUR_LETTER_WORDS);
     words.add(word);
     if ((FOUR_LETTER_WORDS as readonly string[]).includes(word)) continue;
-    if (word === 'ftfl' && settings.boolean('clickhouse.enabled')) continue;
+    if (word === 'ftfl' && settings.value('clickhouse.enabled')) continue;
     const meant = nearestName(word, FOUR_LETTER_WORDS);
     const otherwise = /\s/.test(word) ? 'separate words by commas' : 'it has no effect';
     const hint = meant === undefined ? otherwise : `did you mean ${meant}?`;

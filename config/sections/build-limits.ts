@@ -1,62 +1,32 @@
-import type { Config, ConnectionThrottleConfig, RequestThrottleConfig } from '../config-type.ts';
+import type { Findings } from '../config-error.ts';
+import type { ConnectionThrottleConfig, KeeperConfig } from '../config-type.ts';
+import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
-import { isLeftToKeeper } from './build-keeper.ts';
 
 const INT_MAX = 0x7fff_ffff;
 /** Enough for a block of a KeeperMap, 65,409 rows, with values of 4 KB. */
 const KEEPER_RESPONSE_BYTES = 256 << 20;
 
-type Limits = Pick<
-  Config,
-  | 'maxClientCnxns'
-  | 'maxCnxns'
-  | 'globalOutstandingLimit'
-  | 'juteMaxBufferBytes'
-  | 'juteMaxBufferExtraBytes'
-  | 'largeRequestMaxBytes'
-  | 'largeRequestThresholdBytes'
-  | 'requestThrottle'
-  | 'throttledOpWaitMs'
-  | 'maxChildrenReplyBytes'
-  | 'multiRead'
-  | 'connectionThrottle'
->;
+const AUTOPURGE_KEYS: readonly KeyName[] = [
+  'autopurge.snapRetainCount',
+  'autopurge.purgeInterval',
+  'autopurge.retainSizeInKb',
+];
 
-/** Reads the limits of connections, requests and replies. */
-export function readLimits(settings: Settings): Limits {
-  const juteMaxBufferBytes = settings.number('jute.maxbuffer');
-  // Java adds both values, up to its largest int (BinaryInputArchive).
-  const extra =
-    settings.numberOrNull('jute.maxbuffer.extrasize') ?? Math.max(1024, juteMaxBufferBytes);
+/** Reads the limits whose values or defaults depend on other keys. */
+export function readLimits(settings: Settings) {
+  const maxBuffer = settings.value('jute.maxbuffer');
+  const extra = settings.value('jute.maxbuffer.extrasize') ?? Math.max(1024, maxBuffer);
+  // An operator who has configured purging has sized the disk for it, so the default is off then.
+  const hasHistory =
+    settings.has('history.retainHours') || !AUTOPURGE_KEYS.some((name) => settings.has(name));
   return {
-    maxClientCnxns: Math.max(0, settings.number('maxClientCnxns')),
-    maxCnxns: Math.max(0, settings.number('maxCnxns')),
-    globalOutstandingLimit: settings.number('globalOutstandingLimit'),
-    juteMaxBufferBytes,
-    juteMaxBufferExtraBytes: Math.min(extra, INT_MAX - juteMaxBufferBytes),
-    largeRequestMaxBytes: settings.number('largeRequestMaxBytes'),
-    largeRequestThresholdBytes: settings.limit('largeRequestThreshold'),
-    requestThrottle: readRequestThrottle(settings),
-    throttledOpWaitMs: settings.limit('throttled_op_wait_time'),
-    maxChildrenReplyBytes: settings.numberOrNull('maxChildrenReplyBytes'),
-    multiRead: {
-      // ClickHouse reads all rows of a block with one multiRead.
-      maxOps: isLeftToKeeper(settings, 'multiRead.maxOps')
-        ? null
-        : settings.limit('multiRead.maxOps'),
-      maxResponseBytes: isLeftToKeeper(settings, 'multiRead.maxResponseBytes')
-        ? KEEPER_RESPONSE_BYTES
-        : settings.limit('multiRead.maxResponseBytes'),
-    },
+    // Java adds both values, up to its largest int (BinaryInputArchive).
+    juteMaxBufferExtraBytes: Math.min(extra, INT_MAX - maxBuffer),
+    maxWriteQueuePollMs:
+      settings.value('maxWriteQueuePollTime') ?? Math.floor(settings.value('flushDelay') / 3),
+    historyHours: (hasHistory && settings.value('history.retainHours')) || null,
     connectionThrottle: readConnectionThrottle(settings),
-  };
-}
-
-function readRequestThrottle(settings: Settings): RequestThrottleConfig {
-  return {
-    maxRequests: settings.limit('request_throttle_max_requests'),
-    dropStale: settings.boolean('request_throttle_drop_stale'),
-    staleLatencyCheck: settings.boolean('request_stale_latency_check'),
   };
 }
 
@@ -65,22 +35,43 @@ function readRequestThrottle(settings: Settings): RequestThrottleConfig {
  * sessions, and no weight is below that of local ones.
  */
 function readConnectionThrottle(settings: Settings): ConnectionThrottleConfig {
-  const weightEnabled = settings.boolean('connection_throttle_weight_enabled');
-  const local = settings.number('connection_throttle_local_session_weight');
-  const global = Math.max(local, settings.number('connection_throttle_global_session_weight'));
-  const renew = Math.max(local, settings.number('connection_throttle_renew_session_weight'));
-  const perToken = weightEnabled ? global : 1;
-  const tokens = settings.limit('connection_throttle_tokens');
+  const fields = settings.fields('connectionThrottle.');
+  const local = settings.value('connection_throttle_local_session_weight');
+  const global = Math.max(local, settings.value('connection_throttle_global_session_weight'));
+  const renew = Math.max(local, settings.value('connection_throttle_renew_session_weight'));
+  const perToken = fields.weightEnabled ? global : 1;
+  const tokens = settings.value('connection_throttle_tokens');
   return {
+    ...fields,
     tokens: tokens === null ? null : tokens * perToken,
-    fillTimeMs: settings.number('connection_throttle_fill_time'),
-    fillCount: settings.number('connection_throttle_fill_count') * perToken,
-    freezeTimeMs: settings.limit('connection_throttle_freeze_time'),
-    dropIncrease: settings.number('connection_throttle_drop_increase'),
-    dropDecrease: settings.number('connection_throttle_drop_decrease'),
-    decreaseRatio: settings.number('connection_throttle_decrease_ratio'),
-    weightEnabled,
+    fillCount: settings.value('connection_throttle_fill_count') * perToken,
     globalSessionWeight: global,
     renewSessionWeight: renew,
+  };
+}
+
+/** Reads what the server offers to ClickHouse, and the keys whose defaults ClickHouse changes. */
+export function readKeeper(settings: Settings, findings: Findings) {
+  const isEnabled = settings.value('clickhouse.enabled');
+  const isImplied = (name: KeyName): boolean => isEnabled && !settings.has(name);
+  const zone = settings.get('clickhouse.availabilityZone');
+  if (!isEnabled && zone?.text) {
+    const text = `${zone.name} has no effect: without clickhouse.enabled=true there is no /keeper; set that key, or remove this one`;
+    findings.warn('DISABLED', zone, zone.name, text);
+  }
+  const keeper: KeeperConfig = {
+    availabilityZone: settings.value('clickhouse.availabilityZone'),
+    impliesTtl: isImplied('extendedTypesEnabled'),
+  };
+  return {
+    keeper: isEnabled ? keeper : null,
+    extendedTypesEnabled: settings.value('extendedTypesEnabled') || keeper.impliesTtl,
+    multiRead: {
+      // ClickHouse reads all rows of a block with one multiRead.
+      maxOps: isImplied('multiRead.maxOps') ? null : settings.value('multiRead.maxOps'),
+      maxResponseBytes: isImplied('multiRead.maxResponseBytes')
+        ? KEEPER_RESPONSE_BYTES
+        : settings.value('multiRead.maxResponseBytes'),
+    },
   };
 }

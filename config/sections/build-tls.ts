@@ -6,13 +6,16 @@ import {
 } from '../../lib/tls/tls-settings.ts';
 import { Findings, type SourceLocation } from '../config-error.ts';
 import type { ClientTls, Config, PeerTls, TlsConfig } from '../config-type.ts';
-import { DEFAULT_HANDSHAKE_MS } from '../keys/keys-tls.ts';
+import { DEFAULT_HANDSHAKE_MS, type TlsPrefix } from '../keys/keys-tls.ts';
 import type { Settings } from '../settings.ts';
-import { readAlgorithms, type TlsPrefix } from './tls-algorithms.ts';
+import { readAlgorithms } from './tls-algorithms.ts';
+
+type Store = 'keyStore' | 'trustStore';
+type StoreName = `${TlsPrefix}${Store | 'client.keyStore' | 'server.trustStore'}`;
 
 /** Reads how the ports for clients use TLS; null if they do not. */
 export function readClientTls(settings: Settings, findings: Findings): ClientTls | null {
-  const isOnClientPort = settings.boolean('client.portUnification');
+  const isOnClientPort = settings.value('client.portUnification');
   const cause = settings.get('secureClientPort') ?? settings.get('client.portUnification');
   if (cause === undefined || (cause.name !== 'secureClientPort' && !isOnClientPort)) return null;
   return readTlsOfClients(cause, settings, findings);
@@ -40,7 +43,7 @@ function readTlsOfClients(
   const key = 'ssl.trustStore.location';
   // Without this key, Apache's server accepts no certificate, whatever the trust store of the JVM
   // confirms. That store often has the public authorities.
-  const hasTrustStore = settings.text(key) !== null || tls.settings.serverTrustStore !== undefined;
+  const hasTrustStore = settings.value(key) !== null || tls.settings.serverTrustStore !== undefined;
   const isAnonymous = tls.clientAuth === 'want' && !hasTrustStore;
   if (isAnonymous) {
     const text = `ssl.clientAuth=want: no client is asked for a certificate, because ${key} is missing; add it, or set ssl.clientAuth=none`;
@@ -53,10 +56,10 @@ function readTlsOfClients(
   return {
     ...tls,
     ...(isAnonymous && { clientAuth: 'none' }),
-    reloadsFiles: settings.boolean('client.certReload'),
-    handshakeTimeoutMs: settings.number('nio.sessionlessCnxnTimeout'),
-    isOnClientPort: settings.boolean('client.portUnification'),
-    maxHandshakes: settings.limit('netty.server.outstandingHandshake.limit'),
+    reloadsFiles: settings.value('client.certReload'),
+    handshakeTimeoutMs: settings.value('nio.sessionlessCnxnTimeout'),
+    isOnClientPort: settings.value('client.portUnification'),
+    maxHandshakes: settings.value('netty.server.outstandingHandshake.limit'),
   };
 }
 
@@ -66,20 +69,23 @@ function readTlsOfClients(
  */
 function requireX509(settings: Settings, findings: Findings): void {
   const key = 'ssl.authProvider';
-  const scheme = settings.text(key);
-  if (scheme === null || scheme.toLowerCase() === 'x509') return;
+  const scheme = settings.value(key);
+  if (scheme.toLowerCase() === 'x509') return;
   const text = `${key}=${scheme}: Okapi cannot load this scheme, and would accept all certificates that the trust store confirms; remove it`;
   findings.error('NOT_IN_THIS_RELEASE', settings.get(key)!, key, text);
 }
 
 /** Reads how the members of an ensemble use TLS; null if they do not. */
 export function readPeerTls(settings: Settings, findings: Findings): PeerTls | null {
-  const dialsTls = settings.boolean('sslQuorum');
-  const acceptsPlainText = settings.boolean('portUnification');
+  const dialsTls = settings.value('sslQuorum');
+  const acceptsPlainText = settings.value('portUnification');
   const cause = settings.get(dialsTls ? 'sslQuorum' : 'portUnification');
   if (cause === undefined || (!dialsTls && !acceptsPlainText)) return null;
   const keyStore = 'ssl.quorum.keyStore.location';
-  if (!dialsTls && (settings.text(keyStore) ?? settings.text('javax.net.ssl.keyStore')) === null) {
+  if (
+    !dialsTls &&
+    (settings.value(keyStore) ?? settings.value('javax.net.ssl.keyStore')) === null
+  ) {
     const text = `${cause.name}=true accepts only plain text, because ${keyStore} is missing`;
     const remedy = `add ${keyStore}=<file with key and certificate>`;
     findings.warn('DISABLED', cause, cause.name, `${text}; ${remedy}`);
@@ -96,11 +102,11 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
   }
   return {
     ...tls,
-    checksNames: settings.boolean('ssl.quorum.hostnameVerification'),
-    followsHttps: settings.boolean('fips-mode'),
-    acceptsAnyMember: settings.boolean('ssl.quorum.allowAnyMemberAddress'),
-    acceptsOwnIssuer: settings.get('ssl.quorum.clientHostnameVerification') === undefined,
-    reloadsFiles: settings.boolean('sslQuorumReloadCertFiles'),
+    checksNames: settings.value('ssl.quorum.hostnameVerification'),
+    followsHttps: settings.value('fips-mode'),
+    acceptsAnyMember: settings.value('ssl.quorum.allowAnyMemberAddress'),
+    acceptsOwnIssuer: !settings.has('ssl.quorum.clientHostnameVerification'),
+    reloadsFiles: settings.value('sslQuorumReloadCertFiles'),
     handshakeTimeoutMs: readHandshakeTimeout(settings, findings),
     dialsTls,
     acceptsPlainText,
@@ -109,7 +115,7 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
 
 function readHandshakeTimeout(settings: Settings, findings: Findings): number {
   const key = 'ssl.quorum.handshakeDetectionTimeoutMillis';
-  const ms = settings.number(key);
+  const ms = settings.value(key);
   if (ms >= 1) return ms;
   const text = `${key}=${ms} stands for ${DEFAULT_HANDSHAKE_MS}, as in Apache ZooKeeper`;
   findings.warn('AS_APACHE', settings.get(key)!, key, text);
@@ -129,22 +135,22 @@ function readTls(
 ): Pick<TlsConfig, 'settings' | 'clientAuth' | 'checksAddresses' | 'looksUpNames'> {
   const files = readTlsSettings(prefix, settings, findings);
   if (files.keyStore === null) {
-    const key = `${prefix}keyStore.location`;
+    const key = `${prefix}keyStore.location` as const;
     const text = `${key} is missing, and ${cause.name} needs it`;
     settings.missing(key, cause, text, `add ${key}=<file with key and certificate>`);
   }
-  const supplier = `${prefix}context.supplier.class`;
-  if (settings.text(supplier) !== null) {
+  const supplier = `${prefix}context.supplier.class` as const;
+  if (settings.value(supplier) !== null) {
     const text = `${supplier}: Okapi cannot load a Java class, and would not apply its checks; remove it`;
     findings.error('NOT_IN_THIS_RELEASE', settings.get(supplier)!, supplier, text);
   }
   return {
     settings: files,
-    clientAuth: settings.text(`${prefix}clientAuth`) as TlsConfig['clientAuth'],
+    clientAuth: settings.value(`${prefix}clientAuth`),
     checksAddresses:
-      settings.boolean(`${prefix}hostnameVerification`) &&
-      settings.boolean(`${prefix}clientHostnameVerification`),
-    looksUpNames: settings.boolean(`${prefix}allowReverseDnsLookup`),
+      settings.value(`${prefix}hostnameVerification`) &&
+      settings.value(`${prefix}clientHostnameVerification`),
+    looksUpNames: settings.value(`${prefix}allowReverseDnsLookup`),
   };
 }
 
@@ -154,20 +160,20 @@ export function readTlsSettings(
   settings: Settings,
   findings: Findings,
 ): TlsSettings {
-  const ocsp = `${prefix}ocsp`;
-  if (settings.boolean(ocsp)) {
+  const ocsp = `${prefix}ocsp` as const;
+  if (settings.value(ocsp)) {
     const text = `${ocsp}=true: Okapi does not ask OCSP responders, and would accept revoked certificates; remove it, and set ${prefix}crl=true or ${prefix}crl.location`;
     findings.error('NOT_IN_THIS_RELEASE', settings.get(ocsp)!, ocsp, text);
   }
   const [keyStore = null, trustStore = null] = (['keyStore', 'trustStore'] as const).map(
     (store) =>
-      readStore(prefix + store, settings, findings) ?? readJvmStore(store, settings, findings),
+      readStore(`${prefix}${store}`, settings, findings) ?? readJvmStore(store, settings, findings),
   );
   const clientKeyStore = readStore(`${prefix}client.keyStore`, settings, findings);
   const serverTrustStore = readStore(`${prefix}server.trustStore`, settings, findings);
   const revocation = readRevocation(prefix, trustStore ?? serverTrustStore, settings);
   // With a second `=`, the file replaces that of the JDK.
-  const securityFile = settings.text('java.security.properties')?.replace(/^=?(file:)?/, '');
+  const securityFile = settings.value('java.security.properties')?.replace(/^=?(file:)?/, '');
   return {
     keyStore,
     trustStore,
@@ -184,16 +190,16 @@ function readRevocation(
   trustStore: StoreFile | null,
   settings: Settings,
 ): RevocationSettings | null {
-  const path = settings.text(`${prefix}crl.location`);
+  const path = settings.value(`${prefix}crl.location`);
   // Java's own trust store follows the flag in any case. For the others, it is the key's default.
-  const followsFlag = trustStore?.flag !== undefined || settings.get(`${prefix}crl`) === undefined;
+  const followsFlag = trustStore?.flag !== undefined || !settings.has(`${prefix}crl`);
   const fetches =
-    settings.boolean(`${prefix}crl`) ||
-    (trustStore !== null && followsFlag && settings.boolean('com.sun.net.ssl.checkRevocation'));
+    settings.value(`${prefix}crl`) ||
+    (trustStore !== null && followsFlag && settings.value('com.sun.net.ssl.checkRevocation'));
   if (path === null && !fetches) return null;
   if (trustStore === null) {
     const cause = settings.get(fetches ? `${prefix}crl` : `${prefix}crl.location`)!;
-    const key = `${prefix}trustStore.location`;
+    const key = `${prefix}trustStore.location` as const;
     const text = `${key} is missing, and ${cause.name} needs it`;
     settings.missing(key, cause, text, `add ${key}=<file with the certificate of the authority>`);
   }
@@ -201,23 +207,23 @@ function readRevocation(
 }
 
 /** Reads the store that `-Djavax.net.ssl.keyStore` or `trustStore` names; null if there is none. */
-function readJvmStore(store: string, settings: Settings, findings: Findings): StoreFile | null {
-  const flag = `javax.net.ssl.${store}`;
-  const path = settings.text(flag);
+function readJvmStore(store: Store, settings: Settings, findings: Findings): StoreFile | null {
+  const flag = `javax.net.ssl.${store}` as const;
+  const path = settings.value(flag);
   if (path === null) return null;
-  const type = settings.text(`${flag}Type`);
+  const type = settings.value(`${flag}Type`);
   if (type !== null && !/^(JKS|PKCS12|PEM)$/i.test(type)) {
     const text = `${flag}Type=${type} is not supported; use a file in PKCS12, JKS or PEM`;
     findings.error('BAD_VALUE', settings.get(`${flag}Type`)!, `${flag}Type`, text);
   }
-  return { path, type: null, password: settings.text(`${flag}Password`) ?? '', flag };
+  return { path, type: null, password: settings.value(`${flag}Password`) ?? '', flag };
 }
 
-function readStore(name: string, settings: Settings, findings: Findings): StoreFile | null {
-  const path = settings.text(`${name}.location`);
+function readStore(name: StoreName, settings: Settings, findings: Findings): StoreFile | null {
+  const path = settings.value(`${name}.location`);
   if (path === null) return null;
-  const type = settings.text(`${name}.type`);
-  const passwordPath = settings.text(`${name}.passwordPath`);
+  const type = settings.value(`${name}.type`);
+  const passwordPath = settings.value(`${name}.passwordPath`);
   if (type === 'BCFKS') {
     const remedy = 'convert the file with keytool -importkeystore -deststoretype PKCS12';
     const text = `${name}.type=BCFKS is not supported; ${remedy}`;
@@ -226,7 +232,7 @@ function readStore(name: string, settings: Settings, findings: Findings): StoreF
   return {
     path,
     type: type as StoreFile['type'],
-    password: settings.text(`${name}.password`) ?? '',
+    password: settings.value(`${name}.password`) ?? '',
     ...(passwordPath === null ? {} : { passwordPath }),
   };
 }

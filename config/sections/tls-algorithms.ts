@@ -1,13 +1,10 @@
 import { DEFAULT_SUITES } from '../../lib/tls/cipher-suites.ts';
 import type { TlsSettings, TlsVersion } from '../../lib/tls/tls-settings.ts';
 import type { Findings } from '../config-error.ts';
-import { UNSUPPORTED_JVM_LIMITS } from '../keys/keys-tls.ts';
+import { type TlsPrefix, UNSUPPORTED_JVM_LIMITS } from '../keys/keys-tls.ts';
+import { namesIn } from '../keys/value-types.ts';
 import type { Setting } from '../setting.ts';
 import type { Settings } from '../settings.ts';
-import { namesIn } from './names-in.ts';
-
-/** Prefix of the keys for clients, and of those for peers. */
-export type TlsPrefix = 'ssl.' | 'ssl.quorum.';
 
 const VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3'];
 /** Names that Java accepts in a list of versions, and disables. */
@@ -29,7 +26,7 @@ export function readAlgorithms(
   settings: Settings,
   findings: Findings,
 ): Pick<TlsSettings, 'minVersion' | 'maxVersion' | 'cipherSuites' | 'groups' | 'allowSha1'> {
-  for (const name of UNSUPPORTED_JVM_LIMITS.filter((each) => settings.text(each) !== null)) {
+  for (const name of UNSUPPORTED_JVM_LIMITS.filter((each) => settings.value(each) !== null)) {
     const text = `${name} can restrict TLS in Java, but has no effect here; remove it, and set ${prefix}enabledProtocols and ${prefix}ciphersuites as needed`;
     findings.error('NOT_IN_THIS_RELEASE', settings.get(name)!, name, text);
   }
@@ -41,7 +38,7 @@ export function readAlgorithms(
     maxVersion: versions.at(-1)!,
     cipherSuites: readSuites(prefix, settings, findings),
     ...(listOf(groupFlag).length > 0 && { groups: groups.map((name) => GROUPS.get(name)!) }),
-    ...(settings.boolean(`${prefix}allowSha1`) && { allowSha1: true }),
+    ...(settings.value(`${prefix}allowSha1`) && { allowSha1: true }),
   };
 }
 
@@ -97,8 +94,12 @@ function versionsIn(setting: Setting, findings: Findings): readonly TlsVersion[]
 }
 
 /** Returns the flags of the JVM that limit a default. Between peers, a server is a client, too. */
-function jvmLimits(prefix: TlsPrefix, what: string, settings: Settings): readonly Setting[] {
-  const sides = prefix === 'ssl.' ? ['server'] : ['server', 'client'];
+function jvmLimits(
+  prefix: TlsPrefix,
+  what: 'protocols' | 'cipherSuites',
+  settings: Settings,
+): readonly Setting[] {
+  const sides = prefix === 'ssl.' ? (['server'] as const) : (['server', 'client'] as const);
   return sides.flatMap((side) => settings.get(`jdk.tls.${side}.${what}`) ?? []);
 }
 

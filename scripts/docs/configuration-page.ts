@@ -1,11 +1,12 @@
 /** Renders docs/reference/configuration.md from the tables of configuration keys. */
-import type { ConfigKey, ValueType } from '../../config/keys/key.ts';
+import type { ConfigKey } from '../../config/keys/key.ts';
 import { CORE_KEYS } from '../../config/keys/keys-core.ts';
 import { LIMIT_KEYS } from '../../config/keys/keys-limits.ts';
 import { OPERATION_KEYS } from '../../config/keys/keys-operations.ts';
 import { QUORUM_KEYS } from '../../config/keys/keys-quorum.ts';
 import { SECURITY_KEYS } from '../../config/keys/keys-security.ts';
 import { TLS_KEYS } from '../../config/keys/keys-tls.ts';
+import type { ValueType } from '../../config/keys/value-types.ts';
 import { bounds } from '../../config/read-value.ts';
 
 const INTRODUCTION = `# Configuration

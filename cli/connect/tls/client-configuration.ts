@@ -103,7 +103,7 @@ export function parseClientConfiguration(text: string, file: string): ClientConf
   const properties = known.filter(({ key }) => TLS_KEYS.includes(key));
   const settings = new Settings({ file, properties, systemProperties: new Map() }, findings);
   const tls = readTlsSettings('ssl.', settings, findings);
-  const checksNames = settings.boolean(CHECK_NAMES);
+  const checksNames = settings.value(CHECK_NAMES);
   const secure = known.findLast(({ key }) => key === SECURE);
   if (secure === undefined && properties.length > 0) {
     const remedy = `add ${PREFIX}${SECURE}=true`;

@@ -35,7 +35,7 @@ export type NewServerFacts = {
 const USUAL: SettingValues = { tickTime: '2000', initLimit: '10', syncLimit: '5' };
 const DEFAULT_DATA_DIR = '/var/lib/okapi';
 /** What a zoo.cfg has for the shared settings that stand for a port. */
-const KEYS_OF: Readonly<Record<string, string>> = {
+const KEYS_OF: SettingValues = {
   clientPort: 'secureClientPort (without a clientPort)',
   'admin.serverAddress': 'admin.*',
   'metricsProvider.httpHost': 'metricsProvider.*',
@@ -109,7 +109,9 @@ function remarksOn(settings: SettingValues, byHand: readonly string[]): readonly
   const copy =
     byHand.length === 0 ? [] : [`copy ${byHand.join(', ')} from the zoo.cfg of a member`];
   if (settings['extendedTypesEnabled'] !== undefined) return copy;
-  const guessed = Object.keys(USUAL).filter((key) => settings[key] === undefined);
+  const guessed = (['tickTime', 'initLimit', 'syncLimit'] as const).filter(
+    (key) => settings[key] === undefined,
+  );
   const examples = [...guessed, 'extendedTypesEnabled', 'skipACL', 'superDigest', 'jute.maxbuffer'];
   return [
     `the members report their settings only to an administrator (--token-file); without that, before the start, copy from the zoo.cfg of a member those that must be equal, such as ${examples.join(', ')}`,

@@ -6,7 +6,7 @@ import { Findings } from '../../../config/config-error.ts';
 import { argumentsOf } from '../../../config/flags/flag-files.ts';
 import { findJvmFlags } from '../../../config/flags/jvm-flags.ts';
 import type { ConfigKey } from '../../../config/keys/key.ts';
-import { findKey, KEYS } from '../../../config/keys/keys.ts';
+import { findKey, KEYS, type KeyName } from '../../../config/keys/keys.ts';
 import { parseProperties } from '../../../config/properties.ts';
 import { asksForProtection } from '../../../config/protection.ts';
 import { Settings } from '../../../config/settings.ts';
@@ -110,7 +110,7 @@ async function outcomeOf(key: ConfigKey, name: string, place: SourceLocation, li
   const findings = new Findings();
   const { jvmFlags } = await flagsAt(place);
   const sources = { file: FILE, properties, systemProperties: new Map(), jvmFlags };
-  const value = new Settings(sources, findings).get(name)?.text;
+  const value = new Settings(sources, findings).get(name as KeyName)?.text;
   return { value, errors: findings.take(() => true).map(({ message }) => message) };
 }
 

@@ -116,7 +116,7 @@ export class ModelNetwork implements EnsemblePorts {
     if (word !== 'srvr' && ensemble.kind === 'apache, srvr') return notWhitelisted(word);
     if (role === null) return `${NOT_SERVING}\n`;
     if (word === 'conf') {
-      const limits = ['tickTime', 'initLimit', 'syncLimit'].map(
+      const limits = (['tickTime', 'initLimit', 'syncLimit'] as const).map(
         (key) => `${key}=${settings[key]}\n`,
       );
       return `dataDir=/data/${id}/version-2\nserverId=${id}\n${limits.join('')}membership: \n${ensemble.config.text}`;

@@ -76,8 +76,8 @@ test('newServerFiles has the shared settings, names the secrets, and has all ser
       'dataDir=/data/zk',
       'tickTime=500',
       'syncLimit=5',
-      'reconfigEnabled=true',
       'extendedTypesEnabled=true',
+      'reconfigEnabled=true',
       'initLimit=20',
       'witness=3',
       'server.1=zk1:2889:3889:participant;0.0.0.0:2182',
@@ -106,7 +106,7 @@ test('a server with the written file has the value of its members for each share
         .config,
     );
   const settings = read(
-    `dataDir=/d tickTime=700 initLimit=7 syncLimit=3 reconfigEnabled=true extendedTypesEnabled=true emulate353TTLNodes=true
+    `dataDir=/d tickTime=700 initLimit=7 syncLimit=3 extendedTypesEnabled=true reconfigEnabled=true emulate353TTLNodes=true
     znode.container.maxNeverUsedIntervalMs=9 enforceQuota=true jute.maxbuffer=5000000 jute.maxbuffer.extrasize=2000
     localSessionsEnabled=true localSessionsUpgradingEnabled=true skipACL=yes DigestAuthenticationProvider.enabled=false
     DigestAuthenticationProvider.digestAlg=SHA-256 enforce.auth.enabled=true enforce.auth.schemes=ip letAnySaslUserDoX=Zo\\u00eb

@@ -3,192 +3,137 @@
  *
  *     stream = magic (82 "SNAPPY" 00)  version:int (1)  compatible:int (1)  {length:int block}*
  *
- * Integers are big-endian. A block is encoded as in snappy.ts and contains 32 KiB of data, the last
- * one less. There is no checksum.
+ * Integers are big-endian. A block is raw Snappy and contains 32 KiB of data, the last one less.
+ * There is no checksum.
+ *
+ * Each direction has its own library. snappyjs compresses in half the time of the other one, but
+ * it decodes some damaged blocks into wrong bytes, and never returns from others.
  */
-import {
-  decompressSnappy,
-  maxSnappyBytes,
-  SnappyCompressor,
-  SnappyError,
-  snappyDataBytes,
-} from './snappy.ts';
+import { decompress, decompressedLength, maxCompressedLength } from '@stablelib/snappy';
+import { compress } from 'snappyjs';
+import type { Chunks } from '../ports.ts';
 
 /** The first bytes of every stream. */
 export const SNAPPY_MAGIC: Buffer = Buffer.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0);
 const VERSION = 1;
 const HEADER_BYTES = 16;
+const LENGTH_BYTES = 4;
 const BLOCK_BYTES = 32 << 10;
 /**
- * Maximum size of a block when reading. Writers can be configured to sizes other than 32 KiB,
- * although ZooKeeper servers are not.
+ * Maximum size of a block's data when reading. Writers can be configured to sizes other than
+ * 32 KiB, although ZooKeeper servers are not.
  */
 const MAX_DATA_BYTES = 1 << 20;
-const MAX_BLOCK_BYTES: number = maxSnappyBytes(MAX_DATA_BYTES);
+const MAX_BLOCK_BYTES = maxCompressedLength(MAX_DATA_BYTES);
+/** Decompressed blocks are combined into chunks of this size, because each has a fixed cost. */
+const MIN_CHUNK_BYTES = 64 << 10;
 
-type Sink = (chunk: Buffer) => void;
+/** A stream cannot be decompressed. */
+export class SnappyError extends Error {
+  override readonly name: string = 'SnappyError';
+  /** Position of the header or block in the stream. */
+  readonly offset: number;
 
-/** Compresses chunks of any size. The sink owns the chunks that it receives. */
-export class SnappyEncoder {
-  readonly #sink: Sink;
-  readonly #compressor: SnappyCompressor = new SnappyCompressor();
-  readonly #data: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  #dataBytes = 0;
-
-  constructor(sink: Sink) {
-    this.#sink = sink;
-    const header = Buffer.alloc(HEADER_BYTES);
-    SNAPPY_MAGIC.copy(header);
-    header.writeInt32BE(VERSION, 8);
-    header.writeInt32BE(VERSION, 12);
-    this.#sink(header);
-  }
-
-  /** Compresses a chunk. The caller may change `chunk` afterwards. */
-  push(chunk: Buffer): void {
-    let at = 0;
-    while (at < chunk.length) {
-      // Whole blocks are compressed directly from the chunk.
-      if (this.#dataBytes === 0 && chunk.length - at >= BLOCK_BYTES) {
-        this.#block(chunk, at, at + BLOCK_BYTES);
-        at += BLOCK_BYTES;
-        continue;
-      }
-      const copied = chunk.copy(this.#data, this.#dataBytes, at);
-      this.#dataBytes += copied;
-      at += copied;
-      if (this.#dataBytes === BLOCK_BYTES) this.#flush();
-    }
-  }
-
-  end(): void {
-    if (this.#dataBytes > 0) this.#flush();
-  }
-
-  #flush(): void {
-    this.#block(this.#data, 0, this.#dataBytes);
-    this.#dataBytes = 0;
-  }
-
-  #block(data: Buffer, start: number, end: number): void {
-    const output = Buffer.allocUnsafeSlow(4 + maxSnappyBytes(end - start));
-    const bytes = this.#compressor.compress(data, start, end, output, 4);
-    output.writeInt32BE(bytes - 4, 0);
-    this.#sink(output.subarray(0, bytes));
+  constructor(offset: number, problem: string) {
+    super(problem);
+    this.offset = offset;
   }
 }
 
-/**
- * Decompresses chunks of any size, in memory for two blocks. The sink receives a view that is valid
- * until it returns.
- */
-export class SnappyDecoder {
-  readonly #sink: Sink;
-  /** The incomplete header, or an incomplete length and its block. */
-  #carry: Buffer = Buffer.allocUnsafeSlow(4 + maxSnappyBytes(BLOCK_BYTES));
-  #carryBytes = 0;
-  #data: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  #hasHeader = false;
-  /** Offset of the carry in the stream. */
-  #offset = 0;
-
-  constructor(sink: Sink) {
-    this.#sink = sink;
-  }
-
-  /**
-   * Decompresses a chunk. The caller may change `chunk` afterwards.
-   *
-   * @throws SnappyError with the offset in the stream
-   */
-  push(chunk: Buffer): void {
-    let at = 0;
-    while (at < chunk.length) {
-      const room = this.#needed() - this.#carryBytes;
-      const copied = chunk.copy(
-        this.#carry,
-        this.#carryBytes,
-        at,
-        Math.min(at + room, chunk.length),
-      );
-      this.#carryBytes += copied;
+/** Compresses chunks of any size. The caller owns the chunks that it receives. */
+export async function* snappyCompressed(chunks: Chunks): AsyncGenerator<Buffer> {
+  yield Buffer.concat([SNAPPY_MAGIC, int32(VERSION), int32(VERSION)]);
+  const data = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  let dataBytes = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; ) {
+      const copied = chunk.copy(data, dataBytes, at);
       at += copied;
-      if (copied < room) return;
-      if (!this.#hasHeader) this.#readHeader();
-      else if (this.#carryBytes > 4) this.#readBlock();
+      dataBytes += copied;
+      if (dataBytes < BLOCK_BYTES) break;
+      yield compressBlock(data);
+      dataBytes = 0;
     }
   }
+  if (dataBytes > 0) yield compressBlock(data.subarray(0, dataBytes));
+}
 
-  /**
-   * Checks that the stream ends after a block.
-   *
-   * @throws SnappyError
-   */
-  end(): void {
-    if (this.#carryBytes === 0 && this.#hasHeader) return;
-    const what = this.#hasHeader ? 'a block' : 'the header';
-    const problem = `the stream ends after ${this.#carryBytes} bytes of ${what}`;
-    throw new SnappyError(this.#offset, problem);
-  }
-
-  /**
-   * Returns how many bytes the carry must contain for the next step, and makes sure that they fit.
-   */
-  #needed(): number {
-    if (!this.#hasHeader) return HEADER_BYTES;
-    if (this.#carryBytes < 4) return 4;
-    const bytes = this.#carry.readInt32BE(0);
-    if (bytes <= 0 || bytes > MAX_BLOCK_BYTES) {
-      const problem = `the length of a block is ${bytes}, not within 1..${MAX_BLOCK_BYTES}`;
-      throw new SnappyError(this.#offset, problem);
-    }
-    if (4 + bytes > this.#carry.length) {
-      const grown = Buffer.allocUnsafeSlow(4 + bytes);
-      this.#carry.copy(grown, 0, 0, this.#carryBytes);
-      this.#carry = grown;
-    }
-    return 4 + bytes;
-  }
-
-  #readHeader(): void {
-    const compatible = this.#carry.readInt32BE(12);
-    if (this.#carry.compare(SNAPPY_MAGIC, 0, 8, 0, 8) !== 0 || compatible !== VERSION) {
-      const found = this.#carry.toString('hex', 0, HEADER_BYTES);
-      throw new SnappyError(
-        0,
-        `the stream begins with ${found}, which is not the header of snappy-java`,
-      );
-    }
-    this.#hasHeader = true;
-    this.#used();
-  }
-
-  #readBlock(): void {
-    const dataBytes = this.#decompress();
-    this.#used();
-    this.#sink(this.#data.subarray(0, dataBytes));
-  }
-
-  /** Decompresses the block into `#data`. Returns the size of the data in bytes. */
-  #decompress(): number {
-    const block = this.#carry;
-    const end = this.#carryBytes;
-    try {
-      const bytes = snappyDataBytes(block, 4, end);
-      if (bytes > MAX_DATA_BYTES) {
-        throw new SnappyError(4, `a block has ${bytes} bytes of data, more than ${MAX_DATA_BYTES}`);
+/**
+ * Decompresses chunks of any size, in constant memory. A chunk is valid until the next is requested.
+ *
+ * @throws SnappyError
+ */
+export async function* snappyDecompressed(chunks: Chunks): AsyncGenerator<Buffer> {
+  const output = Buffer.allocUnsafeSlow(MIN_CHUNK_BYTES + MAX_DATA_BYTES);
+  let outputBytes = 0;
+  /** Collects the header, or a length and its block, which begins at `offset` in the stream. */
+  const carry = Buffer.allocUnsafeSlow(LENGTH_BYTES + MAX_BLOCK_BYTES);
+  let carryBytes = 0;
+  let neededBytes = HEADER_BYTES;
+  let offset = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; ) {
+      const copied = chunk.copy(carry.subarray(0, neededBytes), carryBytes, at);
+      at += copied;
+      carryBytes += copied;
+      if (carryBytes < neededBytes) break;
+      if (neededBytes === LENGTH_BYTES) {
+        neededBytes += readBlockLength(carry, offset);
+        continue;
       }
-      if (bytes > this.#data.length) this.#data = Buffer.allocUnsafeSlow(bytes);
-      decompressSnappy(block, 4, end, this.#data, 0);
-      return bytes;
-    } catch (error) {
-      if (!(error instanceof SnappyError)) throw error;
-      throw new SnappyError(this.#offset + error.offset, error.message);
+      const block = carry.subarray(LENGTH_BYTES, carryBytes);
+      if (offset === 0) checkHeader(carry);
+      else outputBytes += decompressBlock(block, output.subarray(outputBytes), offset);
+      offset += carryBytes;
+      carryBytes = 0;
+      neededBytes = LENGTH_BYTES;
+      if (outputBytes < MIN_CHUNK_BYTES) continue;
+      yield output.subarray(0, outputBytes);
+      outputBytes = 0;
     }
   }
+  if (carryBytes > 0 || offset === 0) {
+    const what = offset === 0 ? 'the header' : 'a block';
+    throw new SnappyError(offset, `the stream ends after ${carryBytes} bytes of ${what}`);
+  }
+  if (outputBytes > 0) yield output.subarray(0, outputBytes);
+}
 
-  #used(): void {
-    this.#offset += this.#carryBytes;
-    this.#carryBytes = 0;
+function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(value);
+  return bytes;
+}
+
+function compressBlock(data: Buffer): Buffer {
+  const block = compress(data);
+  return Buffer.concat([int32(block.length), block]);
+}
+
+function checkHeader(header: Buffer): void {
+  if (header.subarray(0, 8).equals(SNAPPY_MAGIC) && header.readInt32BE(12) === VERSION) return;
+  const hex = header.toString('hex', 0, HEADER_BYTES);
+  throw new SnappyError(0, `the stream begins with ${hex}, which is not the header of snappy-java`);
+}
+
+function readBlockLength(carry: Buffer, offset: number): number {
+  const bytes = carry.readInt32BE();
+  if (bytes > 0 && bytes <= MAX_BLOCK_BYTES) return bytes;
+  const problem = `the length of a block is ${bytes}, not within 1..${MAX_BLOCK_BYTES}`;
+  throw new SnappyError(offset, problem);
+}
+
+/** Writes the data of a block into `output`, and returns its size in bytes. */
+function decompressBlock(block: Buffer, output: Buffer, offset: number): number {
+  // The library would allocate any size that a block states, and lets a long number overflow.
+  // A size within the limit ends within three bytes.
+  const hasSize = block.subarray(0, 3).some((byte) => byte < 0x80);
+  if (!hasSize || decompressedLength(block) > MAX_DATA_BYTES) {
+    throw new SnappyError(offset, `a block does not state a size within 0..${MAX_DATA_BYTES}`);
+  }
+  try {
+    return decompress(block, output).length;
+  } catch {
+    throw new SnappyError(offset, 'a block is invalid');
   }
 }

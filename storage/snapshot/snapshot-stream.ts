@@ -1,6 +1,5 @@
 import type { Chunks, ReadableFile } from '../ports.ts';
-import { SnappyError } from './snappy.ts';
-import { SnappyDecoder, SnappyEncoder } from './snappy-stream.ts';
+import { SnappyError, snappyCompressed, snappyDecompressed } from './snappy-stream.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import type { SnapshotCompression } from './snapshot-format.ts';
 
@@ -80,45 +79,6 @@ export function decompressed(
       return withSnapshotErrors(snappyDecompressed(chunks), file);
   }
 }
-
-async function* snappyCompressed(chunks: Chunks): AsyncGenerator<Buffer> {
-  let ready: Buffer[] = [];
-  const encoder = new SnappyEncoder((chunk) => ready.push(chunk));
-  for await (const chunk of chunks) {
-    encoder.push(chunk);
-    yield* ready;
-    ready = [];
-  }
-  encoder.end();
-  yield* ready;
-}
-
-/** Combines the decompressed blocks into larger chunks, because each chunk has a fixed cost. */
-async function* snappyDecompressed(chunks: Chunks): AsyncGenerator<Buffer> {
-  let output = Buffer.allocUnsafeSlow(READ_BYTES);
-  let bytes = 0;
-  const decoder = new SnappyDecoder((data) => {
-    if (bytes + data.length > output.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(output.length * 2, bytes + data.length));
-      output.copy(grown, 0, 0, bytes);
-      output = grown;
-    }
-    bytes += data.copy(output, bytes);
-  });
-  for await (const chunk of chunks) {
-    // Decompress a small piece at a time, because the data can be many times as large as the chunk.
-    for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
-      decoder.push(chunk.subarray(at, at + PIECE_BYTES));
-      if (bytes < PIECE_BYTES) continue;
-      yield output.subarray(0, bytes);
-      bytes = 0;
-    }
-  }
-  decoder.end();
-  if (bytes > 0) yield output.subarray(0, bytes);
-}
-
-const PIECE_BYTES = 64 << 10;
 
 async function* withSnapshotErrors(chunks: Chunks, file: string): AsyncGenerator<Buffer> {
   try {

@@ -1,180 +1,139 @@
-import { KerberosError } from '../kerberos-error.ts';
-import { type PatternNode, type PositionTest, parsePattern } from './pattern-syntax.ts';
+/** The bundle loads this file at its first call; see `DEFERRED` in `scripts/write-bundle.ts`. */
+import { RE2JS, RE2JSException } from 're2js';
 
-/** Limit of a pattern's steps, after `{n,m}` is written out. */
-export const MAX_PATTERN_STEPS = 1000;
+/** Java's classes, which are ASCII, as contents of a class of RE2. */
+const CLASSES: ReadonlyMap<string, string> = new Map([
+  ['\\d', '\\d'],
+  ['\\D', '\\D'],
+  ['\\w', '\\w'],
+  ['\\W', '\\W'],
+  ['\\s', '[:space:]'],
+  ['\\S', '[:^space:]'],
+  ['\\p{Lower}', '[:lower:]'],
+  ['\\p{Upper}', '[:upper:]'],
+  ['\\p{Alpha}', '[:alpha:]'],
+  ['\\p{Digit}', '[:digit:]'],
+  ['\\p{Alnum}', '[:alnum:]'],
+]);
 
-/** A step that fails makes the matcher return to the last fork. */
-type Step =
-  | { readonly op: 'character'; readonly accepts: RegExp }
-  | { readonly op: 'assertion'; readonly holds: PositionTest }
-  | { readonly op: 'mark'; readonly slot: number }
-  /** Continues at `first`, and after a failure at `second` unless that is null. */
-  | { readonly op: 'fork'; first: number; second: number | null };
-
-/** Beginning and end of the match in the slots 0 and 1, and of group n in 2n and 2n + 1. */
-type Marks = readonly (number | undefined)[];
-
-/** The marks on the way to a step, the latest first. Forks share their earlier marks. */
-type Trail = { readonly slot: number; readonly position: number; readonly earlier: Trail } | null;
+/** Anchors, groups, `|`, `.` and quantifiers. RE2 refuses the combinations that are invalid. */
+const OPERATOR = /^(?:[$^|.)*+?]|\\[AzZ]|\((?:\?:|(?!\?))|\{\d{1,4}(?:,\d{0,4})?\})/;
+/** A quantifier that allows more than one occurrence. */
+const REPETITION = /^(?:[*+]|\{(?!(?:\d+,)?0*[01]\})\d)/;
 
 /**
- * A regular expression with Java's syntax and results. The matcher tries each step at most once at
- * each position, so that no text can stall it; `RegExp` needs exponential time for `(a+)+b`.
+ * Compiles a pattern of `java.util.regex`, for texts without line terminators: characters, `\Q…\E`,
+ * classes, `.`, anchors, groups, `|`, greedy and lazy quantifiers, and `(?i)` at the beginning.
+ *
+ * RE2 needs linear time, so that no text can stall it; `RegExp` needs exponential time for
+ * `(a+)+b`. But RE2 gives some of Java's syntax another meaning, such as `[a&&b]`, and its `(?i)`
+ * takes the Kelvin sign for a `k`. So each character and class is translated.
+ *
+ * @throws SyntaxError for an invalid pattern, and for any other construct
  */
-export class JavaPattern {
-  readonly groupCount: number;
-  readonly #steps: Step[] = [];
-
-  /** @throws KerberosError if the pattern is invalid, not supported or too large */
-  constructor(pattern: string) {
-    const { root, groupCount } = parsePattern(pattern);
-    this.groupCount = groupCount;
-    this.#compile({ kind: 'group', number: 0, item: root });
-  }
-
-  /** Returns whether the pattern matches all of `text`. */
-  matches(text: string): boolean {
-    const characters = [...text];
-    const tried = this.#newTable(characters);
-    return this.#run(characters, tried, { start: 0, end: characters.length }) !== null;
-  }
-
-  /**
-   * Replaces the first `limit` matches.
-   *
-   * @param replacementOf receives the match and its groups; a group that took no part is empty
-   */
-  replace(
-    text: string,
-    limit: number,
-    replacementOf: (groups: readonly string[]) => string,
-  ): string {
-    const characters = [...text];
-    const tried = this.#newTable(characters);
-    const part = (from = 0, to = 0): string => characters.slice(from, to).join('');
-    let result = '';
-    let copiedTo = 0;
-    for (let start = 0, count = 0; start <= characters.length && count < limit; ) {
-      const marks = this.#run(characters, tried, { start, end: null });
-      if (marks === null) {
-        start += 1;
-        continue;
-      }
-      const groups = Array.from({ length: this.groupCount + 1 }, (_, number) =>
-        part(marks[2 * number], marks[2 * number + 1]),
-      );
-      result += part(copiedTo, start) + replacementOf(groups);
-      copiedTo = marks[1]!;
-      count += 1;
-      start = Math.max(copiedTo, start + 1);
-      // The steps at the end of the match have not failed. Those at later positions have.
-      tried.fill(0, copiedTo * this.#steps.length, (copiedTo + 1) * this.#steps.length);
-    }
-    return result + part(copiedTo, characters.length);
-  }
-
-  /** Returns a flag for each position and step. */
-  #newTable(characters: readonly string[]): Uint8Array {
-    return new Uint8Array((characters.length + 1) * this.#steps.length);
-  }
-
-  /** Returns the preferred match that begins at `start`, and ends at `end` unless that is null. */
-  #run(
-    characters: readonly string[],
-    tried: Uint8Array,
-    { start, end }: { readonly start: number; readonly end: number | null },
-  ): Marks | null {
-    const steps = this.#steps;
-    const forks: (readonly [index: number, position: number, trail: Trail])[] = [[0, start, null]];
-    for (let fork = forks.pop(); fork !== undefined; fork = forks.pop()) {
-      let [index, position, trail] = fork;
-      for (let step = steps[index]; step !== undefined; step = steps[index]) {
-        if (tried[position * steps.length + index] === 1) break;
-        tried[position * steps.length + index] = 1;
-        if (step.op === 'fork') {
-          if (step.second !== null) forks.push([step.second, position, trail]);
-          index = step.first;
-          continue;
-        }
-        if (step.op === 'mark') {
-          trail = { slot: step.slot, position, earlier: trail };
-        } else if (step.op === 'assertion') {
-          if (!step.holds(characters, position)) break;
-        } else if (!step.accepts.test(characters[position++] ?? '')) break;
-        index += 1;
-      }
-      if (index === steps.length && (end === null || position === end)) return marksOf(trail);
-    }
-    return null;
-  }
-
-  #compile(node: PatternNode): void {
-    switch (node.kind) {
-      case 'character':
-        this.#add({ op: 'character', accepts: node.accepts });
-        return;
-      case 'assertion':
-        this.#add({ op: 'assertion', holds: node.holds });
-        return;
-      case 'sequence':
-        for (const item of node.items) this.#compile(item);
-        return;
-      case 'group':
-        this.#add({ op: 'mark', slot: 2 * node.number });
-        this.#compile(node.item);
-        this.#add({ op: 'mark', slot: 2 * node.number + 1 });
-        return;
-      case 'choice': {
-        const exits = node.items.slice(0, -1).map((item) => {
-          const fork = this.#addFork();
-          this.#compile(item);
-          const exit = this.#addFork();
-          fork.second = this.#steps.length;
-          return exit;
-        });
-        this.#compile(node.items.at(-1)!);
-        for (const exit of exits) exit.first = this.#steps.length;
-        return;
-      }
-      case 'repeat':
-        this.#compileRepeat(node);
-        return;
-    }
-  }
-
-  #compileRepeat({ item, min, max, isLazy }: PatternNode & { kind: 'repeat' }): void {
-    for (let count = 0; count < min; count++) this.#compile(item);
-    const isOpen = max === Number.POSITIVE_INFINITY;
-    const loopStart = this.#steps.length;
-    const forks = Array.from({ length: isOpen ? 1 : max - min }, () => {
-      const fork = this.#addFork();
-      this.#compile(item);
-      return fork;
-    });
-    if (isOpen) this.#addFork().first = loopStart;
-    for (const fork of forks) {
-      fork.second = isLazy ? fork.first : this.#steps.length;
-      if (isLazy) fork.first = this.#steps.length;
-    }
-  }
-
-  /** Adds a fork that continues with the next step. */
-  #addFork(): Step & { op: 'fork' } {
-    const fork: Step = { op: 'fork', first: this.#steps.length + 1, second: null };
-    this.#add(fork);
-    return fork;
-  }
-
-  #add(step: Step): void {
-    if (this.#steps.push(step) > MAX_PATTERN_STEPS) {
-      throw new KerberosError(`a pattern has more than ${MAX_PATTERN_STEPS} steps`);
-    }
+export function compileJavaPattern(pattern: string): RE2JS {
+  const unquoted = pattern.replace(/\\Q(.*?)(?:\\E|$)|\\./gsu, (whole, quoted?: string) =>
+    quoted === undefined ? whole : [...quoted].map((it) => escaped(it.codePointAt(0)!)).join(''),
+  );
+  try {
+    return RE2JS.compile(new Translator(unquoted).translate(), RE2JS.DOTALL);
+  } catch (error) {
+    if (!(error instanceof RE2JSException)) throw error;
+    // The end of the message quotes the translation, which the operator has not written.
+    throw new SyntaxError(`is invalid: ${error.message.replace(/^.*?: |: `.*/gs, '')}`);
   }
 }
 
-function marksOf(trail: Trail): Marks {
-  const marks: (number | undefined)[] = [];
-  for (let mark = trail; mark !== null; mark = mark.earlier) marks[mark.slot] ??= mark.position;
-  return marks;
+class Translator {
+  readonly #ignoresCase: boolean;
+  #rest: string;
+
+  constructor(pattern: string) {
+    this.#rest = pattern;
+    this.#ignoresCase = this.#take(/^\(\?i\)/) !== null;
+  }
+
+  translate(): string {
+    let result = '';
+    const groupStarts: number[] = [];
+    while (this.#rest !== '') {
+      const token = this.#operator() ?? `[${this.#class()}]`;
+      const start = (token === ')' ? groupStarts.pop() : undefined) ?? result.length;
+      if (token.startsWith('(')) groupStarts.push(start);
+      result += token;
+      // Engines differ in what such a repetition captures, and where it ends.
+      const isRepeated = /^[$^)\\]/.test(token) && REPETITION.test(this.#rest);
+      if (isRepeated && RE2JS.matches(result.slice(start), '')) {
+        throw new SyntaxError('repeats a part that can be empty');
+      }
+    }
+    return result;
+  }
+
+  #operator(): string | undefined {
+    // RE2 would take a count with a leading zero for text.
+    return this.#take(OPERATOR)?.[0]
+      .replace('\\Z', '\\z')
+      .replace(/\d+/g, (it) => `${Number(it)}`);
+  }
+
+  /** Returns the content of a class of RE2 for the next character or class. */
+  #class(): string {
+    if (/^[({]/.test(this.#rest)) throw this.#unexpected();
+    const opening = this.#take(/^\[(\^?)/);
+    if (opening === null) return this.#namedClass() ?? this.#range(this.#literal(), null);
+    let ranges = opening[1]!;
+    do {
+      // Java's unions and intersections of classes.
+      if (/^(?:\[|&&)/.test(this.#rest)) throw this.#unexpected();
+      ranges +=
+        this.#namedClass() ??
+        this.#range(this.#literal(), this.#take(/^-(?![[\]])/) && this.#literal());
+    } while (this.#take(/^\]/) === null);
+    return ranges;
+  }
+
+  #namedClass(): string | undefined {
+    const name = /^\\(?:p\{\w+\}|\w)/.exec(this.#rest)?.[0] ?? '';
+    if (CLASSES.has(name)) this.#rest = this.#rest.slice(name.length);
+    return CLASSES.get(name);
+  }
+
+  /** Returns the code point of the next character or escape. */
+  #literal(): number {
+    const hex = this.#take(
+      /^\\(?:x\{([\da-fA-F]{1,5})\}|x([\da-fA-F]{2})|u([\da-cA-CefEF][\da-fA-F]{3}))/,
+    );
+    if (hex !== null) return Number.parseInt(hex[1] ?? hex[2] ?? hex[3]!, 16);
+    const plain = this.#take(/^(?:\\([^a-zA-Z\d])|([^\\]))/u);
+    if (plain === null) throw this.#unexpected();
+    return (plain[1] ?? plain[2]!).codePointAt(0)!;
+  }
+
+  #range(first: number, last: number | null): string {
+    const end = last ?? first;
+    if (end < first) throw new SyntaxError('has a range of characters that ends before it begins');
+    const between = (from: number, to: number): string =>
+      from > to ? '' : `${escaped(from)}-${escaped(to)}`;
+    if (!this.#ignoresCase) return between(first, end);
+    // Java's (?i) applies to ASCII letters only.
+    const lower = between(Math.max(first, 0x41) + 0x20, Math.min(end, 0x5a) + 0x20);
+    const upper = between(Math.max(first, 0x61) - 0x20, Math.min(end, 0x7a) - 0x20);
+    return between(first, end) + lower + upper;
+  }
+
+  #take(start: RegExp): RegExpExecArray | null {
+    const match = start.exec(this.#rest);
+    if (match !== null) this.#rest = this.#rest.slice(match[0].length);
+    return match;
+  }
+
+  #unexpected(): SyntaxError {
+    if (this.#rest === '') return new SyntaxError('is incomplete');
+    return new SyntaxError(`is invalid or not supported at ${this.#rest.slice(0, 4)}`);
+  }
+}
+
+function escaped(codePoint: number): string {
+  return `\\x{${codePoint.toString(16)}}`;
 }

@@ -1,6 +1,6 @@
 import { KerberosError } from '../kerberos-error.ts';
 import type { Principal } from '../principal.ts';
-import { JavaPattern } from './java-pattern.ts';
+import { compileJavaPattern } from './java-pattern.ts';
 
 /** Returns the short name that a rule gives a principal; null if the rule does not apply. */
 type Rule = (principal: Principal) => string | null;
@@ -56,19 +56,31 @@ function defaultRule(defaultRealm: string | null): Rule {
 function ruleOf([, count, format = '', filter, from, to = '', all]: RegExpExecArray): Rule {
   const componentCount = Number(count);
   const formatted = templateOf(format, /\$(\d*)/g, componentCount);
-  const filterPattern = filter === undefined ? null : new JavaPattern(filter);
-  const fromPattern = from === undefined ? null : new JavaPattern(from);
-  const replacement = replacementOf(to, fromPattern?.groupCount ?? 0);
+  const filterPattern = filter === undefined ? null : patternOf(filter);
+  const fromPattern = from === undefined ? null : patternOf(from);
+  const replacement = replacementOf(to, fromPattern?.groupCount() ?? 0);
   return ({ components, realm }) => {
     if (components.length !== componentCount) return null;
     const base = formatted([realm, ...components]);
     if (filterPattern?.matches(base) === false) return null;
-    const limit = all === undefined ? 1 : Number.POSITIVE_INFINITY;
-    return fromPattern?.replace(base, limit, replacement) ?? base;
+    const matcher = fromPattern?.matcher(base);
+    if (matcher === undefined) return base;
+    const replacer = (...groups: string[]): string => replacement(groups);
+    return all === undefined ? matcher.replaceFirst(replacer) : matcher.replaceAll(replacer);
   };
 }
 
-type Template = (values: readonly string[]) => string;
+function patternOf(source: string) {
+  try {
+    return compileJavaPattern(source);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new KerberosError(`the pattern ${source} ${error.message}`);
+  }
+}
+
+/** A value is undefined for a group that took no part in the match. */
+type Template = (values: readonly (string | undefined)[]) => string;
 
 /** In Java's replacements, a backslash escapes, and `$12` is `$1` and `2` without a group 12. */
 function replacementOf(text: string, groupCount: number): Template {
@@ -85,6 +97,6 @@ function templateOf(text: string, special: RegExp, maxNumber: number): Template 
   }
   return (values) =>
     text.replace(special, (_, number: string | undefined, escaped: string) =>
-      number === undefined ? escaped : values[Number(number)]!,
+      number === undefined ? escaped : (values[Number(number)] ?? ''),
     );
 }

@@ -30,5 +30,8 @@ export const NAME_RULE_CASES: readonly (readonly [string, string, string | null]
   ['RULE:[1:$1](\\p{Upper}{2,3}\\d{2}\\S*)s/.+?\\d//', 'AB12x@X', '2x'],
   ['RULE:[1:$1]s/\\$$//', 'HOST1$@X', 'HOST1'],
   ['RULE:[1:$1]s/x*/-/g', 'axb@X', '-a--b-'],
+  // The Kelvin sign and the long s, which Unicode folds to k and s.
+  ['RULE:[1:$1]s/(?i)[ks]/_/g', 'kK\u212a\u017fS@X', '__\u212a\u017f_'],
+  ['RULE:[1:$1]s/a{02}\\Z/_/', 'aabaa@X', 'aab_'],
   ['RULE:[1:$1]', '$0@X', '$0'],
 ];

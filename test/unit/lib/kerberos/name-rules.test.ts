@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KerberosError } from '../../../../lib/kerberos/kerberos-error.ts';
-import { JavaPattern } from '../../../../lib/kerberos/rules/java-pattern.ts';
+import { compileJavaPattern } from '../../../../lib/kerberos/rules/java-pattern.ts';
 import { NameRules } from '../../../../lib/kerberos/rules/name-rules.ts';
 import { principalOf, REALM } from '../../../support/kerberos-tickets.ts';
 import { mutateBytes } from '../../../support/mutate-bytes.ts';
@@ -24,21 +24,21 @@ test('DEFAULT does not apply without a default realm, and an empty name is none'
 test('an invalid or unsupported rule is refused with the place of the fault', () => {
   for (const [rules, message] of [
     ['DEFAULT RULE:[1:$1]s/a/b/L', /^"L" is not DEFAULT or RULE:/],
-    ['RULE:[1:$1]((a|b)c)', /lacks a \)/],
+    ['RULE:[1:$1]((a|b)c)', /^the pattern \(a\|b is invalid: missing closing \)$/],
     ['RULE:[1:$2]', /^\$2 in \$2 is none of \$0 to \$1/],
     ['RULE:[1:$]', /is none of/],
     ['RULE:[1:$1]s/(a)/$2/', /^\$2 in \$2 is none of \$0 to \$1/],
     ['RULE:[1:$1]s/a/b\\/', /is none of/],
     ['RULE:[1:$1]s/(?=a)//', /not supported at \(\?=a/],
     ['RULE:[1:$1]s/(a)\\1//', /not supported at \\1/],
-    ['RULE:[1:$1](a*+)', /not supported at \+/],
+    ['RULE:[1:$1](a*+)', /a\*\+ is invalid: invalid nested repetition/],
     ['RULE:[1:$1]([a-z&&[^b]])', /not supported at &&/],
     ['RULE:[1:$1]([a)', /is incomplete/],
     ['RULE:[1:$1]([z-a])', /ends before it begins/],
-    ['RULE:[1:$1](a{3,2})', /the invalid range \{3,2\}/],
+    ['RULE:[1:$1](a{3,2})', /a\{3,2\} is invalid: invalid repeat count/],
     ['RULE:[1:$1]s/(a*)*//', /can be empty/],
-    ['RULE:[1:$1]s/(a{999}){999}//', /more than 1000 steps/],
-    [`RULE:[1:$1]s/${'('.repeat(5000)}//`, /more than 1000 characters/],
+    ['RULE:[1:$1]s/(a{999}){999}//', /is invalid: invalid repeat count/],
+    [`RULE:[1:$1]s/${'('.repeat(5000)}//`, /is invalid: /],
   ] as const) {
     assert.throws(() => new NameRules(rules, REALM), { name: 'KerberosError', message }, rules);
   }
@@ -47,12 +47,9 @@ test('an invalid or unsupported rule is refused with the place of the fault', ()
 test('patterns for which backtracking would not end are matched', () => {
   const text = 'a'.repeat(1000);
   for (const pattern of ['(a+)+b', '(a|aa)+b', `${'.*'.repeat(20)}b`]) {
-    const compiled = new JavaPattern(pattern);
+    const compiled = compileJavaPattern(pattern);
     assert.equal(compiled.matches(text), false);
-    assert.equal(
-      compiled.replace(text, 1, () => ''),
-      text,
-    );
+    assert.equal(compiled.matcher(text).replaceFirst(''), text);
     assert.equal(compiled.matches(`${text}b`), true);
   }
 });
@@ -90,17 +87,17 @@ test('random patterns match and replace as RegExp does', () => {
   for (let seed = 0; seed < seedCount(400, 4000); seed++) {
     const random = new Random(seed);
     const source = randomPattern(random, 2, true);
-    const pattern = new JavaPattern(source);
-    const shown = (groups: readonly unknown[]): string =>
-      `<${groups.slice(0, pattern.groupCount + 1).join()}>`;
+    const pattern = compileJavaPattern(source);
+    const shown = (...groups: unknown[]): string =>
+      `<${groups.slice(0, pattern.groupCount() + 1).join()}>`;
     for (let round = 0; round < 8; round++) {
       const text = Array.from({ length: random.below(8) }, () => random.pick([...'aab1.'])).join(
         '',
       );
       const what = `seed ${seed}: ${source} on ${text}`;
       assert.equal(pattern.matches(text), new RegExp(`^(?:${source})$`).test(text), what);
-      const expected = text.replace(new RegExp(source, 'g'), (...groups) => shown(groups));
-      assert.equal(pattern.replace(text, Number.POSITIVE_INFINITY, shown), expected, what);
+      const expected = text.replace(new RegExp(source, 'g'), shown);
+      assert.equal(pattern.matcher(text).replaceAll(shown), expected, what);
     }
   }
 });

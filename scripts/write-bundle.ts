@@ -5,8 +5,9 @@
  * Their folder is as deep as `dist/cli/io`, and has the entry files of threads and processes, so
  * that `new URL(..., import.meta.url)` finds the same as in a module.
  */
+import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { build, type InputOptions, type OutputOptions, type Plugin } from 'rolldown';
 import { writeCodeCache } from '../cli/io/code-cache.ts';
 import { readLicenses } from './licenses.ts';
@@ -15,7 +16,18 @@ import { writeLibrary } from './write-library.ts';
 
 const FOLDER = 'dist/cli/bundle';
 
+/**
+ * Files around a large library that few configurations need. Each becomes a file of its own, which
+ * is loaded, synchronously, when one of its functions is first called. It exports only functions.
+ */
+const DEFERRED = ['lib/kerberos/rules/java-pattern.ts', 'lib/tls/pkcs12-crypto.ts'];
+
+await rm(FOLDER, { recursive: true, force: true });
+const deferred = await Promise.all(DEFERRED.map(writeDeferred));
+const stubs = deferred.map(({ stub }) => stub);
+
 const input: InputOptions = {
+  plugins: stubs,
   platform: 'node',
   // It finds its native part beside its own files.
   external: ['lmdb'],
@@ -35,7 +47,6 @@ const output: OutputOptions = {
   sourcemap: 'hidden',
   sourcemapExcludeSources: true,
 };
-await rm(FOLDER, { recursive: true, force: true });
 // The name has a hash, so that a running server never loads the routes of another release.
 const consoleRoutes = await build({
   ...input,
@@ -50,6 +61,7 @@ const bundles = await build([
     input: { 'server-script': 'cli/run/server/io/run-server.ts' },
     output: { ...output, codeSplitting: false },
     plugins: [
+      stubs,
       {
         name: 'the routes of the console are a file of their own',
         resolveId: (id) =>
@@ -99,6 +111,7 @@ const bundles = await build([
       },
     },
     plugins: [
+      stubs,
       {
         name: 'the server is a file of its own',
         resolveId: (id) =>
@@ -114,10 +127,29 @@ await writeLibrary(FOLDER, { testing: 'cli/testing/index.ts' });
 const script = `${FOLDER}/server-script.js`;
 await writeFile(script, moduleToScript(await readFile(script, 'utf8')));
 writeCodeCache(script);
-const modules = [consoleRoutes, ...bundles]
+const modules = [consoleRoutes, ...bundles, ...deferred]
   .flatMap((bundle) => bundle.output)
   .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 await writeFile(`${FOLDER}/LICENSES.txt`, await readLicenses(modules));
+
+/** Bundles a file of `DEFERRED`, and returns the plugin that puts a stub in its place. */
+async function writeDeferred(source: string) {
+  // The name has no hash, so that a running server still finds it after the package is replaced.
+  const name = `${basename(source, '.ts')}.cjs`;
+  const { output } = await build({
+    input: source,
+    platform: 'node',
+    output: { file: `${FOLDER}/${name}`, format: 'cjs', comments: false },
+  });
+  const [{ exports, moduleIds }] = output;
+  // Another of our files would exist twice, and `instanceof` would fail for its classes.
+  const own = moduleIds.filter((id) => !/^\0|node_modules/.test(id));
+  assert(own.length === 1, `${source} imports only packages`);
+  const load = `process.getBuiltinModule('node:module').createRequire(import.meta.url)('./${name}')`;
+  const code = exports.map((it) => `export const ${it} = (...args) => ${load}.${it}(...args);`);
+  const stub: Plugin = { name, load: (id) => (id === own[0] ? code.join('\n') : null) };
+  return { output, stub };
+}
 
 /** Every command loads yargs, so it must load quickly, and in any working directory. */
 function leanYargs(): Plugin {

@@ -1,8 +1,7 @@
 import { createDecipheriv, hash, pbkdf2Sync } from 'node:crypto';
 import { type DerElement, DerError, DerReader, Tag, toCount, toOctets, toOid } from '../der.ts';
 import { KeyStoreError, unsupported } from './key-store-error.ts';
-import { derivePkcs12Key, KeyPurpose } from './pkcs12-key.ts';
-import { decryptRc2 } from './rc2.ts';
+import { decryptRc2, derivePkcs12Key } from './pkcs12-crypto.ts';
 
 /**
  * Decrypts a structure that is encrypted with a password, in a PKCS12 file or a private key.
@@ -130,10 +129,10 @@ function pbes1Key(oid: string, parameters: DerReader, password: string): CipherK
   if (digest !== undefined) return pkcs5Key(password, { digest, salt, iterations });
   const known = PKCS12_CIPHERS.get(oid);
   if (known === undefined) throw unsupported(`encryption ${oid}`);
-  const derive = (purpose: 1 | 2, length: number): Buffer =>
+  const derive = (purpose: 'encryption' | 'iv', length: number): Buffer =>
     derivePkcs12Key(password, { digest: 'sha1', purpose, salt, iterations, length });
-  const key = derive(KeyPurpose.ENCRYPTION, known.keyBytes);
-  return { cipher: known.cipher, key, iv: derive(KeyPurpose.IV, 8) };
+  const key = derive('encryption', known.keyBytes);
+  return { cipher: known.cipher, key, iv: derive('iv', 8) };
 }
 
 /** Derives a key as section 6.1 of RFC 8018 describes. */

@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type DerElement, DerError, DerReader, Tag, toOctets, toOid } from '../der.ts';
 import { damaged, KeyStoreError, unsupported, wrongPassword } from './key-store-error.ts';
 import { decryptSequence, readAlgorithm, readIterations } from './password-cipher.ts';
-import { derivePkcs12Key, KeyPurpose } from './pkcs12-key.ts';
+import { derivePkcs12Key } from './pkcs12-crypto.ts';
 import { type StoreContent, toPrivateKey } from './store-content.ts';
 
 /**
@@ -45,13 +45,13 @@ const BagType = {
   CERTIFICATE: '1.2.840.113549.1.12.10.1.3',
 } as const;
 
-/** Digests of checksums, with their length in bytes. */
-const DIGESTS: ReadonlyMap<string, { readonly digest: string; readonly length: number }> = new Map([
-  ['1.3.14.3.2.26', { digest: 'sha1', length: 20 }],
-  ['2.16.840.1.101.3.4.2.4', { digest: 'sha224', length: 28 }],
-  ['2.16.840.1.101.3.4.2.1', { digest: 'sha256', length: 32 }],
-  ['2.16.840.1.101.3.4.2.2', { digest: 'sha384', length: 48 }],
-  ['2.16.840.1.101.3.4.2.3', { digest: 'sha512', length: 64 }],
+/** Digests of checksums. */
+const DIGESTS: ReadonlyMap<string, string> = new Map([
+  ['1.3.14.3.2.26', 'sha1'],
+  ['2.16.840.1.101.3.4.2.4', 'sha224'],
+  ['2.16.840.1.101.3.4.2.1', 'sha256'],
+  ['2.16.840.1.101.3.4.2.2', 'sha384'],
+  ['2.16.840.1.101.3.4.2.3', 'sha512'],
 ]);
 
 type Bag = {
@@ -69,13 +69,13 @@ function isMacCorrect(mac: DerElement, data: Buffer, password: string): boolean 
   const reader = new DerReader(mac.content);
   const digestInfo = reader.enter(Tag.SEQUENCE);
   const { oid } = readAlgorithm(digestInfo.next(Tag.SEQUENCE));
-  const known = DIGESTS.get(oid);
-  if (known === undefined) throw unsupported(`checksum ${oid}`);
+  const digest = DIGESTS.get(oid);
+  if (digest === undefined) throw unsupported(`checksum ${oid}`);
   const expected = digestInfo.next(Tag.OCTET_STRING).content;
   const salt = reader.next(Tag.OCTET_STRING).content;
   const iterations = reader.isAtEnd ? 1 : readIterations(reader);
-  const key = derivePkcs12Key(password, { ...known, purpose: KeyPurpose.MAC, salt, iterations });
-  const actual = createHmac(known.digest, key).update(data).digest();
+  const key = derivePkcs12Key(password, { digest, purpose: 'mac', salt, iterations });
+  const actual = createHmac(digest, key).update(data).digest();
   return actual.length === expected.length && timingSafeEqual(actual, expected);
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decryptRc2 } from '../../../../lib/tls/rc2.ts';
+import { decryptRc2 } from '../../../../lib/tls/pkcs12-crypto.ts';
 
 // From section 5 of RFC 2268, those that use all bits of the key.
 for (const [key, encrypted, plain] of [

@@ -183,6 +183,9 @@ test('a login is not sent to a server whose certificate is not trusted', async (
       const okapi = { smtpUser: 'ka', smtpPasswordFile: password!, smtpTls: 'starttls' } as const;
       await assert.rejects(new SmtpMailer({ mail, okapi }).send(MAIL), /certificate/);
       assert.deepEqual(server.received, ['EHLO ka1', 'STARTTLS']);
+      await writeFile(password!, 'hüsh\n', 'latin1');
+      const refusal = /password:1: the password is not valid UTF-8/;
+      await assert.rejects(new SmtpMailer({ mail, okapi }).send(MAIL), refusal);
     });
   } finally {
     await dir.remove();

@@ -173,7 +173,8 @@ test('a host without a port gets the port of the client configuration', () => {
 
 test('a password or token file that is not UTF-8 is refused without showing it', async () => {
   for (const option of ['auth-file', 'token-file']) {
-    await assert.rejects(login({ options: { [option]: '/latin1' } }), {
+    const header = login({ options: { [option]: '/latin1' } }).then((it) => it.authorization());
+    await assert.rejects(header, {
       message: `/latin1:1 (--${option}): the secret is not valid UTF-8; save the file as UTF-8`,
     });
   }

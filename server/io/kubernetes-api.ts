@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get, type RequestOptions } from 'node:https';
+import { readLimited } from '../../lib/read-limited.ts';
 
 export type KubernetesApiOptions = {
   /** Default: the variables of the process. */
@@ -93,14 +94,7 @@ async function send(options: RequestOptions): Promise<Reply> {
     if (request.reusedSocket && !options.signal?.aborted) return send(options);
     throw error;
   }
-  const chunks: Buffer[] = [];
-  let receivedBytes = 0;
-  for await (const chunk of reply) {
-    chunks.push(chunk);
-    receivedBytes += chunk.length;
-    if (receivedBytes > MAX_REPLY_BYTES) throw new Error('the reply is too long');
-  }
-  return { status: reply.statusCode, text: Buffer.concat(chunks).toString() };
+  return { status: reply.statusCode, text: (await readLimited(reply, MAX_REPLY_BYTES)).toString() };
 }
 
 function explain({ status }: Reply, what: string): string {

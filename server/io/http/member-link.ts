@@ -6,6 +6,7 @@ import { loadTls } from '../../../lib/io/load-tls.ts';
 import { PeerVerifier } from '../../../lib/io/peer-verifier.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
 import { checkServerName } from '../../../lib/io/server-identity.ts';
+import { readLimited } from '../../../lib/read-limited.ts';
 import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
 import type { MemberReply } from '../../http/api/ensemble/ensemble-port.ts';
@@ -68,7 +69,8 @@ export class MemberLink {
       const headers = authorization === undefined ? {} : { authorization };
       try {
         const message = await sendHttp({ connect: () => socket, method, path, headers });
-        return { status: message.statusCode ?? 0, text: await textOf(message) };
+        const body = await readLimited(message, MAX_REPLY_BYTES);
+        return { status: message.statusCode ?? 0, text: body.toString() };
       } finally {
         socket.destroy();
       }
@@ -142,17 +144,6 @@ async function loadTrust(settings: TlsSettings): Promise<Trust> {
     secureContext: createSecureContext({ ...options, secureOptions: SINGLE_HANDSHAKE }),
     verifier: new PeerVerifier(context),
   };
-}
-
-async function textOf(stream: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream) {
-    bytes += chunk.length;
-    if (bytes > MAX_REPLY_BYTES) throw new Error('its reply is too long');
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
 }
 
 /** The messages of the system and of key stores can name files, so only their codes are shown. */

@@ -1,4 +1,5 @@
-import { type PoolServer, serverName, tunnelText } from '../../vip/balancer/service.ts';
+import { endpoint } from '../../vip/balancer/ipvs/ipvs-rules.ts';
+import { serverName, tunnelText } from '../../vip/balancer/service.ts';
 import type { MachineReport } from '../../vip/report/machine-report.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 
@@ -28,8 +29,4 @@ export function downServers({
       .filter(({ state }) => state === 'down')
       .map((server) => `${serverName(server, service)}: ${server.why}`),
   );
-}
-
-function endpoint({ ip, port }: Pick<PoolServer, 'ip' | 'port'>): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

@@ -1,7 +1,7 @@
-import { execFile } from 'node:child_process';
 import { lstat, open, readdir, readFile, realpath } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import type { FileFacts, MachineFacts } from '../machine/machine-facts.ts';
+import { findEntry } from './system-users.ts';
 
 const START_BYTES = 65_536;
 
@@ -33,14 +33,7 @@ export const SYSTEM_MACHINE_FACTS: MachineFacts = {
 
   realPath: (path) => realpath(path).catch(() => null),
 
-  async hasUser(name) {
-    const users = await readFile('/etc/passwd', 'utf8').catch(() => '');
-    if (users.split('\n').some((line) => line.startsWith(`${name}:`))) return true;
-    // It can be in a directory service.
-    return new Promise((resolve) => {
-      execFile('getent', ['passwd', name], (error) => resolve(error === null));
-    });
-  },
+  hasUser: async (name) => (await findEntry('passwd', name)) !== null,
 };
 
 async function readStart(path: string): Promise<string> {

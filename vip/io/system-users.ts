@@ -40,7 +40,7 @@ async function findIdentity(user: ScriptUser | null): Promise<ProcessIdentity> {
 }
 
 /** Returns the fields of a user or a group; null if it does not exist. */
-async function findEntry(kind: 'passwd' | 'group', name: string): Promise<string[] | null> {
+export async function findEntry(kind: 'passwd' | 'group', name: string): Promise<string[] | null> {
   const local = await readFile(`/etc/${kind}`, 'utf8').catch(() => '');
   const line = local.split('\n').find((it) => it.startsWith(`${name}:`));
   if (line !== undefined) return line.split(':');

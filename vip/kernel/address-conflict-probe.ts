@@ -4,7 +4,7 @@ import type { VirtualAddress, VrrpInstance } from '../config/model.ts';
 import { decodeRecord } from '../lease/lease-record.ts';
 import type { Ensemble } from '../lease/ports.ts';
 import { addressCommands, hasAddress } from './address-commands.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import { type AddressConflict, ConflictPolicy, type Responder } from './conflict-policy.ts';
 import { findNeighbour } from './neighbour-probe.ts';
 import type { Network } from './network.ts';
@@ -156,7 +156,7 @@ export class AddressConflictProbe {
    */
   async #findResponders(): Promise<readonly Responder[] | null> {
     const { list } = addressCommands(this.#addresses[0]!);
-    const own = new Promise<string | null>((resolve) => this.#ports.ip.run(list, resolve));
+    const own = runLine(this.#ports.ip, list);
     const found = await Promise.all(this.#addresses.map((it) => this.#find(it)));
     const responders = found.filter((it) => it !== null);
     return responders.length === 0 && hasAddress((await own) ?? '') ? null : responders;

@@ -6,3 +6,8 @@ export interface CommandShell {
    */
   run(line: string, onReply: (text: string | null) => void): void;
 }
+
+/** Executes a line, and resolves with the reply that {@link CommandShell.run} describes. */
+export function runLine(shell: CommandShell, line: string): Promise<string | null> {
+  return new Promise((resolve) => shell.run(line, resolve));
+}

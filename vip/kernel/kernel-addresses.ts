@@ -6,7 +6,7 @@ import {
   ipError,
   isAssigned,
 } from './address-commands.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import type { OnOutcome, ProbedAddresses } from './kernel-health.ts';
 
 const REMOVAL_ATTEMPTS = 3;
@@ -99,7 +99,7 @@ export class KernelAddresses implements ProbedAddresses {
 
   /** Reports whether the interfaces have all addresses. */
   look(onDone: (isPresent: boolean) => void): void {
-    const found = this.#addresses.map(({ commands }) => this.#run(commands.list));
+    const found = this.#addresses.map(({ commands }) => runLine(this.#ip, commands.list));
     void Promise.all(found).then((all) =>
       onDone(all.length > 0 && all.every((reply) => hasAddress(reply ?? ''))),
     );
@@ -118,7 +118,7 @@ export class KernelAddresses implements ProbedAddresses {
     if (!isWanted()) return { kind: 'present' };
     const [unchanged, listed] = await Promise.all([
       this.#execute(commands.change(seconds), isWanted),
-      address.family === 6 ? this.#run(commands.list) : null,
+      address.family === 6 ? runLine(this.#ip, commands.list) : null,
     ]);
     // The agent adds with `nodad`, so another program has added such an address.
     const reason = / dadfailed /.test(listed ?? '') ? DAD_FAILED : unchanged;
@@ -140,13 +140,14 @@ export class KernelAddresses implements ProbedAddresses {
     });
     const error = await this.#execute(commands.add(1), () => true);
     if (error !== null && !isAssigned(error)) return additionProblem(address, error);
-    if (family === 6) await this.#run(commands.remove);
+    if (family === 6) await runLine(this.#ip, commands.remove);
     return null;
   }
 
   /** Resolves with the error of a line, or null. Repeats the line once if `ip` has ended. */
   async #execute(line: string, mayRepeat: () => boolean): Promise<string | null> {
-    const reply = (await this.#run(line)) ?? (mayRepeat() ? await this.#run(line) : null);
+    const reply =
+      (await runLine(this.#ip, line)) ?? (mayRepeat() ? await runLine(this.#ip, line) : null);
     return reply === null ? NO_REPLY : ipError(reply);
   }
 
@@ -154,15 +155,11 @@ export class KernelAddresses implements ProbedAddresses {
   async #remove(commands: AddressCommands): Promise<boolean> {
     // If the program ends, so do the commands that it has not executed.
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {
-      await this.#run(commands.remove);
-      const found = await this.#run(commands.list);
+      await runLine(this.#ip, commands.remove);
+      const found = await runLine(this.#ip, commands.list);
       if (found !== null && !hasAddress(found)) return true;
     }
     return false;
-  }
-
-  #run(line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#ip.run(line, resolve));
   }
 }
 

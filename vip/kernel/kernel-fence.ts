@@ -1,5 +1,5 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import type { FenceCommands } from './fence-commands.ts';
 import { refusalIn, refusalText } from './fence-refusal.ts';
 import type { OnOutcome, ProbedFence } from './kernel-health.ts';
@@ -125,7 +125,9 @@ export class KernelFence implements ProbedFence {
   /** Removes the filter. The addresses must not be on the interfaces any more. */
   remove(onDone: () => void): void {
     this.stop();
-    void Promise.all(this.#commands.remove().map((line) => this.#run(line))).then(onDone);
+    void Promise.all(this.#commands.remove().map((line) => runLine(this.#ports.nft, line))).then(
+      onDone,
+    );
   }
 
   #scheduleInspection(): Timer {
@@ -217,10 +219,6 @@ export class KernelFence implements ProbedFence {
       }
       onDone(failure === null);
     });
-  }
-
-  #run(line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#ports.nft.run(line, resolve));
   }
 }
 

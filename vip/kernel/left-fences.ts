@@ -1,7 +1,7 @@
 import { parseIp } from '../config/ip-address.ts';
 import { type LeaseUnit, leaseNodesOf } from '../lease-unit.ts';
 import { hasAddress, ipError } from './address-commands.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import { fenceTable } from './fence-commands.ts';
 import { refusalIn } from './fence-refusal.ts';
 
@@ -65,7 +65,7 @@ export async function removeLeftFences(
 
 /** Resolves with the fences in the kernel; with none if `nft` fails. */
 export async function findFences(nft: CommandShell): Promise<readonly FoundFence[]> {
-  const tables = [...((await run(nft, 'list tables')) ?? '').matchAll(TABLE)];
+  const tables = [...((await runLine(nft, 'list tables')) ?? '').matchAll(TABLE)];
   return [...new Set(tables.map(([, , name]) => name!))].map((name) => {
     return { name, families: tables.filter((it) => it[2] === name).map(([, family]) => family!) };
   });
@@ -78,7 +78,7 @@ export async function fencedAddresses(
   { name, families }: FoundFence,
   nft: CommandShell,
 ): Promise<readonly string[] | null> {
-  const tables = await Promise.all(families.map((it) => run(nft, `list table ${it} ${name}`)));
+  const tables = await Promise.all(families.map((it) => runLine(nft, `list table ${it} ${name}`)));
   if (tables.some((it) => refusalIn(it) !== null)) return null;
   const rules = tables.flatMap((it) => it?.split('\n') ?? []).filter((it) => it.includes('@open'));
   const words = rules.flatMap((rule) => rule.split(/[\s,]+/));
@@ -91,7 +91,7 @@ export async function removeFence(
   nft: CommandShell,
 ): Promise<boolean> {
   const line = families.map((family) => `delete table ${family} ${name}`).join('; ');
-  return refusalIn(await run(nft, line)) === null;
+  return refusalIn(await runLine(nft, line)) === null;
 }
 
 /**
@@ -110,9 +110,9 @@ export async function removeLeasedAddress(
   readonly isPermanent: boolean;
 }> {
   const list = `address show to ${address}`;
-  const removed = leasedIn((await run(ip, list)) ?? '');
-  for (const leased of removed) await run(ip, `address del ${leased}`);
-  const rest = await run(ip, list);
+  const removed = leasedIn((await runLine(ip, list)) ?? '');
+  for (const leased of removed) await runLine(ip, `address del ${leased}`);
+  const rest = await runLine(ip, list);
   const isGone = rest !== null && ipError(rest) === null && leasedIn(rest).length === 0;
   return { removed: isGone ? removed : [], isGone, isPermanent: isGone && hasAddress(rest) };
 }
@@ -120,8 +120,4 @@ export async function removeLeasedAddress(
 function leasedIn(listed: string): readonly string[] {
   const lines = listed.matchAll(/^\d+: (\S+) +inet6? (\S+(?: peer \S+)?) .*valid_lft \d+sec/gm);
   return [...lines].map(([, device, address]) => `${address} dev ${device}`);
-}
-
-function run(shell: CommandShell, line: string): Promise<string | null> {
-  return new Promise((resolve) => shell.run(line, resolve));
 }

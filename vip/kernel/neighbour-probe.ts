@@ -1,7 +1,7 @@
 import type { MonotonicClock } from '../../lib/clock.ts';
 import { withZone } from '../config/ip-address.ts';
 import type { VirtualAddress } from '../config/model.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import type { Network } from './network.ts';
 
 /** Time within which a neighbour answers. */
@@ -19,12 +19,10 @@ export async function findNeighbour(
     readonly ip: CommandShell;
   },
 ): Promise<string | null> {
-  const run = (line: string): Promise<string | null> =>
-    new Promise((resolve) => ports.ip.run(line, resolve));
   // What the kernel knows can be old. `neighbour del` would end the program if it knows nothing.
-  await run(`neighbour replace ${ip} dev ${device} nud failed`);
+  await runLine(ports.ip, `neighbour replace ${ip} dev ${device} nud failed`);
   await ports.network.sendDatagram(null, withZone({ ip, device }));
   await new Promise<void>((resolve) => ports.clock.setTimer(ANSWER_MS, resolve));
-  const found = (await run(`neighbour show to ${ip} dev ${device}`)) ?? '';
+  const found = (await runLine(ports.ip, `neighbour show to ${ip} dev ${device}`)) ?? '';
   return / lladdr (\S+)/.exec(found)?.[1] ?? null;
 }

@@ -1,6 +1,6 @@
 import { addressBits } from '../config/ip-address.ts';
 import type { VrrpInstance } from '../config/model.ts';
-import type { CommandShell } from './command-shell.ts';
+import { type CommandShell, runLine } from './command-shell.ts';
 import { fenceTable } from './fence-commands.ts';
 import type { Network } from './network.ts';
 
@@ -64,7 +64,10 @@ export class VrrpWatch {
     this.#membership?.abort();
     this.#membership = new AbortController();
     const { signal } = this.#membership;
-    const installed = this.#run(this.#families.flatMap((it) => this.#install(it)).join('; '));
+    const installed = runLine(
+      this.#nft,
+      this.#families.flatMap((it) => this.#install(it)).join('; '),
+    );
     // Network cards and switches filter the groups that a machine has not joined.
     const joined = this.#instances.flatMap(({ addresses, unicastPeers, ...instance }) => {
       const [first] = addresses;
@@ -80,7 +83,7 @@ export class VrrpWatch {
   async masters(): Promise<VrrpMasters | null> {
     const list = async (set: string): Promise<readonly string[] | null> => {
       const lines = this.#families.map((family) => `list set ${this.#table(family)} ${set}`);
-      const replies = await Promise.all(lines.map((line) => this.#run(line)));
+      const replies = await Promise.all(lines.map((line) => runLine(this.#nft, line)));
       if (replies.some((reply) => errorIn(reply) !== null)) return null;
       const elements = replies.join('\n').matchAll(/([\da-f.:]+) (?:timeout \S+ )?expires/g);
       return [...elements].map(([, sender = '']) => sender);
@@ -97,7 +100,8 @@ export class VrrpWatch {
   remove(): void {
     this.#membership?.abort();
     this.#membership = null;
-    for (const family of this.#families) void this.#run(`delete table ${this.#table(family)}`);
+    for (const family of this.#families)
+      void runLine(this.#nft, `delete table ${this.#table(family)}`);
   }
 
   /** An instance advertises in the family of its first address. */
@@ -151,10 +155,6 @@ export class VrrpWatch {
         }),
       );
     });
-  }
-
-  #run(line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#nft.run(line, resolve));
   }
 }
 

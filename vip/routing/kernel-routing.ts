@@ -1,6 +1,6 @@
 import type { RoutingEntry } from '../config/model.ts';
 import { ipError } from '../kernel/address-commands.ts';
-import type { CommandShell } from '../kernel/command-shell.ts';
+import { type CommandShell, runLine } from '../kernel/command-shell.ts';
 import { ROUTING_PROTOCOL, routingCommand, routingText } from './routing-commands.ts';
 
 /**
@@ -111,6 +111,6 @@ export class KernelRouting {
   }
 
   #run(family: 4 | 6, line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#shells[family].run(line, resolve));
+    return runLine(this.#shells[family], line);
   }
 }

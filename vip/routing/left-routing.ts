@@ -1,6 +1,6 @@
 import type { VipConfig, VirtualAddress } from '../config/model.ts';
 import { addressCommands, hasAddress } from '../kernel/address-commands.ts';
-import type { CommandShell } from '../kernel/command-shell.ts';
+import { type CommandShell, runLine } from '../kernel/command-shell.ts';
 import type { KernelRouting } from './kernel-routing.ts';
 import { STATIC_OWNER } from './static-network.ts';
 
@@ -13,10 +13,8 @@ export async function removeLeftRouting(
   config: Pick<VipConfig, 'instances' | 'static'>,
   { routing, ip }: { readonly routing: KernelRouting; readonly ip: CommandShell },
 ): Promise<number> {
-  const isPresent = (address: VirtualAddress): Promise<boolean> =>
-    new Promise((resolve) => {
-      ip.run(addressCommands(address).list, (reply) => resolve(hasAddress(reply ?? '')));
-    });
+  const isPresent = async (address: VirtualAddress): Promise<boolean> =>
+    hasAddress((await runLine(ip, addressCommands(address).list)) ?? '');
   const kept = [...config.static.routing];
   for (const { addresses, routing: entries } of config.instances) {
     const [first] = addresses;

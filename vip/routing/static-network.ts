@@ -1,7 +1,7 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { StaticSettings, VirtualAddress } from '../config/model.ts';
 import { addressCommands, ipError, isAssigned } from '../kernel/address-commands.ts';
-import type { CommandShell } from '../kernel/command-shell.ts';
+import { type CommandShell, runLine } from '../kernel/command-shell.ts';
 import { avoidedAsSource } from '../kernel/source-selection.ts';
 import type { KernelRouting } from './kernel-routing.ts';
 
@@ -54,7 +54,7 @@ export class StaticNetwork {
     for (const removal of this.#removals) {
       if (wanted.includes(removal)) continue;
       this.#removals.delete(removal);
-      await this.#run(removal);
+      await runLine(this.#ports.ip, removal);
     }
     const problems: (string | null)[] = [];
     for (const address of settings.addresses) problems.push(await this.#add(address));
@@ -69,15 +69,11 @@ export class StaticNetwork {
   async #add(address: VirtualAddress): Promise<string | null> {
     const preferredLifetime = avoidedAsSource(address, []).preferredLifetime ?? 'forever';
     const commands = addressCommands({ ...address, preferredLifetime });
-    const reply = await this.#run(commands.add(FOREVER_SECONDS));
+    const reply = await runLine(this.#ports.ip, commands.add(FOREVER_SECONDS));
     const error = reply === null ? 'ip has ended' : ipError(reply);
     if (error === null) this.#removals.add(commands.remove);
     if (error === null || isAssigned(error)) return null;
     return `cannot add ${address.ip}: ${error}; correct the line or the network`;
-  }
-
-  #run(line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#ports.ip.run(line, resolve));
   }
 }
 

@@ -61,7 +61,7 @@ function tunnelOptions(tunnel: Tunnel | undefined): string {
   return ` --tun-type ${type}${port === null ? '' : ` --tun-port ${port}`} --tun-${checksum}`;
 }
 
-function endpoint({ ip, port }: Pick<PoolServer, 'ip' | 'port'>): string {
+export function endpoint({ ip, port }: Pick<PoolServer, 'ip' | 'port'>): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }
 

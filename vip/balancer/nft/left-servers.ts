@@ -1,3 +1,4 @@
+import { runLine } from '../../kernel/command-shell.ts';
 import type { LeftFencePorts } from '../../kernel/left-fences.ts';
 import { SERVERS_TABLE } from './nft-table.ts';
 
@@ -9,14 +10,12 @@ export async function removeLeftServers({
   nft,
   locks,
 }: Pick<LeftFencePorts, 'nft' | 'locks'>): Promise<readonly string[]> {
-  const run = (line: string): Promise<string | null> =>
-    new Promise((resolve) => nft.run(line, resolve));
-  const tables = (await run('list tables')) ?? '';
+  const tables = (await runLine(nft, 'list tables')) ?? '';
   const left = [...tables.matchAll(/^table (\S+ \S+)$/gm)]
     .map(([, table = '']) => table)
     .filter((table) => table.endsWith(` ${SERVERS_TABLE}`));
   if (left.length === 0 || (await locks.take(SERVERS_TABLE)) !== null) return [];
-  await run(left.map((table) => `delete table ${table}`).join('; '));
+  await runLine(nft, left.map((table) => `delete table ${table}`).join('; '));
   locks.release(SERVERS_TABLE);
   return left;
 }

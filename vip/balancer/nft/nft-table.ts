@@ -1,5 +1,5 @@
 import type { VirtualServer } from '../../config/model.ts';
-import type { CommandShell } from '../../kernel/command-shell.ts';
+import { type CommandShell, runLine } from '../../kernel/command-shell.ts';
 import { IN_ORDER, type KernelTable, type SyncResult } from '../kernel-table.ts';
 import { type Service, serverName } from '../service.ts';
 import type { Tool } from '../tool.ts';
@@ -117,18 +117,14 @@ export class NftTable implements KernelTable {
 
   /** Returns what nft prints about a table; '' if it does not exist. */
   async #list(table: string): Promise<string> {
-    const reply = await this.#ask(`list table ${table}`);
+    const reply = await runLine(this.#ports.nft, `list table ${table}`);
     return reply === null || errorIn(reply) !== null ? '' : reply;
   }
 
   /** Executes a line. Resolves with the error; null if there is none. */
   async #run(line: string): Promise<string | null> {
-    const reply = await this.#ask(line);
+    const reply = await runLine(this.#ports.nft, line);
     return reply === null ? 'it is not installed, or has ended' : errorIn(reply);
-  }
-
-  #ask(line: string): Promise<string | null> {
-    return new Promise((resolve) => this.#ports.nft.run(line, resolve));
   }
 }
 

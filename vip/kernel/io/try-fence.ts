@@ -1,6 +1,7 @@
 import type { VipConfig } from '../../config/model.ts';
 import { ownServices } from '../../config/own-services.ts';
 import { leaseUnitsOf } from '../../lease-unit.ts';
+import { runLine } from '../command-shell.ts';
 import { type FenceRefusal, refusalIn } from '../fence-refusal.ts';
 import { unitFence } from '../unit-fence.ts';
 import { CommandChild, NFT_CHECK } from './command-child.ts';
@@ -19,7 +20,7 @@ export async function tryFence(config: VipConfig): Promise<FenceRefusal | null> 
   try {
     for (const unit of leaseUnitsOf(config)) {
       const line = unitFence(unit, config, served).install();
-      const refusal = refusalIn(await new Promise((resolve) => nft.run(line, resolve)));
+      const refusal = refusalIn(await runLine(nft, line));
       if (refusal !== null) return refusal;
     }
     return null;

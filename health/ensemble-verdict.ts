@@ -1,4 +1,5 @@
 import type { ServerId } from '../election/server-id.ts';
+import { toPlural } from '../lib/text/quantities.ts';
 import { restoreWaitText } from '../protocol/word-replies.ts';
 import { addressText } from './address.ts';
 import { declaredSizeOf, waitsOf } from './declared-state.ts';
@@ -91,12 +92,12 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const parts = [
     servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
     ...(witnesses.size > 0 && servingCount > 0
-      ? [`the data is on ${counted(copies, 'serving voter')}`]
+      ? [`the data is on ${toPlural(copies, 'serving voter')}`]
       : []),
     ...(absent.length + unknown.length === 0 ? ['no member is missing'] : []),
     ...(absent.length > 0
       ? [
-          `${absent.length} of ${counted(members.length, 'member')} ${isOrAre(absent)} missing: ${absent.join(', ')}`,
+          `${absent.length} of ${toPlural(members.length, 'member')} ${isOrAre(absent)} missing: ${absent.join(', ')}`,
         ]
       : []),
     ...(unknown.length > 0 ? [`the state of ${unknown.join(', ')} is unknown`] : []),
@@ -223,7 +224,7 @@ function severalText(
   if (standalone.length > 0) {
     return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
   }
-  const absent = `${missing.length} of ${counted(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
+  const absent = `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
   if (missing.length === count && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
   const unknown =
     'It is unknown how many failures the ensemble tolerates, because no server reports its members';
@@ -269,8 +270,4 @@ function nameAt({ address }: ProbeResult): string {
 
 function isOrAre({ length }: readonly string[]): string {
   return length === 1 ? 'is' : 'are';
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

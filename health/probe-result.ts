@@ -1,6 +1,7 @@
 import type { SettingValues } from '../config/shared-settings.ts';
-import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
+import type { QuorumConfig } from '../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/server-id.ts';
+import { parseNotifiedConfig } from '../election/vote/notified-config.ts';
 import { MEMBERS } from '../protocol/admin-words.ts';
 import { isLogWorking, NO_FACTS } from '../protocol/word-replies.ts';
 import type { Address } from './address.ts';
@@ -90,7 +91,7 @@ export async function identifyBySession(
     seen.answer.kind === 'serves' && role !== 'standalone' && role !== 'read-only';
   if (seen.config !== null || !hasSessions) return seen;
   const facts = await ports.askSession(seen.address);
-  const config = configIn(facts?.members ?? '');
+  const config = parseNotifiedConfig(facts?.members ?? '');
   if (facts === null || config === null) return seen;
   const fitting = [...config.servers.keys()].filter((id) => id % 256 === facts.idByte);
   // A server that is no member yet has an id that is not in the list.
@@ -100,7 +101,7 @@ export async function identifyBySession(
 
 function withReport(seen: ProbeResult, report: MemberReport): ProbeResult {
   const { id, members, settings, mode } = report;
-  const identity = { id: toServerId(id), config: configIn(members), report, settings };
+  const identity = { id: toServerId(id), config: parseNotifiedConfig(members), report, settings };
   const { answer } = seen;
   // The report is the later answer. A leader without clients (leaderServes=no) answers only it.
   if (mode === null && answer.kind === 'serves') return { ...seen, ...identity, answer: NO_LEADER };
@@ -118,16 +119,7 @@ function withConf(seen: ProbeResult, conf: string): ProbeResult {
   return {
     ...seen,
     id: toServerId(Number(id)),
-    config: configIn(/^membership: *\n(.*)/ms.exec(conf)?.[1] ?? ''),
+    config: parseNotifiedConfig(/^membership: *\n(.*)/ms.exec(conf)?.[1] ?? ''),
     settings: Object.fromEntries(settings),
   };
-}
-
-function configIn(text: string): QuorumConfig | null {
-  try {
-    return QuorumConfig.parse(text);
-  } catch (error) {
-    if (error instanceof QuorumConfigError) return null;
-    throw error;
-  }
 }

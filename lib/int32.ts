@@ -12,3 +12,8 @@ export function writeInt32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 2] = value >>> 8;
   bytes[at + 3] = value;
 }
+
+/** Returns the bits of an int32 as eight hexadecimal digits. */
+export function int32ToHex(value: number): string {
+  return (value >>> 0).toString(16).padStart(8, '0');
+}

@@ -40,9 +40,14 @@ export type SecretStorePorts = {
 const TOKEN_RETRY_MS = 1000;
 const NOT_STORED = 'cannot store the admin token; an earlier one remains valid until this succeeds';
 
-/** Returns the file of the generated token; null if this server does not use one. */
-export function generatedTokenFile({ http, dataDir }: SecretStoreConfig): string | null {
-  return http?.tokenFile === null ? `${dataDir}/${METADATA.dataDir.adminToken}` : null;
+/** Returns the file of the admin token: the configured one, or that of the generated token. */
+export function adminTokenFile({ http, dataDir }: Pick<Config, 'dataDir' | 'http'>): string {
+  return http?.tokenFile ?? `${dataDir}/${METADATA.dataDir.adminToken}`;
+}
+
+/** Returns null if this server does not use a generated token. */
+function generatedTokenFile(config: SecretStoreConfig): string | null {
+  return config.http?.tokenFile === null ? adminTokenFile(config) : null;
 }
 
 /**

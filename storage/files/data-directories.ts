@@ -97,8 +97,8 @@ export async function findDataFiles(
     refuseOthers({ dir: snapDir, names: inSnapDir, prefix: 'log.', what: 'a txn log' });
   }
   return {
-    logs: zxidFiles(logDir, inLogDir, zxidOfLogFile),
-    snapshots: zxidFiles(snapDir, inSnapDir, zxidOfSnapshotFile),
+    logs: dataFilesIn(logDir, inLogDir).logs,
+    snapshots: dataFilesIn(snapDir, inSnapDir).snapshots,
   };
 }
 
@@ -125,17 +125,16 @@ function refuseOthers(check: {
   });
 }
 
-function zxidFiles(
-  dir: string,
-  names: readonly string[],
-  zxidOf: (name: string) => Int64 | null,
-): ZxidFile[] {
-  const files: ZxidFile[] = [];
-  for (const name of names) {
-    const zxid = zxidOf(name);
-    if (zxid !== null) files.push({ name, path: `${dir}/${name}`, zxid });
-  }
-  return files.sort((a, b) => compareInt64(a.zxid, b.zxid));
+/** Returns the logs and snapshots among the names of a directory. */
+export function dataFilesIn(dir: string, names: readonly string[]): DataFiles {
+  const files = (zxidOf: (name: string) => Int64 | null): ZxidFile[] =>
+    names
+      .flatMap((name) => {
+        const zxid = zxidOf(name);
+        return zxid === null ? [] : [{ name, path: `${dir}/${name}`, zxid }];
+      })
+      .sort((a, b) => compareInt64(a.zxid, b.zxid));
+  return { logs: files(zxidOfLogFile), snapshots: files(zxidOfSnapshotFile) };
 }
 
 /** Returns the zxid in the name of a log or snapshot; null for any other name. */

@@ -1,5 +1,7 @@
 /** Searches the logs for the transactions of a session or a subtree, without old values. */
+
 import type { Int64 } from 'jute-ts';
+import { countWhile } from '../../lib/count-while.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
@@ -302,15 +304,4 @@ function stepOf({ reader, positions }: Loaded, blockIndex: number, number: numbe
 /** Returns whether a sorted list has a value. */
 export function includes(sorted: ArrayLike<number>, value: number): boolean {
   return sorted[countWhile(sorted.length, (i) => sorted[i]! < value)] === value;
-}
-
-/** Returns the length of the beginning of a list for which `holds` is true, by bisection. */
-function countWhile(length: number, holds: (index: number) => boolean): number {
-  let [low, high] = [0, length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -1,4 +1,4 @@
-import { hasWrongChecksum, withChecksum } from './checksum.ts';
+import { decodeChecked, withChecksum } from './checksum.ts';
 import type { Stored } from './stored.ts';
 
 /**
@@ -23,24 +23,12 @@ export function encodeRepairRecord(record: RepairRecord): Buffer {
   return Buffer.from(`${JSON.stringify(withChecksum({ format: FORMAT, ...record }))}\n`);
 }
 
-/** A record of a later format has an error, and a damaged one has none. */
 export function decodeRepairRecord(bytes: Buffer, path: string): Stored<RepairRecord> {
-  let fields: Record<string, unknown>;
-  try {
-    fields = JSON.parse(bytes.toString()) ?? {};
-  } catch {
-    return { kind: 'invalid', error: null };
-  }
-  if (hasWrongChecksum(fields)) return { kind: 'invalid', error: null };
-  const { format, pending, done } = fields;
-  if (typeof format === 'number' && format > FORMAT) {
-    const text = `cannot read ${path}: it has format ${format}; start the later release of Okapi that has written it`;
-    return { kind: 'invalid', error: new Error(text) };
-  }
-  const isValid =
-    format === FORMAT &&
-    (pending === null || typeof pending === 'string') &&
-    Array.isArray(done) &&
-    done.every((it) => Number.isSafeInteger(it?.atMs) && typeof it.problem === 'string');
-  return isValid ? { kind: 'valid', value: { pending, done } } : { kind: 'invalid', error: null };
+  return decodeChecked(bytes, path, { format: FORMAT }, ({ pending, done }) => {
+    const isValid =
+      (pending === null || typeof pending === 'string') &&
+      Array.isArray(done) &&
+      done.every((it) => Number.isSafeInteger(it?.atMs) && typeof it.problem === 'string');
+    return isValid ? { pending, done } : null;
+  });
 }

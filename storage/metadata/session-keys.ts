@@ -1,4 +1,4 @@
-import { hasWrongChecksum, withChecksum } from './checksum.ts';
+import { decodeChecked, withChecksum } from './checksum.ts';
 import type { Stored } from './stored.ts';
 
 /**
@@ -24,23 +24,10 @@ export function encodeSessionKeys({ keys, isInUse }: SessionKeys): Buffer {
   return Buffer.from(`${JSON.stringify(withChecksum({ format: FORMAT, keys, isInUse }))}\n`);
 }
 
-/** A file of a later format has an error, and a damaged one has none. */
 export function decodeSessionKeys(bytes: Buffer, path: string): Stored<SessionKeys> {
-  let fields: Record<string, unknown>;
-  try {
-    fields = JSON.parse(bytes.toString()) ?? {};
-  } catch {
-    return { kind: 'invalid', error: null };
-  }
-  const { format, keys, isInUse, checksum } = fields;
-  if (checksum === undefined || hasWrongChecksum(fields)) return { kind: 'invalid', error: null };
-  if (typeof format === 'number' && format > FORMAT) {
-    const text = `cannot read ${path}: it has format ${format}; start the later release of Okapi that has written it`;
-    return { kind: 'invalid', error: new Error(text) };
-  }
-  return format === FORMAT && areKeys(keys) && typeof isInUse === 'boolean'
-    ? { kind: 'valid', value: { keys, isInUse } }
-    : { kind: 'invalid', error: null };
+  return decodeChecked(bytes, path, { format: FORMAT, needsChecksum: true }, ({ keys, isInUse }) =>
+    areKeys(keys) && typeof isInUse === 'boolean' ? { keys, isInUse } : null,
+  );
 }
 
 export function areKeys(keys: unknown): keys is readonly string[] {

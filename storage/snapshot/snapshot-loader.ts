@@ -162,7 +162,8 @@ export async function loadSnapshotFile(
   }
 }
 
-async function* withProgress(chunks: Chunks, progress: Progress): AsyncGenerator<Buffer> {
+/** Passes chunks on, and reports the bytes that their reader has used. */
+export async function* withProgress(chunks: Chunks, progress: Progress): AsyncGenerator<Buffer> {
   let bytes = 0;
   for await (const chunk of chunks) {
     yield chunk;

@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
+import { int32ToHex } from '../../lib/int32.ts';
 import { viewOf } from '../../lib/view-of.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { MAX_PACKET_DATA_BYTES } from '../../protocol/quorum-packet.ts';
@@ -314,12 +315,12 @@ export class SnapshotReader {
     const magic = view.getInt32(at);
     const version = view.getInt32(at + 4);
     if (magic === SNAPSHOT_MAGIC && version === SNAPSHOT_VERSION) return;
-    const found = `${hex(magic)} ${hex(version)}`;
+    const found = `${int32ToHex(magic)} ${int32ToHex(version)}`;
     const isLater = magic === SNAPSHOT_MAGIC && isLaterVersion(version, SNAPSHOT_VERSION);
     throw this.#error(
       isLater ? 'LATER_VERSION' : 'NOT_A_SNAPSHOT',
       at,
-      `the file begins with ${found}, not ${hex(SNAPSHOT_MAGIC)} ${hex(SNAPSHOT_VERSION)} (ZKSN, version 2)`,
+      `the file begins with ${found}, not ${int32ToHex(SNAPSHOT_MAGIC)} ${int32ToHex(SNAPSHOT_VERSION)} (ZKSN, version 2)`,
       'this is not a snapshot of ZooKeeper, or it is damaged: move it out of the directory',
     );
   }
@@ -478,8 +479,4 @@ export class SnapshotReader {
     const facts = { code, file: this.#file, offset: this.#offset + at, problem };
     return new SnapshotError(remedy === undefined ? facts : { ...facts, remedy });
   }
-}
-
-function hex(int: number): string {
-  return (int >>> 0).toString(16).padStart(8, '0');
 }

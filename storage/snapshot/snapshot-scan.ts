@@ -2,12 +2,13 @@ import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import type { Chunks, Disk, Progress } from '../ports.ts';
+import type { Disk, Progress } from '../ports.ts';
 import { crc32Bytes, crc32Int } from '../tree/crc32.ts';
 import { DigestSum, isExcluded } from '../tree/digest.ts';
 import { PersistedOffset, type SnapshotNode } from '../tree/node-record.ts';
 import { DIGEST_VERSION } from '../txn/txn-codec.ts';
 import type { SnapshotCompression, SnapshotDigest } from './snapshot-format.ts';
+import { withProgress } from './snapshot-loader.ts';
 import { SnapshotReader, type SnapshotSink } from './snapshot-reader.ts';
 import { decompressed, fileChunks, type GzipCodec } from './snapshot-stream.ts';
 
@@ -76,7 +77,7 @@ export async function scanSnapshotFile(
   const reader = new SnapshotReader(summing, { file: path, allowUnknownAcls: true });
   ports.progress.begin(`reading ${basename(path)}`, file.bytes);
   try {
-    const read = counted(fileChunks(file), (bytes) => ports.progress.advance(bytes));
+    const read = withProgress(fileChunks(file), ports.progress);
     for await (const chunk of decompressed(read, compression, { gzip: ports.gzip, file: path })) {
       reader.push(chunk);
       await ports.out?.drained();
@@ -116,15 +117,6 @@ export function verdictOf(
   // The name of a new leader's snapshot has zxid 0 of its epoch, for which there is no digest yet.
   if (order < 0) return 'none';
   return order > 0 ? 'later' : 'different';
-}
-
-async function* counted(chunks: Chunks, onBytes: (bytes: number) => void): AsyncGenerator<Buffer> {
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    bytes += chunk.length;
-    yield chunk;
-    onBytes(bytes);
-  }
 }
 
 /** Forwards everything to another sink, and sums the digests of the nodes. */

@@ -1,4 +1,5 @@
 import { type Int64, JuteError, JuteReader } from 'jute-ts';
+import { int32ToHex } from '../../lib/int32.ts';
 import { int64FromHex } from '../../protocol/int64.ts';
 import { adler32 } from '../adler32.ts';
 import { SnapshotError, type SnapshotErrorCode } from './snapshot-error.ts';
@@ -69,8 +70,8 @@ class TrailerReader {
     });
     const { hi, lo } = sealed.checksum;
     if (hi !== 0 || lo !== this.#checksum) {
-      const expected = `${hex(hi)}${hex(lo)}`;
-      const actual = hex(this.#checksum).padStart(16, '0');
+      const expected = `${int32ToHex(hi)}${int32ToHex(lo)}`;
+      const actual = int32ToHex(this.#checksum).padStart(16, '0');
       const problem = `the checksum is ${expected}, that of the bytes before it is ${actual}`;
       throw this.#error('BAD_CHECKSUM', at, problem);
     }
@@ -137,8 +138,4 @@ class TrailerReader {
 /** Null was written if there was no digest. */
 function fromHex(text: string | null): Int64 | undefined {
   return text === null ? { hi: 0, lo: 0 } : int64FromHex(text);
-}
-
-function hex(int: number): string {
-  return (int >>> 0).toString(16).padStart(8, '0');
 }

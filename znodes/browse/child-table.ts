@@ -1,8 +1,9 @@
 /** The route `table`. It compares all children in slices, and keeps only the first rows. */
+import { countWhile } from '../../lib/count-while.ts';
 import { isGzip, openGzipHead } from '../../lib/gzip-value.ts';
 import { readableName } from '../../lib/text/readable-name.ts';
-import { toApiStat } from '../api/api-json.ts';
-import type { ApiData, ApiStat, HistoryApi } from '../api/api-types.ts';
+import { fromApiData, toApiStat } from '../api/api-json.ts';
+import type { ApiStat, HistoryApi } from '../api/api-types.ts';
 import type { ApiTable, ApiTableRow, TableQuery } from '../api/tree-types.ts';
 import { Pace } from '../tree/pace.ts';
 import { foldCase, nameContains } from '../tree/sort-names.ts';
@@ -95,7 +96,7 @@ export async function historicalTable(
     if (!nameContains(name, filter)) continue;
     if (line.kind === 'denied') first.add(bareRow(name));
     else {
-      const preview = hasPreview(line.stat) ? previewOf(bytesOf(line.data)) : null;
+      const preview = hasPreview(line.stat) ? previewOf(fromApiData(line.data)) : null;
       first.add({ name, stat: line.stat, preview });
     }
   }
@@ -125,12 +126,7 @@ class FirstRows {
     const ranked = this.#ranked;
     const weight = sort === 'name' ? 0 : (row.stat?.[FIELDS[sort]] ?? this.#sign * Infinity);
     const added = { row, weight, key: keyOf(row.name) };
-    let [from, to] = [0, ranked.length];
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      if (this.#sign * compare(ranked[middle]!, added) < 0) from = middle + 1;
-      else to = middle;
-    }
+    const from = countWhile(ranked.length, (at) => this.#sign * compare(ranked[at]!, added) < 0);
     if (from < limit) ranked.splice(from, 0, added);
     if (ranked.length > limit) ranked.pop();
     this.count += 1;
@@ -156,10 +152,6 @@ function bareRow(name: string): ApiTableRow {
 
 function hasPreview(stat: ApiStat | null): boolean {
   return stat !== null && stat.dataLength > 0 && stat.dataLength <= MAX_PREVIEWED_BYTES;
-}
-
-function bytesOf(data: ApiData): Buffer | null {
-  return data && ('text' in data ? Buffer.from(data.text) : Buffer.from(data.base64, 'base64'));
 }
 
 function previewOf(data: Buffer | null): ApiTableRow['preview'] {

@@ -1,4 +1,5 @@
 /** Sorts and filters names in steps of well below a millisecond. The order is that of `<`. */
+import { countWhile } from '../../lib/count-while.ts';
 import { readablePath } from '../../lib/text/readable-name.ts';
 
 /** Names that are compared or copied in a step. */
@@ -76,13 +77,7 @@ export function foldCase(text: string): string {
 
 /** Returns the position of the first name from `low` on that is not before `name`. */
 export function positionOf(sorted: readonly string[], name: string, low: number = 0): number {
-  let [from, to] = [low, sorted.length];
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (sorted[middle]! < name) from = middle + 1;
-    else to = middle;
-  }
-  return from;
+  return low + countWhile(sorted.length - low, (at) => sorted[low + at]! < name);
 }
 
 function* merge(a: string[], b: string[]): Generator<void, string[]> {

@@ -1,9 +1,8 @@
 import { basename } from 'node:path';
 import { withoutSlash } from '../../../lib/file-path.ts';
-import { compareInt64 } from '../../../protocol/int64.ts';
 import type { DataFiles, ZxidFile } from '../../../storage/files/data-directories.ts';
+import { dataFilesIn } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
-import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
@@ -67,18 +66,7 @@ async function fromSource(place: string, args: Arguments, ports: DiskPorts): Pro
 }
 
 function filesIn(dir: string, names: readonly string[]): DataFiles {
-  const parent = withoutSlash(dir);
-  const files = (zxidOf: (name: string) => ZxidFile['zxid'] | null): ZxidFile[] =>
-    names
-      .flatMap((name) => {
-        const zxid = zxidOf(name);
-        return zxid === null ? [] : [{ name, path: `${parent}/${name}`, zxid }];
-      })
-      .sort((a, b) => compareInt64(a.zxid, b.zxid));
-  return {
-    logs: files(zxidOfLogFile),
-    snapshots: files((name) => parseSnapshotFileName(name)?.zxid ?? null),
-  };
+  return dataFilesIn(withoutSlash(dir), names);
 }
 
 function noLogs(dir: string): CommandError {

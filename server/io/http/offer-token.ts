@@ -8,6 +8,7 @@ import type { Log } from '../../../lib/log.ts';
 import { PRIVATE_MODE } from '../../../storage/io/file-access.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { memberPortsOf, OFFER_PREFIX, signOffer } from '../../http/token-offer.ts';
+import { adminTokenFile } from '../../secrets/secret-store.ts';
 import { readTokenFile } from './token-file.ts';
 
 export type TokenOffersPorts = {
@@ -26,7 +27,7 @@ export class TokenOffers {
 
   constructor({ dataDir, http }: Pick<Config, 'dataDir' | 'http'>, ports: TokenOffersPorts) {
     const configured = http?.tokenFile ?? null;
-    this.#tokenFile = resolve(configured ?? `${dataDir}/${METADATA.dataDir.adminToken}`);
+    this.#tokenFile = resolve(adminTokenFile({ dataDir, http }));
     this.#saltFile = configured === null ? null : resolve(dataDir, METADATA.dataDir.adminSalt);
     this.#ports = ports;
   }

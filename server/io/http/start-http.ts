@@ -20,7 +20,7 @@ import type { HttpRequest } from '../../http/http-message.ts';
 import { HttpRouter } from '../../http/http-router.ts';
 import type { ConsoleParts } from '../../management/console-parts.ts';
 import type { TlsFamilies } from '../../metrics/tls-families.ts';
-import { generatedTokenFile } from '../../secrets/secret-store.ts';
+import { adminTokenFile } from '../../secrets/secret-store.ts';
 import { SystemClock } from '../system-clock.ts';
 import { isTrustedAsClient } from './client-trust.ts';
 import { consoleFiles } from './console-files.ts';
@@ -77,7 +77,7 @@ export async function startHttp(
       ],
       allowed: http.allowedHosts,
     },
-    token: () => readToken(http.tokenFile ?? generatedTokenFile(config), clientLog),
+    token: () => readToken(adminTokenFile(config), clientLog),
     backend,
     history,
     consoleRoutes: async () => {

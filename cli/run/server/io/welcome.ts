@@ -4,7 +4,7 @@ import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import type { ServerLog } from '../../../../server/io/log/log.ts';
 import type { RunningServer } from '../../../../server/io/server-process.ts';
-import { generatedTokenFile } from '../../../../server/secrets/secret-store.ts';
+import { adminTokenFile } from '../../../../server/secrets/secret-store.ts';
 import { consoleAddress } from '../../../../server/startup/console-address.ts';
 import { hasOnlyLocalClients } from '../../../../server/startup/open-access.ts';
 import type { ServerOptions } from '../server-arguments.ts';
@@ -48,7 +48,7 @@ Ctrl-C stops it.
 async function consoleLine(config: Config, port: number): Promise<string> {
   const page = consoleAddress(config, { port, securePort: null });
   if (page === null || config.clientPort < 0) return '';
-  const facts = readTokenFile(config.http?.tokenFile ?? generatedTokenFile(config)!);
+  const facts = readTokenFile(adminTokenFile(config));
   return `The console is at ${'token' in facts && hasOnlyLocalClients(config) ? await loginLink(page, facts) : page}\n`;
 }
 

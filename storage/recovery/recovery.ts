@@ -1,12 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
-import {
-  compareInt64,
-  equalInt64,
-  INT64_MINUS_ONE,
-  INT64_ZERO,
-  incrementInt64,
-} from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
 import { Database } from '../database.ts';
@@ -17,7 +11,6 @@ import {
   dataDirectories,
   makeDataDirectories,
 } from '../files/data-directories.ts';
-import { logFileName } from '../files/log-file-name.ts';
 import { namesIn } from '../files/newest-data.ts';
 import type { TornTail } from '../log/log-replay.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
@@ -111,8 +104,6 @@ export type Recovery = {
   readonly lastZxid: Int64;
   /** The directory in which the TxnLog continues, in a new file. */
   readonly logDir: string;
-  /** The name of that file, unless a new epoch begins first. */
-  readonly nextLogFile: string;
   readonly txnCount: number;
   readonly logFileCount: number;
   /** Number of transactions that were in the log twice. */
@@ -239,7 +230,6 @@ async function recoverFrom(
     database,
     lastZxid,
     logDir,
-    nextLogFile: logFileName(incrementInt64(lastZxid)),
     txnCount,
     logFileCount: fileCount,
     repeatedTxnCount,
@@ -257,7 +247,6 @@ function placeholder(database: Database, logDir: string): Recovery {
     database,
     lastZxid: INT64_ZERO,
     logDir,
-    nextLogFile: logFileName(incrementInt64(INT64_ZERO)),
     txnCount: 0,
     logFileCount: 0,
     repeatedTxnCount: 0,

@@ -13,7 +13,7 @@ export type LeaseSettings = {
    * the leases of this machine, as after a restart.
    */
   readonly paths: readonly string[];
-  /** Lease time, see `leaseMsOf`. */
+  /** Lease time: three times `advert_int`, and at least a second. */
   readonly leaseMs: number;
   /** Whether to ask at once at the start (`state MASTER`). */
   readonly startsAsMaster: boolean;
@@ -31,10 +31,3 @@ export type LeaseSettings = {
   /** All other machines of the instance, as in `unicast_peer`. */
   readonly peers: readonly string[];
 };
-
-/** Returns the lease time for an interval between advertisements (`advert_int`). */
-export function leaseMsOf(advertMs: number): number {
-  return Math.max(MIN_LEASE_MS, 3 * advertMs);
-}
-
-const MIN_LEASE_MS = 1000;

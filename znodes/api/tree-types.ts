@@ -200,9 +200,6 @@ export type ApiEdit =
       readonly recursive?: boolean;
     });
 
-/** Body of `POST changes`. */
-export type ChangesBody = { readonly changes: readonly ApiEdit[] };
-
 /** Reply of `POST changes`. */
 export type ApiChanged = {
   /** One for each change. `path` has the number of a sequential znode; a delete has no `stat`. */

@@ -39,7 +39,7 @@ const FIELDS_OF: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['acl', ['version', 'czxid', 'acl', 'recursive']],
 ]);
 
-/** Returns the changes of a `ChangesBody`. @throws ApiError */
+/** Returns the changes in the body of `POST changes`. @throws ApiError */
 export function parseEdits(body: unknown): Edit[] {
   const changes = new JsonFields(body, 'the body', ['changes']).list('changes');
   if (changes.length > MAX_EDITS) {

@@ -1,4 +1,3 @@
-import { leaseMsOf } from '../../../vip/lease/lease-settings.ts';
 import type { Random } from '../../support/random.ts';
 import { drawNames, drawPath, MAX_DEPTH } from '../../support/shapes.ts';
 import { type Slowness, slownessesFor } from './progress.ts';
@@ -59,7 +58,7 @@ export type VipProfile = {
 
 export function drawProfile(random: Random): VipProfile {
   const names = ['a', 'b', 'c'].slice(0, random.pick([2, 2, 3]));
-  const leaseMs = leaseMsOf(random.pick([300, 1000, 1000, 2000]));
+  const leaseMs = random.pick([1000, 3000, 3000, 6000]);
   const asksPeers = random.chance(50);
   const shapes = random.fork();
   const parent = drawPath(shapes, MAX_DEPTH - 1);

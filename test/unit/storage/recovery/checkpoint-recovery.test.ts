@@ -116,7 +116,7 @@ for (const [what, files, replayed] of [
     equal(recovery.txnCount, replayed);
     deepEqual(recovery.checkpoint?.zxid, int64FromNumber(15));
     deepEqual(describeDatabase(recovery.database), describeDatabase(databaseAt(15 + replayed)));
-    equal(recovery.nextLogFile, `log.${int64ToHex(int64FromNumber(16 + replayed))}`);
+    deepEqual(recovery.lastZxid, int64FromNumber(15 + replayed));
     deepEqual([recovery.digestMismatchCount, recovery.notes.length <= 1], [0, true]);
   });
 }
@@ -191,7 +191,7 @@ test('logs that end before the checkpoint are refused, until the operator choose
     }
     const disk = diskWith({ ...files, 'use-checkpoint': Buffer.alloc(0) });
     const recovery = await recoverFrom(disk, await storeAt(15));
-    equal(recovery.nextLogFile, 'log.10');
+    deepEqual(recovery.lastZxid, int64FromNumber(15));
     equal(disk.contentOf(`${DIR}/use-checkpoint`), undefined);
     const next = await recoverFrom(disk.crash(), new SimCheckpointStore(new Random(1)));
     deepEqual(describeDatabase(next.database), describeDatabase(databaseAt(15)));

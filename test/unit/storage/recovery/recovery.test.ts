@@ -117,7 +117,6 @@ test('recovery starts with an empty tree at zxid 0 and creates the directories w
   equal(int64ToHex(recovery.lastZxid), '0');
   equal(recovery.database.tree.nodeCount, 5);
   equal(recovery.logDir, '/b/log/version-2');
-  equal(recovery.nextLogFile, 'log.1');
   deepEqual(await disk.listDirectory('/a/snap/version-2'), []);
   deepEqual(await disk.listDirectory('/b/log/version-2'), []);
 });
@@ -132,7 +131,6 @@ test('recovery replays the logs in order, and the log continues in a new file', 
   });
   const recovery = await recoverFrom(disk);
   equal(int64ToHex(recovery.lastZxid), '11');
-  equal(recovery.nextLogFile, 'log.12');
   equal(recovery.database.tree.nodeCount, 5 + 17);
   deepEqual(
     [recovery.txnCount, recovery.logFileCount, recovery.repeatedTxnCount, recovery.tornTail],

@@ -1,19 +1,10 @@
 /** Tickets (RFC 4120, section 5.3). The decoders throw a DerError. */
 
-import { derBits, derInteger, derTime, toBits, toTime } from '../der.ts';
+import { toBits, toTime } from '../der.ts';
 import type { EncryptionKey } from './encryption.ts';
-import { derMessage, derText, Fields } from './fields.ts';
+import { Fields } from './fields.ts';
 import type { Principal } from './principal.ts';
-import {
-  derEncryptedData,
-  derPrincipalName,
-  derTypedBytes,
-  type EncryptedData,
-  KERBEROS_VERSION,
-  toEncryptedData,
-  toPrincipal,
-  toTypedBytes,
-} from './structures.ts';
+import { type EncryptedData, toEncryptedData, toPrincipal, toTypedBytes } from './structures.ts';
 
 export type Ticket = {
   /** The service for which the ticket claims to be. This field is not protected. */
@@ -43,7 +34,6 @@ export const TicketFlag = {
 
 const TICKET = 1;
 const ENC_TICKET_PART = 3;
-const DOMAIN_X500_COMPRESS = 1;
 
 /**     Ticket = [APPLICATION 1] { [0] tkt-vno, [1] realm, [2] sname, [3] enc-part } */
 export function decodeTicket(bytes: Buffer): Ticket {
@@ -52,16 +42,6 @@ export function decodeTicket(bytes: Buffer): Ticket {
     service: toPrincipal(fields.get(1), fields.get(2)),
     encrypted: toEncryptedData(fields.get(3)),
   };
-}
-
-/** Reverses {@link decodeTicket}. */
-export function encodeTicket({ service, encrypted }: Ticket): Buffer {
-  return derMessage(TICKET, [
-    derInteger(KERBEROS_VERSION),
-    derText(service.realm),
-    derPrincipalName(service),
-    derEncryptedData(encrypted),
-  ]);
 }
 
 /**
@@ -80,21 +60,4 @@ export function decodeTicketPart(bytes: Buffer): TicketPart {
     endMs: toTime(fields.get(7)),
     authorizationData: fields.optional(10, (element) => element.bytes),
   };
-}
-
-/** Reverses {@link decodeTicketPart}. */
-export function encodeTicketPart(part: TicketPart): Buffer {
-  return derMessage(ENC_TICKET_PART, [
-    derBits(part.flags),
-    derTypedBytes(part.sessionKey),
-    derText(part.client.realm),
-    derPrincipalName(part.client),
-    derTypedBytes({ type: DOMAIN_X500_COMPRESS, bytes: part.transited }),
-    derTime(part.startMs),
-    null,
-    derTime(part.endMs),
-    null,
-    null,
-    part.authorizationData,
-  ]);
 }

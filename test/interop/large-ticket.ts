@@ -5,8 +5,8 @@ import { encrypt, KeyUsage, randomKey } from '../../lib/kerberos/encryption.ts';
 import { derBytes, derFields } from '../../lib/kerberos/fields.ts';
 import { parseKeytab } from '../../lib/kerberos/keytab.ts';
 import { type Principal, parsePrincipal } from '../../lib/kerberos/principal.ts';
-import { encodeTicket, encodeTicketPart } from '../../lib/kerberos/ticket.ts';
 import type { Kdc } from '../support/kdc.ts';
+import { encodeTicket, encodeTicketPart } from '../support/kerberos-tickets.ts';
 
 const AD_IF_RELEVANT = 1;
 /** A type of authorization data that no program interprets. */

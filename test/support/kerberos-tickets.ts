@@ -1,5 +1,6 @@
 /** Tickets and keytabs without a KDC, also those that no KDC would issue. */
 
+import { derBits, derInteger, derTime } from '../../lib/der.ts';
 import {
   ApOption,
   type Authenticator,
@@ -7,9 +8,16 @@ import {
   encodeAuthenticator,
 } from '../../lib/kerberos/ap-messages.ts';
 import { type EncryptionKey, encrypt, KeyUsage, randomKey } from '../../lib/kerberos/encryption.ts';
+import { derMessage, derText } from '../../lib/kerberos/fields.ts';
 import type { KeytabEntry } from '../../lib/kerberos/keytab.ts';
 import { type Principal, parsePrincipal } from '../../lib/kerberos/principal.ts';
-import { encodeTicket, encodeTicketPart, type TicketPart } from '../../lib/kerberos/ticket.ts';
+import {
+  derEncryptedData,
+  derPrincipalName,
+  derTypedBytes,
+  KERBEROS_VERSION,
+} from '../../lib/kerberos/structures.ts';
+import type { Ticket, TicketPart } from '../../lib/kerberos/ticket.ts';
 import {
   encodeContextToken,
   GssFlag,
@@ -131,4 +139,36 @@ export function makeLogin(options: LoginOptions): Login {
 /** Returns the client's last token, which chooses no security layer. */
 export function choiceToken(context: WrapContext, authzid = ''): Buffer {
   return wrap(context, Buffer.concat([Buffer.of(1, 0, 0, 0), Buffer.from(authzid)]));
+}
+
+/** Application tags of RFC 4120. */
+const TICKET = 1;
+const ENC_TICKET_PART = 3;
+const DOMAIN_X500_COMPRESS = 1;
+
+/** Reverses `decodeTicket`. */
+export function encodeTicket({ service, encrypted }: Ticket): Buffer {
+  return derMessage(TICKET, [
+    derInteger(KERBEROS_VERSION),
+    derText(service.realm),
+    derPrincipalName(service),
+    derEncryptedData(encrypted),
+  ]);
+}
+
+/** Reverses `decodeTicketPart`. */
+export function encodeTicketPart(part: TicketPart): Buffer {
+  return derMessage(ENC_TICKET_PART, [
+    derBits(part.flags),
+    derTypedBytes(part.sessionKey),
+    derText(part.client.realm),
+    derPrincipalName(part.client),
+    derTypedBytes({ type: DOMAIN_X500_COMPRESS, bytes: part.transited }),
+    derTime(part.startMs),
+    null,
+    derTime(part.endMs),
+    null,
+    null,
+    part.authorizationData,
+  ]);
 }

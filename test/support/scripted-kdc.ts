@@ -22,13 +22,8 @@ import {
   derTypedBytes,
   toPrincipal,
 } from '../../lib/kerberos/structures.ts';
-import {
-  decodeTicket,
-  decodeTicketPart,
-  encodeTicket,
-  encodeTicketPart,
-} from '../../lib/kerberos/ticket.ts';
-import { keytabEntry, principalOf } from './kerberos-tickets.ts';
+import { decodeTicket, decodeTicketPart } from '../../lib/kerberos/ticket.ts';
+import { encodeTicket, encodeTicketPart, keytabEntry, principalOf } from './kerberos-tickets.ts';
 import { Random } from './random.ts';
 
 export const TICKET_LIFE_MS = 3_600_000;

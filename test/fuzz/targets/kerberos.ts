@@ -8,7 +8,7 @@ import {
 } from '../../../lib/kerberos/ap-messages.ts';
 import { decrypt, encrypt, KeyUsage } from '../../../lib/kerberos/encryption.ts';
 import { NameRules } from '../../../lib/kerberos/rules/name-rules.ts';
-import { decodeTicket, encodeTicket } from '../../../lib/kerberos/ticket.ts';
+import { decodeTicket } from '../../../lib/kerberos/ticket.ts';
 import { TicketError } from '../../../lib/kerberos/ticket-error.ts';
 import {
   decodeContextToken,
@@ -18,7 +18,13 @@ import {
 } from '../../../lib/sasl/gssapi/context-token.ts';
 import { GssapiServer } from '../../../lib/sasl/gssapi/gssapi-server.ts';
 import { MAX_WRAP_TOKEN_BYTES, wrap } from '../../../lib/sasl/gssapi/wrap-token.ts';
-import { choiceToken, keytabEntry, makeLogin, REALM } from '../../support/kerberos-tickets.ts';
+import {
+  choiceToken,
+  encodeTicket,
+  keytabEntry,
+  makeLogin,
+  REALM,
+} from '../../support/kerberos-tickets.ts';
 import { Random } from '../../support/random.ts';
 import { accepts, type Entry, type Target } from '../target.ts';
 

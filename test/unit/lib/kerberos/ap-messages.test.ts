@@ -12,13 +12,8 @@ import {
   encodeApRequest,
   encodeAuthenticator,
 } from '../../../../lib/kerberos/ap-messages.ts';
-import {
-  decodeTicket,
-  decodeTicketPart,
-  encodeTicket,
-  encodeTicketPart,
-} from '../../../../lib/kerberos/ticket.ts';
-import { principalOf } from '../../../support/kerberos-tickets.ts';
+import { decodeTicket, decodeTicketPart } from '../../../../lib/kerberos/ticket.ts';
+import { encodeTicket, encodeTicketPart, principalOf } from '../../../support/kerberos-tickets.ts';
 import { mutateBytes } from '../../../support/mutate-bytes.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../../../lib/kerberos/ap-messages.ts';
 import { decrypt, KeyUsage } from '../../../../../lib/kerberos/encryption.ts';
 import { ReplayCache } from '../../../../../lib/kerberos/replay-cache.ts';
-import { decodeTicket, encodeTicket, TicketFlag } from '../../../../../lib/kerberos/ticket.ts';
+import { decodeTicket, TicketFlag } from '../../../../../lib/kerberos/ticket.ts';
 import { type RefusalCause, TicketError } from '../../../../../lib/kerberos/ticket-error.ts';
 import {
   decodeContextToken,
@@ -25,6 +25,7 @@ import { GssapiServer } from '../../../../../lib/sasl/gssapi/gssapi-server.ts';
 import { unwrap, wrap } from '../../../../../lib/sasl/gssapi/wrap-token.ts';
 import {
   choiceToken,
+  encodeTicket,
   keytabEntry,
   type Login,
   type LoginOptions,

@@ -1,3 +1,4 @@
+import { wrapLines } from '../output/fitted-table.ts';
 import type { TextStyle } from '../output/output.ts';
 import { paint } from '../output/visible-text.ts';
 import {
@@ -139,13 +140,5 @@ function widthOf({ width }: TextStyle): number {
 }
 
 function wrap(text: string, width: number): string[] {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(/\s+/)) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = word;
-    } else line = line === '' ? word : `${line} ${word}`;
-  }
-  return [...lines, line];
+  return wrapLines(text.trim().replace(/\s+/g, ' '), width);
 }

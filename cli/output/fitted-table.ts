@@ -59,6 +59,18 @@ export function textWidth(text: string): number {
   return /^[ -~]*$/.test(text) ? text.length : stringWidth(text);
 }
 
+/** Breaks a text at spaces into lines of at most `width` columns. Longer words stay whole. */
+export function wrapLines(text: string, width: number, indent = ''): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const last = lines.at(-1);
+    if (last === undefined) lines.push(word);
+    else if (textWidth(`${last} ${word}`) > width) lines.push(indent + word);
+    else lines[lines.length - 1] = `${last} ${word}`;
+  }
+  return lines;
+}
+
 /** Returns a line of at most `width` columns: if it is too long, without colours and with `…`. */
 export function shortened(text: string, width: number): string {
   if (textWidth(text) <= width) return text;

@@ -12,7 +12,7 @@ import type {
 } from '../../../znodes/api/api-types.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Environment } from '../../command/environment.ts';
-import { shortened, textWidth } from '../../output/fitted-table.ts';
+import { shortened, textWidth, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { aclText, isOpenAcl } from '../../output/value-text.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
@@ -109,14 +109,7 @@ export function fitted(line: string, style: TextStyle): string {
 
 /** Breaks a sentence at the width of a terminal. */
 export function wrapped(text: string, { isTerminal, width }: TextStyle, indent = ''): string {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last === undefined) lines.push(word);
-    else if (isTerminal === true && textWidth(`${last} ${word}`) > width) lines.push(indent + word);
-    else lines[lines.length - 1] = `${last} ${word}`;
-  }
-  return lines.join('\n');
+  return isTerminal === true ? wrapLines(text, width, indent).join('\n') : text;
 }
 
 /** Returns a path without control characters, also in a pipe. */

@@ -1,7 +1,7 @@
 import { absentLine, shortNameOf } from '../../../health/activity/member-sampler.ts';
 import { type Rates, sumOf, type TopView } from '../../../health/activity/top-report.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import { fittedTable, shortened, type TableLayout } from '../../output/fitted-table.ts';
+import { fittedTable, shortened, type TableLayout, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { usersText } from './users-text.ts';
@@ -29,7 +29,9 @@ export function topLines(view: TopView, layout: TopLayout): string[] {
   const head = [
     paint(headline(view, layout), 'bold', style),
     ...notes
-      .flatMap((it) => (height === null ? visibleLine(it) : wrapped(visibleLine(it), style.width)))
+      .flatMap((it) =>
+        height === null ? visibleLine(it) : wrapLines(visibleLine(it), style.width),
+      )
       .map((it) => paint(it, 'yellow', style)),
     ...table(
       ['server', 'id', 'role', 'clients', ...RATE_TITLES],
@@ -121,8 +123,4 @@ function table(
   if (rows === undefined) return [];
   const [head = '', ...lines] = fittedTable([titles, ...rows], { ...layout, style });
   return ['', paint(head, 'bold', style), ...lines];
-}
-
-function wrapped(text: string, width: number): string[] {
-  return text.match(new RegExp(`\\S.{0,${Math.max(0, width - 1)}}(?= |$)|\\S+`, 'g')) ?? [];
 }

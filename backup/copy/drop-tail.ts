@@ -7,8 +7,9 @@ import {
   TXN_HEADER_BYTES,
 } from '../../storage/log/txn-log-format.ts';
 import type { Chunks } from '../../storage/ports.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { BackupReader } from '../read/backup-reader.ts';
-import { checksumOf, digestAfter } from '../read/txn-facts.ts';
+import { checksumOf } from '../read/txn-facts.ts';
 import { Checksum, checkedChunks, readPart } from '../store/checksum.ts';
 import type { BackupFile } from '../store/manifest.ts';
 import type { CopyContext } from './copy-context.ts';

@@ -3,10 +3,11 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../pro
 import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { EMPTY_TREE_DIGEST } from '../../storage/history/pieces.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
-import { digestAfter, digestBefore, isSameDigest, timeOf } from '../read/txn-facts.ts';
+import { digestBefore, isSameDigest, timeOf } from '../read/txn-facts.ts';
 import { checkedChunks } from '../store/checksum.ts';
 import { type BackupFile, fileCount, newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';

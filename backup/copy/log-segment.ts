@@ -10,8 +10,9 @@ import {
   TXN_LOG_MAGIC,
   TXN_LOG_VERSION,
 } from '../../storage/log/txn-log-format.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { isBackupError } from '../backup-error.ts';
-import { checksumOf, digestAfter, timeOf } from '../read/txn-facts.ts';
+import { checksumOf, timeOf } from '../read/txn-facts.ts';
 import { readWhole } from '../store/checksum.ts';
 import { type BackupFile, shortLogs } from '../store/manifest.ts';
 import type { CopyContext } from './copy-context.ts';

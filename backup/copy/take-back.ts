@@ -1,10 +1,10 @@
 import { NO_EPOCH_IDS } from '../../election/lineage.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
-import { digestAfter } from '../read/txn-facts.ts';
 import { type BackupOwner, generationEnds, newestZxid, pieceOf } from '../store/manifest.ts';
 import type { CopyContext, Standing } from './copy-context.ts';
 import { checkLineage } from './lineage.ts';

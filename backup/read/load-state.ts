@@ -7,10 +7,11 @@ import {
 } from '../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { BackupError, isBackupError, unlessDamaged } from '../backup-error.ts';
 import { type BackupFile, pieceOf, piecesText } from '../store/manifest.ts';
 import type { BackupReader } from './backup-reader.ts';
-import { digestAfter, timeOf } from './txn-facts.ts';
+import { timeOf } from './txn-facts.ts';
 
 export type StatePorts = Omit<LoadPorts, 'disk' | 'checkpoints'>;
 

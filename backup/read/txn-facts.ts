@@ -1,10 +1,9 @@
-import { type Int64, JuteError } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import { equalInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { adler32 } from '../../storage/adler32.ts';
 import { TXN_TIME_OFFSET, TXN_TYPE_OFFSET } from '../../storage/log/txn-log-format.ts';
-import { UnsupportedTxnError } from '../../storage/txn/txn-codec.ts';
-import { TxnScanner } from '../../storage/txn/txn-scanner.ts';
+import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { RESTORE_SESSION } from '../restore/restore-session.ts';
 
 /** Returns the time of an encoded txn, in ms since 1970. */
@@ -18,16 +17,6 @@ export function timeOf(txn: Buffer): number {
 /** Returns the checksum that a log has for a txn. */
 export function checksumOf(txn: Buffer): number {
   return adler32(txn, 0, txn.length);
-}
-
-/** Returns the digest of the tree after a txn; null if it does not show it. */
-export function digestAfter(txn: Buffer): Int64 | null {
-  try {
-    return new TxnScanner().scan(txn).digest;
-  } catch (error) {
-    if (error instanceof JuteError || error instanceof UnsupportedTxnError) return null;
-    throw error;
-  }
 }
 
 /** Returns the digest of the tree before a txn; null if it does not show it. */

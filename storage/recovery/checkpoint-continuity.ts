@@ -1,4 +1,4 @@
-import { type Int64, JuteError } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { isSuccessor, mayFollow, zxidToString } from '../../protocol/zxid.ts';
@@ -10,8 +10,7 @@ import { METADATA } from '../metadata/metadata-names.ts';
 import type { CheckpointStore } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { longAt } from '../txn/long-view.ts';
-import { UnsupportedTxnError } from '../txn/txn-codec.ts';
-import { TxnScanner } from '../txn/txn-scanner.ts';
+import { digestAfter } from '../txn/txn-scanner.ts';
 
 /**
  * Checks that the log continues from the checkpoint: it contains the checkpoint's last transaction,
@@ -70,7 +69,7 @@ export function compareLastTxn(store: CheckpointStore, meta: CheckpointMeta, txn
       `at zxid ${zxidToString(meta.zxid)} the ${what} of the checkpoint is ${zxidToString(own)}, but that of the log is ${zxidToString(logged)}`,
     );
   };
-  compare('digest', meta.digest, digestOf(txn));
+  compare('digest', meta.digest, digestAfter(txn));
   compare('timestamp', meta.time ?? null, longAt(viewOf(txn), TXN_TIME_OFFSET));
 }
 
@@ -94,14 +93,4 @@ export function checkpointMismatch(
 export function otherHistory(store: CheckpointStore, problem: string): RecoveryError {
   const { code, file, offset, remedy } = checkpointMismatch(store, problem);
   return new RecoveryError({ code, file, offset, problem, remedy, mayBeIntact: true });
-}
-
-function digestOf(txn: Buffer): CheckpointMeta['digest'] {
-  try {
-    return new TxnScanner().scan(txn).digest;
-  } catch (error) {
-    // The transaction is not applied, so it need not be valid.
-    if (error instanceof JuteError || error instanceof UnsupportedTxnError) return null;
-    throw error;
-  }
 }

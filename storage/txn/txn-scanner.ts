@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { type Int64, JuteReader } from 'jute-ts';
+import { type Int64, JuteError, JuteReader } from 'jute-ts';
 import { readTxnHeader, type TxnHeader } from '../../protocol/generated/txn.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { isAscii, pathText } from '../../protocol/path-bytes.ts';
@@ -148,5 +148,15 @@ export class TxnScanner {
     if (isAscii(view, pathAt, pathEnd) || isUtf8(bytes.subarray(pathAt, pathEnd))) return op;
     // As in Apache's server, what is not UTF-8 becomes U+FFFD. No valid path contains it.
     return EncodedOp.of(type, pathText(op), op.data);
+  }
+}
+
+/** Returns the digest of the tree after a txn; null if it has none, or is invalid. */
+export function digestAfter(txn: Buffer): Int64 | null {
+  try {
+    return new TxnScanner().scan(txn).digest;
+  } catch (error) {
+    if (error instanceof JuteError || error instanceof UnsupportedTxnError) return null;
+    throw error;
   }
 }

@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { digestAfter, timeOf } from '../../../backup/read/txn-facts.ts';
+import { timeOf } from '../../../backup/read/txn-facts.ts';
 import {
   type BackupManifest,
   newestRestorable,
@@ -12,6 +12,7 @@ import { findDataFiles } from '../../../storage/files/data-directories.ts';
 import { ambiguousTime } from '../../../storage/history/ambiguous-time.ts';
 import type { FileHistory } from '../../../storage/history/file-history.ts';
 import type { LoggedPoint } from '../../../storage/history/time-search.ts';
+import { digestAfter } from '../../../storage/txn/txn-scanner.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';

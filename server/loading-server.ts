@@ -105,6 +105,7 @@ export class LoadingServer implements Progress {
         shedConnections: () => 0,
         endSession: async () => 'notLeader',
         rotateToken: async () => 'notLeader',
+        audit: () => {},
         transfers: NO_TRANSFERS,
         maintenance: null,
       },

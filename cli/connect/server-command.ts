@@ -3,37 +3,39 @@ import { type Address, addressText } from '../../health/address.ts';
 import { learnEnsemble } from '../../health/learn-ensemble.ts';
 import { namedServers } from '../../health/named-servers.ts';
 import { MEMBERS, notWhitelisted } from '../../protocol/admin-words.ts';
-import type { HttpAnswer } from '../command/context.ts';
-import { DEFAULT_SERVER, type TargetPorts } from '../command/context.ts';
+import {
+  type ActionName,
+  type ArgumentsOf,
+  actionOf,
+  actionUrl,
+  type FieldsOf,
+} from '../../server/admin/actions.ts';
+import { DEFAULT_SERVER, type HttpAnswer, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';
 import { firstServing, oneServer } from './one-server.ts';
 
-/** Reply of a server to a command that it did not execute. */
-class CommandRefusedError extends CommandError {
-  /** Fields of the reply. */
-  readonly fields: Readonly<Record<string, unknown>>;
-
-  constructor(message: string, fields: Readonly<Record<string, unknown>>) {
-    super(message);
-    this.fields = fields;
-  }
-}
+type Ports = Pick<TargetPorts, 'http' | 'servers' | 'connectString'>;
 
 /**
- * Makes a server execute a command of its AdminServer, and returns the fields of its reply.
+ * Sends an operator action to its target, and returns the fields of the reply. That is the leader
+ * of the addressed server, or else `member`, by default the addressed server itself.
  *
- * @param server as in `--server`
- * @throws CommandRefusedError, CommandError
+ * @throws CommandError
  */
-export async function runOnServer(
-  ports: Pick<TargetPorts, 'http'>,
-  command: string,
-  server: string,
-): Promise<Readonly<Record<string, unknown>>> {
-  const { status, text } = await ports.http('POST', `/commands/${command}`, server);
-  const fields = fieldsOf(text);
-  if (status === 200 && (fields['error'] ?? null) === null) return fields;
-  throw new CommandRefusedError(refusalText({ status, text }), fields);
+export async function runAction<N extends ActionName>(
+  ports: Ports,
+  name: N,
+  args: ArgumentsOf<N>,
+  member?: Address,
+): Promise<FieldsOf<N>> {
+  const url = actionUrl({ name, args });
+  const send = (to: Address): Promise<HttpAnswer> => ports.http('POST', url, addressText(to));
+  const answer = await (actionOf(name).target === 'member'
+    ? send(member ?? (await addressedServer(ports)))
+    : sendToLeader(ports, send));
+  const fields = fieldsOf(answer.text);
+  if (answer.status === 200 && (fields['error'] ?? null) === null) return fields as FieldsOf<N>;
+  throw new CommandError(refusalText(answer));
 }
 
 /** Returns the reason in the reply of a server that has not executed a command. */
@@ -53,34 +55,23 @@ export function addressedServer(
   return oneServer(first!, ports.servers);
 }
 
-/**
- * Makes the leader of the addressed server execute a command. The credentials are sent only to an
- * address at which the leader has proven its id and its ensemble.
- *
- * @throws CommandRefusedError, CommandError
- */
-export async function runOnLeader(
-  ports: Pick<TargetPorts, 'http' | 'servers' | 'connectString'>,
-  command: string,
-): Promise<Readonly<Record<string, unknown>>> {
+/** Sends credentials only to an address at which the leader has proven its id and its ensemble. */
+async function sendToLeader(
+  ports: Ports,
+  send: (to: Address) => Promise<HttpAnswer>,
+): Promise<HttpAnswer> {
   const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;
   const asked = await firstServing(await namedServers(named, ports.servers), ports.servers);
-  try {
-    return await runOnServer(ports, command, addressText(asked));
-  } catch (error) {
-    if (!(error instanceof CommandRefusedError) || error.fields['leader_id'] === undefined)
-      throw error;
-    const { leader } = await learnEnsemble({ named: [asked] }, ports.servers);
-    if (leader !== null) return await runOnServer(ports, command, addressText(leader.address));
-    const members = await ports.servers.askWord(asked, MEMBERS);
-    const isHidden = members === notWhitelisted(MEMBERS);
-    const other = isHidden
-      ? ', or add conf to 4lw.commands.whitelist, so that it can be found'
-      : '';
-    throw new CommandError(
-      `${error.message}; name server ${error.fields['leader_id']}, which does, with --server${other}`,
-    );
-  }
+  const answer = await send(asked);
+  const leaderId = fieldsOf(answer.text)['leader_id'];
+  if (answer.status === 200 || leaderId === undefined) return answer;
+  const { leader } = await learnEnsemble({ named: [asked] }, ports.servers);
+  if (leader !== null) return send(leader.address);
+  const isHidden = (await ports.servers.askWord(asked, MEMBERS)) === notWhitelisted(MEMBERS);
+  const other = isHidden ? ', or add conf to 4lw.commands.whitelist, so that it can be found' : '';
+  throw new CommandError(
+    `${refusalText(answer)}; name server ${leaderId}, which does, with --server${other}`,
+  );
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {

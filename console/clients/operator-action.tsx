@@ -1,6 +1,6 @@
 /** What drain, hand-over and the end of a session share: they need admin credentials. */
 import type { VNode } from 'preact';
-import type { ApiDone } from '../../server/http/api/ensemble-types.ts';
+import type { ApiActions, ApiDone } from '../../server/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { post } from '../api/client.ts';
 import { Notice } from '../ui/notices.tsx';
@@ -26,6 +26,9 @@ export function NeedsAdmin(): VNode | null {
 }
 
 /** Sends an action, and reports its result. Throws ApiFailure. */
-export async function act(route: string, request: object): Promise<void> {
-  toast(marked((await post<ApiDone>(route, request)).message));
+export async function act<R extends keyof ApiActions>(
+  route: R,
+  body: ApiActions[R],
+): Promise<void> {
+  toast(marked((await post<ApiDone>(route, body)).message));
 }

@@ -1,10 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type {
-  ApiSession,
-  ApiSessionDetail,
-  EndSessionRequest,
-} from '../../server/http/api/ensemble-types.ts';
+import type { ApiSession, ApiSessionDetail } from '../../server/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { get, hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
@@ -146,7 +142,7 @@ function EndSession({ detail, onClose, onDone }: EndProps): VNode {
   // A login can reveal the list, which the caller must see before the session ends.
   const isBlind = ephemerals === null && canBeAdmin() && !me.value?.hasProof;
   const run = async (): Promise<unknown> =>
-    isBlind ? 'stay' : act('end-session', { session } satisfies EndSessionRequest).then(onDone);
+    isBlind ? 'stay' : act('end-session', { session }).then(onDone);
   return (
     <Confirm
       title={`End session ${session}?`}

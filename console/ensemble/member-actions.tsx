@@ -1,10 +1,5 @@
 import type { VNode } from 'preact';
-import type {
-  ApiEnsemble,
-  ApiMember,
-  DrainRequest,
-  HandOverRequest,
-} from '../../server/http/api/ensemble-types.ts';
+import type { ApiEnsemble, ApiMember } from '../../server/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { act, canBeAdmin, NeedsAdmin } from '../clients/operator-action.tsx';
 import { formatCount } from '../text/format.ts';
@@ -67,7 +62,6 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
   );
   const { clientCount } = member;
   const clients = clientCount ? formatCount(clientCount, 'client') : 'clients';
-  const request: DrainRequest = { server: member.name, force: isLast };
   confirmChange({
     title: marked(`Drain ${label}?`),
     action: isLast ? 'Drain anyway' : 'Drain',
@@ -96,7 +90,7 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
         <NeedsAdmin />
       </>
     ),
-    run: () => act('drain', request).then(onDone),
+    run: () => act('drain', { server: member.name, force: isLast }).then(onDone),
   });
 }
 
@@ -114,14 +108,13 @@ function confirmUndrain({ member, onDone }: MemberProps): void {
         <NeedsAdmin />
       </>
     ),
-    run: () => act('undrain', { server: member.name } satisfies DrainRequest).then(onDone),
+    run: () => act('undrain', { server: member.name }).then(onDone),
   });
 }
 
 /** With the leader as `member`, any voter may lead next. */
 function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiMember): void {
   const to = member === leader ? null : member.id;
-  const request: HandOverRequest = to === null ? {} : { to };
   const hasApache = ensemble.members.some((it) => canLead(it) && !it.isOkapi);
   const next = to === null ? 'another voter' : memberLabel(member);
   confirmChange({
@@ -142,6 +135,6 @@ function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiM
         <NeedsAdmin />
       </>
     ),
-    run: () => act('handover', request).then(onDone),
+    run: () => act('handover', { to: to ?? undefined }).then(onDone),
   });
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import type { Need } from '../../server/admin/access.ts';
 import {
   API_ROUTES,
   COMMAND_LIST,
   COMMAND_ROUTES,
-  type Need,
   PATH_ROUTES,
   type Route,
 } from '../../server/http/access-table.ts';

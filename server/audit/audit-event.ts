@@ -1,4 +1,5 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
+import type { ActionOperation, AuditResult } from '../admin/actions.ts';
 
 /** What an audit line can say, in the order of its fields (AuditEvent). Null: not in the line. */
 export type AuditEvent = {
@@ -15,8 +16,7 @@ export type AuditEvent = {
   readonly version?: number;
   readonly aversion?: number;
   readonly sequence?: number;
-  /** `invoked`: the server cannot tell the result any more. */
-  readonly result: 'success' | 'failure' | 'invoked';
+  readonly result: AuditResult;
 };
 
 /** Names of operations in Apache ZooKeeper's audit log (AuditConstants). */
@@ -29,15 +29,10 @@ export type AuditOperation =
   | 'setAcl'
   | 'multiOperation'
   | 'reconfig'
-  /** Okapi's own: an operator ends the session of the line. */
-  | 'endSession'
-  | 'rotateToken'
+  /** Okapi's own: the operator actions. */
+  | ActionOperation
   /** Okapi's own: the next sequential number of a znode is raised. */
   | 'raise'
-  /** Okapi's own: the actions of the console on members. */
-  | 'drain'
-  | 'undrain'
-  | 'handover'
   /** Okapi's own: requests of a backup over the network. */
   | 'backup'
   | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
@@ -54,19 +49,8 @@ export interface AuditOutput {
  * line would name another znode or user.
  */
 export function auditText(event: AuditEvent): string {
-  const {
-    session,
-    user,
-    ip,
-    operation,
-    znode,
-    znodeType,
-    acl,
-    version,
-    aversion,
-    sequence,
-    result,
-  } = event;
+  const { session, user, ip, operation, znode, znodeType, acl } = event;
+  const { version, aversion, sequence, result } = event;
   const common = { session, user, ip, operation, znode, znode_type: znodeType, acl };
   return Object.entries({ ...common, version, aversion, sequence, result })
     .filter(([, value]) => value !== null && value !== undefined)

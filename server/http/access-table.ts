@@ -1,46 +1,24 @@
 import { BACKUP_ACTIONS, BACKUP_PATH } from '../../backup/network/messages.ts';
 import type { Config, HttpConfig } from '../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
-
-/**
- * Kind of the port on which a request arrives. A TLS connection to a client port with
- * `client.portUnification` is `secureClient`.
- */
-export type HttpListenerKind = 'client' | 'secureClient' | 'admin' | 'metrics';
-
-/**
- * What a request needs. The *word* is the four-letter word of the route, which
- * `4lw.commands.whitelist` must allow. *Admin* credentials are the admin token, or the password or
- * certificate of the super user.
- */
-export type Need =
-  | 'nothing'
-  | 'word'
-  | 'word or admin'
-  /**
-   * The word, from a caller that could send it, as the ticket of a ZooKeeper connection proves;
-   * `http.anonymous` waives the ticket. Admin credentials need neither.
-   */
-  | 'word and ticket, or admin'
-  /** Nothing with `admin.enableServer=true`, without which Apache's port is closed. */
-  | 'enabled or admin'
-  | 'admin'
-  /** An identity with all permissions on `/`, unless that ACL is open; or admin credentials. */
-  | 'root ACL'
-  /** Required authentication, and the ACL entries that count (`caller-access.ts`). */
-  | 'ACLs'
-  /** The same, with the ticket of a ZooKeeper connection: only a client can send the request. */
-  | 'ticket'
-  /** The port does not have the route. */
-  | 'absent';
-
-/** What the routes of one kind need on each port. */
-export type Access = Readonly<Record<HttpListenerKind, Need>> & {
-  /** Whether the routes are those of Apache's AdminServer, which the keys `admin.*` govern. */
-  readonly isAdminServer: boolean;
-  /** Whether the routes show only status information, and so answer under any host name. */
-  readonly isStatus: boolean;
-};
+import {
+  type Access,
+  ADMINISTRATOR,
+  AS_CLIENT,
+  CONSOLE,
+  type HttpListenerKind,
+  INDEX,
+  LIST,
+  MONITORING,
+  OF_CLIENTS,
+  OF_MEMBERS,
+  OF_SESSION,
+  OPERATOR,
+  PUBLIC,
+  VITALS,
+} from '../admin/access.ts';
+import { ACTION_NAMES, actionOf } from '../admin/actions.ts';
+import { COMMANDS } from './commands/admin-commands.ts';
 
 /** One row of the table. */
 export type Route = {
@@ -65,29 +43,6 @@ export type ApiRoute = Route & {
   /** Whether the route needs a login, and `http.console=readOnly` disables it. */
   readonly isChange: boolean;
 };
-
-// Columns: both client ports, the port of the AdminServer, the port of the metrics.
-const PUBLIC = status(own('nothing', 'nothing', 'nothing'));
-const INDEX = status(own('nothing', 'nothing', 'absent'));
-const VITALS = status(own('nothing', 'absent', 'absent'));
-const MONITORING = status(own('word or admin', 'nothing', 'nothing'));
-const OPERATOR = own('admin', 'admin', 'admin');
-const MAINTENANCE = own('admin', 'admin', 'absent');
-/** The other ports can be open to more than the clients, and lack their TLS. */
-const AS_CLIENT = own('ACLs', 'absent', 'absent');
-const OF_SESSION = own('ticket', 'absent', 'absent');
-const CONSOLE = own('nothing', 'absent', 'absent');
-const OF_MEMBERS = own('word or admin', 'absent', 'absent');
-const OF_CLIENTS = own('word and ticket, or admin', 'absent', 'absent');
-const ADMINISTRATOR = own('admin', 'absent', 'absent');
-const LIST = status(adminServer('nothing', 'nothing'));
-const STATUS = status(adminServer('word', 'nothing'));
-/** Commands that show clients, znodes, or details of the machine. */
-const DETAILS = adminServer('word and ticket, or admin', 'enabled or admin');
-/** Resets, which a foreign page could send, and commands that show more than their word. */
-const BEYOND_WORD = adminServer('admin', 'enabled or admin');
-/** On a new server every client can set the ACL of `/`, so it proves nothing on a client port. */
-const ALL_DATA = adminServer('admin', 'root ACL');
 
 /** Who may call each path. The router finds a handler only through a row. */
 export const PATH_ROUTES: readonly Route[] = [
@@ -141,54 +96,19 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ofConsole('sessions', 'sessions', OF_CLIENTS, 'memb'),
   ofConsole('sessions', 'session', OF_CLIENTS, 'memb'),
   ofConsole('znodes', 'blame', AS_CLIENT),
-  change('status', 'drain', ADMINISTRATOR),
-  change('status', 'undrain', ADMINISTRATOR),
-  change('status', 'handover', ADMINISTRATOR),
-  change('sessions', 'end-session', ADMINISTRATOR),
+  ...ACTION_NAMES.map(actionOf).flatMap(({ console: form, target }) =>
+    form ? change(target === 'session' ? 'sessions' : 'status', form.route, ADMINISTRATOR) : [],
+  ),
 ];
 
 /** Name of the list of the commands, which is at `admin.commandURL` itself. */
 export const COMMAND_LIST = '';
 
-/** Who may call each command; an alias has the row of its command. Without a row, nobody may. */
+/** Who may call each command; an alias has the row of its command. */
 export const COMMAND_ROUTES: readonly Route[] = [
   route('GET', COMMAND_LIST, LIST),
   route('POST', COMMAND_LIST, LIST),
-  route('GET', 'configuration', DETAILS, 'conf'),
-  route('GET', 'connections', DETAILS, 'cons'),
-  route('GET', 'dirs', STATUS, 'dirs'),
-  route('GET', 'dump', DETAILS, 'dump'),
-  route('GET', 'environment', DETAILS, 'envi'),
-  route('GET', 'get_trace_mask', STATUS, 'gtmk'),
-  route('GET', 'hash', DETAILS, 'hash'),
-  route('GET', 'is_read_only', STATUS, 'isro'),
-  route('GET', 'last_snapshot', STATUS, 'srvr'),
-  route('GET', 'leader', STATUS, 'memb'),
-  route('GET', 'monitor', STATUS, 'mntr'),
-  route('GET', 'observers', DETAILS, 'cons'),
-  route('GET', 'ruok', STATUS, 'ruok'),
-  route('GET', 'server_stats', STATUS, 'srvr'),
-  route('GET', 'stats', STATUS, 'stat'),
-  route('GET', 'voting_view', STATUS, 'memb'),
-  route('GET', 'watch_summary', STATUS, 'wchs'),
-  route('GET', 'watches', DETAILS, 'wchc'),
-  route('GET', 'watches_by_path', DETAILS, 'wchp'),
-  route('GET', 'zabstate', STATUS, 'memb'),
-  route('GET', 'connection_stat_reset', BEYOND_WORD, 'crst'),
-  route('GET', 'initial_configuration', BEYOND_WORD, 'conf'),
-  route('GET', 'observer_connection_stat_reset', BEYOND_WORD, 'crst'),
-  route('GET', 'set_trace_mask', BEYOND_WORD, 'stmk'),
-  route('GET', 'stat_reset', BEYOND_WORD, 'srst'),
-  route('GET', 'system_properties', BEYOND_WORD, 'envi'),
-  route('GET', 'snapshot', ALL_DATA),
-  route('POST', 'restore', ALL_DATA),
-  route('POST', 'shed_connections', ALL_DATA),
-  route('POST', 'drain', MAINTENANCE),
-  route('POST', 'end_session', MAINTENANCE),
-  route('POST', 'handover', MAINTENANCE),
-  route('POST', 'rebalance', MAINTENANCE),
-  route('POST', 'rotate_token', MAINTENANCE),
-  route('POST', 'undrain', MAINTENANCE),
+  ...COMMANDS.map(({ names: [name], method, access, word }) => route(method, name, access, word)),
 ];
 
 /** The parts of a configuration that decide about access. */
@@ -288,16 +208,4 @@ function post(topic: ApiTopic, name: string, access: Access): ApiRoute {
 
 function change(topic: ApiTopic, name: string, access: Access): ApiRoute {
   return { ...post(topic, name, access), isChange: true };
-}
-
-function own(client: Need, admin: Need, metrics: Need): Access {
-  return { client, secureClient: client, admin, metrics, isAdminServer: false, isStatus: false };
-}
-
-function status(access: Access): Access {
-  return { ...access, isStatus: true };
-}
-
-function adminServer(client: Need, admin: Need): Access {
-  return { ...own(client, admin, 'absent'), isAdminServer: true };
 }

@@ -6,17 +6,11 @@ import type { Id } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { TICKET_HEADER } from '../../znodes/api/api-query.ts';
+import type { HttpListenerKind, Need } from '../admin/access.ts';
 import { isSameSecret } from '../auth/connection-tickets.ts';
 import { meetsRequirement } from '../connection/authenticator.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
-import {
-  type AccessConfig,
-  type ApiRoute,
-  type HttpListenerKind,
-  type Need,
-  type Route,
-  requirementOf,
-} from './access-table.ts';
+import { type AccessConfig, type ApiRoute, type Route, requirementOf } from './access-table.ts';
 import type { ApiBackend } from './api/api-backend.ts';
 import type { Caller } from './api/api-handler.ts';
 

@@ -4,7 +4,7 @@ import {
   type BackupRequest,
   BackupStatus,
 } from '../../backup/network/messages.ts';
-import type { Operator } from '../admin/command-host.ts';
+import type { Operator } from '../admin/actions.ts';
 import { operatorOf } from './credentials.ts';
 import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
 

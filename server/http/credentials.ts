@@ -1,4 +1,4 @@
-import type { Operator } from '../admin/command-host.ts';
+import type { Operator } from '../admin/actions.ts';
 import type { HttpRequest } from './http-message.ts';
 
 /** What the `Authorization` header of a request claims. Nothing of it is verified. */

@@ -6,6 +6,7 @@ import type { Log } from '../../lib/log.ts';
 import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../znodes/api/api-query.ts';
+import type { HttpListenerKind } from '../admin/access.ts';
 import type { LogLevelControl } from '../admin/log-level.ts';
 import type { Blame } from '../blame/blame.ts';
 import { NO_NAMES, type ShownNames } from '../metrics/shown-names.ts';
@@ -14,7 +15,6 @@ import {
   API_ROUTES,
   COMMAND_LIST,
   COMMAND_ROUTES,
-  type HttpListenerKind,
   PATH_ROUTES,
   type Route,
 } from './access-table.ts';
@@ -225,7 +225,7 @@ export class HttpRouter {
    * Answers a request for one of `COMMAND_ROUTES`. As in Apache ZooKeeper, the status is 200 if the
    * command does not exist, or the server does not serve clients.
    */
-  #command(request: HttpRequest, listener: HttpListenerKind): ReturnType<Handler> {
+  async #command(request: HttpRequest, listener: HttpListenerKind): Promise<HttpReply> {
     const name = this.#commandNameOf(request.path);
     if (name === null) return notFound(request);
     const command = ADMIN_COMMANDS.get(name);
@@ -240,7 +240,8 @@ export class HttpRouter {
     if (refusal !== null) return commandReply(name, { ...refusal, error: refusal.reason });
     if (!isServed) return commandReply(name, { error: NOT_SERVING });
     if (command !== undefined) {
-      return command.run(request, host, this.#namesFor(request, listener));
+      const outcome = await command.run(host, request, this.#namesFor(request, listener));
+      return commandReply(command.names[0], outcome);
     }
     if (name === COMMAND_LIST) return commandList(this.#commandUrl);
     return commandReply(name, { error: `Unknown command: ${name}` });

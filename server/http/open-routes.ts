@@ -1,11 +1,11 @@
 import type { Config, HttpConfig } from '../../config/config-type.ts';
+import type { HttpListenerKind } from '../admin/access.ts';
 import {
   API_ROUTES,
   type ApiRoute,
   type ApiTopic,
   COMMAND_LIST,
   COMMAND_ROUTES,
-  type HttpListenerKind,
   isOffered,
   PATH_ROUTES,
   type Route,

@@ -1,7 +1,7 @@
 import type { Config } from '../../config/config-type.ts';
 import { Permission } from '../../protocol/permission.ts';
+import type { HttpListenerKind } from '../admin/access.ts';
 import { ALL_NAMES, NO_NAMES, type ShownNames } from '../metrics/shown-names.ts';
-import type { HttpListenerKind } from './access-table.ts';
 import type { Users } from './users.ts';
 
 export type NamesConfig = Pick<

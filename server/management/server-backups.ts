@@ -21,7 +21,7 @@ import {
   zxidOfDataFile,
 } from '../../storage/files/data-directories.ts';
 import type { Disk } from '../../storage/ports.ts';
-import type { Operator } from '../admin/command-host.ts';
+import type { Operator } from '../admin/actions.ts';
 import type { AuditEvent, AuditOutput } from '../audit/audit-event.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';

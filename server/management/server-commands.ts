@@ -1,19 +1,23 @@
 import type { Int64 } from 'jute-ts';
 import type { Config } from '../../config/config-type.ts';
 import type { FourLetterWord } from '../../config/four-letter-words.ts';
+import { toServerId } from '../../election/server-id.ts';
+import { addressText } from '../../health/address.ts';
 import type { MemberReport } from '../../health/member-report.ts';
 import type { Log } from '../../lib/log.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import { MEMBERS } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
-import type {
-  CommandHost,
-  DatabaseTransfers,
-  Maintenance,
-  Operator,
-  SessionEnd,
-  TokenRotation,
-} from '../admin/command-host.ts';
+import {
+  type ActionCall,
+  type AuditResult,
+  actionOf,
+  type Maintenance,
+  type Operator,
+  type SessionEnd,
+  type TokenRotation,
+} from '../admin/actions.ts';
+import type { CommandHost, DatabaseTransfers } from '../admin/command-host.ts';
 import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { ServerStatus } from '../admin/server-status.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
@@ -25,7 +29,6 @@ import type { Clock } from '../ports.ts';
 import type { Member } from '../role/member.ts';
 import { isSharedToken } from '../secrets/admin-token.ts';
 import type { SecretStore } from '../secrets/secret-store.ts';
-import { MemberMaintenance } from './member-maintenance.ts';
 import type { StatusReporter } from './status-reporter.ts';
 
 export type ServerCommandsParts = {
@@ -89,8 +92,39 @@ export class ServerCommands implements CommandHost {
   }
 
   get maintenance(): Maintenance | null {
-    const { member, clients, memberReport } = this.#parts;
-    return member === null ? null : new MemberMaintenance(member, clients, memberReport);
+    const { member, clients } = this.#parts;
+    if (member === null) return null;
+    return {
+      handOver: (to) => member.handOvers.request(to === null ? null : toServerId(to)),
+      drain: (overMs) => {
+        const count = clients.moves.clientCount;
+        clients.moves.drain(overMs);
+        return count;
+      },
+      endDrain: () => clients.moves.endDrain(),
+      rebalance: () => member.balanceClients(),
+      otherLeader: () => this.#otherLeader(),
+    };
+  }
+
+  #otherLeader(): ReturnType<Maintenance['otherLeader']> {
+    const status = this.status();
+    if (!status.serving || status.quorum === null || status.mode === 'leader') return null;
+    const { leaderId, servers } = status.quorum;
+    const line = servers.find(({ id }) => id === leaderId);
+    const told = this.#parts.memberReport()?.addresses.find(({ id }) => id === leaderId);
+    const client = line?.client ?? told?.plain;
+    const host = client?.host ?? line?.addresses[0]?.host;
+    const address = client && host !== undefined ? addressText({ host, port: client.port }) : null;
+    return { leader_id: leaderId, leader_address: address };
+  }
+
+  audit({ name, args }: ActionCall, by: Operator, result: AuditResult): void {
+    const { audit: operation, target } = actionOf(name);
+    if (operation === undefined) return;
+    // The line has the id as servers print it, however the operator has spelt it.
+    const session = target === 'session' ? `0x${BigInt(`${args['session']}`).toString(16)}` : null;
+    this.#parts.audit?.write({ session, ...by, operation, result });
   }
 
   resetStats(): void {
@@ -114,7 +148,7 @@ export class ServerCommands implements CommandHost {
     by: Operator,
     { force = false }: { readonly force?: boolean } = {},
   ): Promise<SessionEnd> {
-    const { config, clients, audit, clock, log } = this.#parts;
+    const { config, clients, clock, log } = this.#parts;
     const hasObserverMasters = (config.ensemble?.observerMasterPort ?? null) !== null;
     const wait = force ? 'none' : hasObserverMasters ? 'lease' : 'answer';
     const service = clients.current;
@@ -133,17 +167,14 @@ export class ServerCommands implements CommandHost {
     const leaseMs = hasLeases ? config.maxSessionTimeoutMs + config.tickTimeMs : 0;
     await settledInTime(done, leaseMs + END_SESSION_MS, clock);
     const session = `0x${int64ToHex(id)}`;
-    const audited =
-      result === 'ended' ? 'success' : result === 'unconfirmed' ? 'invoked' : 'failure';
-    audit?.write({ session, ...by, operation: 'endSession', result: audited });
-    if (audited !== 'failure') {
+    if (result === 'ended' || result === 'unconfirmed') {
       log.info({ session, ...by, result, force }, 'an operator ends a session');
     }
     return result;
   }
 
   async rotateToken(by: Operator): Promise<TokenRotation> {
-    const { config, secrets, member, audit, log } = this.#parts;
+    const { config, secrets, member, log } = this.#parts;
     if (!secrets.usesToken) return 'configured';
     let pending = await member?.rotateToken();
     const isLocal = pending === undefined && member !== null;
@@ -153,11 +184,6 @@ export class ServerCommands implements CommandHost {
       await new Promise<void>((resolve) => secrets.whenTokenTried(resolve));
       pending = secrets.storedToken === token ? [] : [config.serverId ?? 1];
     }
-    audit?.write({
-      ...by,
-      operation: 'rotateToken',
-      result: pending.length > 0 ? 'invoked' : 'success',
-    });
     log.info({ ...by, pending }, 'an operator has rotated the admin token');
     return { pending, isLocal };
   }

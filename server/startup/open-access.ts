@@ -4,9 +4,9 @@ import { toServerId } from '../../election/server-id.ts';
 import { CONFIG_PATH, ROOT_PATH } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { HttpListenerKind } from '../admin/access.ts';
 import { AccessControl } from '../auth/access-control.ts';
 import { IpProvider } from '../auth/ip-provider.ts';
-import type { HttpListenerKind } from '../http/access-table.ts';
 import { apiOfferOf, openRoutes } from '../http/open-routes.ts';
 import { listeningEndpointsOf, ownLineOf } from './listening-endpoints.ts';
 

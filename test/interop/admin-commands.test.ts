@@ -7,9 +7,8 @@ import { before, describe, it } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
+import { ACTION_NAMES } from '../../server/admin/actions.ts';
 import { ADMIN_COMMANDS } from '../../server/http/commands/admin-commands.ts';
-import { END_SESSION_COMMAND } from '../../server/http/commands/end-session-command.ts';
-import { MAINTENANCE_COMMANDS } from '../../server/http/commands/maintenance-commands.ts';
 import { skipWithoutAdminServer, startApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
@@ -35,9 +34,7 @@ const COMPARED_BELOW: ReadonlySet<string> = new Set([
 ]);
 const NAMES = [...new Set([...ADMIN_COMMANDS.values()].map(({ names: [name] }) => name))];
 /** Commands that Apache ZooKeeper does not have. */
-const OWN: ReadonlySet<string> = new Set(
-  [...MAINTENANCE_COMMANDS, END_SESSION_COMMAND].map(({ names: [name] }) => name),
-);
+const OWN: ReadonlySet<string> = new Set(ACTION_NAMES);
 const COMPARED = NAMES.filter((name) => !COMPARED_BELOW.has(name) && !OWN.has(name));
 const REQUESTS = [
   ...COMPARED,

@@ -9,7 +9,7 @@ import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts, type TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { addressedServer, runOnServer } from '../../connect/server-command.ts';
+import { addressedServer, runAction } from '../../connect/server-command.ts';
 
 const LOOK_INTERVAL_MS = 500;
 /** Time after the last slice in which the last requests get their replies. */
@@ -49,22 +49,21 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const isJson = args.flag('json');
   const address = await addressedServer(ports);
   if (args.flag('undo')) {
-    await runOnServer(ports, 'undrain', addressText(address));
+    await runAction(ports, 'undrain', {}, address);
     if (isJson) ports.out.json({ isDrained: false });
     else ports.out.line('The server accepts clients again.');
     return Exit.FINE;
   }
-  const seconds = args.count('seconds');
+  const seconds = args.count('seconds') ?? undefined;
   await warnIfLast(address, ports);
-  const command = seconds === null ? 'drain' : `drain?seconds=${seconds}`;
-  const reply = await runOnServer(ports, command, addressText(address));
-  const count = Number(reply['clients']);
+  const reply = await runAction(ports, 'drain', { seconds }, address);
+  const count = reply.clients;
   if (!isJson)
     ports.out.line(
       `${count === 1 ? '1 client moves' : `${toCountText(count)} clients move`} to other servers.`,
     );
   ports.out.flush();
-  const left = await waitUntilEmpty(address, ports, 1000 * Number(reply['seconds']) + PATIENCE_MS);
+  const left = await waitUntilEmpty(address, ports, 1000 * reply.seconds + PATIENCE_MS);
   if (left.clientCount !== 0) {
     throw new CommandError(
       `${left.clientCount ?? 'some'} clients are still connected; okapi status shows them`,

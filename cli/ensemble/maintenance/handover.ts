@@ -3,7 +3,7 @@ import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { runOnLeader } from '../../connect/server-command.ts';
+import { runAction } from '../../connect/server-command.ts';
 
 export const handover: Command = {
   text: {
@@ -36,9 +36,8 @@ export const handover: Command = {
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
-  const to = args.count('to');
-  const command = to === null ? 'handover' : `handover?to=${to}`;
-  const { leader_id: leader, ms } = await runOnLeader(ports, command);
+  const to = args.count('to') ?? undefined;
+  const { leader_id: leader, ms } = await runAction(ports, 'handover', { to });
   if (args.flag('json')) ports.out.json({ leader, ms });
   else ports.out.line(`Server ${leader} leads after ${ms} ms.`);
   return Exit.FINE;

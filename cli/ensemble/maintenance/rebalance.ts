@@ -4,7 +4,7 @@ import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { runOnLeader } from '../../connect/server-command.ts';
+import { runAction } from '../../connect/server-command.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 
 export const rebalance: Command = {
@@ -23,19 +23,14 @@ export const rebalance: Command = {
   run,
 };
 
-type ServerLoad = { readonly id: number; readonly clients: number };
-
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
-  const { servers, target, moving } = await runOnLeader(ports, 'rebalance');
+  const { servers, target, moving } = await runAction(ports, 'rebalance', {});
   if (args.flag('json')) {
     ports.out.json({ servers, target, moving });
     return Exit.FINE;
   }
-  const rows = (servers as readonly ServerLoad[]).map(({ id, clients }) => [
-    `${id}`,
-    toCountText(clients),
-  ]);
+  const rows = servers.map(({ id, clients }) => [`${id}`, toCountText(clients)]);
   for (const line of fittedTable([['id', 'clients'], ...rows], { right: [0, 1] })) {
     ports.out.line(line);
   }
@@ -43,7 +38,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line(
     moving === 0
       ? 'The clients are evenly distributed.'
-      : `${toCountText(Number(moving))} clients move to other servers.`,
+      : `${toCountText(moving)} clients move to other servers.`,
   );
   return Exit.FINE;
 }

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
 import type { Int64 } from '../../../client/index.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
+import { actionCall, actionUrl } from '../../../server/admin/actions.ts';
 import { TemporaryEnsemble } from '../../run/temporary/io/temporary-ensemble.ts';
 import type { TemporaryServer } from '../../run/temporary/temporary-layout.ts';
 import { hexOfSession, isClient } from '../session-id.ts';
@@ -14,6 +15,7 @@ import { testSettings } from '../test-settings.ts';
 const FOREIGN_VARIABLE = /^(NODE_OPTIONS|(ZOO|ZK_|KAFKA_).*|.*(JVMFLAGS|JAVA_.*))$/;
 /** A command is repeated if it meets a change of the leader. */
 const MAX_ATTEMPTS = 5;
+const SHED = '/commands/shed_connections';
 
 /** A test may replace the timers later. */
 const { setImmediate } = timers;
@@ -164,18 +166,18 @@ export class RunningServer implements TestServer {
   async #dropConnections(id: number): Promise<void> {
     this.#checkNotStopped('dropConnections');
     if (this.#modeOf(id) === '') return;
-    const reply = await this.#post(id, 'shed_connections', '{"percentage":100}');
+    const reply = await this.#post(id, SHED, '{"percentage":100}');
     if (reply.status !== 200 && this.#modeOf(id) !== '') {
       throw new Error(`dropConnections failed on server ${id}: ${reply.error}`);
     }
     // The server closes the sockets after its reply, and before it answers another connection.
-    await this.#post(id, 'shed_connections', '{"percentage":0}');
+    await this.#post(id, SHED, '{"percentage":0}');
     await letClientsNotice();
   }
 
   async #endSession(session: string): Promise<void> {
     // After `killLeader`, the next leader would wait for the leases of the killed one.
-    const command = `end_session?session=0x${session}&force=true`;
+    const command = actionUrl(actionCall('end_session', { session: `0x${session}`, force: true }));
     for (let attempt = 1; ; attempt++) {
       const leader = await this.#leader('expireSession');
       const { status, error } = await this.#post(leader.id, command);
@@ -194,14 +196,14 @@ export class RunningServer implements TestServer {
   }
 
   /** Sends a command as the super user. The status is 0 if there was no reply. */
-  async #post(id: number, command: string, body: string = ''): Promise<Reply> {
+  async #post(id: number, path: string, body: string = ''): Promise<Reply> {
     const { hostname, port } = new URL(`tcp://${this.members[id - 1]!.address}`);
     const headers = { authorization: `digest ${this.superUser}` };
     try {
       const response = await sendHttp({
         connect: () => connect(Number(port), hostname),
         method: 'POST',
-        path: `/commands/${command}`,
+        path,
         headers,
         body,
       });

@@ -3,6 +3,7 @@
  * is unknown, or if the caller may not see it. Later releases can add fields.
  */
 import type { Hex } from '../../../znodes/api/api-types.ts';
+import type { ConsoleBodies } from '../../admin/actions.ts';
 
 /** What a reply lacks, and what unlocks it: `addresses, users` and `log in with the token`. */
 export type ApiHidden = { readonly what: string; readonly remedy: string };
@@ -256,23 +257,10 @@ export type ApiOwner = {
   readonly client: (ApiClient & { readonly isConnected: boolean | null }) | null;
 };
 
-// -- POST drain, undrain, handover, end-session ---------------------------------------------------
+// -- POST to the route of an operator action ------------------------------------------------------
 
-/** Body of `drain`, and without the options of `undrain`. */
-export type DrainRequest = {
-  /** Name of a member, as in `ensemble`. */
-  readonly server: string;
-  /** Time in which the clients leave; default 10. */
-  readonly seconds?: number;
-  /** Without it, 409 `LAST_MEMBER` if no other member is known to accept clients. */
-  readonly force?: boolean;
-};
-
-/** Body of `handover`. `to` is the id of the next leader; default any voter. */
-export type HandOverRequest = { readonly to?: number };
-
-/** Body of `end-session`. */
-export type EndSessionRequest = { readonly session: Hex };
+/** The bodies by the routes. */
+export type ApiActions = ConsoleBodies;
 
 /** Reply of an action: a sentence about its result. A refusal by a member is 409 `REFUSED`. */
 export type ApiDone = { readonly message: string };

@@ -1,16 +1,16 @@
 import type { HttpReply } from '../http-message.ts';
 import { type JsonObject, jsonText } from './json-text.ts';
 
-/** Fields of a reply. `error` is among them if the command has failed for its arguments. */
-export type CommandFields = JsonObject;
-
 export type CommandOutcome = {
-  readonly fields?: CommandFields;
+  /** `error` is among them if the command has failed for its arguments. */
+  readonly fields?: JsonObject;
   /** Text for people; default null. */
   readonly error?: string | null;
   /** Default 200, also for most errors, as in Apache ZooKeeper. */
   readonly status?: number;
   readonly headers?: HttpReply['headers'];
+  /** A file that is sent instead of JSON. */
+  readonly file?: AsyncIterable<Uint8Array>;
 };
 
 /**
@@ -18,7 +18,8 @@ export type CommandOutcome = {
  * the request if the command was not executed.
  */
 export function commandReply(command: string, outcome: CommandOutcome = {}): HttpReply {
-  const { fields = {}, error = null, status = 200, headers = {} } = outcome;
+  const { fields = {}, error = null, status = 200, headers = {}, file } = outcome;
+  if (file !== undefined) return { status, headers, body: file };
   const common = 'error' in fields ? { command } : { command, error };
   return {
     status,

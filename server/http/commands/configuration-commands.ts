@@ -1,60 +1,33 @@
+/** The replies about the process and its configuration. None contains a secret. */
 import type { Int64 } from 'jute-ts';
-import type { GivenSetting } from '../../../config/given-settings.ts';
 import type { CommandHost } from '../../admin/command-host.ts';
-import type { ConfStatus } from '../../admin/server-status.ts';
-import type { AdminCommand } from './admin-command.ts';
-import { type CommandFields, commandReply } from './command-reply.ts';
+import type { ServingStatus } from '../../admin/server-status.ts';
+import type { HttpRequest } from '../http-message.ts';
+import type { CommandOutcome } from './command-reply.ts';
 import { exportedProperties } from './exported-properties.ts';
-import { JsonNumber } from './json-text.ts';
-import { readingCommand } from './reading-command.ts';
+import { JsonNumber, type JsonObject } from './json-text.ts';
 
-/** Commands about the process and its configuration. No reply contains a secret. */
-export const CONFIGURATION_COMMANDS: readonly AdminCommand[] = [
-  readingCommand(['ruok'], () => ({})),
-  readingCommand(['is_read_only', 'isro'], ({ mode }) => ({
-    read_only: mode === 'read-only',
-  })),
-  readingCommand(['configuration', 'conf', 'config'], ({ conf }) => confFields(conf)),
-  readingCommand(['dirs'], ({ conf }) => ({
-    datadir_size: conf.dataDirBytes,
-    logdir_size: conf.dataLogDirBytes,
-  })),
-  {
-    ...alwaysAnswered(['initial_configuration', 'icfg'], ({ settings }) => ({
-      initial_configuration: fileText(settings),
-    })),
-    needsServer: true,
-  },
-  alwaysAnswered(['environment', 'env', 'envi'], (host) =>
-    Object.fromEntries(host.status().environment),
-  ),
-  alwaysAnswered(['system_properties', 'sysp'], (host) =>
-    Object.fromEntries(exportedProperties(host.settings, host.status().environment)),
-  ),
-  alwaysAnswered(['get_trace_mask', 'gtmk'], (host) => ({
-    tracemask: JsonNumber.long(host.status().traceMask),
-  })),
-  {
-    names: ['set_trace_mask', 'stmk'],
-    needsServer: false,
-    run: ({ query }, host) =>
-      commandReply('set_trace_mask', { fields: setTraceMask(query.get('traceMask'), host) }),
-  },
-];
-
-/** Returns a command that is answered whether or not the server serves clients. */
-function alwaysAnswered(
-  names: AdminCommand['names'],
-  fieldsOf: (host: CommandHost) => CommandFields,
-): AdminCommand {
-  return {
-    names,
-    needsServer: false,
-    run: (_request, host) => commandReply(names[0], { fields: fieldsOf(host) }),
-  };
+export function readOnlyFields({ mode }: ServingStatus): JsonObject {
+  return { read_only: mode === 'read-only' };
 }
 
-function confFields(conf: ConfStatus): CommandFields {
+export function dirsFields({ conf }: ServingStatus): JsonObject {
+  return { datadir_size: conf.dataDirBytes, logdir_size: conf.dataLogDirBytes };
+}
+
+export function environmentFields(host: CommandHost): JsonObject {
+  return Object.fromEntries(host.status().environment);
+}
+
+export function propertyFields(host: CommandHost): JsonObject {
+  return Object.fromEntries(exportedProperties(host.settings, host.status().environment));
+}
+
+export function traceMaskFields(host: CommandHost): JsonObject {
+  return { tracemask: JsonNumber.long(host.status().traceMask) };
+}
+
+export function confFields({ conf }: ServingStatus): JsonObject {
   return {
     client_port: conf.clientPort,
     data_dir: `${conf.dataDir}/version-2`,
@@ -75,14 +48,15 @@ function confFields(conf: ConfStatus): CommandFields {
  * deviates: Apache's server returns the text of the file, with its passwords, and null if it is a
  * member of an ensemble.
  */
-function fileText(settings: readonly GivenSetting[]): string | null {
+export function settingsReply({ settings }: CommandHost): CommandOutcome {
   const lines = settings
     .filter(({ isInFile }) => isInFile)
     .map(({ name, value }) => `${name}=${value}\n`);
-  return lines.length === 0 ? null : lines.join('');
+  return { fields: { initial_configuration: lines.length === 0 ? null : lines.join('') } };
 }
 
-function setTraceMask(text: string | null, host: CommandHost): CommandFields {
+export function setTraceMask(host: CommandHost, { query }: HttpRequest): JsonObject {
+  const text = query.get('traceMask');
   const usage = 'setTraceMask requires long traceMask argument';
   if (text === null) return { error: usage };
   const mask = readLong(text);

@@ -1,21 +1,20 @@
+/** The replies about the connections of clients. */
 import { INT64_MINUS_ONE, INT64_ZERO } from '../../../protocol/int64.ts';
 import { javaSocketAddress } from '../../admin/java-format.ts';
 import { NO_OPERATION } from '../../admin/last-operation.ts';
-import type { ConnectionSessionStatus, ConnectionStatus } from '../../admin/server-status.ts';
-import type { AdminCommand } from './admin-command.ts';
+import type {
+  ConnectionSessionStatus,
+  ConnectionStatus,
+  ServingStatus,
+} from '../../admin/server-status.ts';
 import { JsonNumber, type JsonObject } from './json-text.ts';
-import { readingCommand, resettingCommand } from './reading-command.ts';
 
-/** Commands about the connections of clients. */
-export const CONNECTION_COMMANDS: readonly AdminCommand[] = [
-  readingCommand(['connections', 'cons'], ({ connections }) =>
-    // To spread both takes V8 in Node.js 20 many times as long.
-    connectionLists(connections, (connection) =>
-      Object.assign(connectionFields(connection), sessionFields(connection.session ?? NO_SESSION)),
-    ),
-  ),
-  resettingCommand(['connection_stat_reset', 'crst'], (host) => host.resetConnectionStats()),
-];
+export function consFields({ connections }: ServingStatus): JsonObject {
+  // To spread both takes V8 in Node.js 20 many times as long.
+  return connectionLists(connections, (connection) =>
+    Object.assign(connectionFields(connection), sessionFields(connection.session ?? NO_SESSION)),
+  );
+}
 
 /** Returns a list of the connections in plain text, and one of those with TLS. */
 export function connectionLists(

@@ -1,43 +1,21 @@
+/** The replies about the ensemble. */
 import type { ServerLine } from '../../../election/server-line.ts';
 import { addressText } from '../../../health/address.ts';
 import { epochOf, zxidToString } from '../../../protocol/zxid.ts';
+import type { CommandHost } from '../../admin/command-host.ts';
 import type { ConfStatus, QuorumStatus, ServingStatus } from '../../admin/server-status.ts';
-import type { AdminCommand } from './admin-command.ts';
-import { commandReply } from './command-reply.ts';
 import { JsonNumber, type JsonObject } from './json-text.ts';
-import { readingCommand, resettingCommand } from './reading-command.ts';
-
-/** Commands about the ensemble. */
-export const ENSEMBLE_COMMANDS: readonly AdminCommand[] = [
-  readingCommand(['leader', 'lead'], ({ quorum, mode }) =>
-    quorum === null
-      ? { error: 'server is not initialized' }
-      : { is_leader: mode === 'leader', ...leaderFields(quorum) },
-  ),
-  readingCommand(['observers', 'obsr'], ({ quorum }) => observerFields(quorum)),
-  resettingCommand(['observer_connection_stat_reset', 'orst'], (host) => host.resetObserverStats()),
-  readingCommand(['voting_view'], ({ quorum, conf }) => ({
-    current_config: new Map(quorum === null ? [] : votingMembers(quorum, conf)),
-  })),
-  {
-    names: ['zabstate'],
-    needsServer: false,
-    run: (_request, host) => {
-      const status = host.status();
-      const fields = status.serving ? zabFields(status) : NO_ZAB_STATE;
-      return commandReply('zabstate', { fields });
-    },
-  },
-];
 
 const NO_ZAB_STATE: JsonObject = { voting: false, zabstate: '' };
 
-function leaderFields({ leaderId, servers }: QuorumStatus): JsonObject {
+export function leaderFields({ quorum, mode }: ServingStatus): JsonObject {
+  if (quorum === null) return { error: 'server is not initialized' };
+  const { leaderId, servers } = quorum;
   const hosts = servers.find(({ id }) => id === leaderId)?.addresses.map(({ host }) => host);
-  return { leader_id: leaderId, leader_ip: (hosts ?? []).join('|') };
+  return { is_leader: mode === 'leader', leader_id: leaderId, leader_ip: (hosts ?? []).join('|') };
 }
 
-function observerFields(quorum: QuorumStatus | null): JsonObject {
+export function observerFields({ quorum }: ServingStatus): JsonObject {
   const observers = quorum?.observers ?? [];
   return {
     synced_observers: observers.length,
@@ -53,6 +31,10 @@ function observerFields(quorum: QuorumStatus | null): JsonObject {
       last_zxid: JsonNumber.long(observer.lastZxid),
     })),
   };
+}
+
+export function votingFields({ quorum, conf }: ServingStatus): JsonObject {
+  return { current_config: new Map(quorum === null ? [] : votingMembers(quorum, conf)) };
 }
 
 function votingMembers(quorum: QuorumStatus, conf: ConfStatus): readonly [string, JsonObject][] {
@@ -74,7 +56,9 @@ function clientAddressOf(line: ServerLine, quorum: QuorumStatus, conf: ConfStatu
   return line.client === null ? '' : endpoint(line.client.host, line.client.port);
 }
 
-function zabFields(status: ServingStatus): JsonObject {
+export function zabFields(host: CommandHost): JsonObject {
+  const status = host.status();
+  if (!status.serving) return NO_ZAB_STATE;
   const { quorum, conf, mode, lastProcessedZxid: zxid } = status;
   const line = quorum?.servers.find(({ id }) => id === quorum.serverId);
   if (quorum === null || line === undefined) return NO_ZAB_STATE;

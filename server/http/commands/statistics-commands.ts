@@ -1,24 +1,16 @@
+/** The replies about traffic and metrics. */
 import type { ServingStatus } from '../../admin/server-status.ts';
 import type { BufferStats } from '../../metrics/buffer-stats.ts';
 import type { ShownNames } from '../../metrics/shown-names.ts';
-import type { AdminCommand } from './admin-command.ts';
 import { connectionFields, connectionLists } from './connection-commands.ts';
 import { JsonNumber, type JsonObject, type JsonValue } from './json-text.ts';
-import { readingCommand, resettingCommand } from './reading-command.ts';
 
-/** Commands about traffic and metrics. */
-export const STATISTICS_COMMANDS: readonly AdminCommand[] = [
-  readingCommand(['server_stats', 'srvr'], statsFields),
-  readingCommand(['stats', 'stat'], (status, shown) => ({
-    ...statsFields(status),
-    ...connectionLists(shown.clients ? status.connections : [], connectionFields),
-  })),
-  resettingCommand(['stat_reset', 'srst'], (host) => host.resetStats()),
-  // deviates: Apache's server fails with status 500 while it does not serve.
-  readingCommand(['monitor', 'mntr'], monitorFields),
-];
+export function statFields(status: ServingStatus, shown: ShownNames): JsonObject {
+  const connections = shown.clients ? status.connections : [];
+  return { ...srvrFields(status), ...connectionLists(connections, connectionFields) };
+}
 
-function statsFields(status: ServingStatus): JsonObject {
+export function srvrFields(status: ServingStatus): JsonObject {
   const { stats, member, conf } = status;
   const clientResponse = bufferFields(stats.clientResponse);
   return {
@@ -57,7 +49,7 @@ function bufferFields({ lastBytes, minBytes, maxBytes }: BufferStats): JsonObjec
   return { last_buffer_size: lastBytes, min_buffer_size: minBytes, max_buffer_size: maxBytes };
 }
 
-function monitorFields(status: ServingStatus, names: ShownNames): JsonObject {
+export function monitorFields(status: ServingStatus, names: ShownNames): JsonObject {
   const { version, mode, member, metrics } = status;
   const fields: Record<string, JsonValue> = { version, server_state: mode };
   if (member !== null) {

@@ -1,51 +1,48 @@
+/** The replies about sessions, watches and the tree. */
 import type { Int64 } from 'jute-ts';
 import { INT64_MINUS_ONE, int64ToHex } from '../../../protocol/int64.ts';
 import { DIGEST_VERSION } from '../../../storage/txn/txn-codec.ts';
 import { int64ToDecimal } from '../../admin/java-format.ts';
 import type { ServingStatus } from '../../admin/server-status.ts';
-import type { AdminCommand } from './admin-command.ts';
-import { JsonNumber, type JsonValue } from './json-text.ts';
-import { readingCommand } from './reading-command.ts';
+import { JsonNumber, type JsonObject, type JsonValue } from './json-text.ts';
 
-/** Commands about sessions, watches and the tree. */
-export const TREE_COMMANDS: readonly AdminCommand[] = [
-  readingCommand(['dump'], (status) => ({
+export function dumpFields(status: ServingStatus): JsonObject {
+  return {
     expiry_time_to_session_ids: expiryTimes(status),
     session_id_to_ephemeral_paths: bySession(status.ephemerals),
-  })),
-  readingCommand(['hash'], ({ digests }) => ({
+  };
+}
+
+export function hashFields({ digests }: ServingStatus): JsonObject {
+  return {
     digests: [...digests].map(({ zxid, digest }) => ({
       zxid: JsonNumber.long(zxid),
       digest: JsonNumber.long(digest),
       digest_version: DIGEST_VERSION,
     })),
-  })),
-  readingCommand(['last_snapshot', 'lsnp'], ({ lastSnapshot }) => ({
+  };
+}
+
+export function lastSnapshotFields({ lastSnapshot }: ServingStatus): JsonObject {
+  return {
     zxid: int64ToHex(lastSnapshot?.zxid ?? INT64_MINUS_ONE),
     timestamp: lastSnapshot === null ? -1 : Math.floor(lastSnapshot.writtenAtMs / 1000),
-  })),
-  readingCommand(
-    ['watches', 'wchc'],
-    ({ watches }) => ({
-      session_id_to_watched_paths: bySession(watches.bySession),
-    }),
-    watchListProblem,
-  ),
-  readingCommand(
-    ['watches_by_path', 'wchp'],
-    ({ watches }) => ({
-      path_to_session_ids: new Map(
-        [...watches.byPath].map(({ path, sessions }) => [path, ids(sessions)]),
-      ),
-    }),
-    watchListProblem,
-  ),
-  readingCommand(['watch_summary', 'wchs'], ({ watches }) => ({
-    num_connections: watches.connectionCount,
-    num_paths: watches.pathCount,
-    num_total_watches: watches.totalCount,
-  })),
-];
+  };
+}
+
+export function wchcFields({ watches }: ServingStatus): JsonObject {
+  return { session_id_to_watched_paths: bySession(watches.bySession) };
+}
+
+export function wchpFields({ watches }: ServingStatus): JsonObject {
+  const entries = [...watches.byPath].map(({ path, sessions }) => [path, ids(sessions)] as const);
+  return { path_to_session_ids: new Map(entries) };
+}
+
+export function wchsFields({ watches }: ServingStatus): JsonObject {
+  const { connectionCount, pathCount, totalCount } = watches;
+  return { num_connections: connectionCount, num_paths: pathCount, num_total_watches: totalCount };
+}
 
 /**
  * Returns the sessions by the monotonic time at which they expire. A learner returns none, because
@@ -62,10 +59,6 @@ function expiryTimes(status: ServingStatus): ReadonlyMap<string, JsonValue> {
     times.set(time, [...(times.get(time) ?? []), ...members]);
   }
   return new Map([...times].map(([time, sessions]) => [time, ids(sessions)]));
-}
-
-function watchListProblem({ watches }: ServingStatus): string | undefined {
-  return watches.listProblem;
 }
 
 function ids(sessions: Iterable<Int64>): readonly JsonValue[] {

@@ -16,9 +16,15 @@ import {
 } from '../../../health/member-report.ts';
 import { parseShaped } from '../../../lib/json-shape.ts';
 import { MEMBERS } from '../../../protocol/admin-words.ts';
-import { int64FromHex } from '../../../protocol/int64.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { AuditEvent, AuditOperation } from '../../audit/audit-event.ts';
+import {
+  type ActionCall,
+  type AuditResult,
+  actionOf,
+  actionUrl,
+  type Operator,
+  perform,
+} from '../../admin/actions.ts';
 import type { Caller } from '../../http/api/api-handler.ts';
 import type {
   EnsembleCaller,
@@ -27,15 +33,13 @@ import type {
 } from '../../http/api/ensemble/ensemble-port.ts';
 import { OUTCOME } from '../../http/api/ensemble/member-actions.ts';
 import { blameReply, topReply } from '../../http/blame-route.ts';
-import { sessionEndReply } from '../../http/commands/end-session-command.ts';
-import { MAINTENANCE_COMMANDS } from '../../http/commands/maintenance-commands.ts';
+import { commandReply } from '../../http/commands/command-reply.ts';
 import type { HttpBackend } from '../../http/http-backend.ts';
-import type { HttpReply, HttpRequest } from '../../http/http-message.ts';
+import type { HttpReply } from '../../http/http-message.ts';
 import { ADMIN_REMEDY } from '../../http/refusal-header.ts';
 import { readVitals } from '../../http/vitals-route.ts';
 import type { ConsoleParts } from '../../management/console-parts.ts';
 import { ServerTree } from '../../management/server-tree.ts';
-import { ALL_NAMES } from '../../metrics/shown-names.ts';
 import { MemberLink, type MemberRequest } from './member-link.ts';
 import { ServerAdvice } from './server-advice.ts';
 
@@ -57,14 +61,7 @@ type Known = {
 };
 
 const KNOWN_MS = 500;
-const END_SESSION = '/commands/end_session';
-/** Operations of the audit log, by the path of their command. */
-const AUDITED: ReadonlyMap<string, AuditOperation> = new Map([
-  ['/commands/drain', 'drain'],
-  ['/commands/undrain', 'undrain'],
-  ['/commands/handover', 'handover'],
-  [END_SESSION, 'endSession'],
-]);
+const LOADING: MemberReply = { status: 503, text: '' };
 
 /**
  * How a server reaches its ensemble for the console. It answers for itself without a socket, and
@@ -144,7 +141,8 @@ export class ServerEnsemble implements EnsembleSource {
       admin: isAdmin
         ? {
             key: key(),
-            send: (method, path, address) => this.#send(caller, { method, path }, address),
+            get: (path, address) => this.#get(caller, path, address),
+            perform: (call, address) => this.#perform(caller, call, address),
           }
         : null,
       adminRemedy,
@@ -163,34 +161,34 @@ export class ServerEnsemble implements EnsembleSource {
     };
   }
 
-  /**
-   * Sends a request of a caller who has admin credentials. This server's own token is never used.
-   */
-  async #send(
-    caller: Caller,
-    request: Pick<MemberRequest, 'method' | 'path'>,
-    address: Address,
-  ): Promise<MemberReply> {
-    const { pathname, searchParams: query } = new URL(request.path, 'http://localhost');
-    const isOwn = this.#isOwn(address);
-    // The leader waits for the leases of the session.
-    const waitMs = pathname === END_SESSION ? this.#parts.config.maxSessionTimeoutMs : 0;
-    const reply = isOwn
-      ? await this.#answer(caller, pathname, query).then(({ status, body }) => ({
-          status,
-          text: String(body),
-        }))
-      : await this.#passOn(caller, { ...request, waitMs }, address);
-    const operation = AUDITED.get(pathname);
-    // Another member knows only the address of this server, so the caller is audited here. If
-    // this server ends a session itself, that command writes the audit line.
-    if (operation !== undefined && !(isOwn && pathname === END_SESSION)) {
-      const [session, result] = [query.get('session'), resultOf(reply)];
-      this.#parts.loaded()?.audit?.write({ session, ...operatorOf(caller), operation, result });
+  async #get(caller: Caller, path: string, address: Address): Promise<MemberReply> {
+    if (!this.#isOwn(address)) return this.#passOn(caller, { method: 'GET', path }, address);
+    const { blame } = this.#parts.backend();
+    if (blame === null) return LOADING;
+    const { pathname, searchParams: query } = new URL(path, 'http://localhost');
+    return asMemberReply((pathname === '/top' ? topReply : blameReply)({ query }, blame));
+  }
+
+  async #perform(caller: Caller, call: ActionCall, address: Address): Promise<MemberReply> {
+    const { backend, config } = this.#parts;
+    const by = operatorOf(caller);
+    let reply: MemberReply = LOADING;
+    if (!this.#isOwn(address)) {
+      // The leader waits for the leases of a session.
+      const waitMs = actionOf(call.name).target === 'session' ? config.maxSessionTimeoutMs : 0;
+      const path = actionUrl(call);
+      reply = await this.#passOn(caller, { method: 'POST', path, waitMs }, address);
+    } else if (backend().blame !== null) {
+      const outcome = await perform(call, backend().commands, by);
+      reply = asMemberReply(commandReply(call.name, outcome));
+      if (outcome.audited !== undefined) return reply;
     }
+    // Another member knows only the address of this server, so the caller is audited here.
+    backend().commands.audit(call, by, resultOf(reply));
     return reply;
   }
 
+  /** Sends a request with the credentials of its caller. This server's own token is never used. */
   async #passOn(
     { authorization, isSecure }: Caller,
     request: Pick<MemberRequest, 'method' | 'path' | 'waitMs'>,
@@ -202,21 +200,6 @@ export class ServerEnsemble implements EnsembleSource {
     }
     const needsTls = isSecure !== false;
     return this.#link.send(this.#portsOf(address), { ...request, authorization, needsTls });
-  }
-
-  /** Executes what another member would execute for the same request. */
-  async #answer(caller: Caller, path: string, query: URLSearchParams): Promise<HttpReply> {
-    const { blame, commands } = this.#parts.backend();
-    if (blame === null) return { status: 503, headers: {}, body: '' };
-    if (path === '/top') return topReply({ query }, blame);
-    if (path === '/blame') return blameReply({ query }, blame);
-    if (path === END_SESSION) {
-      const session = int64FromHex(query.get('session')!.slice(2))!;
-      return sessionEndReply(await commands.endSession(session, operatorOf(caller)));
-    }
-    const command = MAINTENANCE_COMMANDS.find(({ names }) => path === `/commands/${names[0]}`)!;
-    // These commands read only the query.
-    return command.run({ query } as HttpRequest, commands, ALL_NAMES);
   }
 
   #known(): Known {
@@ -294,17 +277,18 @@ function nameOf({ servers }: Config): string | null {
   return stems.size === 1 && stem !== undefined && stem !== 'localhost' ? stem : null;
 }
 
-function operatorOf({ users, address, authorization }: Caller): {
-  readonly user: string;
-  readonly ip: string;
-} {
+function operatorOf({ users, address, authorization }: Caller): Operator {
   const admin = authorization?.toLowerCase().startsWith('bearer') === true ? 'token' : 'super';
   const names = users.map((user) => user.slice(user.indexOf(':') + 1));
   return { user: [...new Set([admin, ...names])].filter((it) => it !== '').join(), ip: address };
 }
 
+function asMemberReply({ status, body }: HttpReply): MemberReply {
+  return { status, text: String(body) };
+}
+
 /** A member that does not serve refuses a command with status 200. */
-function resultOf(reply: MemberReply): AuditEvent['result'] {
+function resultOf(reply: MemberReply): AuditResult {
   if ('problem' in reply) return reply.isUnsent === true ? 'failure' : 'invoked';
   if (reply.status === 504) return 'invoked';
   return reply.status === 200 && parseShaped(reply.text, OUTCOME)?.error === null

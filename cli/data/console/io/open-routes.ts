@@ -1,10 +1,12 @@
 import { parseConnectString } from '../../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
-import { addressText } from '../../../../health/address.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
+import { actionUrl } from '../../../../server/admin/actions.ts';
 import { EnsembleApi } from '../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
   AdminRequests,
   EnsembleCaller,
+  MemberReply,
 } from '../../../../server/http/api/ensemble/ensemble-port.ts';
 import type { Clock } from '../../../../server/ports.ts';
 import { toHex } from '../../../../znodes/api/api-json.ts';
@@ -79,15 +81,14 @@ export async function openRoutes(
         access,
       }),
   });
+  const send = (method: 'GET' | 'POST', path: string, address: Address): Promise<MemberReply> =>
+    askOverHttp(addressText(address), { method, path, login: httpLogin, access }).catch(
+      (error: Error) => ({ problem: error.message }),
+    );
   const admin: AdminRequests = {
     key: 'command',
-    send: (method, path, address) =>
-      askOverHttp(addressText(address), {
-        method,
-        path,
-        login: httpLogin,
-        access,
-      }).catch((error: Error) => ({ problem: error.message })),
+    get: (path, address) => send('GET', path, address),
+    perform: (call, address) => send('POST', actionUrl(call), address),
   };
   const callerOf = (): EnsembleCaller => ({
     admin: hasProof ? admin : null,

@@ -5,7 +5,7 @@ import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../../command/
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
 import { localServers, tokenOfAny } from '../../../connect/login/io/local-token.ts';
-import { runOnLeader } from '../../../connect/server-command.ts';
+import { runAction } from '../../../connect/server-command.ts';
 
 export const token: Command = {
   text: {
@@ -40,8 +40,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
 
 async function rotate(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
-  const fields = await runOnLeader(ports, 'rotate_token');
-  const [pending, local] = [fields['pending'] as readonly number[], fields['local'] === true];
+  const { pending, local } = await runAction(ports, 'rotate_token', {});
   if (args.flag('json')) context.out.json({ pending, local });
   if (pending.length > 0) {
     throw new CommandError(

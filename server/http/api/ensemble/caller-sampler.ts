@@ -64,7 +64,7 @@ async function askReport(
   path: string,
 ): Promise<string | NoReport> {
   if (admin === null) return { remedy: adminRemedy, isFinal: true };
-  const reply = await admin.send('GET', path, address);
+  const reply = await admin.get(path, address);
   if ('problem' in reply) return { remedy: reply.problem, isFinal: false };
   if (reply.status === 200) return reply.text;
   if (reply.status === 401 || reply.status === 403) {

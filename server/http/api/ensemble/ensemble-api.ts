@@ -4,6 +4,7 @@ import { MEMBERS } from '../../../../protocol/admin-words.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseQuery } from '../../../../znodes/api/api-query.ts';
 import type { NodeQuery } from '../../../../znodes/api/api-types.ts';
+import { ACTION_NAMES, type ActionName, actionOf } from '../../../admin/actions.ts';
 import type { ApiHandler, ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { ApiEnsembleEvent } from '../ensemble-types.ts';
 import { ClientReports } from './client-reports.ts';
@@ -12,7 +13,7 @@ import { ensembleJson } from './ensemble-json.ts';
 import type { AskedMembers, EnsembleCaller, EnsembleSource } from './ensemble-port.ts';
 import { countIn, expectParameters, sessionIdOf } from './ensemble-query.ts';
 import { EnsembleWatch, seriesOf } from './ensemble-watch.ts';
-import { drain, endSession, handOver, type MemberAction, undrain } from './member-actions.ts';
+import { performOnMember } from './member-actions.ts';
 import { parseSessionQuery } from './session-list.ts';
 
 /** Number of admin credentials whose reports are kept. A server has a token and a super user. */
@@ -36,6 +37,10 @@ export class EnsembleApi {
 
   get handlers(): ApiHandlers {
     const watch = this.#watch;
+    const actions = ACTION_NAMES.flatMap((name) => {
+      const route = actionOf(name).console?.route;
+      return route === undefined ? [] : [[`POST ${route}`, this.#acting(name)] as const];
+    });
     return {
       'GET ensemble': this.#reading(async (query, caller) => {
         expectParameters(query, []);
@@ -68,10 +73,7 @@ export class EnsembleApi {
         const { path } = parseQuery('blame', ['path'], query) as NodeQuery;
         return this.#reportsOf(caller).blame(await watch.round(), caller, path);
       }),
-      'POST drain': this.#acting(drain),
-      'POST undrain': this.#acting(undrain),
-      'POST handover': this.#acting(handOver),
-      'POST end-session': this.#acting(endSession),
+      ...Object.fromEntries(actions),
     };
   }
 
@@ -97,8 +99,8 @@ export class EnsembleApi {
 
   /** Returns the other members for an administrator; none for any other caller. */
   async others(request: ApiRequest): Promise<AskedMembers> {
-    const send = this.#callerOf(request).admin?.send;
-    if (send === undefined) return { members: [], unreachable: [] };
+    const { admin } = this.#callerOf(request);
+    if (admin === null) return { members: [], unreachable: [] };
     const { members, witnesses } = (await this.#watch.round()).ensemble;
     const ownId = this.#source.hints().own?.id;
     const others = members.filter(({ id }) => id !== ownId && !witnesses.has(id));
@@ -107,7 +109,7 @@ export class EnsembleApi {
       members: others.flatMap(({ address, probeResult }) =>
         address === null || probeResult === null
           ? []
-          : { name: addressText(address), get: (path: string) => send('GET', path, address) },
+          : { name: addressText(address), get: (path: string) => admin.get(path, address) },
       ),
       unreachable: others.filter(({ probeResult }) => probeResult === null).map(nameOf),
     };
@@ -120,23 +122,18 @@ export class EnsembleApi {
     });
   }
 
-  #acting(action: MemberAction): ApiHandler {
+  #acting(name: ActionName): ApiHandler {
     return async (request) => {
       const { admin, adminRemedy } = this.#callerOf(request);
       if (admin === null) {
-        throw new ApiError(
-          'NOT_ADMINISTRATOR',
-          'this needs the token, or the super user',
-          adminRemedy,
-        );
+        const problem = 'this needs the token, or the super user';
+        throw new ApiError('NOT_ADMINISTRATOR', problem, adminRemedy);
       }
       expectParameters(request.query, []);
       this.#watch.forget();
       try {
-        return {
-          kind: 'json',
-          value: await action(request.body, await this.#watch.round(), admin),
-        };
+        const round = await this.#watch.round();
+        return { kind: 'json', value: await performOnMember(name, request.body, round, admin) };
       } finally {
         this.#watch.forget();
         for (const reports of this.#reports.values()) reports.forget();

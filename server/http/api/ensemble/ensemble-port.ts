@@ -2,6 +2,7 @@ import type { Address } from '../../../../health/address.ts';
 import type { EnsemblePorts } from '../../../../health/ensemble-ports.ts';
 import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
 import type { TreeReader } from '../../../../znodes/tree/tree-port.ts';
+import type { ActionCall } from '../../../admin/actions.ts';
 import type { ApiAdvice } from '../ensemble-types.ts';
 
 /**
@@ -48,12 +49,15 @@ export interface EnsembleCaller {
   findings(): Promise<ApiAdvice>;
 }
 
-/** Sends requests with a caller's admin credentials. */
+/**
+ * Sends requests with a caller's admin credentials, to addresses at which members have proven their
+ * ids. No method rejects.
+ */
 export interface AdminRequests {
   /** Callers with the same key have the same rights on all members, and share replies. */
   readonly key: string;
-  /** Sends a request to an address at which a member has proven its id. Never rejects. */
-  send(method: 'GET' | 'POST', path: string, address: Address): Promise<MemberReply>;
+  get(path: string, address: Address): Promise<MemberReply>;
+  perform(call: ActionCall, address: Address): Promise<MemberReply>;
 }
 
 /** The members that keep a log, other than the server of this console. */

@@ -1,9 +1,6 @@
 /** Checks of the parameters and bodies of the routes about members. All throw ApiError. */
-import { INTEGER, type Shape } from '../../../../lib/json-shape.ts';
+import type { Shape } from '../../../../lib/json-shape.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
-
-/** Duration of a drain. */
-export const SECONDS: Shape<number> = (it): it is number => INTEGER(it) && it >= 0 && it <= 3600;
 
 /** Refuses parameters other than `names`, and repeated ones. */
 export function expectParameters(query: URLSearchParams, names: readonly string[]): void {

@@ -6,12 +6,8 @@ import { digestId } from '../../../../client/index.ts';
 import { subjectOf } from '../../../../lib/tls/distinguished-name.ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../../../protocol/permission.ts';
-import {
-  API_ROUTES,
-  COMMAND_ROUTES,
-  type HttpListenerKind,
-  PATH_ROUTES,
-} from '../../../../server/http/access-table.ts';
+import type { HttpListenerKind } from '../../../../server/admin/access.ts';
+import { API_ROUTES, COMMAND_ROUTES, PATH_ROUTES } from '../../../../server/http/access-table.ts';
 import { ADMIN_COMMANDS } from '../../../../server/http/commands/admin-commands.ts';
 import type { HttpRequest } from '../../../../server/http/http-message.ts';
 import { openRoutes } from '../../../../server/http/open-routes.ts';

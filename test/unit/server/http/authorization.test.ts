@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { digestId } from '../../../../client/index.ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
 import { Permission } from '../../../../protocol/permission.ts';
-import type { HttpListenerKind } from '../../../../server/http/access-table.ts';
+import type { HttpListenerKind } from '../../../../server/admin/access.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 import { request } from './http-request.ts';
 import { SimCommandHost } from './sim-command-host.ts';

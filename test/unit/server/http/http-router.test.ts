@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HttpListenerKind } from '../../../../server/http/access-table.ts';
+import type { HttpListenerKind } from '../../../../server/admin/access.ts';
 import type { HttpReply, HttpRequest } from '../../../../server/http/http-message.ts';
 import type { HttpRouter } from '../../../../server/http/http-router.ts';
 import { type ReadinessFacts, readinessOf } from '../../../../server/http/readiness.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Permission } from '../../../../protocol/permission.ts';
-import type { HttpListenerKind } from '../../../../server/http/access-table.ts';
+import type { HttpListenerKind } from '../../../../server/admin/access.ts';
 import { HttpRouter } from '../../../../server/http/http-router.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { create, setAcl } from '../../../vectors/requests.ts';

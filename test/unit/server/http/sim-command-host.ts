@@ -1,9 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import type { GivenSetting } from '../../../../config/given-settings.ts';
+import type { Maintenance } from '../../../../server/admin/actions.ts';
 import type {
   CommandHost,
   DatabaseTransfers,
-  Maintenance,
   SnapshotDownload,
   TransferRefusal,
 } from '../../../../server/admin/command-host.ts';
@@ -46,7 +46,7 @@ export class SimCommandHost implements CommandHost {
       return 5;
     },
     rebalance: async () => ({ servers: [{ id: 1, clients: 4 }], target: 2, moving: 2 }),
-    clientPortOf: () => null,
+    otherLeader: () => null,
     endDrain: () => {
       this.done.push('accept clients');
     },
@@ -65,6 +65,8 @@ export class SimCommandHost implements CommandHost {
     this.done.push('rotateToken');
     return { pending: [], isLocal: false };
   }
+
+  audit(): void {}
 
   resetStats(): void {
     this.done.push('resetStats');

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { SessionEnd } from '../../../../server/admin/command-host.ts';
+import type { SessionEnd } from '../../../../server/admin/actions.ts';
 import { create, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
 

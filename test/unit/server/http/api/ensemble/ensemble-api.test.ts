@@ -24,6 +24,9 @@ import { MemoryTree } from '../../../../znodes/memory-tree.ts';
 import { request } from '../../http-request.ts';
 import { simRouter } from '../../sim-router.ts';
 
+type Send = (request: unknown, address: Address) => Promise<MemberReply>;
+const adminWith = (send: Send, key = 'token'): AdminRequests => ({ key, get: send, perform: send });
+
 /** A console on model servers. Its pauses end when nothing else is left to do. */
 function consoleOf(network: ModelNetwork, hints: EnsembleHints = { named: addressesOf('zk1') }) {
   network.nowMs = 1_000_000_000;
@@ -98,7 +101,7 @@ test('the guard of a drain does not rely on earlier answers of the members', asy
   const network = new ModelNetwork();
   network.add('okapi', linesOf(1, 2));
   const { state, get, api } = consoleOf(network);
-  state.admin = { key: 'token', send: async () => ({ status: 200, text: '{"error":null}' }) };
+  state.admin = adminWith(async () => ({ status: 200, text: '{"error":null}' }));
   const { members } = await get<ApiEnsemble>('ensemble');
   state.hanging = 'zk2';
   const drain = { query: new URLSearchParams(), body: { server: members[0]!.name } } as ApiRequest;
@@ -158,7 +161,7 @@ test('10,000 sessions are fetched once for all pages, and only for their proof',
   }));
   let count = 0;
   const send = async () => ({ status: 200, text: JSON.stringify({ sessions, count: ++count }) });
-  state.admin = { key: 'a', send };
+  state.admin = adminWith(send, 'a');
   const first = await get<ApiSessions>('sessions?sort=watches');
   assert.deepEqual(
     [first.sessions.length, first.matchCount, first.sessions[0]!.watchCount],
@@ -167,7 +170,7 @@ test('10,000 sessions are fetched once for all pages, and only for their proof',
   network.nowMs += 2000;
   assert.equal((await get<ApiSessions>('sessions?after=9990')).next, null);
   assert.equal(count, 1);
-  for (const admin of [null, { key: 'b', send: async () => ({ status: 401, text: '' }) }]) {
+  for (const admin of [null, adminWith(async () => ({ status: 401, text: '' }), 'b')]) {
     state.admin = admin;
     assert.equal((await get<ApiSessions>('sessions')).matchCount, 0);
   }
@@ -232,7 +235,7 @@ test('an action is sent only with a proof, and only to a server of Okapi that se
   const { state, api } = consoleOf(network);
   const undrain = (server: string) => act(api, 'undrain', { server });
   assert.match(await undrain('zk1:2181'), /^NOT_ADMINISTRATOR .*; log in$/);
-  state.admin = { key: 'token', send: () => assert.fail('the action was sent') };
+  state.admin = adminWith(() => assert.fail('the action was sent'));
   assert.match(await undrain('zk1:2181'), /^NOT_SUPPORTED zk1:2181 is not an Okapi server/);
   assert.match(await undrain('zk3:2181'), /^REFUSED zk3:2181 does not serve: /);
 });
@@ -247,7 +250,7 @@ test('an action whose reply is lost, or is not confirmed, has an unknown outcome
     [{ problem: 'no connection', isUnsent: true }, /^REFUSED no connection$/],
   ];
   for (const [reply, outcome] of cases) {
-    state.admin = { key: 'token', send: async () => reply };
+    state.admin = adminWith(async () => reply);
     assert.match(await act(api, 'handover', {}), outcome);
   }
 });
@@ -256,11 +259,11 @@ test('a local session, which the leader does not know, is ended by its member', 
   const network = new ModelNetwork();
   network.add('okapi', linesOf(1, 2, 3));
   const { state, api } = consoleOf(network);
-  const send: AdminRequests['send'] = async (_method, _path, { host }) => ({
+  const send: Send = async (_request, { host }) => ({
     status: host === 'zk3' ? 200 : 404,
     text: '{"error":null}',
   });
-  state.admin = { key: 'token', send };
+  state.admin = adminWith(send);
   assert.match(await act(api, 'end-session', { session: '0x300000000000001' }), /has ended\.$/);
   assert.match(await act(api, 'end-session', { session: '0x200000000000001' }), /^NO_SESSION/);
 });
@@ -276,7 +279,7 @@ test('a list of sessions says why a member has given none, and asks it again', a
     [{ status: 200, text: '{}' }, /^upgrade Okapi on zk1:2181/],
   ];
   const replies = cases.map(([reply]) => reply);
-  state.admin = { key: 'token', send: async () => replies.shift()! };
+  state.admin = adminWith(async () => replies.shift()!);
   for (const [, remedy] of cases) {
     network.nowMs += 1000;
     assert.match((await get<ApiSessions>('sessions')).hidden?.remedy ?? '', remedy);

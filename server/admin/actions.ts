@@ -115,7 +115,8 @@ export const ACTIONS = {
         return { status: CONFLICT, error };
       }
       const { pending, isLocal } = result;
-      const isComplete = pending.length === 0;
+      // After a local rotation, the other members still accept their old tokens.
+      const isComplete = pending.length === 0 && !isLocal;
       return { fields: { pending, local: isLocal }, audited: isComplete ? 'success' : 'invoked' };
     },
   }),

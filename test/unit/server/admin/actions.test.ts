@@ -82,6 +82,7 @@ test('a rotation is audited as a success only if no member accepts the old token
   const call = actionCall('rotate_token', {});
   assert.deepEqual(await outcomeOf(call, { pending: [], isLocal: false }), [200, 'success']);
   assert.deepEqual(await outcomeOf(call, { pending: [3], isLocal: false }), [200, 'invoked']);
+  assert.deepEqual(await outcomeOf(call, { pending: [], isLocal: true }), [200, 'invoked']);
   assert.deepEqual(await outcomeOf(call, 'notLeader'), [409]);
   assert.deepEqual(await outcomeOf(call, 'configured'), [400]);
 });

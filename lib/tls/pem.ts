@@ -36,24 +36,14 @@ export function toPem(certificate: Buffer): string {
 
 type Block = { readonly label: string; readonly body: string };
 
-const BEGIN = '-----BEGIN ';
-const END = '-----END ';
-const DASHES = '-----';
+/** It also matches a block that is cut off, so that the search never backtracks. */
+const BLOCK = /-----BEGIN (.*?)(?:-----|$)(.*?)(?:-----END (.*?)(-----|$)|$)/gs;
 
 function findBlocks(text: string): Block[] {
-  const blocks: Block[] = [];
-  let begin = text.indexOf(BEGIN);
-  while (begin !== -1) {
-    const labelEnd = text.indexOf(DASHES, begin + BEGIN.length);
-    const end = labelEnd === -1 ? -1 : text.indexOf(END, labelEnd);
-    const label = text.slice(begin + BEGIN.length, labelEnd);
-    if (end === -1 || !text.startsWith(label + DASHES, end + END.length)) {
-      throw damaged('a block in PEM has no end');
-    }
-    blocks.push({ label, body: text.slice(labelEnd + DASHES.length, end) });
-    begin = text.indexOf(BEGIN, end);
-  }
-  return blocks;
+  return [...text.matchAll(BLOCK)].map(([, label = '', body = '', endLabel, dashes]) => {
+    if (endLabel !== label || dashes === '') throw damaged('a block in PEM has no end');
+    return { label, body };
+  });
 }
 
 function decodeBase64({ label, body }: Block): Buffer {
@@ -78,7 +68,7 @@ function readTraditionalKey({ label, body }: Block, password: string): KeyObject
   const isEncrypted = body.includes('ENCRYPTED');
   // Each line without the spaces that an editor or a YAML file may have added.
   const lines = body.split('\n').map((line) => line.trim());
-  const key = [BEGIN + label + DASHES, ...lines.slice(1, -1), END + label + DASHES, ''].join('\n');
+  const key = `-----BEGIN ${label}-----\n${lines.slice(1, -1).join('\n')}\n-----END ${label}-----\n`;
   try {
     return createPrivateKey({ key, passphrase: password });
   } catch {

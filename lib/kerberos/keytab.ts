@@ -1,4 +1,4 @@
-import { ByteCursor } from './byte-cursor.ts';
+import { ByteCursor } from '../byte-cursor.ts';
 import type { EncryptionKey } from './encryption.ts';
 import { findEncryptionType } from './encryption-types.ts';
 import { KerberosError } from './kerberos-error.ts';
@@ -34,14 +34,15 @@ export function parseKeytab(bytes: Buffer): KeytabEntry[] {
   if (bytes.length < 2 || bytes.readUInt16BE() !== VERSION) {
     throw new KerberosError('the file does not begin with the bytes 05 02 of a keytab');
   }
-  const file = new ByteCursor(bytes.subarray(2));
+  const truncated = () => new KerberosError('the file ends within an entry');
+  const file = new ByteCursor(bytes.subarray(2), truncated);
   const entries: KeytabEntry[] = [];
   while (file.remaining > 0) {
     const size = file.take(4).readInt32BE();
     // MIT Kerberos writes the size last, and reads a zero as the end.
     if (size === 0) break;
     const record = file.take(Math.abs(size));
-    if (size > 0) entries.push(readEntry(new ByteCursor(record)));
+    if (size > 0) entries.push(readEntry(new ByteCursor(record, truncated)));
   }
   return entries;
 }
@@ -66,13 +67,13 @@ export function isUsable({ key }: KeytabEntry): boolean {
 
 function readEntry(record: ByteCursor): KeytabEntry {
   const count = record.take(2).readUInt16BE();
-  const realm = record.takeCounted().toString();
+  const realm = record.counted16().toString();
   const components: string[] = [];
-  while (components.length < count) components.push(record.takeCounted().toString());
+  while (components.length < count) components.push(record.counted16().toString());
   // Name type and time.
   record.take(8);
   const shortKvno = record.take(1).readUInt8();
-  const key = { type: record.take(2).readInt16BE(), bytes: record.takeCounted() };
-  const longKvno = record.remaining >= 4 ? record.take(4).readUInt32BE() : 0;
+  const key = { type: record.take(2).readInt16BE(), bytes: record.counted16() };
+  const longKvno = record.remaining >= 4 ? record.uint32() : 0;
   return { principal: { components, realm }, kvno: longKvno === 0 ? shortKvno : longKvno, key };
 }

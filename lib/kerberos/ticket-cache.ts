@@ -1,4 +1,4 @@
-import { ByteCursor } from './byte-cursor.ts';
+import { ByteCursor } from '../byte-cursor.ts';
 import type { Credential } from './credential.ts';
 import { KerberosError } from './kerberos-error.ts';
 import type { Principal } from './principal.ts';
@@ -38,8 +38,9 @@ export function parseTicketCache(bytes: Buffer): TicketCache {
   if (version !== 3 && version !== 4) {
     throw new KerberosError('the file does not begin with the bytes 05 03 or 05 04 of a cache');
   }
-  const file = new ByteCursor(bytes.subarray(2));
-  if (version === 4) file.takeCounted();
+  const truncated = () => new KerberosError('the file ends within an entry');
+  const file = new ByteCursor(bytes.subarray(2), truncated);
+  if (version === 4) file.counted16();
   const client = readPrincipal(file);
   const credentials: Credential[] = [];
   while (file.remaining > 0) {
@@ -54,14 +55,14 @@ function readCredential(file: ByteCursor, version: 3 | 4): Credential | null {
   const client = readPrincipal(file);
   const service = readPrincipal(file);
   if (version === 3) file.take(2);
-  const sessionKey = { type: file.take(2).readInt16BE(), bytes: readBytes(file) };
+  const sessionKey = { type: file.take(2).readInt16BE(), bytes: file.counted32() };
   const times = file.take(16);
   const isUserToUser = file.take(1)[0] !== 0;
-  const isInvalid = (readUint32(file) & TicketFlag.INVALID) !== 0;
+  const isInvalid = (file.uint32() & TicketFlag.INVALID) !== 0;
   skipList(file);
   skipList(file);
-  const ticket = readBytes(file);
-  readBytes(file);
+  const ticket = file.counted32();
+  file.counted32();
   if (service.realm === SETTINGS_REALM || isUserToUser || isInvalid) return null;
   const startMs = (times.readUInt32BE(4) || times.readUInt32BE(0)) * 1000;
   return { client, service, ticket, sessionKey, startMs, endMs: times.readUInt32BE(8) * 1000 };
@@ -69,24 +70,16 @@ function readCredential(file: ByteCursor, version: 3 | 4): Credential | null {
 
 function readPrincipal(file: ByteCursor): Principal {
   file.take(4);
-  const count = readUint32(file);
-  const realm = readBytes(file).toString();
+  const count = file.uint32();
+  const realm = file.counted32().toString();
   const components: string[] = [];
-  while (components.length < count) components.push(readBytes(file).toString());
+  while (components.length < count) components.push(file.counted32().toString());
   return { components, realm };
 }
 
 function skipList(file: ByteCursor): void {
-  for (let count = readUint32(file); count > 0; count -= 1) {
+  for (let count = file.uint32(); count > 0; count -= 1) {
     file.take(2);
-    readBytes(file);
+    file.counted32();
   }
-}
-
-function readBytes(file: ByteCursor): Buffer {
-  return file.take(readUint32(file));
-}
-
-function readUint32(file: ByteCursor): number {
-  return file.take(4).readUInt32BE();
 }

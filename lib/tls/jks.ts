@@ -1,4 +1,5 @@
 import { hash, timingSafeEqual } from 'node:crypto';
+import { ByteCursor } from '../byte-cursor.ts';
 import { DerReader, Tag } from '../der.ts';
 import { damaged, KeyStoreError, unsupported, wrongPassword } from './key-store-error.ts';
 import { readAlgorithm } from './password-cipher.ts';
@@ -36,31 +37,31 @@ const KEY_PROTECTOR = '1.3.6.1.4.1.42.2.17.1.1';
 const EntryTag = { PRIVATE_KEY: 1, TRUSTED_CERTIFICATE: 2 } as const;
 
 function readEntries(bytes: Buffer, password: string): StoreContent {
-  const input = new JksInput(bytes);
-  input.int32();
-  const version = input.int32();
+  const input = new ByteCursor(bytes, () => damaged('it is incomplete'));
+  input.uint32();
+  const version = input.uint32();
   if (version !== 1 && version !== 2) throw unsupported(`version ${version} of the JKS format`);
   const readCertificate = (): Buffer => {
-    if (version === 2) input.text();
-    return input.bytes();
+    if (version === 2) input.counted16();
+    return input.counted32();
   };
   const trusted: Buffer[] = [];
   const encryptedKeys: Buffer[] = [];
   const certificates: Buffer[] = [];
-  for (let left = input.int32(); left > 0; left--) {
-    const tag = input.int32();
-    input.text();
-    input.skip(8);
+  for (let left = input.uint32(); left > 0; left--) {
+    const tag = input.uint32();
+    input.counted16();
+    input.take(8);
     if (tag === EntryTag.TRUSTED_CERTIFICATE) {
       trusted.push(readCertificate());
     } else if (tag === EntryTag.PRIVATE_KEY) {
-      encryptedKeys.push(input.bytes());
-      for (let more = input.int32(); more > 0; more--) certificates.push(readCertificate());
+      encryptedKeys.push(input.counted32());
+      for (let more = input.uint32(); more > 0; more--) certificates.push(readCertificate());
     } else {
       throw damaged(`an entry has the unknown type ${tag}`);
     }
   }
-  if (!input.isAtEnd) throw damaged('it continues after the last entry');
+  if (input.remaining > 0) throw damaged('it continues after the last entry');
   return {
     keys: encryptedKeys.map((key) => () => toPrivateKey(decryptKey(key, password))),
     certificates,
@@ -114,40 +115,4 @@ function sha1(...parts: readonly Buffer[]): Buffer {
 
 function encodePassword(password: string): Buffer {
   return Buffer.from(password, 'utf16le').swap16();
-}
-
-/** Reads the values of a file one after the other. */
-class JksInput {
-  readonly #bytes: Buffer;
-  #offset = 0;
-
-  constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-  }
-
-  get isAtEnd(): boolean {
-    return this.#offset === this.#bytes.length;
-  }
-
-  int32(): number {
-    return this.skip(4).readInt32BE();
-  }
-
-  /** Skips a string, none of which matter. */
-  text(): void {
-    this.skip(this.skip(2).readUInt16BE());
-  }
-
-  bytes(): Buffer {
-    return this.skip(this.int32());
-  }
-
-  /** Skips `length` bytes and returns them. */
-  skip(length: number): Buffer {
-    const end = this.#offset + length;
-    if (length < 0 || end > this.#bytes.length) throw damaged('it is incomplete');
-    const skipped = this.#bytes.subarray(this.#offset, end);
-    this.#offset = end;
-    return skipped;
-  }
 }

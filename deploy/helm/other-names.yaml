@@ -1,16 +1,5 @@
 # Other names of values, each with its path in values.yaml. values.schema.json has them, too.
 
-# Earlier versions of this chart. _values.tpl converts `antiAffinity`, and `env` has no templates.
-replicas: [replicaCount]
-antiAffinity: [podAntiAffinityPreset]
-imagePullSecrets: [image, pullSecrets]
-storage.size: [persistence, size]
-storage.className: [persistence, storageClass]
-serviceMonitor.enabled: [metrics, serviceMonitor, enabled]
-serviceMonitor.interval: [metrics, serviceMonitor, interval]
-serviceMonitor.labels: [metrics, serviceMonitor, additionalLabels]
-serviceMonitor.from: [metrics, from]
-
 # Bitnami's chart.
 tickTime: [config, tickTime]
 initLimit: [config, initLimit]

@@ -3,15 +3,14 @@
 # For `condition: okapi.enabled` in a chart that depends on this one.
 enabled: true
 
-# Number of members, from 1 to 9: 3 tolerate one failure, 5 tolerate two. Default: 3.
-replicaCount:
+# Number of members, from 1 to 9: 3 tolerate one failure, 5 tolerate two.
+replicaCount: 3
 # Puts a fixed member list in the pod spec, so that pods need no Role and no API server access.
 # You must then scale by one member at a time.
 staticMembers: false
 # Server id (myid) of the first member.
 minServerId: 1
-# A Job that refuses an upgrade whose image is too old for this chart. If false, the chart also
-# creates no Role, so the members are static.
+# If false, the members are static, as with staticMembers.
 changeCheck:
   enabled: true
 

@@ -132,8 +132,6 @@ spec:
                 server.9=zookeeper-8.zookeeper-members:2888:3888
             - { name: ZOO_CFG_clientPort, value: "2181" }
             - { name: ZOO_CFG_declaredSize, value: statefulset/zookeeper }
-            # An earlier image would count nine voters. It refuses this value.
-            - { name: ZOO_CFG_electionAlg, value: needs-an-image-with-declaredSize }
             - { name: ZOO_DATA_LOG_DIR, value: /data }
             - { name: ZOO_INIT_LIMIT, value: "10" }
             - { name: ZOO_SYNC_LIMIT, value: "5" }

@@ -5,10 +5,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
 import { findJava, QUICK_JVM } from '../support/apache-server.ts';
-import { buildRelease } from '../support/earlier-release.ts';
 import { Ensemble, type EnsembleMember } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { DEPLOY, type Manifests, manifestsOf, render, skipWithoutHelm } from './helm.ts';
@@ -60,7 +58,6 @@ async function roll(ensemble: Ensemble, lines: string, write: () => Promise<unkn
   for (const member of [...ensemble.members.values()].reverse()) {
     await member.end('SIGTERM');
     await write();
-    member.main = OKAPI_MAIN;
     await start(ensemble, member, lines);
   }
 }
@@ -100,17 +97,14 @@ test('clients that resolve only the Service survive two rolling restarts', { ski
 
 for (const config of [{ declaredSize: '3' }, {}]) {
   const members = 'declaredSize' in config ? 'declared' : 'static';
-  test(`clients keep all ${members} members through the upgrade from 0.4.0`, {
+  test(`clients keep all ${members} members while their addresses are unpublished`, {
     skip,
   }, async (t) => {
-    const root = makeFolder('release');
-    const built = await buildRelease('2ff87794', root);
-    const before = variable(await render({}, { chart: `${root}/deploy/helm` }), 'ZOO_SERVERS')!;
     const after = variable(await render({}), 'ZOO_SERVERS')!;
+    const before = after.replaceAll(':3888', ':3888;2181');
     const ensemble = await Ensemble.make({ 1: OKAPI, 2: OKAPI, 3: OKAPI }, { config });
     t.after(() => ensemble.remove());
     const all = [...ensemble.members.values()];
-    for (const member of all) member.main = `${built}/cli/main.js`;
     await Promise.all(all.map((it) => start(ensemble, it, before)));
     const write = await startClients(t, ensemble, 'service localhost');
     await until(

@@ -1,11 +1,11 @@
-/** Rolls an ensemble with `declaredSize` to Apache ZooKeeper or an earlier release, and back. */
+/** Rolls an ensemble with `declaredSize` to Apache ZooKeeper or the last release, and back. */
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';
 import { parseMemberReport } from '../../health/member-report.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { removeFiles } from '../support/damage.ts';
-import { buildRelease } from '../support/earlier-release.ts';
+import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
 import { Ensemble, type StartOptions } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
@@ -75,8 +75,8 @@ for (const firstSize of [3, 1]) {
   }
 }
 
-test('static members roll to 0.4.0 with declaredSize and back, and one is repaired meanwhile', async (t) => {
-  const earlierMain = `${await buildRelease('2ff87794', makeFolder('release'))}/cli/main.js`;
+test('static members roll to the last release with declaredSize and back, and one is repaired meanwhile', async (t) => {
+  const earlierMain = `${await buildRelease(LAST_RELEASE.commit, makeFolder('release'))}/cli/main.js`;
   const plans = { 1: OKAPI, 2: OKAPI, 3: OKAPI };
   const ensemble = await Ensemble.make(plans, { config: CONFIG });
   t.after(() => ensemble.remove());

@@ -8,7 +8,7 @@ import { type Manifest, type Manifests, render, skipWithoutHelm, writeParent } f
 const ON = { enabled: true };
 const VALUES: Readonly<Record<string, object>> = {
   defaults: {},
-  'one server': { replicas: 1, nameOverride: 'coordinator' },
+  'one server': { replicaCount: 1, nameOverride: 'coordinator' },
   secrets: { tls: { secret: 'zk' }, jaas: { secret: 'zk' }, fullnameOverride: 'zk' },
   'a restore': {
     replicaCount: 1,
@@ -19,8 +19,6 @@ const VALUES: Readonly<Record<string, object>> = {
     replicaCount: 5,
     dataLogDir: '/datalog',
     backup: ON,
-    // Offline, 0.3.0 generated another token each time; see docs/upgrading.md.
-    token: { secret: 'zk' },
     tls: { certManager: ON },
     metrics: { prometheusRule: ON, dashboard: ON },
     serviceAccount: { create: true },

@@ -74,9 +74,9 @@ function statusOf(port: number, route: string, token = ''): Promise<number | und
 }
 
 describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
-  test('runs the pod of the manifest by default, also with the values of an earlier chart', async () => {
+  test('runs the pod of the manifest by default, also if values are null', async () => {
     const plain = manifestsOf(await readFile(`${DEPLOY}/kubernetes/ensemble.yaml`, 'utf8'));
-    for (const values of ['replicas=3', 'tls=null,jaas=null,token=null,serviceMonitor=null']) {
+    for (const values of ['replicaCount=3', 'tls=null,jaas=null,token=null,metrics=null']) {
       const { all, pod, container } = await render(values);
       const lasting = all.filter(
         (it) => it.kind !== 'ConfigMap' && !it.metadata.annotations?.['helm.sh/hook'],
@@ -91,7 +91,7 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
 
   test('has the commands of the AdminServer on the client port, and opens no other one', async () => {
     for (const [values, expected] of [
-      ['replicas=3', 'client-port'],
+      ['replicaCount=3', 'client-port'],
       ['config.admin\\.serverPort=8080', 'false'],
     ] as const) {
       const { env } = (await render(values)).container;
@@ -101,7 +101,7 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
   });
 
   test('names only ports that the container has', async () => {
-    const monitored = 'serviceMonitor.enabled=true';
+    const monitored = 'metrics.serviceMonitor.enabled=true';
     for (const [values, expected] of [
       [monitored, 'client metrics'],
       [SECURE, 'secure metrics'],
@@ -151,7 +151,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
     await writeUsers('bob');
 
     const { pod, container, named } = await render(
-      `${SECURE},replicas=2,config.stopDelayMs=0,backup.enabled=true,backup.keep=2`,
+      `${SECURE},replicaCount=2,config.stopDelayMs=0,backup.enabled=true,backup.keep=2`,
     );
     const sources: Record<string, string> = { zk: `${made}/server-1`, users: `${temp.path}/users` };
     const mountAll = async (version: number): Promise<void> => {
@@ -224,10 +224,6 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
     const configuration = metadata.annotations['okapi/client-configuration'];
     await writeFile(`${temp.path}/client/client.cfg`, adaptedTo(jobs, configuration));
     assert.match(await runJob(spec.containers[0], jobs), /^backed up .* 1 in all\nrestorable/);
-    assert.equal(
-      await runJob(named('Job', 'zookeeper-image').spec.template.spec.containers[0], jobs),
-      '',
-    );
 
     await okapi('secure', 'renew', 'server-1', '--dir', made);
     const token = 'a-new-token-of-the-operator-0123456789';

@@ -1,13 +1,11 @@
-/** Which changes the chart refuses: its templates and its pods ask a scripted API server. */
+/** Which changes the chart refuses: its templates ask a scripted API server. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
-import { freePort } from '../support/free-port.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
-import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import {
   helm,
@@ -146,7 +144,7 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
       contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
       'current-context': 'a',
     });
-    const files = { config, 'ca.crt': authority.pem, token: 't', namespace: 'default' };
+    const files = { config, 'ca.crt': authority.pem };
     for (const [name, text] of Object.entries(files)) {
       await writeFile(`${temp.path}/${name}`, text, { mode: 0o600 });
     }
@@ -252,41 +250,4 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
       assert.deepEqual((await render(values, { args })).all, offline.all);
     });
   }
-
-  test('an empty pod of a dependency does not start beside claims of its earlier name', async () => {
-    const chart = await writeParent(`${temp.path}/offline`, ['okapi']);
-    const { pod, set, named } = await render('okapi.enabled=true', { chart });
-    const [container] = pod.initContainers;
-    const start = async (env = {}): Promise<string> => {
-      const { exitCode, stderr } = await runProgram({
-        command: process.execPath,
-        args: [...container.command.slice(1), ...container.args],
-        env: {
-          ...Object.fromEntries(container.env.map((it: Manifest) => [it.name, it.value])),
-          DATA_DIR: chart,
-          NODE_EXTRA_CA_CERTS: `${temp.path}/ca.crt`,
-          KUBERNETES_SERVICE_HOST: 'localhost',
-          KUBERNETES_SERVICE_PORT: `${port()}`,
-          ...env,
-        },
-        timeoutMs: 60_000,
-      });
-      return exitCode === 0 ? 'accepted' : stderr;
-    };
-    objects = [];
-    assert.match(await start(), ACCEPTED);
-    assert.match(await start({ KUBERNETES_SERVICE_PORT: `${await freePort()}` }), /cannot look/);
-    const [name] = named('Role', 'zookeeper-okapi-members').rules.at(-1).resourceNames;
-    const labels = { ...set.metadata.labels, 'app.kubernetes.io/name': 'shop' };
-    objects = [{ kind: 'PersistentVolumeClaim', metadata: { name, labels } }];
-    assert.match(await start(), ACCEPTED);
-    Object.assign(labels, set.metadata.labels);
-    assert.match(await start(), /earlier name; set fullnameOverride=zookeeper and/);
-    await mkdir(`${chart}/version-2`);
-    assert.match(await start(), ACCEPTED);
-    assert.match(
-      (await helm('okapi.staticMembers=true', { chart })).stderr,
-      /set fullnameOverride/,
-    );
-  });
 });

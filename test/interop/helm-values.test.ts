@@ -134,8 +134,8 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       [{ config: { reconfigEnabled: true } }, 3],
       [{ config: { witness: 3 } }, 3],
       [{ config: { 'group.1': '1:2:3' } }, 3],
-      [{ env: [{ name: 'ZOO_CFG_EXTRA', value: 'a=b oraclePath=/o' }] }, 3],
-      [{ env: [{ name: 'JVMFLAGS', value: '-Dzookeeper.reconfigEnabled=true' }] }, 3],
+      [{ extraEnvVars: [{ name: 'ZOO_CFG_EXTRA', value: 'a=b oraclePath=/o' }] }, 3],
+      [{ extraEnvVars: [{ name: 'JVMFLAGS', value: '-Dzookeeper.reconfigEnabled=true' }] }, 3],
       [{ extraVolumeMounts: [{ name: 'a', mountPath: '/conf/zoo.cfg' }] }, 3],
       [{ extraEnvVars: [{ name: 'ZOO_SERVERS', value: 'server.1=a:1:2' }] }, 1],
       [{ config: { reconfigEnabled: false, standaloneEnabled: false, witness: '' } }, 9],
@@ -239,8 +239,8 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const limits = { cpu: 0.1, memory: '1G' };
     const smaller = await render({ resources: { limits } });
     assert.deepEqual(smaller.container.resources, { requests: limits, limits });
-    const { all } = await render('jobResources.requests.memory=1Gi');
-    const [check] = all.find((it) => it.kind === 'Job').spec.template.spec.containers;
+    const { named } = await render('jobResources.requests.memory=1Gi');
+    const [check] = named('Pod', 'zookeeper-test').spec.containers;
     assert.equal(check.resources.limits.memory, '1Gi');
   });
 
@@ -396,36 +396,41 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
 
   test('other names give the same objects, also without the defaults, as with --reuse-values', async () => {
     const config = { tickTime: 2000, initLimit: 10, syncLimit: 5, stopDelayMs: 5000 };
-    const expected = await render({
+    const common = {
       replicaCount: 5,
-      resources: null,
-      config: { snapCount: 4194304 },
-      persistence: { size: '1Gi', storageClass: 'fast' },
-      podAntiAffinityPreset: 'hard',
-      image: { pullSecrets: ['a'] },
       extraEnvVars: [{ name: 'ZOO_CFG_http_allowedHosts', value: 'b' }],
       metrics: { serviceMonitor: { enabled: true, additionalLabels: { a: 'b' } } },
+    };
+    const expected = await render({
+      ...common,
+      resources: null,
+      config: { snapCount: 4194304 },
+      minServerId: 3,
+      pdb: { create: false },
     });
     const { env } = expected.container;
     assert.equal(new Set(env.map((it: Manifest) => it.name)).size, env.length);
     assert.ok(env.some((it: Manifest) => it.value === '4194304'));
-    const earlier = {
-      replicas: 5,
+    const other = {
+      ...common,
       snapCount: 4194304,
-      storage: { size: '1Gi', className: 'fast' },
-      antiAffinity: 'required',
-      imagePullSecrets: [{ name: 'a' }],
-      env: [{ name: 'ZOO_CFG_http_allowedHosts', value: 'b' }],
-      serviceMonitor: { enabled: true, labels: { a: 'b' } },
+      serverIdOffset: 3,
+      podDisruptionBudget: { enabled: false },
     };
-    assert.deepEqual((await render({ ...earlier, resources: null })).all, expected.all);
+    assert.deepEqual((await render({ ...other, resources: null })).all, expected.all);
     const chart = `${temp.path}/reused`;
     await cp(`${DEPLOY}/helm`, chart, { recursive: true, dereference: true });
     await writeFile(`${chart}/values.yaml`, JSON.stringify({ config }));
-    const reused = await render({ ...earlier, podSecurityContext: ON }, { chart });
+    const reused = await render({ ...other, podSecurityContext: ON }, { chart });
     assert.deepEqual(reused.all, expected.all);
-    const off = { ...earlier, metrics: { serviceMonitor: { enabled: false } } };
+    const off = { ...other, pdb: { create: true } };
     assert.match((await helm(off, { chart })).stderr, /two names of one value/);
-    assert.match((await helm('replicas=4,replicaCount=3')).stderr, /two names of one value/);
+    assert.match((await helm('serverIdOffset=4,minServerId=3')).stderr, /two names of one value/);
+  });
+
+  test('the names of chart 0.2.0 are refused, and not ignored', async () => {
+    for (const values of ['replicas=5', 'storage.size=1Gi', 'env[0].name=A']) {
+      assert.match((await helm(values)).stderr, /not allowed/, values);
+    }
   });
 });

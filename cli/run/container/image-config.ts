@@ -17,10 +17,7 @@ const DEFAULT_SERVER = 'server.1=localhost:2888:3888;2181';
  */
 const ON_CLIENT_PORT = 'client-port';
 
-/**
- * A value of `ZOO_CFG_electionAlg` that sets nothing. Earlier images refuse it; they would ignore
- * `declaredSize`, and take all possible servers for voters.
- */
+/** A value of `ZOO_CFG_electionAlg` that sets nothing. The chart and manifest of 0.5.0 have it. */
 const IMAGE_MARK = 'needs-an-image-with-declaredSize';
 
 /**

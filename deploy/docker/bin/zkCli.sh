@@ -2,8 +2,8 @@
 # Apache ZooKeeper's zkCli.sh, which `okapi shell` replaces.
 okapi=$(readlink -f "$(dirname "$(readlink -f "$0")")/../../../dist/cli/main.js")
 
-# Earlier versions of this script also took rmr, ls without a path, and long options of okapi after
-# a path. zkCli refuses these.
+# zkCli refuses these forms: rmr and ls without a path, which scripts for other images use, and long
+# options of okapi after a path.
 run_earlier_form() {
   server=localhost:2181
   configuration=${OKAPI_CLIENT_CONFIGURATION-}

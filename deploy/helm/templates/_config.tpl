@@ -3,7 +3,7 @@
 # The name of a new pod cannot be resolved at once.
 quorumListenOnAllIPs: true
 fastleader.maxNotificationInterval: 2000
-# Also for `--reuse-values`, which keeps the `config` of an earlier chart.
+# Also for `--reuse-values`, which keeps the `config` of the first installation.
 readyDelayMs: 30000
 {{- $names := list }}
 {{- range .domains }}{{ $names = append $names (print $.name .) }}{{ end }}
@@ -67,16 +67,14 @@ standaloneEnabled: false
 {{- if .jaas.secret }}
 {{- $_ := set $config "SERVER_JVMFLAGS" (print "-Djava.security.auth.login.config=/secrets/jaas/" .jaas.key) }}
 {{- end }}
-{{- if not .staticBy }}{{ $_ := set $config "ZOO_CFG_electionAlg" (include "okapi.imageMark" .) }}{{ end }}
 {{- /* `okapi recover` reads the checkpoint through a temporary directory, and /tmp is read-only. */}}
 {{- if .recovery.pod }}{{ $_ := set $config "TMPDIR" "/conf" }}{{ end }}
 {{- $hasOwnLines := false }}
 {{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
-{{- $variables := concat .extraEnvVars (.env | default list) }}
-{{- range $variables }}{{ if eq .name "ZOO_SERVERS" }}{{ $hasOwnLines = true }}{{ end }}{{ end }}
+{{- range .extraEnvVars }}{{ if eq .name "ZOO_SERVERS" }}{{ $hasOwnLines = true }}{{ end }}{{ end }}
 {{- /* With the port in the server lines, Curator would switch to the pods' names and to plaintext. */}}
 {{- if and .hasPlainPort (not $hasOwnLines) }}{{ $_ := merge $config (dict "ZOO_CFG_clientPort" 2181) }}{{ end }}
-{{- range $variables }}
+{{- range .extraEnvVars }}
 {{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") (not (contains "auth.login.config=" (toString .value))) }}
 {{- fail "jaas.secret has no effect: your variable SERVER_JVMFLAGS replaces its flag; name the variable JVMFLAGS" }}
 {{- end }}
@@ -103,13 +101,7 @@ standaloneEnabled: false
   {{- /* Helm would write 4194304 as 4.194304e+06. */}}
   value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
 {{- end }}
-{{- with .env }}
-{{ toYaml . }}
 {{- end }}
-{{- end }}
-
-{{- /* An earlier image would ignore declaredSize, and count nine voters. It refuses this value. */}}
-{{- define "okapi.imageMark" }}needs-an-image-with-declaredSize{{ end }}
 
 {{- /* The client configuration of a job. With TLS, it shows the certificate of the members. */}}
 {{- define "okapi.clientConfig" -}}

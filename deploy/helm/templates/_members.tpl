@@ -4,7 +4,7 @@
 {{- if .staticMembers }}{{ $settings = list "staticMembers=true" }}{{ end }}
 {{- if not .changeCheck.enabled }}{{ $settings = append $settings "changeCheck.enabled=false" }}{{ end }}
 {{- range $key, $value := .config }}{{ $settings = append $settings (printf "%s=%v" $key $value) }}{{ end }}
-{{- range concat .extraEnvVars (.env | default list) }}
+{{- range .extraEnvVars }}
 {{- $settings = append $settings (printf "%s=%v" (trimPrefix "ZOO_CFG_" .name) .value) }}
 {{- end }}
 {{- range .extraVolumeMounts }}{{ $settings = append $settings .mountPath }}{{ end }}
@@ -25,28 +25,6 @@
 
 {{- define "okapi.apiMount" -}}
 - { name: okapi-api, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
-{{- end }}
-
-{{- /* The init container of scripts/check-name.mjs. Takes the root and the values. */}}
-{{- define "okapi.nameContainer" -}}
-{{- $ := first . }}
-{{- $v := last . -}}
-- name: check-name
-  {{- include "okapi.containerFields" $v | nindent 2 }}
-  command: [node, --input-type=module, --eval]
-  args:
-    - {{ $.Files.Get "scripts/check-name.mjs" | toYaml | indent 4 | trim }}
-  env:
-    - { name: NAME, value: {{ quote $v.name }} }
-    - { name: RELEASE, value: {{ quote $.Release.Name }} }
-    - { name: APPS, value: {{ list $.Chart.Name "okapi" $v.nameOverride | compact | uniq | join " " | quote }} }
-    - { name: DATA_DIR, value: {{ $v.persistence.dataDir }} }
-    - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
-  resources: {{ $v.resources | default dict | toJson }}
-  terminationMessagePolicy: FallbackToLogsOnError
-  volumeMounts:
-    - { name: data, mountPath: /data }
-    {{- include "okapi.apiMount" . | nindent 4 }}
 {{- end }}
 
 {{- /*

@@ -23,9 +23,6 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- include "okapi.overlay" (list $v $given) }}
 
-{{- with $given.antiAffinity }}
-{{- $_ := set $given "antiAffinity" (eq . "required" | ternary "hard" "soft") }}
-{{- end }}
 {{- /* For each path that has been set, the other name that did it, with its value. */}}
 {{- $setters := dict }}
 {{- range $other, $path := .Files.Get "other-names.yaml" | fromYaml }}
@@ -52,8 +49,6 @@ and with what follows from them, such as `name`.
 {{- $_ := set $to (last $path) $value }}
 {{- end }}
 {{- end }}
-{{- /* A default in values.yaml could not be told from replicaCount=3 beside replicas=4. */}}
-{{- $_ := set $v "replicaCount" ($v.replicaCount | default 3) }}
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
@@ -112,9 +107,6 @@ and with what follows from them, such as `name`.
 {{- fail "restore.clientsStopped has no effect: the backup is unknown; set restore.url or restore.claim, or remove restore.clientsStopped" }}
 {{- end }}
 {{- end }}
-{{- $_ := set $v "mayBeRenamed" (and $v.persistence.enabled (ne $name .Release.Name) (not $v.fullnameOverride) (not $v.restore.source)) }}
-{{- $_ := set $v "checksName" (and $v.mayBeRenamed $v.changeCheck.enabled (not $v.staticMembers)) }}
-{{- $_ := set $v "usesApi" (or $v.checksName (not $v.staticBy)) }}
 {{- /* A trial restore with the values of another release must not continue its backup. */}}
 {{- $_ := set $v.backup "isSuspended" (and $v.backup.enabled $v.restore.source (or $v.backup.url $v.backup.existingClaim) | empty | not) }}
 {{- if and (or $v.backup.enabled $v.restore.source) (not $v.token.secret) }}

@@ -26,12 +26,9 @@
 {{- end }}
 {{- end }}
 
-{{- /* Chart 0.3.0 has no such annotation; then only the init container compares the source. */}}
-{{- $restored := dig "metadata" "annotations" "okapi/restore" (contains "\"name\":\"restore\"" (toJson $set) | ternary $v.restore.request "") $set }}
+{{- $restored := dig "metadata" "annotations" "okapi/restore" "" $set }}
 {{- if and $other (not (or $set $volumes $v.fullnameOverride $v.restore.source)) }}
 {{- fail (printf "cannot start %s on new, empty volumes: this release has the ensemble %s; to continue with its data, set fullnameOverride=%[2]s, or for a second ensemble fullnameOverride=%[1]s" $v.name $other) }}
-{{- else if and $v.mayBeRenamed $v.staticMembers $v.changeCheck.enabled (not $set) }}
-{{- fail (printf "cannot check for volumes under an earlier name: with staticMembers, no pod asks the API server; set fullnameOverride to the name of the installed StatefulSet, or for a new one to %s" $v.name) }}
 {{- else if and $set (not (deepEqual (list $set.spec.serviceName $set.spec.selector.matchLabels) (list $v.headless $v.selector))) }}
 {{- fail (printf "cannot change the labels or the Service of the members: Kubernetes keeps those of a StatefulSet; set nameOverride=%s and service.headless.servicenameOverride=%s, or see \"Migrating from another chart\" in docs/helm.md" (get $set.spec.selector.matchLabels "app.kubernetes.io/name") $set.spec.serviceName) }}
 {{- else if and $volumes (not $set) (not (deepEqual $logs (empty $v.dataLogDir | ternary list $volumes))) }}

@@ -1,16 +1,11 @@
 {{- $v := include "okapi.values" . | fromJson }}
-{{- if $v.usesApi }}
+{{- if not $v.staticBy }}
 {{- $name := print $v.name "-members" }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 rules:
-  {{- if not $v.staticBy }}
   - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ quote $v.name }}], verbs: [get] }
-  {{- end }}
-  {{- if $v.checksName }}
-  - { apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [data-{{ .Release.Name }}-0], verbs: [get] }
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -27,11 +27,8 @@ spec:
       {{- include "okapi.account" $v | nindent 6 }}
       {{- include "okapi.podFields" $v | nindent 6 }}
       {{- include "okapi.placement" $v | nindent 6 }}
-      {{- if or $v.checksName $v.initContainers $v.restore.source }}
+      {{- if or $v.initContainers $v.restore.source }}
       initContainers:
-        {{- if $v.checksName }}
-        {{- include "okapi.nameContainer" (list . $v) | nindent 8 }}
-        {{- end }}
         {{- with $v.initContainers }}
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
@@ -108,7 +105,7 @@ spec:
         - { name: {{ .name }}, emptyDir: {} }
         {{- end }}
         {{- end }}
-        {{- if $v.usesApi }}
+        {{- if not $v.staticBy }}
         {{- include "okapi.apiVolume" . | nindent 8 }}
         {{- end }}
         {{- with $v.extraVolumes }}

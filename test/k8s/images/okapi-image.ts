@@ -8,14 +8,6 @@ import { cached } from './cache.ts';
 import { type Image, packLayer } from './image.ts';
 import { IMAGE_PATH, mountStage, parseCopy, stageScript } from './stage-script.ts';
 
-/** The commits of earlier charts, which are also the tags of their images. */
-export const OLD_CHARTS = {
-  v2: 'e89c71f3',
-  v3: '2522031c',
-  v4: '2ff87794',
-  v5: '19ba6ce3',
-} as const;
-
 /** Returns a folder with the files of a commit. */
 export async function oldSources(commit: string, signal: AbortSignal): Promise<string> {
   // The same for all work trees of a repository.

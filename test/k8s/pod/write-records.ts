@@ -1,8 +1,7 @@
 /**
  * `write-records.js SERVICE FIRST [SERVER_ID]` creates numbered znodes, one after the other, until
  * its session ends. It prints `ack NUMBER EPOCH_MS` for each acknowledged one, and uses no number
- * twice. With SERVER_ID, the session begins on that server. Like Curator, it tracks the client
- * addresses in the configuration, and prints `published COUNT`.
+ * twice. With SERVER_ID, the session begins on that server.
  */
 import { lookup } from 'node:dns/promises';
 import { setTimeout } from 'node:timers/promises';
@@ -31,14 +30,6 @@ async function openAt(serverId: string | undefined): Promise<OkapiClient> {
 const client = await openAt(process.argv[4]);
 client.onState((state, reason) => print(`${state} ${reason ?? ''}`));
 client.onConnectFailure(print);
-function track(): void {
-  client.getData('/zookeeper/config', { watch: track }).then(
-    ({ data }) => print(`published ${`${data}`.split(';').length - 1}`),
-    (error) => print(`${error}`),
-  );
-}
-client.onState((state) => state === 'connected' && track());
-track();
 if ((await client.exists(RECORDS)) === null) await client.create(RECORDS);
 for (let record = Number(process.argv[3]); !client.hasEnded; record++) {
   await client.create(`${RECORDS}/${record}`).then(

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { OLD_CHARTS } from '../images/okapi-image.ts';
 import { withBucket } from '../stage/bucket.ts';
 import type { Namespace } from '../stage/namespace.ts';
 import { NAME, type Version } from '../stage/release.ts';
@@ -22,41 +21,6 @@ export async function backUpAndRestore(stage: Stage, more: readonly string[] = [
   const restore = (): Promise<void> => reinstall(stage, current, [...settings, FROM_CLAIM]);
   await stage.step('delete the ensemble, and restore 3 members', restore);
   await stage.step('back up again', () => backUp(namespace, 'after-restore'));
-}
-
-/** What the scripts of an earlier chart have stored and restored stays usable. */
-export async function datedBackups(stage: Stage): Promise<void> {
-  const { namespace, release, writer, current } = stage;
-  const old = await stage.loadRelease(OLD_CHARTS.v3);
-  const settings = [...ON_DEMAND, 'backup.keep=3'];
-  const step = async (title: string, act: () => Promise<unknown>): Promise<void> => {
-    await stage.step(title, act, { size: 1, kind: 'quorumLoss' });
-    // A single member is ready at once, but DNS keeps the address of its previous pod for 30 s.
-    const { podIP } = (await release.members())[0]!.status;
-    const lookUp = ['sh', '-c', `getent ahosts ${NAME}-0.${NAME}-members || true`];
-    await namespace.until('DNS has the address of the member', async () =>
-      (await release.exec('writer', lookUp)).startsWith(`${podIP} `),
-    );
-  };
-  const datedIn = (log: string): string[] => log.match(/\b\d{8}T\d{6}Z$/gm) ?? [];
-  await stage.install(old, { settings });
-  const early = await writer.acks();
-  await backUp(namespace, 'first');
-  const late = await writer.acks();
-  const [first, second] = datedIn(await backUp(namespace, 'second'));
-
-  stage.restored = { present: late, absent: [] };
-  const restoring = [...settings, 'replicaCount=1', FROM_CLAIM];
-  await step('restore with the earlier chart', () => reinstall(stage, old, restoring));
-  await assert.rejects(release.upgrade({ ...current, tag: old.tag }), /older than the chart/);
-  await step('upgrade the restored member', () => release.upgrade(current));
-  assert.deepEqual(datedIn(await backUp(namespace, 'third')), [first, second]);
-
-  stage.restored = { present: early, absent: late.slice(-1) };
-  await step('restore the oldest folder', () =>
-    reinstall(stage, current, [...restoring, `restore.folder=${first}`]),
-  );
-  assert.deepEqual(datedIn(await backUp(namespace, 'fourth')), [second]);
 }
 
 /** A continuous backup to S3 follows a failover, and all members start from it at once. */

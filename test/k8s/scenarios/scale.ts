@@ -93,7 +93,7 @@ export async function resize(stage: Stage, size: number): Promise<void> {
   const { release, current } = stage;
   const from = (await release.members()).length;
   if (size < from) await stage.writeToLastMember();
-  await stage.step(`${from} → ${size}`, () => release.upgrade(current, `replicas=${size}`), {
+  await stage.step(`${from} → ${size}`, () => release.upgrade(current, `replicaCount=${size}`), {
     size,
     keptPods: Math.min(from, size),
   });

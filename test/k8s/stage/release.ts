@@ -9,8 +9,6 @@ export const NAME = 'zk';
 export type Version = {
   readonly chart: string;
   readonly tag: string;
-  /** Of all settings, if the chart has Okapi as a dependency. */
-  readonly prefix?: string;
 };
 
 export type Pod = {
@@ -19,7 +17,6 @@ export type Pod = {
   readonly status: {
     phase: string;
     podIP: string;
-    initContainerStatuses?: { restartCount: number }[];
     containerStatuses?: { ready: boolean; restartCount: number; containerID?: string }[];
   };
 };
@@ -138,9 +135,9 @@ export class Release {
     await this.#namespace.kubectl(['apply', '-f', '-'], await this.#namespace.helm(render));
   }
 
-  #arguments({ chart, tag, prefix = '' }: Version, settings: readonly string[]): readonly string[] {
-    const all = [...this.#options.settings, ...settings].map((it) => `--set=${prefix}${it}`);
-    return [NAME, chart, `--set-string=${prefix}image.tag=${tag}`, ...all];
+  #arguments({ chart, tag }: Version, settings: readonly string[]): readonly string[] {
+    const all = [...this.#options.settings, ...settings].map((it) => `--set=${it}`);
+    return [NAME, chart, `--set-string=image.tag=${tag}`, ...all];
   }
 }
 

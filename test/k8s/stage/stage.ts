@@ -25,8 +25,6 @@ export type StepOptions = {
   readonly size?: number;
   /** So many pods, from the first, must be the same as before the step. Default 0. */
   readonly keptPods?: number;
-  /** Whether the only member is a standalone server, as with earlier charts. */
-  readonly isStandalone?: boolean;
   /** Decides the limit of the pause. Default `orderly`. */
   readonly kind?: keyof typeof PAUSE_LIMITS_MS;
 };
@@ -63,7 +61,7 @@ export class Stage {
     version: Version = this.current,
     { settings = [], ...options }: StepOptions & { readonly settings?: readonly string[] } = {},
   ): Promise<void> {
-    const size = options.size === undefined ? [] : [`replicas=${options.size}`];
+    const size = options.size === undefined ? [] : [`replicaCount=${options.size}`];
     const act = async (): Promise<void> => {
       await this.release.install(version, ...size, ...settings);
       await this.release.untilReady();
@@ -124,8 +122,8 @@ export class Stage {
   }
 
   async #checkMembers(acks: readonly Ack[], options: StepOptions): Promise<void> {
-    const { size = 3, isStandalone = false } = options;
-    const wanted = isStandalone ? [] : Array.from({ length: size }, (_, at) => `${NAME}-${at}`);
+    const { size = 3 } = options;
+    const wanted = Array.from({ length: size }, (_, at) => `${NAME}-${at}`);
     const members = await this.release.members();
     assert.equal(members.length, size, `there are ${members.length} members, not ${size}`);
     const contents = await this.writer.read(members.map(({ status }) => status.podIP));
@@ -146,7 +144,7 @@ export class Stage {
       const killCount = this.release.killed.filter((uid) => uid === metadata.uid).length;
       assert(status.containerStatuses?.[0]?.restartCount === killCount, `${name} has crashed`);
     }
-    if (!isStandalone) await this.release.roles();
+    await this.release.roles();
   }
 }
 

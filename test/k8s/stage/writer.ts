@@ -61,12 +61,6 @@ export class Writer {
     return acks;
   }
 
-  /** Returns the number of client addresses in each configuration that the client has seen. */
-  async publishedCounts(): Promise<readonly number[]> {
-    const log = await this.#namespace.kubectl(['logs', POD]);
-    return [...log.matchAll(/^published (\d+)\n/gm)].map(([, count]) => Number(count));
-  }
-
   /** Reads from each of these servers itself. */
   async read(addresses: readonly string[]): Promise<readonly MemberContent[]> {
     return JSON.parse(await this.#run('read-members.js', addresses));

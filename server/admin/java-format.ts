@@ -42,22 +42,8 @@ export function minuteInUtc(msSince1970: number): string {
 }
 
 /** Formats signed 64 bits in decimal. */
-export function int64ToDecimal(value: Int64): string {
-  const negative = value.hi < 0;
-  // Two's complement of a negative value; the lowest value is its own complement, read as unsigned.
-  let hi = (negative ? ~value.hi + (value.lo === 0 ? 1 : 0) : value.hi) >>> 0;
-  let lo = (negative ? -value.lo : value.lo) >>> 0;
-  let digits = '';
-  while (hi !== 0) {
-    // Divides the two halves by 10^6: the remainder of the upper half, shifted by 32 bits, stays
-    // below 2^52 and is exact.
-    const shifted = (hi % 1e6) * 0x1_0000_0000 + lo;
-    hi = Math.floor(hi / 1e6);
-    lo = Math.floor(shifted / 1e6);
-    digits = `${shifted % 1e6}`.padStart(6, '0') + digits;
-  }
-  const rest = lo === 0 && digits !== '' ? '' : `${lo}`;
-  return `${negative ? '-' : ''}${rest}${digits}`;
+export function int64ToDecimal({ hi, lo }: Int64): string {
+  return `${(BigInt(hi) << 32n) | BigInt(lo >>> 0)}`;
 }
 
 function withFraction(digits: string): string {

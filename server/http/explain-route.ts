@@ -2,7 +2,7 @@ import type { EnforceAuthConfig } from '../../config/config-type.ts';
 import { int64FromHex } from '../../protocol/int64.ts';
 import { validatePath } from '../../protocol/path.ts';
 import type { Blame } from '../blame/blame.ts';
-import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
+import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
 
 /** Status of the reply if the session has no connection to this server. */
 export const NOT_CONNECTED_STATUS = 409;
@@ -23,6 +23,5 @@ export function explainReply(
     const text = `session ${found.session} has no connection to this server: it is ${found.place}\n`;
     return textReply(NOT_CONNECTED_STATUS, text);
   }
-  const headers = { 'content-type': 'application/json' };
-  return { status: 200, headers, body: `${JSON.stringify(found)}\n` };
+  return jsonReply(found);
 }

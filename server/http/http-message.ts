@@ -36,3 +36,9 @@ export function textReply(
     body: text,
   };
 }
+
+/** @param indent for people */
+export function jsonReply(value: object, indent: number = 0): HttpReply {
+  const headers = { 'content-type': 'application/json' };
+  return { status: 200, headers, body: `${JSON.stringify(value, null, indent)}\n` };
+}

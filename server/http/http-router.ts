@@ -24,7 +24,7 @@ import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
 import { Authorizer, LOADING_DATA, type Refusal } from './authorization.ts';
 import { backupReply } from './backup-route.ts';
-import { blameReply, jsonReply, topReply } from './blame-route.ts';
+import { blameReply, topReply } from './blame-route.ts';
 import { ADMIN_COMMANDS, commandList } from './commands/admin-commands.ts';
 import { commandReply } from './commands/command-reply.ts';
 import { explainReply } from './explain-route.ts';
@@ -37,7 +37,7 @@ import {
 } from './foreign-request.ts';
 import { healthReply } from './health.ts';
 import type { HttpBackend } from './http-backend.ts';
-import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
+import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
 import { logLevelReply } from './log-level-route.ts';
 import { CONSOLE_PATH, consoleReply, isForConsole, type StaticFiles } from './static.ts';
 import { vitalsReply } from './vitals-route.ts';
@@ -297,7 +297,7 @@ export class HttpRouter {
   #settings(): HttpReply {
     const { config } = this.#options;
     const settings = sharedSettingsOf(config);
-    return jsonReply({ dataDir: config.dataDir, settings } satisfies MemberSettings);
+    return jsonReply({ dataDir: config.dataDir, settings } satisfies MemberSettings, 2);
   }
 
   #explain(request: HttpRequest): HttpReply {

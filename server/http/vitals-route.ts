@@ -5,7 +5,7 @@ import {
   TRAFFIC_SECONDS,
   type TrafficPoint,
 } from '../metrics/recent-traffic.ts';
-import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
+import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
 
 /** What the reply to `/vitals` is made of. Reading it changes no statistics. */
 export interface VitalsSource {
@@ -53,9 +53,7 @@ export function vitalsReply(
   if (!/^\d{1,3}$/.test(seconds) || Number(seconds) > TRAFFIC_SECONDS) {
     return textReply(400, `seconds must be a whole number up to ${TRAFFIC_SECONDS}\n`);
   }
-  const vitals = readVitals(source, Number(seconds), (word) => allowsWord(word, config));
-  const headers = { 'content-type': 'application/json' };
-  return { status: 200, headers, body: `${JSON.stringify(vitals)}\n` };
+  return jsonReply(readVitals(source, Number(seconds), (word) => allowsWord(word, config)));
 }
 
 /** Returns the vitals, as far as `allows` permits their four-letter words. */

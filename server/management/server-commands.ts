@@ -152,24 +152,16 @@ export class ServerCommands implements CommandHost {
     const hasObserverMasters = (config.ensemble?.observerMasterPort ?? null) !== null;
     const wait = force ? 'none' : hasObserverMasters ? 'lease' : 'answer';
     const service = clients.current;
-    let result = 'unconfirmed' as SessionEnd;
-    const done = new Promise<void>((resolve) => {
-      const finish = (end: SessionEnd): void => {
-        result = end;
-        resolve();
-      };
-      if (service?.sessions.end(id, () => finish('ended'), wait) === true) return;
-      finish(
-        service?.mode === 'leader' || service?.mode === 'standalone' ? 'unknown' : 'notLeader',
-      );
-    });
+    const decides = service?.mode === 'leader' || service?.mode === 'standalone';
+    let onEnded = (): void => {};
+    const ended = new Promise<void>((resolve) => (onEnded = resolve));
+    if (service?.sessions.end(id, onEnded, wait) !== true) return decides ? 'unknown' : 'notLeader';
     const hasLeases = !force && service?.mode === 'leader';
     const leaseMs = hasLeases ? config.maxSessionTimeoutMs + config.tickTimeMs : 0;
-    await settledInTime(done, leaseMs + END_SESSION_MS, clock);
+    const hasEnded = await settledInTime(ended, leaseMs + END_SESSION_MS, clock);
+    const result = hasEnded ? 'ended' : 'unconfirmed';
     const session = `0x${int64ToHex(id)}`;
-    if (result === 'ended' || result === 'unconfirmed') {
-      log.info({ session, ...by, result, force }, 'an operator ends a session');
-    }
+    log.info({ session, ...by, result, force }, 'an operator ends a session');
     return result;
   }
 

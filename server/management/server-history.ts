@@ -86,11 +86,7 @@ export class ServerHistory implements ApiBackend {
   }
 
   async #inTime(step: Promise<void>, problem: string): Promise<void> {
-    let isDone = false;
-    const done = step.then(() => {
-      isDone = true;
-    });
-    await settledInTime(done, CATCH_UP_MS, this.#parts.clock);
-    if (!isDone) throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
+    if (await settledInTime(step, CATCH_UP_MS, this.#parts.clock)) return;
+    throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }
 }

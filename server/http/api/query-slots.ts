@@ -1,4 +1,5 @@
 import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { ApiRequest } from './api-handler.ts';
 
 /** Queries that run at a time. One address cannot take all; an undo needs two. */
 const RUNNING = { total: 3, perAddress: 2 } as const;
@@ -37,6 +38,12 @@ export class QuerySlots {
       this.#waiting.push(waiter);
       this.#admit();
     });
+  }
+
+  /** Executes `work` in a slot of the request's caller. */
+  async run<T>({ caller, signal }: ApiRequest, work: () => Promise<T>): Promise<T> {
+    const release = await this.take(caller.address, signal);
+    return work().finally(release);
   }
 
   #admit(): void {

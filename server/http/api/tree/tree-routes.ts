@@ -23,7 +23,7 @@ import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
 import type { TreeRequest } from '../../../../znodes/tree/tree-walk.ts';
 import { applyEdits } from '../../../../znodes/write/apply-edits.ts';
 import { parseEdits } from '../../../../znodes/write/edits.ts';
-import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
+import type { ApiAnswer, ApiHandlers, ApiRequest } from '../api-handler.ts';
 import { QuerySlots } from '../query-slots.ts';
 import { EventRounds } from './event-rounds.ts';
 import { MAX_WATCHED, treeEvents } from './tree-events.ts';
@@ -66,14 +66,10 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
     slots: QuerySlots,
     request: ApiRequest,
     work: (tree: TreeRequest) => Promise<object>,
-  ) => {
-    const release = await slots.take(request.caller.address, request.signal);
-    try {
-      return { kind: 'json', value: await work(await open(request)) } as const;
-    } finally {
-      release();
-    }
-  };
+  ): Promise<ApiAnswer> => ({
+    kind: 'json',
+    value: await slots.run(request, async () => work(await open(request))),
+  });
   async function* walk<Line>(
     request: ApiRequest,
     work: (tree: TreeRequest) => AsyncIterable<Line>,

@@ -79,7 +79,9 @@ export function parseTarget(body: unknown): UndoTarget {
 }
 
 /** @throws ApiError BAD_REQUEST */
-export function parseUndoRequest(body: unknown): UndoRequest {
+export function parseUndoRequest(
+  body: unknown,
+): UndoRequest & { partial: boolean; counters: boolean } {
   const types = { ...TYPES, fingerprint: 'string', partial: 'boolean', counters: 'boolean' };
   const { fingerprint, partial, counters, ...target } = fieldsOf(body, types);
   if (typeof fingerprint !== 'string') {

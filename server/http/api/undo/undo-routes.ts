@@ -58,26 +58,13 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
   return {
     'POST undo/plan': async (request) => {
       const target = parseTarget(request.body);
-      const release = await slots.take(request.caller.address, request.signal);
-      try {
-        return {
-          kind: 'json',
-          value: await describe(await propose(target, request, ports), target),
-        };
-      } finally {
-        release();
-      }
+      const plan = async () => describe(await propose(target, request, ports), target);
+      return { kind: 'json', value: await slots.run(request, plan) };
     },
     'POST undo': (request) => {
-      const {
-        fingerprint,
-        partial = false,
-        counters = true,
-        ...target
-      } = parseUndoRequest(request.body);
-      const lines = linesOf<ApiUndoLine>(async (report) => {
-        const release = await slots.take(request.caller.address, request.signal);
-        try {
+      const { fingerprint, partial, counters, ...target } = parseUndoRequest(request.body);
+      const lines = linesOf<ApiUndoLine>((report) =>
+        slots.run(request, async () => {
           const zxid = /^0x[0-9a-f]{1,16}(?=\.)/.exec(fingerprint)?.[0];
           if (zxid === undefined) throw outdatedError();
           const checked = await propose(target, request, ports, { zxid: fromHex(zxid) });
@@ -85,10 +72,8 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
           if (fingerprintOf(planned, target) !== fingerprint) throw outdatedError();
           checkAgreed(planned.plan, { partial, counters });
           await execute(checked, report);
-        } finally {
-          release();
-        }
-      });
+        }),
+      );
       return { kind: 'lines', lines };
     },
   };

@@ -162,9 +162,9 @@ async function openConfigFiles(
 
 function countRecovery({ metrics }: QuorumPeer, recovery: Recovery): void {
   const { start, txnCount, elapsedMs, digestMismatchCount } = recovery;
-  metrics.startupTxnsLoaded.add(txnCount);
-  metrics.startupTxnsLoadTime.add(Math.round(elapsedMs));
-  metrics.dbInitTime.add(Math.round(elapsedMs));
-  if (start.kind !== 'nothing') metrics.startupSnapLoadTime.add(Math.round(start.ms));
-  metrics.digestMismatchesCount.add(digestMismatchCount);
+  metrics.startup_txns_loaded.add(txnCount);
+  metrics.startup_txns_load_time.add(Math.round(elapsedMs));
+  metrics.dbinittime.add(Math.round(elapsedMs));
+  if (start.kind !== 'nothing') metrics.startup_snap_load_time.add(Math.round(start.ms));
+  metrics.digest_mismatches_count.add(digestMismatchCount);
 }

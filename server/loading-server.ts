@@ -8,8 +8,8 @@ import { AccessControl } from './auth/access-control.ts';
 import { ClientPort } from './connection/client-port.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { DEFAULT_TRACE_MASK } from './management/status-reporter.ts';
-import { roleFamily } from './metrics/okapi-families.ts';
-import type { ProcessMetrics } from './metrics/process-metrics.ts';
+import { roleValues } from './metrics/okapi-gauges.ts';
+import type { ProcessMetrics } from './metrics/prometheus.ts';
 import { PrometheusExposition } from './metrics/prometheus.ts';
 import { ServerMetrics } from './metrics/server-metrics.ts';
 import { ServerStats } from './metrics/server-stats.ts';
@@ -50,11 +50,13 @@ export class LoadingServer implements Progress {
 
   constructor(config: Config, { clock, log, environment, processMetrics }: LoadingServerPorts) {
     const metrics = new ServerMetrics();
-    metrics.registry.gauge('txn_log_held_time_ms', 'integer', () => this.watch?.heldMs ?? 0);
+    metrics.show({
+      txn_log_held_time_ms: () => this.watch?.heldMs ?? 0,
+      okapi_role: () => roleValues(null),
+    });
     this.#prometheus = new PrometheusExposition({
-      registry: metrics.registry,
+      metrics,
       nowMs: () => clock.monotonicMs(),
-      sources: [() => [roleFamily(null)]],
       processMetrics,
     });
     this.#clock = clock;

@@ -2,7 +2,7 @@ import { QUOTA_PATH } from '../../protocol/path.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { LIMITS_NODE, STATS_NODE } from '../../storage/tree/quota.ts';
 import { StatsTrack } from '../../storage/tree/stats-track.ts';
-import { MAX_KEY_LENGTH, OTHER_KEYS } from '../metrics/metric-set.ts';
+import { MAX_KEY_LENGTH, OTHER_KEYS } from '../metrics/metric.ts';
 
 /** Quota limits and usage, summed by the first component of the path. */
 export type QuotaUsage = {

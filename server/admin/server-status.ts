@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { ServerLine } from '../../election/server-line.ts';
 import type { BufferStats } from '../metrics/buffer-stats.ts';
-import type { MetricsRegistry } from '../metrics/metrics-registry.ts';
+import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { ServerMode } from '../server-mode.ts';
 
@@ -51,7 +51,7 @@ export type ServingStatus = {
   /** The newest snapshot file; null if there is none. */
   readonly lastSnapshot: SnapshotStatus | null;
   readonly stats: ServerStats;
-  readonly metrics: MetricsRegistry;
+  readonly metrics: ServerMetrics;
   /** Client connections, including the one that asks. */
   readonly connections: readonly ConnectionStatus[];
   readonly outstandingRequestCount: number;

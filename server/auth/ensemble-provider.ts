@@ -20,14 +20,14 @@ export class EnsembleProvider implements AuthenticationProvider {
 
   expectsOther(data: Uint8Array | null): boolean {
     if (data === null || data.length === 0 || this.#names.length === 0) {
-      this.#metrics.ensembleAuthSkip.add(1);
+      this.#metrics.ensemble_auth_skip.add(1);
       return false;
     }
     if (this.#names.includes(Buffer.from(data).toString('utf8'))) {
-      this.#metrics.ensembleAuthSuccess.add(1);
+      this.#metrics.ensemble_auth_success.add(1);
       return false;
     }
-    this.#metrics.ensembleAuthFail.add(1);
+    this.#metrics.ensemble_auth_fail.add(1);
     return true;
   }
 

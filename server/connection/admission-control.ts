@@ -77,7 +77,7 @@ export class AdmissionControl {
       if (isInTurn) this.#inTurn = undefined;
       return isFree || isInTurn || this.#passesWindow(connection, frames);
     }
-    metrics.requestThrottleWaitCount.add(1);
+    metrics.request_throttle_wait_count.add(1);
     connection.throttledSinceMs ??= clock.monotonicMs();
     connection.pauseFor(PauseReason.THROTTLED);
     this.#throttled.push(connection);
@@ -97,7 +97,7 @@ export class AdmissionControl {
       this.#passedBytes += bytes + bytesOfIds(connection.ids);
       return true;
     }
-    metrics.backpressureWaitCount.add(1);
+    metrics.backpressure_wait_count.add(1);
     connection.pauseFor(PauseReason.WINDOW);
     this.#waiting.push(connection, bytes);
     this.#scheduleTurns();
@@ -130,7 +130,7 @@ export class AdmissionControl {
     connection.throttledSinceMs = undefined;
     const { clock, metrics, config } = this.#parts;
     const waitedMs = clock.monotonicMs() - since;
-    metrics.requestThrottleQueueTimeMs.add(waitedMs);
+    metrics.request_throttle_queue_time_ms.add(waitedMs);
     return config.throttledOpWaitMs !== null && waitedMs > config.throttledOpWaitMs;
   }
 
@@ -141,7 +141,7 @@ export class AdmissionControl {
   reserve(connection: ClientConnection, requestBytes: number): boolean {
     if (!this.#isLarge(requestBytes)) return true;
     if (this.#largeBytes + requestBytes > this.#parts.config.largeRequestMaxBytes) {
-      this.#parts.metrics.largeRequestsRejected.add(1);
+      this.#parts.metrics.large_requests_rejected.add(1);
       return false;
     }
     this.#largeBytes += requestBytes;
@@ -203,9 +203,9 @@ export class AdmissionControl {
     const { dropStale, staleLatencyCheck } = config.requestThrottle;
     const waitedMs = clock.monotonicMs() - (connection.throttledSinceMs ?? clock.monotonicMs());
     const stale = staleLatencyCheck && waitedMs > connection.idleTimeoutMs;
-    if (stale || !connection.isOpen) metrics.staleRequests.add(1);
+    if (stale || !connection.isOpen) metrics.stale_requests.add(1);
     if (stale && dropStale) {
-      metrics.staleRequestsDropped.add(1);
+      metrics.stale_requests_dropped.add(1);
       connection.reject('staleRequest', { waitedMs: Math.round(waitedMs) });
       return;
     }

@@ -276,7 +276,7 @@ export class ClientConnection
     this.receivedMs = this.#context.clock.monotonicMs();
     this.heardMs = this.receivedMs;
     this.replies.onReceived(chunk.length);
-    this.#context.metrics.bytesReceivedCount.add(chunk.length);
+    this.#context.metrics.bytes_received_count.add(chunk.length);
     this.#context.host.touch(this, this.receivedMs);
     this.#input.push(chunk, this.#context.requestBuffers);
   }
@@ -306,7 +306,7 @@ export class ClientConnection
     this.replies.stopLingering();
     this.processRest();
     if (this.#state !== 'closed') {
-      this.#context.metrics.connectionDropCount.add(1);
+      this.#context.metrics.connection_drop_count.add(1);
       this.endReason = 'closed by the client';
       this.#closeState();
     }
@@ -388,7 +388,7 @@ export class ClientConnection
     const frame = this.#context.events.encode(type, path, zxid);
     this.#frames.writeEvent(frame);
     const bytes = frame.end - frame.start - 4;
-    this.#context.metrics.watchBytes.add(bytes);
+    this.#context.metrics.watch_bytes.add(bytes);
     this.replies.onEvent(bytes);
   }
 
@@ -465,7 +465,7 @@ export class ClientConnection
 
   /** Closes the connection because a long request holds memory, and does not advance. */
   disconnectStalled(requestBytes: number): void {
-    this.#context.metrics.stalledRequestCount.add(1);
+    this.#context.metrics.stalled_request_count.add(1);
     this.#warn('stalledRequest', { requestBytes });
     this.endReason = REFUSALS.stalledRequest.reason;
     this.destroy();
@@ -478,8 +478,8 @@ export class ClientConnection
     this.stats.packetsSent += 1;
     this.lastFrameBytes = frameBytes;
     stats.clientResponse.add(frameBytes);
-    metrics.responseBytes.add(frameBytes);
-    metrics.okapi.replyBytes.add(frameBytes);
+    metrics.response_bytes.add(frameBytes);
+    metrics.replyBytes.add(frameBytes);
   }
 
   processFrame(frames: FrameReader): boolean {
@@ -562,7 +562,7 @@ export class ClientConnection
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
     // The long requests of ClickHouse are not near their limit.
-    if (end - start <= this.#context.maxFrameBytes) metrics.okapi.requestBytes.add(end - start);
+    if (end - start <= this.#context.maxFrameBytes) metrics.requestBytes.add(end - start);
     if (this.#state === 'open') {
       const { wideXids } = this.#frames;
       host.submit(
@@ -589,7 +589,7 @@ export class ClientConnection
     if (!this.isConnecting) return;
     // A handshake that starts again under the next leader gets no more time.
     this.#handshakeLimit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
-      this.#context.metrics.sessionlessConnectionsExpired.add(1);
+      this.#context.metrics.sessionless_connections_expired.add(1);
       this.refuse(HANDSHAKE_STUCK);
     });
   }
@@ -597,7 +597,7 @@ export class ClientConnection
   #refuseWithoutService(): boolean {
     const { host, metrics } = this.#context;
     if (host.serving) return false;
-    metrics.cnxnClosedWithoutZkServerRunning.add(1);
+    metrics.cnxn_closed_without_zk_server_running.add(1);
     this.refuse('this server is not serving');
     return true;
   }

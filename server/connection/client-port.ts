@@ -77,12 +77,13 @@ export class ClientPort {
       server: parts.server,
       onConnectionClosed: (connection) => this.#listener.closed(connection),
     });
-    const { registry } = metrics;
     const { budget } = this.clients;
-    registry.gauge('memory_budget_limit_bytes', 'integer', () => budget.limitBytes);
-    registry.gauge('memory_budget_used_bytes', 'integer', () => budget.usedBytes);
-    registry.gauge('request_budget_used_bytes', 'integer', () => budget.requestBytes);
-    registry.gauge('backpressured_connections', 'integer', () => this.clients.backpressuredCount);
+    metrics.show({
+      memory_budget_limit_bytes: () => budget.limitBytes,
+      memory_budget_used_bytes: () => budget.usedBytes,
+      request_budget_used_bytes: () => budget.requestBytes,
+      backpressured_connections: () => this.clients.backpressuredCount,
+    });
     this.#listener = new ClientListener({
       maxCnxns: config.maxCnxns,
       maxOpenCnxns: openFileLimit <= 0 ? null : clientsWithin(openFileLimit),
@@ -90,7 +91,7 @@ export class ClientPort {
       clock,
       open: (transport) => this.#open(transport),
       onRejected: (client, reason) => {
-        metrics.connectionRejected.add(1);
+        metrics.connection_rejected.add(1);
         log.warn({ client, reason }, 'connection rejected');
       },
     });

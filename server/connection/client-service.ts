@@ -601,7 +601,7 @@ export class ClientService implements ConnectionHost {
     }
     if (xid > 0) connection.outstandingCount += 1;
     if (isThrottled) {
-      metrics.throttledOps.add(1);
+      metrics.throttled_ops.add(1);
       pipeline.submitRefused(connection, xid, type, ErrorCode.THROTTLEDOP);
     } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, bodyEnd)) {
       admission.release(connection, requestBytes);
@@ -646,8 +646,8 @@ export class ClientService implements ConnectionHost {
       this.touch(connection, heardMs);
       return;
     }
-    if (connection.session === null) metrics.sessionlessConnectionsExpired.add(1);
-    else metrics.connectionDropCount.add(1);
+    if (connection.session === null) metrics.sessionless_connections_expired.add(1);
+    else metrics.connection_drop_count.add(1);
     if (connection.replies.output.unsentBytes > 0) connection.replies.disconnectSlowReader();
     else if (connection.hasWaitingRequests) connection.refuse(HANDSHAKE_STUCK);
     else connection.refuse('nothing was received from the client within its timeout');

@@ -95,9 +95,7 @@ export class KeeperClients implements KeeperReads {
 
   constructor(parts: KeeperClientsParts) {
     this.#parts = parts;
-    parts.metrics.registry.gauge('keeper_flags_announced', 'integer', () =>
-      this.isAnnounced ? 1 : 0,
-    );
+    parts.metrics.show({ keeper_flags_announced: () => Number(this.isAnnounced) });
   }
 
   get isAnnounced(): boolean {

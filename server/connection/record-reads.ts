@@ -36,19 +36,19 @@ export function recordReads(
   const replyBytes = Math.round(reads.replyBytes / count);
   const pathEnd = PATH_AT + readInt32(request, HEADER_BYTES);
   const contentBytes = Math.max(0, replyBytes - EMPTY_REPLY_BYTES - STAT_BYTES);
-  metrics.socketThreadReadCount.add(count);
-  metrics.opCounts.add('GETD', reads.dataCount);
-  metrics.opCounts.add('EXIS', reads.existsCount);
-  metrics.opCounts.add('GETC', count - reads.dataCount - reads.existsCount);
+  metrics.socket_thread_read_count.add(count);
+  metrics.countOperation('GETD', reads.dataCount);
+  metrics.countOperation('EXIS', reads.existsCount);
+  metrics.countOperation('GETC', count - reads.dataCount - reads.existsCount);
   stats.packetsReceived += count;
   stats.packetsSent += count;
   connection.stats.packetsReceived += count;
   connection.stats.packetsSent += count;
   connection.lastFrameBytes = replyBytes;
-  metrics.bytesReceivedCount.add(reads.requestBytes + 4 * count);
-  metrics.responseBytes.add(reads.replyBytes);
-  metrics.okapi.requestBytes.add(requestBytes);
-  metrics.okapi.replyBytes.add(replyBytes);
+  metrics.bytes_received_count.add(reads.requestBytes + 4 * count);
+  metrics.response_bytes.add(reads.replyBytes);
+  metrics.requestBytes.add(requestBytes);
+  metrics.replyBytes.add(replyBytes);
   stats.clientResponse.add(replyBytes);
   // Each recorded reply counts as one of them.
   connection.outstandingCount += count;

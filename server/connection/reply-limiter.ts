@@ -315,7 +315,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
   #logSlowReader(unsentBytes: number): void {
     const { metrics, log } = this.#context;
     const connection = this.#connection;
-    metrics.slowReaderDisconnectCount.add(1);
+    metrics.slow_reader_disconnect_count.add(1);
     log.warn(
       { client: connection.remote, session: connection.sessionHex, unsentBytes },
       'client does not read its replies; disconnected',

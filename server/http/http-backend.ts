@@ -1,6 +1,6 @@
 import type { CommandHost } from '../admin/command-host.ts';
 import type { Blame } from '../blame/blame.ts';
-import type { Counter } from '../metrics/counter.ts';
+import type { Counter } from '../metrics/metric.ts';
 import type { PrometheusExposition } from '../metrics/prometheus.ts';
 import type { ApiBackend } from './api/api-backend.ts';
 import type { BackupBackend } from './backup-route.ts';

@@ -11,7 +11,7 @@ import {
   type MetricFamily,
   singleValue,
 } from '../metrics/metric-family.ts';
-import type { ProcessMetrics } from '../metrics/process-metrics.ts';
+import type { ProcessMetrics } from '../metrics/prometheus.ts';
 import { loadDefaultMetrics } from './default-metrics.ts';
 import { EventLoopMonitor } from './event-loop-monitor.ts';
 import { GarbageCollections } from './garbage-collections.ts';
@@ -32,9 +32,10 @@ const THREAD_STATES: ReadonlyMap<string, string> = new Map([
  */
 export class NodeProcessMetrics implements ProcessMetrics {
   readonly #facts: Pick<SystemFacts, 'openFileDescriptorCount' | 'maxFileDescriptorCount'>;
-  readonly #pauses: BucketHistogram = new BucketHistogram([
-    0.025, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30,
-  ]);
+  readonly #pauses = new BucketHistogram(
+    [0.025, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30],
+    'Pauses of the event loop from 10 ms, during which the server sends no replies.',
+  );
   readonly #listeners: ((ms: number) => void)[] = [];
   readonly #collections: GarbageCollections = new GarbageCollections();
   readonly #monitor: EventLoopMonitor = new EventLoopMonitor({
@@ -76,10 +77,7 @@ export class NodeProcessMetrics implements ProcessMetrics {
 
   families(): readonly MetricFamily[] {
     return [
-      this.#pauses.family(
-        'okapi_event_loop_stall_seconds',
-        'Pauses of the event loop from 10 ms, during which the server sends no replies.',
-      ),
+      this.#pauses.family('okapi_event_loop_stall_seconds'),
       ...this.#descriptors(),
       ...memoryFamilies(),
       this.#garbage(),

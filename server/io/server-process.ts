@@ -164,10 +164,10 @@ export async function startServer(
     readers,
     maxRequestBytes: config.juteMaxBufferBytes,
     onHandshakeFailed: (client, reason) => {
-      metrics.unsuccessfulHandshake.add(1);
+      metrics.unsuccessful_handshake.add(1);
       clientLog.info({ client, reason }, 'TLS handshake failed');
     },
-    onHandshakeExceeded: () => metrics.tlsHandshakeExceeded.add(1),
+    onHandshakeExceeded: () => metrics.tls_handshake_exceeded.add(1),
     onThreadFailure: (reason) => {
       log.error(
         { reason },
@@ -233,7 +233,6 @@ export async function startServer(
       memory: new ProcessMemory(threadCount, openCAllocator(log), garbage),
       system: facts,
       revocations,
-      tlsFamilies: () => tls.read(Date.now()),
       ...(threadCount > 0 ? { readers } : {}),
       processMetrics,
       environment,
@@ -270,13 +269,12 @@ export async function startServer(
     .catch(auditFailure)
     .finally(() => clearInterval(progress));
   metrics = peer.metrics;
-  peer.metrics.registry.gauge('log_lines_dropped_count', 'integer', () => output.droppedCount);
-  peer.metrics.registry.gauge('socket_thread_count', 'integer', () => threadCount);
-  peer.metrics.registry.gauge(
-    'available_processor_count',
-    'integer',
-    () => resources.processorCount,
-  );
+  metrics.show({
+    ...tls.gauges(Date.now),
+    log_lines_dropped_count: () => output.droppedCount,
+    socket_thread_count: () => threadCount,
+    available_processor_count: () => resources.processorCount,
+  });
   accept = (transport) => peer.accept(transport);
   backend = ops.http;
   loading.stop();

@@ -12,9 +12,8 @@ import type { HttpBackend } from '../http/http-backend.ts';
 import { ReadyDelay, readinessOf } from '../http/readiness.ts';
 import type { Users } from '../http/users.ts';
 import { BackupFamilies } from '../metrics/backup-families.ts';
-import type { MetricFamily } from '../metrics/metric-family.ts';
-import { OkapiFamilies } from '../metrics/okapi-families.ts';
-import type { ProcessMetrics } from '../metrics/process-metrics.ts';
+import { showOkapiGauges } from '../metrics/okapi-gauges.ts';
+import type { ProcessMetrics } from '../metrics/prometheus.ts';
 import { PrometheusExposition } from '../metrics/prometheus.ts';
 import { RecentTraffic } from '../metrics/recent-traffic.ts';
 import type { QuorumPeer, QuorumPeerOptions, QuorumPeerPorts } from '../quorum-peer.ts';
@@ -35,8 +34,6 @@ export type ServerOpsOptions = Pick<QuorumPeerOptions, 'start'> & {
 
 export type ServerOpsPorts = QuorumPeerPorts & {
   readonly system: SystemFacts;
-  /** Returns the metrics of certificates and revocation lists; absent if there are none. */
-  readonly tlsFamilies?: () => readonly MetricFamily[];
   /** Metrics of the process; absent in tests and simulations. */
   readonly processMetrics?: ProcessMetrics;
   readonly environment: () => Environment;
@@ -167,7 +164,7 @@ export class ServerOps {
           restoreWaitSeconds: clients.current?.restoreWaitSeconds,
         }),
       metrics: this.#prometheus,
-      insecureAdminCount: peer.metrics.insecureAdminCount,
+      insecureAdminCount: peer.metrics.insecure_admin_count,
       commands: this.#commands,
       vitals: {
         word: (word) => this.#commands.executeWord(word, undefined),
@@ -226,13 +223,12 @@ export class ServerOps {
   }
 
   #makeExposition(version: string, startedFrom: Int64): PrometheusExposition {
-    const { clock, checkpoints, processMetrics, tlsFamilies = () => [] } = this.#ports;
+    const { clock, checkpoints, processMetrics } = this.#ports;
     const { config, metrics, replica, progress, member, clients, memory } = this.#peer;
     const nowMs = (): number => clock.monotonicMs();
-    processMetrics?.onPause((ms) => metrics.jvmPauseTimeMs.add(ms));
-    const families = new OkapiFamilies({
+    processMetrics?.onPause((ms) => metrics.jvm_pause_time_ms.add(ms));
+    showOkapiGauges(metrics, {
       version,
-      metrics: metrics.okapi,
       progress,
       declared: () =>
         member?.declared ? { size: member.declared.size, waitsFor: member.joining.waitsFor } : null,
@@ -254,9 +250,8 @@ export class ServerOps {
     });
     const backups = new BackupFamilies(dataDirectories(config).snapDir, this.#ports);
     return new PrometheusExposition({
-      registry: metrics.registry,
+      metrics,
       nowMs,
-      sources: [() => families.read(), tlsFamilies],
       stored: () => backups.read(),
       processMetrics,
     });

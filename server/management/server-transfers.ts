@@ -84,7 +84,7 @@ export class ServerTransfers implements DatabaseTransfers {
     const refusal = this.#refusal('admin.snapshot.enabled', config.http?.snapshotEnabled);
     if (refusal !== null) return refusal;
     if (!this.#snapshots.allows(clock.monotonicMs())) {
-      metrics.snapshotRateLimitedCount.add(1);
+      metrics.snapshot_rate_limited_count.add(1);
       return TOO_OFTEN;
     }
     try {
@@ -105,7 +105,7 @@ export class ServerTransfers implements DatabaseTransfers {
     if (standalone === null) return MEMBER;
     const startMs = clock.monotonicMs();
     if (!this.#restores.allows(startMs)) {
-      metrics.restoreRateLimitedCount.add(1);
+      metrics.restore_rate_limited_count.add(1);
       return TOO_OFTEN;
     }
     const database = replica.emptyDatabase();
@@ -113,7 +113,7 @@ export class ServerTransfers implements DatabaseTransfers {
     try {
       zxid = await loadReceivedSnapshot(database, file, { gzip }, () => this.#checkMemory());
     } catch (error) {
-      metrics.restoreErrorCount.add(1);
+      metrics.restore_error_count.add(1);
       const reason = (error as Error).message;
       log.warn({ reason }, 'cannot restore a snapshot; nothing has changed');
       const status = error instanceof MemoryLimitError ? 507 : 500;
@@ -122,7 +122,7 @@ export class ServerTransfers implements DatabaseTransfers {
     const obstacle = await this.#install(database, standalone, options);
     if (obstacle !== null) return { status: 503, reason: `nothing has changed: ${obstacle}` };
     const ms = Math.round(clock.monotonicMs() - startMs);
-    metrics.restoreTime.add(ms);
+    metrics.restore_time.add(ms);
     log.warn(
       { nodes: database.tree.nodeCount, ms },
       'the data was replaced by a snapshot: all sessions have expired; data versions issued after it can repeat',

@@ -5,7 +5,7 @@ import { toServerId } from '../../election/server-id.ts';
 import { pathFrom } from '../../lib/file-path.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
-import { quotaUsageOf } from '../admin/quota-usage.ts';
+import { type QuotaUsage, quotaUsageOf } from '../admin/quota-usage.ts';
 import type {
   ConfStatus,
   ConnectionStatus,
@@ -19,8 +19,7 @@ import { ClientConnection } from '../connection/client-connection.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
-import { registerServerGauges, type ServerGaugeSource } from '../metrics/server-gauges.ts';
-import type { ServerMetrics } from '../metrics/server-metrics.ts';
+import type { Gauges, ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock, PeerSystem } from '../ports.ts';
 import type { ProgressWatchdog } from '../replica/progress-watchdog.ts';
@@ -70,7 +69,7 @@ export class StatusReporter {
   constructor(parts: StatusReporterParts) {
     this.#parts = parts;
     this.#directories = new DirectoryFacts(parts);
-    registerServerGauges(parts.metrics.registry, parts.stats, this.#gauges());
+    parts.metrics.show(this.#gauges());
   }
 
   /** Sets the mask that `gtmk` shows. It has no other effect. */
@@ -122,7 +121,7 @@ export class StatusReporter {
         return self.#directories.newestSnapshot(`${self.#dataDir}/version-2`);
       },
       stats,
-      metrics: metrics.registry,
+      metrics,
       get connections() {
         return [...clients.connections].map(connectionStatus);
       },
@@ -216,75 +215,48 @@ export class StatusReporter {
     };
   }
 
-  #gauges(): ServerGaugeSource {
-    const { clock, clients, replica, progress, throttle, system } = this.#parts;
+  #gauges(): Gauges {
+    const { clock, clients, replica, progress, throttle, system, stats } = this.#parts;
     const diskSpace = replica.diskSpace.monitor;
+    const tree = () => replica.database.tree;
+    const quotas = (kind: keyof QuotaUsage) => () =>
+      [...quotaUsageOf(tree())[kind]].map(([key, value]) => [{ key }, value] as const);
     return {
-      get uptimeMs() {
-        // As in Apache's server, this is the uptime of the current role.
-        const startedMs = clients.answering?.startedMs;
-        return startedMs === undefined ? 0 : clock.monotonicMs() - startedMs;
-      },
-      get aliveConnectionCount() {
-        return clients.connections.size;
-      },
-      get outstandingRequestCount() {
-        return clients.answering?.pipeline.requestCount ?? 0;
-      },
-      get znodeCount() {
-        return replica.database.tree.nodeCount;
-      },
-      get watchCount() {
-        return clients.answering?.watches.watchCount ?? 0;
-      },
-      get ephemeralCount() {
-        return replica.database.tree.ephemeralCount;
-      },
-      get approximateDataBytes() {
-        return replica.database.tree.approximateDataSize;
-      },
-      get globalSessionCount() {
-        return clients.answering?.sessions.globalCount ?? 0;
-      },
-      get localSessionCount() {
-        return clients.answering?.sessions.localCount ?? 0;
-      },
-      get openFileDescriptorCount() {
-        return system.openFileDescriptorCount();
-      },
-      get maxFileDescriptorCount() {
-        return system.maxFileDescriptorCount();
-      },
-      get connectionDropProbability() {
-        return throttle.dropProbability;
-      },
-      get outstandingTlsHandshakeCount() {
-        return system.tlsHandshakeCount();
-      },
-      get txnLogHeldMs() {
-        return progress.heldMs;
-      },
-      get diskFreeBytes() {
-        return diskSpace.tightest?.freeBytes ?? -1;
-      },
-      get diskLowWaterBytes() {
-        return diskSpace.tightest?.lowWaterBytes ?? -1;
-      },
-      get largeNodeCounts() {
-        return replica.database.tree.largeNodeCounts;
-      },
-      get quotaCountLimits() {
-        return quotaUsageOf(replica.database.tree).countLimits;
-      },
-      get quotaBytesLimits() {
-        return quotaUsageOf(replica.database.tree).bytesLimits;
-      },
-      get quotaCountUsage() {
-        return quotaUsageOf(replica.database.tree).countUsage;
-      },
-      get quotaBytesUsage() {
-        return quotaUsageOf(replica.database.tree).bytesUsage;
-      },
+      avg_latency: () => stats.latencyMs.average,
+      max_latency: () => Math.floor(stats.latencyMs.max),
+      min_latency: () => Math.floor(stats.latencyMs.min),
+      packets_received: () => stats.packetsReceived,
+      packets_sent: () => stats.packetsSent,
+      num_alive_connections: () => clients.connections.size,
+      outstanding_requests: () => clients.answering?.pipeline.requestCount ?? 0,
+      // As in Apache's server, this is the uptime of the current role.
+      uptime: () =>
+        clients.answering ? Math.floor(clock.monotonicMs() - clients.answering.startedMs) : 0,
+      znode_count: () => tree().nodeCount,
+      watch_count: () => clients.answering?.watches.watchCount ?? 0,
+      ephemerals_count: () => tree().ephemeralCount,
+      approximate_data_size: () => tree().approximateDataSize,
+      global_sessions: () => clients.answering?.sessions.globalCount ?? 0,
+      local_sessions: () => clients.answering?.sessions.localCount ?? 0,
+      open_file_descriptor_count: () => system.openFileDescriptorCount(),
+      max_file_descriptor_count: () => system.maxFileDescriptorCount(),
+      connection_drop_probability: () => throttle.dropProbability,
+      last_client_response_size: () => stats.clientResponse.lastBytes,
+      max_client_response_size: () => stats.clientResponse.maxBytes,
+      min_client_response_size: () => stats.clientResponse.minBytes,
+      outstanding_tls_handshake: () => system.tlsHandshakeCount(),
+      auth_failed_count: () => stats.authFailedCount,
+      non_mtls_remote_conn_count: () => stats.nonMtlsRemoteConnectionCount,
+      non_mtls_local_conn_count: () => stats.nonMtlsLocalConnectionCount,
+      txn_log_held_time_ms: () => Math.floor(progress.heldMs),
+      disk_free_bytes: () => diskSpace.tightest?.freeBytes ?? -1,
+      disk_low_water_bytes: () => diskSpace.tightest?.lowWaterBytes ?? -1,
+      long_data_count: () => tree().largeNodeCounts.data,
+      long_child_list_count: () => tree().largeNodeCounts.lists,
+      quota_count_limit_per_namespace: quotas('countLimits'),
+      quota_bytes_limit_per_namespace: quotas('bytesLimits'),
+      quota_count_usage_per_namespace: quotas('countUsage'),
+      quota_bytes_usage_per_namespace: quotas('bytesUsage'),
     };
   }
 }

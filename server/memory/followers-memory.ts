@@ -24,7 +24,7 @@ export class FollowersMemory implements GrowthLimit {
   }
 
   onRefused(): void {
-    this.#ports.metrics.memoryLowRefusedCount.add(1);
+    this.#ports.metrics.memory_low_refused_count.add(1);
   }
 
   /** Updates the state with the reports of the learners. */

@@ -133,10 +133,11 @@ export class MemoryGuard implements GrowthLimit {
     this.#options = options;
     this.#ports = ports;
     this.#reclaimer = new MemoryReclaimer(ports);
-    const { registry } = ports.metrics;
-    registry.gauge('memory_limit_bytes', 'integer', () => this.#tightest?.limitBytes ?? -1);
-    registry.gauge('memory_available_bytes', 'integer', () => this.#tightest?.availableBytes ?? -1);
-    registry.gauge('memory_low_water_bytes', 'integer', () => this.#tightest?.lowWaterBytes ?? -1);
+    ports.metrics.show({
+      memory_limit_bytes: () => this.#tightest?.limitBytes ?? -1,
+      memory_available_bytes: () => this.#tightest?.availableBytes ?? -1,
+      memory_low_water_bytes: () => this.#tightest?.lowWaterBytes ?? -1,
+    });
   }
 
   /** Limit that is nearest to its low-water mark; null before the first reading. */
@@ -263,7 +264,7 @@ export class MemoryGuard implements GrowthLimit {
 
   /** Called when a write was rejected because memory is low. */
   onRefused(): void {
-    this.#ports.metrics.memoryLowRefusedCount.add(1);
+    this.#ports.metrics.memory_low_refused_count.add(1);
     // The tree has grown faster than memory is read. The next reading shows the actual state.
     this.#setLow(true, this.#ofTree?.level ?? null);
   }

@@ -1,14 +1,17 @@
+import { Metric } from './metric.ts';
 import type { MetricFamily, Sample } from './metric-family.ts';
 
 /** A histogram of Prometheus: observations counted by fixed upper limits. */
-export class BucketHistogram {
+export class BucketHistogram extends Metric {
+  readonly type = 'histogram';
   readonly #limits: readonly number[];
   /** Number of observations for each limit, and of those above the last one. */
   readonly #counts: Float64Array;
   #sum = 0;
 
   /** @param limits ascending */
-  constructor(limits: readonly number[]) {
+  constructor(limits: readonly number[], help: string) {
+    super(help);
     this.#limits = limits;
     this.#counts = new Float64Array(limits.length + 1);
   }
@@ -21,7 +24,7 @@ export class BucketHistogram {
     this.#sum += value;
   }
 
-  family(name: string, help: string): MetricFamily {
+  family(name: string): MetricFamily {
     const values: Sample[] = [];
     let count = 0;
     for (const [at, limit] of [...this.#limits, '+Inf'].entries()) {
@@ -31,6 +34,6 @@ export class BucketHistogram {
     }
     values.push({ metricName: `${name}_sum`, labels: {}, value: this.#sum });
     values.push({ metricName: `${name}_count`, labels: {}, value: count });
-    return { name, help, type: 'histogram', values };
+    return { name, help: this.help ?? name, type: this.type, values };
   }
 }

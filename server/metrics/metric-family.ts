@@ -1,4 +1,5 @@
-import type { MetricType } from './metric.ts';
+/** Type of a metric for Prometheus. */
+export type MetricType = 'counter' | 'gauge' | 'summary' | 'histogram';
 
 /** Labels of a value by name. */
 export type Labels = Readonly<Record<string, string>>;
@@ -15,7 +16,7 @@ export type Sample = {
 export type MetricFamily = {
   readonly name: string;
   readonly help: string;
-  readonly type: MetricType | 'histogram';
+  readonly type: MetricType;
   readonly values: readonly Sample[];
 };
 

@@ -2,8 +2,8 @@ import { unpooledCopy } from '../../lib/copy-bytes.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { EncodedOp } from '../../storage/txn/encoded-txn.ts';
-import { MAX_KEY_LENGTH } from './metric-set.ts';
-import type { SummarySet } from './metrics-registry.ts';
+import { MAX_KEY_LENGTH, type MetricSet } from './metric.ts';
+import type { MetricTable } from './metric-table.ts';
 import type { Summary } from './summary.ts';
 
 /** Length of a Stat, which every reply to a read contains or could contain. */
@@ -20,14 +20,14 @@ const HASH_PRIME = 0x01000193;
  * in Apache ZooKeeper, the root belongs to none.
  */
 export class NamespaceTraffic {
-  readonly #readsByName: SummarySet;
+  readonly #readsByName: MetricSet<Summary>;
   readonly #reads: Namespaces;
   readonly #writes: Namespaces;
 
-  constructor(metrics: { readPerNamespace: SummarySet; writePerNamespace: SummarySet }) {
-    this.#readsByName = metrics.readPerNamespace;
-    this.#reads = new Namespaces(metrics.readPerNamespace);
-    this.#writes = new Namespaces(metrics.writePerNamespace);
+  constructor(metrics: Pick<MetricTable, 'read_per_namespace' | 'write_per_namespace'>) {
+    this.#readsByName = metrics.read_per_namespace;
+    this.#reads = new Namespaces(metrics.read_per_namespace);
+    this.#writes = new Namespaces(metrics.write_per_namespace);
   }
 
   /**
@@ -60,11 +60,11 @@ const NO_ENTRY: Entry = { name: Buffer.alloc(0), summary: null };
 
 /** Finds summaries by the bytes of paths, so that a request creates no string. */
 class Namespaces {
-  readonly #summaries: SummarySet;
+  readonly #summaries: MetricSet<Summary>;
   readonly #table: (Entry | undefined)[] = new Array(TABLE_SIZE).fill(undefined);
   #last: Entry = NO_ENTRY;
 
-  constructor(summaries: SummarySet) {
+  constructor(summaries: MetricSet<Summary>) {
     this.#summaries = summaries;
   }
 

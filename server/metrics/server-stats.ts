@@ -25,7 +25,7 @@ export class ServerStats {
   slowSyncCount: number = 0;
   readonly syncTimes: SyncTimes = new SyncTimes();
   /** Time from reading a request to its reply, for requests of this server's own clients. */
-  readonly latencyMs: Summary = new Summary('latency');
+  readonly latencyMs: Summary = new Summary();
   /** Sizes of the replies to clients. */
   readonly clientResponse: BufferStats = new BufferStats();
   readonly #metrics: ServerMetrics;
@@ -44,13 +44,13 @@ export class ServerStats {
   /** Records the latency of a read. */
   addReadLatency(latencyMs: number): void {
     this.latencyMs.add(latencyMs);
-    this.#metrics.readLatency.add(latencyMs);
+    this.#metrics.readlatency.add(latencyMs);
   }
 
   /** Records the latency of a request that became a transaction, including rejected ones. */
   addUpdateLatency(latencyMs: number): void {
     this.latencyMs.add(latencyMs);
-    this.#metrics.updateLatency.add(latencyMs);
+    this.#metrics.updatelatency.add(latencyMs);
   }
 
   /**
@@ -62,6 +62,6 @@ export class ServerStats {
     this.packetsReceived = 0;
     this.packetsSent = 0;
     this.clientResponse.reset();
-    this.#metrics.registry.reset();
+    this.#metrics.reset();
   }
 }

@@ -1,5 +1,5 @@
 import { Histogram } from './histogram.ts';
-import type { Metric, MetricSink } from './metric.ts';
+import { Metric, type MetricSink } from './metric.ts';
 
 /**
  * Count, sum, lowest and highest value since the last reset.
@@ -8,8 +8,7 @@ import type { Metric, MetricSink } from './metric.ts';
  * in the average. `mntr` shows min, max and sum without fraction, because Apache ZooKeeper measures
  * whole milliseconds.
  */
-export class Summary implements Metric {
-  readonly name: string;
+export class Summary extends Metric {
   readonly type = 'summary';
   #count: number = 0;
   #sum: number = 0;
@@ -20,10 +19,6 @@ export class Summary implements Metric {
   /** The last value, and the number of its observations that are in none of the other fields. */
   #repeated: number = Number.NaN;
   #repeatCount: number = 0;
-
-  constructor(name: string) {
-    this.name = name;
-  }
 
   /**
    * Adds one observation. Allocates nothing. The requests of a turn often have equal sizes and
@@ -81,20 +76,41 @@ export class Summary implements Metric {
     return this.count === 0 ? 0 : Number((this.sum / this.count).toFixed(4));
   }
 
-  dump(sink: MetricSink): void {
-    sink(`avg_${this.name}`, this.average, 'double');
-    sink(`min_${this.name}`, Math.floor(this.min), 'integer');
-    sink(`max_${this.name}`, Math.floor(this.max), 'integer');
-    sink(`cnt_${this.name}`, this.count, 'integer');
-    sink(`sum_${this.name}`, Math.floor(this.sum), 'integer');
+  override dump(name: string, sink: MetricSink): void {
+    sink(`avg_${name}`, this.average, 'double');
+    sink(`min_${name}`, Math.floor(this.min), 'integer');
+    sink(`max_${name}`, Math.floor(this.max), 'integer');
+    sink(`cnt_${name}`, this.count, 'integer');
+    sink(`sum_${name}`, Math.floor(this.sum), 'integer');
   }
 
-  reset(): void {
+  override reset(): void {
     this.#repeatCount = 0;
     this.#count = 0;
     this.#sum = 0;
     this.#min = Number.POSITIVE_INFINITY;
     this.#max = Number.NEGATIVE_INFINITY;
     this.#histogram = null;
+  }
+}
+
+/**
+ * A summary with percentiles, which Apache ZooKeeper calls detail level ADVANCED.
+ *
+ * deviates: Apache ZooKeeper keeps 4096 random samples, this class counts every observation in
+ * buckets. Values below 64 are exact, higher ones up to 3 % low.
+ */
+export class PercentileSummary extends Summary {
+  /** As `Histogram.percentile`. */
+  percentile(quantile: number): number {
+    return this.histogram?.percentile(quantile) ?? 0;
+  }
+
+  override dump(name: string, sink: MetricSink): void {
+    super.dump(name, sink);
+    sink(`p50_${name}`, Math.round(this.percentile(0.5)), 'integer');
+    sink(`p95_${name}`, Math.round(this.percentile(0.95)), 'integer');
+    sink(`p99_${name}`, Math.round(this.percentile(0.99)), 'integer');
+    sink(`p999_${name}`, Math.round(this.percentile(0.999)), 'integer');
   }
 }

@@ -1,7 +1,7 @@
 import { type Deadlines, deadlinesOf, MS_PER_DAY } from '../../lib/tls/deadlines.ts';
 import { earliestNextUpdate } from '../../lib/tls/next-updates.ts';
 import type { TlsContext } from '../../lib/tls/tls-settings.ts';
-import { type Labels, labelledGauge, type MetricFamily } from './metric-family.ts';
+import type { Gauges } from './server-metrics.ts';
 
 /** The ports that have a context of their own. */
 export type TlsUse = 'client' | 'quorum' | 'admin';
@@ -24,31 +24,36 @@ export class TlsFamilies {
     this.#onSet?.(use, context);
   }
 
-  /** @param nowMs time in ms since 1970 */
-  read(nowMs: number): readonly MetricFamily[] {
-    const daysTo = (endMs: number): number => (endMs - nowMs) / MS_PER_DAY;
-    const shown: [Labels, number][] = [];
-    const lists: [Labels, number][] = [];
-    for (const [use, { certificates, authorities, list, nextUpdates }] of this.#uses) {
-      const ends = new Map<string, number>();
-      for (const { subject, endMs } of [...certificates, ...authorities.filter((it) => it.isOwn)]) {
-        ends.set(subject, Math.min(endMs, ends.get(subject) ?? endMs));
-      }
-      for (const [subject, endMs] of ends) shown.push([{ use, subject }, daysTo(endMs)]);
-      if (list !== null) lists.push([{ use, source: 'file' }, daysTo(list.endMs)]);
-      const downloadedMs = nextUpdates === undefined ? null : earliestNextUpdate(nextUpdates);
-      if (downloadedMs !== null) lists.push([{ use, source: 'download' }, daysTo(downloadedMs)]);
-    }
-    const families = [
-      [
-        'certificate',
-        'Time until a certificate that the server shows, or its authority, expires.',
-        shown,
-      ],
-      ['revocation_list', 'Time until the earliest next update of a revocation list.', lists],
-    ] as const;
-    return families.flatMap(([what, help, values]) =>
-      values.length === 0 ? [] : labelledGauge(`okapi_${what}_remaining_days`, help, values),
-    );
+  /** @param wallMs returns the time in ms since 1970 */
+  gauges(wallMs: () => number): Gauges {
+    const daysTo = (endMs: number): number => (endMs - wallMs()) / MS_PER_DAY;
+    const orNull = <T>(values: T[]): T[] | null => (values.length === 0 ? null : values);
+    return {
+      okapi_certificate_remaining_days: () =>
+        orNull(
+          [...this.#uses].flatMap(([use, { certificates, authorities }]) => {
+            const ends = new Map<string, number>();
+            for (const { subject, endMs } of [
+              ...certificates,
+              ...authorities.filter((it) => it.isOwn),
+            ]) {
+              ends.set(subject, Math.min(endMs, ends.get(subject) ?? endMs));
+            }
+            return [...ends].map(([subject, endMs]) => [{ use, subject }, daysTo(endMs)] as const);
+          }),
+        ),
+      okapi_revocation_list_remaining_days: () =>
+        orNull(
+          [...this.#uses].flatMap(([use, { list, nextUpdates }]) => {
+            const ends = {
+              file: list?.endMs,
+              download: nextUpdates && earliestNextUpdate(nextUpdates),
+            };
+            return Object.entries(ends).flatMap(([source, endMs]) =>
+              typeof endMs === 'number' ? [[{ use, source }, daysTo(endMs)] as const] : [],
+            );
+          }),
+        ),
+    };
   }
 }

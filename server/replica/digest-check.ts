@@ -23,12 +23,12 @@ export function checkDigest(
   // After a leader's snapshot, the database can contain parts of later transactions.
   if (!database.isConsistent) return false;
   database.differsFromLog = true;
-  if (metrics.digestMismatchesCount.value === 0) {
+  if (metrics.digest_mismatches_count.value === 0) {
     log.error(
       { zxid: zxidToString(header.zxid), type },
       'the digest of the tree differs from that of the leader: one of the servers has applied a txn differently; further differences are only counted',
     );
   }
-  metrics.digestMismatchesCount.add(1);
+  metrics.digest_mismatches_count.add(1);
   return true;
 }

@@ -56,14 +56,14 @@ export class DiskSpaceGuard {
 
   /** Called when a write was rejected because there is too little free disk space. */
   onRefused(): void {
-    this.#ports.metrics.diskLowRefusedCount.add(1);
+    this.#ports.metrics.disk_low_refused_count.add(1);
   }
 
   // -- events of the transaction log --------------------------------------------------------------
 
   onPaused(error: Error): void {
     const { metrics, log, freeDiskSpace } = this.#ports;
-    metrics.txnLogHeldCount.add(1);
+    metrics.txn_log_held_count.add(1);
     const fields = { dir: this.#logDir, error: error.message };
     this.#lacksFiles = isOutOfFiles(error);
     if (this.#lacksFiles) {

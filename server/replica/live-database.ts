@@ -103,8 +103,8 @@ export class LiveDatabase {
     const { ttlTotals } = this.#database.tree;
     const { added, deleted } = ttlTotals;
     const result = this.#database.apply(txn);
-    this.#ports.metrics.ttlNodeCreatedCount.add(ttlTotals.added - added);
-    this.#ports.metrics.ttlNodeDeletedCount.add(ttlTotals.deleted - deleted);
+    this.#ports.metrics.ttl_node_created_count.add(ttlTotals.added - added);
+    this.#ports.metrics.ttl_node_deleted_count.add(ttlTotals.deleted - deleted);
     if (packet.length > 0) this.window.add({ zxid: txn.header.zxid, packet });
     if (digest !== null && this.#database.tree.digestEnabled) {
       const differs = checkDigest(this.#database, txn, digest, this.#ports);

@@ -75,14 +75,14 @@ export function maintainStorage(
       events: {
         ...events,
         onCheckpoint: ({ ms, zxid }) => {
-          metrics.checkpointTimeMs.add(Math.round(ms));
-          metrics.okapi.checkpoint = { zxid, atMs: clock.monotonicMs() };
+          metrics.checkpoint_time_ms.add(Math.round(ms));
+          metrics.checkpoint = { zxid, atMs: clock.monotonicMs() };
         },
-        onSnapshot: ({ ms }) => metrics.snapshotTime.add(Math.round(ms)),
-        onCheckpointFailed: () => metrics.checkpointErrorCount.add(1),
-        onSnapshotFailed: () => metrics.snapshotErrorCount.add(1),
+        onSnapshot: ({ ms }) => metrics.snapshottime.add(Math.round(ms)),
+        onCheckpointFailed: () => metrics.checkpoint_error_count.add(1),
+        onSnapshotFailed: () => metrics.snapshot_error_count.add(1),
         onPurged: (purged) => {
-          metrics.purgedFileCount.add(purged.fileCount);
+          metrics.purged_file_count.add(purged.fileCount);
           events.onPurged(purged);
         },
       },

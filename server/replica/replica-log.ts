@@ -253,9 +253,9 @@ export class ReplicaLog {
     const { lastSyncMs, lastBatchTxnCount, lastBatchByteCount, lastBatchFile } = this.#txnLog.stats;
     const { metrics, events } = this.#ports;
     this.#lastDurable = zxid;
-    metrics.fsyncTime.add(lastSyncMs);
-    metrics.okapi.fsyncSeconds.add(lastSyncMs / 1000);
-    metrics.syncProcessorBatchSize.add(lastBatchTxnCount);
+    metrics.fsynctime.add(lastSyncMs);
+    metrics.okapi_fsync_seconds.add(lastSyncMs / 1000);
+    metrics.sync_processor_batch_size.add(lastBatchTxnCount);
     events.onDurable(zxid, {
       txnCount: lastBatchTxnCount,
       byteCount: lastBatchByteCount,

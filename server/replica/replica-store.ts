@@ -307,7 +307,7 @@ export class ReplicaStore {
     void this.authors.purge();
     try {
       const reachMs = await historyReachMs(await listFileSizes(this.#directories, disk), disk);
-      metrics.okapi.historyFromMs = reachMs ?? clock.wallMs();
+      metrics.historyFromMs = reachMs ?? clock.wallMs();
     } catch {
       // The purge reports errors of these files.
     }

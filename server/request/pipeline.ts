@@ -308,7 +308,7 @@ export class RequestPipeline {
     if (result.err === ErrorCode.OK) this.#countWrites(txn);
     const nowMs = clock.recent.monotonicMs();
     const sinceMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
-    metrics.propagationLatency.add(Math.max(0, sinceMs));
+    metrics.propagation_latency.add(Math.max(0, sinceMs));
     this.#parts.observer.onApplied(txn, result, request);
     if (request !== null) {
       this.#requestCount -= 1;
@@ -317,7 +317,7 @@ export class RequestPipeline {
     if (txn.type === OpCode.createSession) {
       const opened = sessionEvents.onSessionCreated(clientId);
       if (opened !== null) {
-        metrics.opCounts.add(SESSION, 1);
+        metrics.countOperation(SESSION, 1);
         this.#answered(opened, SESSION, 0, opened.receivedMs, false, nowMs);
       }
     }
@@ -372,7 +372,7 @@ export class RequestPipeline {
         this.#parts.observer.onRefused(request, request.verdict);
         // The end of a local session needs no transaction.
         if (request.verdict === ErrorCode.OK)
-          this.#parts.metrics.opCounts.add(operation.shortName, 1);
+          this.#parts.metrics.countOperation(operation.shortName, 1);
         connection.reply(request.xid, this.#lastZxid(), request.verdict);
       } else if (operation.kind !== 'write') {
         const { buffer, start, end, origin, xid, type } = request;
@@ -398,7 +398,7 @@ export class RequestPipeline {
     ids: RequestOrigin['ids'] = connection.ids,
   ): void {
     const { read, metrics } = this.#parts;
-    metrics.opCounts.add(asked.shortName, 1);
+    metrics.countOperation(asked.shortName, 1);
     const { session } = connection;
     assert(session !== null, 'only connections with a session send requests');
     read.reader.reset(buffer, start, end);
@@ -457,7 +457,7 @@ export class RequestPipeline {
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
     if (err === ErrorCode.OK) {
       operation.answer(writer, result, txn, request);
-      this.#parts.metrics.opCounts.add(operation.shortName, 1);
+      this.#parts.metrics.countOperation(operation.shortName, 1);
     }
     connection.endReply(err);
     this.#answeredQueued(connection, request, operation, txn, nowMs);

@@ -21,7 +21,6 @@ import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
 import { NOT_RETAINED } from '../connection/retained-clients.ts';
 import type { Service } from '../connection/service.ts';
-import { RoleGauges } from '../metrics/role-gauges.ts';
 import type { Epochs } from '../replica/epochs.ts';
 import type { Repair } from '../replica/repair.ts';
 import { StartError } from '../start-error.ts';
@@ -86,7 +85,7 @@ const VOTE_RETRY_MS = 50;
 export class Member implements RoleHost {
   readonly #parts: MemberParts;
   readonly #election: ElectionService;
-  readonly #gauges: RoleGauges;
+  #hideRoleGauges = (): void => {};
   readonly #conflicts: Conflicts;
   readonly joining: Joining;
   readonly #digests: DigestComparison;
@@ -125,7 +124,6 @@ export class Member implements RoleHost {
       hasLeftEarly: () => this.#silentMs >= SILENT_MS,
       serve: (service) => this.#serveClients(service, 'with clients'),
     });
-    this.#gauges = new RoleGauges(parts.metrics.registry);
     this.handOvers = new PlannedHandOver({
       clock: parts.clock,
       leading: () => (this.role instanceof LeadingRole ? this.role : null),
@@ -411,7 +409,7 @@ export class Member implements RoleHost {
     this.#enter({ kind: 'established', role });
     this.#election.establishEpoch(int64FromNumber(epoch));
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
-    metrics.unavailableTime.add(ms);
+    metrics.unavailable_time.add(ms);
     this.#backoff.onServing(epoch > this.#servedEpoch);
     this.repair.complete(this.epochs.ids);
     this.joining.onServing();
@@ -421,9 +419,9 @@ export class Member implements RoleHost {
     const isOnlyVoter = service.mode === 'leader' && committed.voters.size === 1;
     if (isOnlyVoter && !isChangeable) this.epochs.recordAlone();
     this.#canLead = true;
-    if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
+    if (service.mode === 'leader') metrics.leader_unavailable_time.add(ms);
     const quorumSize = (): number => this.membership.committed.voters.size;
-    this.#gauges.show({ quorum_size: quorumSize, ...role.gauges });
+    this.#hideRoleGauges = metrics.show({ quorum_size: quorumSize, ...role.gauges });
     const { mode } = service;
     log.info({ mode, epoch, ms }, mode === 'witness' ? 'voting without data' : 'serving clients');
     const isAlone = service.mode === 'leader' && !ensemble.leaderServes;
@@ -535,7 +533,7 @@ export class Member implements RoleHost {
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
     const hasLeft = 'learner' in role && role.learner.hasLeftSilentLeader;
     this.#silentLeader = hasLeft ? this.leaderId : null;
-    this.#gauges.show({});
+    this.#hideRoleGauges();
     this.joining.onLooking(isHandingOver || this.state === 'established');
     if (!isHandingOver) this.#stopServing(role);
     if (delayMs > 0) {
@@ -623,7 +621,7 @@ export class Member implements RoleHost {
     const { replica, epochs, position, clock, metrics } = this.#parts;
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
-    metrics.lookingCount.add(1);
+    metrics.looking_count.add(1);
     this.#leaveElectionIfWaiting();
     this.#releaseClientsIfStalled();
     this.#expectReadOnly();
@@ -720,7 +718,7 @@ export class Member implements RoleHost {
     if (this.#isOutdated('electing')) return;
     const { log, clock, metrics } = this.#parts;
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
-    metrics.electionTime.add(ms);
+    metrics.election_time.add(ms);
     log.info({ role, leader: vote.leader, zxid: zxidToString(vote.zxid), ms }, 'leader elected');
     this.#readOnly.end();
     this.#backoff.onStarted();

@@ -52,14 +52,14 @@ export function shakeHands(
 ): Handshake | null {
   const { throttle, clock, metrics, database, log } = parts;
   const isNew = request.sessionId.hi === 0 && request.sessionId.lo === 0;
-  metrics.connectionTokenDeficit.add(throttle.deficit);
+  metrics.connection_token_deficit.add(throttle.deficit);
   if (!throttle.admit(isNew ? 'new' : 'renew', clock.monotonicMs())) {
-    metrics.connectionRejected.add(1);
+    metrics.connection_rejected.add(1);
     log.warn({ client: connection.remote, reason: THROTTLED }, 'connection rejected');
     connection.closeAfterReplies();
     return null;
   }
-  metrics.connectionRequestCount.add(1);
+  metrics.connection_request_count.add(1);
   if (compareInt64(request.lastZxidSeen, database.lastProcessedZxid) > 0) {
     log[role === 'leader' ? 'warn' : 'info'](
       {

@@ -273,7 +273,7 @@ export class LeaderSessions implements Sessions {
     answer: (isValid: boolean) => void,
   ): void {
     const { tracker, metrics } = this.#parts;
-    metrics.revalidateCount.add(1);
+    metrics.revalidate_count.add(1);
     const session = tracker.get(sessionId);
     if (session === undefined) {
       answer(false);
@@ -365,7 +365,7 @@ export class LeaderSessions implements Sessions {
 
   #resume(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
     const { tracker, metrics, log } = this.#parts;
-    metrics.connectionRevalidateCount.add(1);
+    metrics.connection_revalidate_count.add(1);
     const { sessionId, passwd } = request;
     const session = tracker.get(sessionId);
     // deviates: Apache's server closes the owner's connection before it checks the password.
@@ -439,7 +439,7 @@ export class LeaderSessions implements Sessions {
   #close(session: Session): number {
     if (this.#stopped) return 0;
     const { database, metrics, log } = this.#parts;
-    metrics.staleSessionsExpired.add(1);
+    metrics.stale_sessions_expired.add(1);
     log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'session expired');
     const cost = TurnBudget.EXPIRED_SESSION_COST + database.tree.ephemeralCountOf(session.id);
     this.#proposeEnd(session);

@@ -272,7 +272,7 @@ export class LearnerSessions implements Sessions {
 
   #revalidate(connection: SessionConnection, request: ConnectRequest, timeoutMs: number): void {
     const { metrics, leader, clock } = this.#parts;
-    metrics.connectionRevalidateCount.add(1);
+    metrics.connection_revalidate_count.add(1);
     if (!this.#parts.ids.isPassword(request.sessionId, request.passwd)) {
       this.#refusePassword(connection, request);
       return;

@@ -67,7 +67,7 @@ export class LocalSessions {
   create(connection: SessionConnection, timeoutMs: number): void {
     const session = this.#tracker.create(this.#parts.clock.monotonicMs(), timeoutMs);
     session.isLocal = true;
-    this.#parts.metrics.opCounts.add('SESS', 1);
+    this.#parts.metrics.countOperation('SESS', 1);
     this.#open(session, connection);
   }
 
@@ -117,7 +117,7 @@ export class LocalSessions {
   #expire(heardUntilMs: number): void {
     const { metrics, log } = this.#parts;
     for (const session of this.#tracker.takeExpired(heardUntilMs)) {
-      metrics.staleSessionsExpired.add(1);
+      metrics.stale_sessions_expired.add(1);
       log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'local session expired');
       this.#tracker.remove(session);
       session.connection?.closeForSession();

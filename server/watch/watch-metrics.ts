@@ -8,16 +8,16 @@ export function watchMetricsOf(metrics: ServerMetrics): WatchMetrics {
     onTriggered(type: EventType, watcherCount: number): void {
       switch (type) {
         case EventType.NodeCreated:
-          metrics.nodeCreatedWatchCount.add(watcherCount);
+          metrics.node_created_watch_count.add(watcherCount);
           break;
         case EventType.NodeDeleted:
-          metrics.nodeDeletedWatchCount.add(watcherCount);
+          metrics.node_deleted_watch_count.add(watcherCount);
           break;
         case EventType.NodeDataChanged:
-          metrics.nodeChangedWatchCount.add(watcherCount);
+          metrics.node_changed_watch_count.add(watcherCount);
           break;
         case EventType.NodeChildrenChanged:
-          metrics.nodeChildrenWatchCount.add(watcherCount);
+          metrics.node_children_watch_count.add(watcherCount);
           break;
       }
     },

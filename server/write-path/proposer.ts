@@ -121,7 +121,7 @@ export class Proposer implements WritePath {
     }
     request.txn = txn;
     request.zxid = txn.header.zxid;
-    metrics.proposalCount.add(1);
+    metrics.proposal_count.add(1);
     quorum.propose(request, writer.encoded);
   }
 }

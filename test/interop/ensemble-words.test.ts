@@ -11,11 +11,10 @@ import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
-import { UNMEASURED } from '../../server/metrics/unmeasured.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { OWN_METRICS } from '../support/own-metrics.ts';
+import { OWN_METRICS, UNMEASURED_NAMES } from '../support/own-metrics.ts';
 import { create, read } from '../vectors/requests.ts';
 import { withName } from './comparable-reply.ts';
 import { WireSession } from './takeover/wire-session.ts';
@@ -203,10 +202,11 @@ describe('members of an ensemble report the same state as Apache’s', {
     it(`as ${ROLES[sid]}, with a value for every metric that Apache measures there`, () => {
       const [apache, okapi] = both(sid, 'mntr').map(figuresOf);
       const missing: string[] = [];
-      for (const { name } of new ServerMetrics().registry.metrics()) {
+      for (const name of new ServerMetrics().byName.keys()) {
         const isMeasured = (figures: ReadonlyMap<string, string>): boolean =>
           [name, `cnt_${name}`].some((key) => Number(figures.get(key) ?? 0) > 0);
-        if (isMeasured(apache!) && !isMeasured(okapi!) && !UNMEASURED.has(name)) missing.push(name);
+        if (isMeasured(apache!) && !isMeasured(okapi!) && !UNMEASURED_NAMES.includes(name))
+          missing.push(name);
       }
       assert.deepEqual(
         missing.filter((name) => !BY_CHANCE.has(name)),

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BACKUP_GAUGES } from '../../backup/backup-reports.ts';
 import { connect } from '../../client/index.ts';
-import { OkapiFamilies } from '../../server/metrics/okapi-families.ts';
+import { showOkapiGauges } from '../../server/metrics/okapi-gauges.ts';
 import { PrometheusExposition } from '../../server/metrics/prometheus.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 import { hangingDisk } from '../fault/hanging-disk.ts';
@@ -250,9 +250,8 @@ class SlowEvents {
 
   constructor() {
     const nowMs = (): number => this.nowMs;
-    const families = new OkapiFamilies({
+    showOkapiGauges(this.metrics, {
       version: '1',
-      metrics: this.metrics.okapi,
       nowMs,
       wallMs: () => 0,
       mode: () => 'follower',
@@ -268,11 +267,7 @@ class SlowEvents {
       repair: this.repair,
       declared: () => ({ size: 3, waitsFor: this.nowMs > 0 ? 'no reply from server 3' : null }),
     });
-    this.#exposition = new PrometheusExposition({
-      registry: this.metrics.registry,
-      nowMs,
-      sources: [() => families.read()],
-    });
+    this.#exposition = new PrometheusExposition({ metrics: this.metrics, nowMs });
   }
 
   read(): Promise<string> {
@@ -287,11 +282,11 @@ test('alerts report what takes hours, or cannot happen', { skip }, async () => {
   for (let minute = 0; minute < 120; minute += 1) {
     server.nowMs += 60_000;
     server.freeBytes -= (10 * 2 ** 30) / 60;
-    server.metrics.okapi.fsyncSeconds.add(0.3);
+    server.metrics.okapi_fsync_seconds.add(0.3);
     await server.read();
   }
   server.zxidLo = 0xffff_0000 | 0;
-  server.metrics.digestMismatchesCount.add(1);
+  server.metrics.digest_mismatches_count.add(1);
   await assertFires(PROVOKED.time, before, await server.read());
 });
 

@@ -1,12 +1,16 @@
-import { OWN_DESCRIPTIONS } from '../../server/metrics/descriptions.ts';
+import { OWN_NAMES, UNMEASURED } from '../../server/metrics/metric-table.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 
-const METRICS = [...new ServerMetrics().registry.metrics()];
+const { byName } = new ServerMetrics();
 
 /** The values in `mntr` that Apache ZooKeeper does not have, without the prefix `zk_`. */
-export const OWN_METRICS: readonly string[] = Object.keys(OWN_DESCRIPTIONS).flatMap((name) => {
-  const shown: string[] = [];
-  METRICS.find((metric) => metric.name === name)?.dump((value) => shown.push(value));
-  // Gauges are registered by a running server, and have one value.
-  return shown.length > 0 ? shown : [name];
-});
+export const OWN_METRICS = OWN_NAMES.filter((name) => !name.startsWith('okapi_')).flatMap(
+  (name) => {
+    const shown: string[] = [];
+    byName.get(name)?.dump(name, (value) => shown.push(value));
+    // Only a running server shows gauges, which have one value.
+    return shown.length > 0 ? shown : [name];
+  },
+);
+
+export const UNMEASURED_NAMES = UNMEASURED.flatMap(([, rows]) => Object.keys(rows));

@@ -101,7 +101,7 @@ export class LeaderService {
   committed(request: Request): void {
     const { txn, result } = request;
     assert(txn !== null && result !== null, 'a transaction must be applied before its reply');
-    this.#metrics.commitCount.add(1);
+    this.#metrics.commit_count.add(1);
     this.#pending.applied(request.zxid);
     const { session } = request.origin;
     if (session !== null) session.pendingWriteCount -= 1;
@@ -177,7 +177,7 @@ function makePreparer(
     warnings,
     onTooLong: (bytes: number) => metrics.onTooLong(bytes),
     onQuotaExceeded: (path: string) =>
-      metrics.quotaExceededErrorPerNamespace.add(namespaceOf(path), 1),
+      metrics.quota_exceeded_error_per_namespace.add(namespaceOf(path), 1),
   };
   return new Preparer(context, lastZxid, maxTxnBytesOf(config));
 }

@@ -31,7 +31,7 @@ import type { ObserverStatus } from '../../admin/server-status.ts';
 import type { BalancedClients } from '../../connection/client-moves.ts';
 import { FollowersMemory } from '../../memory/followers-memory.ts';
 import { BufferStats } from '../../metrics/buffer-stats.ts';
-import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { Gauges } from '../../metrics/server-metrics.ts';
 import type { LogListener } from '../../replica/replica-store.ts';
 import { bytesOfIds, type Request, type SessionOwner } from '../../request/request.ts';
 import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits.ts';
@@ -299,7 +299,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;
-    this.#parts.metrics.quitLeadingDueToDisloyalVoter.add(1);
+    this.#parts.metrics.quit_leading_due_to_disloyal_voter.add(1);
     this.#leader.fail('NOT_CONNECTED');
   }
 
@@ -359,8 +359,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
       beginSnapshot: (learner) => this.#connections.beginSnapshot(learner),
       synchronizing: (learner, plan, count) => {
         const isSnap = plan.type === PacketType.SNAP;
-        (isSnap ? metrics.snapCount : metrics.diffCount).add(1);
-        (isSnap ? metrics.inflightSnapCount : metrics.inflightDiffCount).add(count);
+        (isSnap ? metrics.snap_count : metrics.diff_count).add(1);
+        (isSnap ? metrics.inflight_snap_count : metrics.inflight_diff_count).add(count);
         log.info(
           {
             learner: learner.name,
@@ -374,13 +374,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
       acknowledged: (learner, zxid) => {
         const ms = this.#times.since(zxid, clock.wallMs());
-        if (ms !== undefined) metrics.ackLatency.add(String(learner.sid), ms);
+        if (ms !== undefined) metrics.ack_latency.add(String(learner.sid), ms);
       },
       established: (zxid) => this.#serve(zxid),
       isReady: (request) => !this.#isYielding && this.#members.isReady(request),
       apply: (request) => {
         const ms = this.#times.since(request.zxid, clock.recent.wallMs());
-        if (ms !== undefined) metrics.quorumAckLatency.add(ms);
+        if (ms !== undefined) metrics.quorum_ack_latency.add(ms);
         this.#expectPauseFor(request);
         this.#running.apply(request);
         const { txn } = request;
@@ -590,7 +590,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     const { clock, metrics } = this.#parts;
     // The last transaction of each sync shows how long the sync took.
     const ms = this.#times.since(zxid, clock.wallMs());
-    if (ms !== undefined) metrics.proposalAckCreationLatency.add(ms);
+    if (ms !== undefined) metrics.proposal_ack_creation_latency.add(ms);
     whenStored(this.#parts, zxid, () => this.#leader.onDurable(zxid));
   }
 

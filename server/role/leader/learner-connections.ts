@@ -149,7 +149,7 @@ export class LearnerConnections {
     }
     // Counts the packets that wait because the learner does not read them.
     if (!learner.isForwarding) return;
-    connection.queueLengths ??= metrics.learnerHandlerQpSize.get(String(learner.sid));
+    connection.queueLengths ??= metrics.learner_handler_qp_size.get(String(learner.sid));
     connection.queueLengths.add(learner.queue.count);
   }
 

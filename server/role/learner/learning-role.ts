@@ -12,7 +12,7 @@ import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
 import { NOT_RETAINED } from '../../connection/retained-clients.ts';
-import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { Gauges } from '../../metrics/server-metrics.ts';
 import type { CommitListener } from '../../replica/live-database.ts';
 import type { LogListener } from '../../replica/replica-store.ts';
 import { type Role, type RoleParts, whenStored } from '../role.ts';
@@ -149,7 +149,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     if (this.#kind !== 'follower' || !this.#learner.isServing) return;
     const { clock, metrics } = this.#parts;
     const ms = this.#times.since(zxid, clock.wallMs());
-    if (ms !== undefined) metrics.proposalAckCreationLatency.add(ms);
+    if (ms !== undefined) metrics.proposal_ack_creation_latency.add(ms);
   }
 
   #effects(): LearnerEffects {
@@ -208,8 +208,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
         const timeMs = this.#times.note(zxid, txn);
         // During the synchronization, the times of the transactions have no meaning.
         if (this.#kind === 'follower' && this.#learner.isServing) {
-          metrics.learnerProposalReceivedCount.add(1);
-          metrics.proposalLatency.add(Math.max(0, clock.recent.wallMs() - timeMs));
+          metrics.learner_proposal_received_count.add(1);
+          metrics.proposal_latency.add(Math.max(0, clock.recent.wallMs() - timeMs));
         }
         this.#members.onProposal(txn);
         replica.receive(zxid, txn);
@@ -289,8 +289,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
     const { metrics, clock } = this.#parts;
     if (this.#service === null || this.#isOver) return;
     const tookMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
-    metrics.learnerCommitReceivedCount.add(1);
-    metrics.commitPropagationLatency.add(Math.max(0, tookMs));
+    metrics.learner_commit_received_count.add(1);
+    metrics.commit_propagation_latency.add(Math.max(0, tookMs));
     this.#service.committed(txn, result);
     if (txn.type === OpCode.closeSession) this.#observers?.onSessionClosed(txn.header.clientId);
   }
@@ -299,7 +299,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     const { replica, serviceParts, host, metrics, clock, ensemble } = this.#parts;
     const { epoch } = this.#learner;
     const syncTime =
-      this.#kind === 'follower' ? metrics.followerSyncTime : metrics.observerSyncTime;
+      this.#kind === 'follower' ? metrics.follower_sync_time : metrics.observer_sync_time;
     syncTime.add(Math.round(clock.monotonicMs() - this.#connection.connectedMs));
     // As on the leader: clients that were connected to it have seen the first zxid of the epoch.
     replica.database.beginEpoch(firstZxidOf(epoch));

@@ -163,7 +163,7 @@ export class ObserverMasterPort {
     const { clock, metrics } = this.#parts;
     const beganMs = clock.monotonicMs();
     this.#master.onCommitted(designatedLeader);
-    metrics.omCommitProcessTimeMs.add(clock.monotonicMs() - beganMs);
+    metrics.om_commit_process_time_ms.add(clock.monotonicMs() - beganMs);
   }
 
   /** Records a question to the leader about a session; `observer` is null for this server's own. */

@@ -4,7 +4,7 @@ import { Learner } from '../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../election/zab/learner-effects.ts';
 import { encodeInt } from '../../../protocol/quorum-bodies.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
-import type { Gauges } from '../../metrics/role-gauges.ts';
+import type { Gauges } from '../../metrics/server-metrics.ts';
 import type { WitnessPosition } from '../../replica/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
 import { type Role, type RoleParts, whenStored } from '../role.ts';

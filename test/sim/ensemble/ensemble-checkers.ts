@@ -117,7 +117,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     probe.look();
     this.flags.onTurn(member, probe);
     this.#promises?.onTurn(member);
-    if (probe.peer.metrics.digestMismatchesCount.value > 0) {
+    if (probe.peer.metrics.digest_mismatches_count.value > 0) {
       throw new Violation('Digests', `${member.name} has another tree than its leader`);
     }
   }

@@ -105,7 +105,7 @@ test('after a restart of all members, nobody who has the log gets a snapshot', a
   for (const member of later) member?.start();
   await scenario.until('all serve', () => members.every(scenario.serves));
   const { metrics } = scenario.leader.peer ?? fail();
-  deepEqual([metrics.snapCount.value, metrics.diffCount.value], [0, 5]);
+  deepEqual([metrics.snap_count.value, metrics.diff_count.value], [0, 5]);
   const there = await scenario.client([behind]);
   equal((await scenario.ask(there, exists('/missed-4'))).err, ErrorCode.OK);
 });

@@ -186,7 +186,7 @@ for (const [what, layout, prepare] of UNDECIDED) {
     );
     await scene.world.run(30_000);
     deepEqual([scene.verdicts.length, odd.peer!.mode], [0, 'follower']);
-    ok(odd.peer!.metrics.digestMismatchesCount.value > 0);
+    ok(odd.peer!.metrics.digest_mismatches_count.value > 0);
   });
 }
 

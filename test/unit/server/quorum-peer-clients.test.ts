@@ -147,7 +147,7 @@ class Crowd {
 
 function gauges(server: InProcessServer): Map<string, number> {
   const values = new Map<string, number>();
-  server.peer.metrics.registry.dump((name, value) => values.set(name, Number(value)));
+  server.peer.metrics.dump((name, value) => values.set(name, Number(value)));
   return values;
 }
 

@@ -219,8 +219,9 @@ test('a server rejects writes above a quota and counts them by namespace', async
   client.request(remove('/q/1'));
   assert.equal(client.request(create('/q/2')).err, 0);
   const counted: string[] = [];
-  server.peer.metrics.quotaExceededErrorPerNamespace.dump((name, value) =>
-    counted.push(`${name} ${value}`),
+  server.peer.metrics.quota_exceeded_error_per_namespace.dump(
+    'quota_exceeded_error_per_namespace',
+    (name, value) => counted.push(`${name} ${value}`),
   );
   assert.deepEqual(counted, ['q_quota_exceeded_error_per_namespace 1']);
 });

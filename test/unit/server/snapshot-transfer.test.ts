@@ -240,7 +240,7 @@ test('restore changes nothing when the snapshot is damaged or truncated', async 
   }
   assert.equal(client.request(create('/c')).err, 0);
   assert.deepEqual(childrenOf(server.peer.replica.database.tree), ['a', 'c']);
-  assert.equal(server.peer.metrics.restoreErrorCount.value, 60);
+  assert.equal(server.peer.metrics.restore_error_count.value, 60);
 });
 
 test('snapshot and restore are refused when a key disables them, or too soon after the last', async () => {
@@ -264,7 +264,7 @@ test('snapshot and restore are refused when a key disables them, or too soon aft
   assert.deepEqual([await statusOf(), await statusOf()], [500, 429]);
   limited.advance(300_001);
   assert.equal(await statusOf(), 500);
-  assert.equal(limited.peer.metrics.restoreRateLimitedCount.value, 1);
+  assert.equal(limited.peer.metrics.restore_rate_limited_count.value, 1);
   await download(limited);
   // As in Apache ZooKeeper, the interval between snapshots is a thousandth.
   assert.equal('status' in (await limited.ops.http.commands.transfers.takeSnapshot()), true);

@@ -18,7 +18,6 @@ import type {
 } from '../../../../server/admin/server-status.ts';
 import { fullVersion } from '../../../../server/admin/version.ts';
 import { BufferStats } from '../../../../server/metrics/buffer-stats.ts';
-import { registerServerGauges } from '../../../../server/metrics/server-gauges.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';
 import { OWN_METRICS } from '../../../support/own-metrics.ts';
@@ -28,7 +27,6 @@ import {
   CONNECTION_A,
   CONNECTION_B,
   connection,
-  GAUGES,
   id,
   NOTHING_ANSWERED,
   serving,
@@ -148,21 +146,16 @@ test('mntr of a fresh server has the keys that Apache ZooKeeper has, with number
   );
   const expected = kinds(recorded('mntr-fresh'));
   const unknown = shown.filter((it) => !expected.includes(it));
-  assert.deepEqual(unknown, [], "neither as in Apache's mntr nor in OWN_DESCRIPTIONS");
+  assert.deepEqual(unknown, [], "neither as in Apache's mntr nor one of Okapi's own");
   assert.deepEqual(shown, expected);
 });
 
 test('mntr prints the metrics of namespaces and quotas with their key', () => {
   const serverMetrics = new ServerMetrics();
   const stats = new ServerStats(serverMetrics);
-  serverMetrics.readPerNamespace.add('app', 80);
-  registerServerGauges(serverMetrics.registry, stats, {
-    ...GAUGES,
-    quotaCountLimits: new Map([['app', 5]]),
-  });
-  const lines = fourLetterWord('mntr', serving({ stats, metrics: serverMetrics.registry })).split(
-    '\n',
-  );
+  serverMetrics.read_per_namespace.add('app', 80);
+  serverMetrics.show({ quota_count_limit_per_namespace: () => [[{ key: 'app' }, 5]] });
+  const lines = fourLetterWord('mntr', serving({ stats, metrics: serverMetrics })).split('\n');
   assert.ok(lines.includes('zk_avg_app_read_per_namespace\t80.0'));
   assert.ok(lines.includes('zk_app_quota_count_limit_per_namespace\t5'));
 });

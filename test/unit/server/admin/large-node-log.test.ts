@@ -22,7 +22,7 @@ function warnings(server: InProcessServer): string[] {
 
 function gauges(server: InProcessServer): number[] {
   const values = new Map<string, number>();
-  server.peer.metrics.registry.dump((name, value) => values.set(name, value));
+  server.peer.metrics.dump((name, value) => values.set(name, value));
   return ['long_data_count', 'long_child_list_count'].map((name) => values.get(name) ?? -1);
 }
 

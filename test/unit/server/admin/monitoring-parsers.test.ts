@@ -28,10 +28,10 @@ test('mntr has short, distinct keys of one word, whatever the znodes are called'
   const metrics = new ServerMetrics();
   const names = ['a:b', 'a@b', 'a_3ab', 'a b', 'zürich', '-a', '.a', 'a.b-c', 'x'.repeat(100_000)];
   for (const name of names) {
-    metrics.writePerNamespace.add(name, 1);
-    metrics.quotaExceededErrorPerNamespace.add(name, 1);
+    metrics.write_per_namespace.add(name, 1);
+    metrics.quota_exceeded_error_per_namespace.add(name, 1);
   }
-  const text = fourLetterWord('mntr', serving({ metrics: metrics.registry }));
+  const text = fourLetterWord('mntr', serving({ metrics }));
   const keys = text
     .trimEnd()
     .split('\n')

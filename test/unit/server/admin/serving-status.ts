@@ -7,12 +7,9 @@ import type {
   ConnectionStatus,
   ServingStatus,
 } from '../../../../server/admin/server-status.ts';
-import {
-  registerServerGauges,
-  type ServerGaugeSource,
-} from '../../../../server/metrics/server-gauges.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';
+import { InProcessServer } from '../../../sim/in-process-server.ts';
 
 export function id(hex: string): Int64 {
   return int64FromHex(hex)!;
@@ -80,35 +77,11 @@ export const NOTHING_ANSWERED: Omit<
   maxLatencyMs: 0,
 };
 
-export const GAUGES: ServerGaugeSource = {
-  uptimeMs: 1234.5,
-  aliveConnectionCount: 1,
-  outstandingRequestCount: 0,
-  znodeCount: 5,
-  watchCount: 0,
-  ephemeralCount: 0,
-  approximateDataBytes: 44,
-  globalSessionCount: 0,
-  localSessionCount: 0,
-  openFileDescriptorCount: 48,
-  maxFileDescriptorCount: 20_000,
-  connectionDropProbability: 0,
-  outstandingTlsHandshakeCount: 0,
-  txnLogHeldMs: 0,
-  diskFreeBytes: 0,
-  diskLowWaterBytes: 0,
-  largeNodeCounts: { data: 0, lists: 0 },
-  quotaCountLimits: new Map(),
-  quotaBytesLimits: new Map(),
-  quotaCountUsage: new Map(),
-  quotaBytesUsage: new Map(),
-};
+/** Those of a fresh standalone server. */
+const { metrics } = (await InProcessServer.start()).peer;
 
 /** Returns the status of the server at the time of the recordings, with the changes of a test. */
 export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
-  const serverMetrics = new ServerMetrics();
-  const stats = new ServerStats(serverMetrics);
-  registerServerGauges(serverMetrics.registry, stats, GAUGES);
   return {
     serving: true,
     environment: [],
@@ -118,8 +91,8 @@ export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
     isDraining: false,
     restoreWaitSeconds: 0,
     stall: null,
-    stats,
-    metrics: serverMetrics.registry,
+    stats: new ServerStats(new ServerMetrics()),
+    metrics,
     connections: [CONNECTION_B, CONNECTION_A],
     outstandingRequestCount: 0,
     lastProcessedZxid: id('134'),

@@ -106,7 +106,7 @@ for (const [how, bytesPerSecond, isClosed] of [
     // The last two are read when nobody waits any more.
     const closedCount = slow.filter(({ ended }) => ended !== undefined).length;
     assert.equal(closedCount, isClosed ? 18 : 0);
-    assert.equal(server.peer.metrics.stalledRequestCount.value, closedCount);
+    assert.equal(server.peer.metrics.stalled_request_count.value, closedCount);
     assert.equal(server.log.matching('stalled in a long request').length, isClosed ? 1 : 0);
   });
 }
@@ -120,7 +120,7 @@ test('only so many short writes pass a full window that it can empty', async () 
   for (const client of light) send(client, write(4000));
   server.settle();
   assert.equal(waitingCount(), 13);
-  assert.equal(server.peer.metrics.backpressureWaitCount.value, 13);
+  assert.equal(server.peer.metrics.backpressure_wait_count.value, 13);
 });
 
 test('a mere length takes nothing from the budget', async () => {
@@ -177,7 +177,7 @@ for (const when of ['before', 'by that write']) {
     server.settle();
     server.isDiskHeld = false;
     server.settle();
-    assert.ok(server.peer.metrics.responseBytes.value < 3 << 20);
+    assert.ok(server.peer.metrics.response_bytes.value < 3 << 20);
     client.connection.unstall();
     server.settle();
     assert.equal(client.take().length, 51);

@@ -43,7 +43,7 @@ test('a connection answers a four-letter word when the client has closed its sid
   server.settle();
   assert.equal(connection.take().toString(), 'imok');
   assert.equal(connection.ended, 'closed');
-  assert.equal(server.peer.metrics.connectionDropCount.value, 0);
+  assert.equal(server.peer.metrics.connection_drop_count.value, 0);
 });
 
 test('a connection rejects a four-letter word with a message when it is not in the whitelist', async () => {
@@ -189,7 +189,7 @@ test('a connection sends no more replies when the client closes its side, and th
   assert.deepEqual(client.take(), []);
   assert.notEqual(server.recovery.database.tree.find('/a'), -1);
   assert.equal(server.recovery.database.sessions.size, 1);
-  assert.equal(server.peer.metrics.connectionDropCount.value, 1);
+  assert.equal(server.peer.metrics.connection_drop_count.value, 1);
 });
 
 test('the server executes pending writes and keeps the session when a connection fails', async () => {
@@ -234,7 +234,7 @@ test('a connection pauses reading when the client does not read replies, until h
     Array.from({ length: 20 }, (_, i) => `reply ${i + 1} 0`),
   );
   assert.equal(client.connection.isPaused, false);
-  assert.equal(server.peer.metrics.slowReaderDisconnectCount.value, 0);
+  assert.equal(server.peer.metrics.slow_reader_disconnect_count.value, 0);
 });
 
 test('long replies of one turn use the same memory when the client receives them', async () => {
@@ -314,7 +314,7 @@ test('a connection closes at the limit, with a log message and a metric, when a 
   assert.equal(events, 62 * 500);
   assert.equal(good.ended, undefined);
   assert.equal(good.take().length, events);
-  assert.equal(server.peer.metrics.slowReaderDisconnectCount.value, 1);
+  assert.equal(server.peer.metrics.slow_reader_disconnect_count.value, 1);
   const [line] = server.log.matching('client does not read its replies');
   assert.equal(line?.level, 'warn');
   assert((line?.fields['unsentBytes'] as number) > 30 * MIB);
@@ -384,6 +384,6 @@ test('a connection without a session closes when the client does not read the re
 /** Returns the metrics as lines of mntr. */
 function aliveConnections(server: InProcessServer): string {
   const lines: string[] = [];
-  server.peer.metrics.registry.dump((name, value) => lines.push(`${name}\t${value}\n`));
+  server.peer.metrics.dump((name, value) => lines.push(`${name}\t${value}\n`));
   return lines.join('');
 }

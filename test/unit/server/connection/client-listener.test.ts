@@ -9,7 +9,7 @@ function ends(connections: readonly SimConnection[]): (string | undefined)[] {
 }
 
 function metric(server: InProcessServer): number {
-  return server.peer.metrics.connectionRejected.value;
+  return server.peer.metrics.connection_rejected.value;
 }
 
 test('the listener closes a connection when its address has maxClientCnxns, and accepts others', async () => {

@@ -25,7 +25,7 @@ function isRead(client: NetworkClient): boolean {
 }
 
 function proposed(server: InProcessServer): number {
-  return server.peer.metrics.proposalCount.value;
+  return server.peer.metrics.proposal_count.value;
 }
 
 // -- globalOutstandingLimit
@@ -105,7 +105,7 @@ test('the throttle queues the requests of all clients at its limit, and takes th
   });
   assert.equal(proposed(server) - before, 2);
   assert.deepEqual(clients.map(isRead), [true, true, false, false]);
-  assert.equal(server.peer.metrics.requestThrottleWaitCount.value, 2);
+  assert.equal(server.peer.metrics.request_throttle_wait_count.value, 2);
   release(server);
   const paths = clients.map((client) => {
     const [reply] = client.take();
@@ -148,7 +148,7 @@ test('a request that waited too long is not executed, and its error is sent in o
   assert.deepEqual(late!.takeNotes(), ['reply 1 -127', 'reply 2 0']);
   assert.deepEqual(soon!.takeNotes(), ['reply 1 0']);
   assert.equal(server.recovery.database.tree.find('/late'), -1);
-  assert.equal(server.peer.metrics.throttledOps.value, 1);
+  assert.equal(server.peer.metrics.throttled_ops.value, 1);
 });
 
 test('pings and closeSession are executed however long they waited', async () => {
@@ -197,8 +197,8 @@ test('the throttle closes the connection of a stale request only when dropStale 
     assert.equal(late!.ended, dropStale ? 'closed' : undefined);
     const levels = server.log.matching('waited longer').map(({ level }) => level);
     assert.deepEqual(levels, dropStale ? ['warn'] : []);
-    assert.equal(server.peer.metrics.staleRequests.value, 1);
-    assert.equal(server.peer.metrics.staleRequestsDropped.value, dropStale ? 1 : 0);
+    assert.equal(server.peer.metrics.stale_requests.value, 1);
+    assert.equal(server.peer.metrics.stale_requests_dropped.value, dropStale ? 1 : 0);
     assert.equal(server.recovery.database.tree.find('/late') >= 0, !dropStale);
   }
 });
@@ -253,7 +253,7 @@ test('the server closes the connection whose large request exceeds the common li
     clients.map(({ ended }) => ended),
     [undefined, undefined, 'closed'],
   );
-  assert.equal(server.peer.metrics.largeRequestsRejected.value, 1);
+  assert.equal(server.peer.metrics.large_requests_rejected.value, 1);
   held(server, () => clients[0]!.send(setData('/', 'small')));
   release(server);
   assert.equal(clients[0]!.request(setData('/', LARGE_DATA)).err, 0);
@@ -302,7 +302,7 @@ for (const [way, leave] of Object.entries(WAYS_OUT)) {
     const server = await InProcessServer.start({ config: LARGE });
     // The clients stay connected, because a disconnect would release the bytes in any case.
     for (let round = 0; round < 10; round += 1) leave(server, server.session());
-    assert.equal(server.peer.metrics.largeRequestsRejected.value, 0);
+    assert.equal(server.peer.metrics.large_requests_rejected.value, 0);
     assert.equal(server.session().request(setData('/', LARGE_DATA)).err, 0);
   });
 }
@@ -320,7 +320,7 @@ test('a client may always have large requests pending when they stay within the 
     }
     assert.equal(client.ended, undefined, `request ${i}`);
   }
-  assert.equal(server.peer.metrics.largeRequestsRejected.value, 0);
+  assert.equal(server.peer.metrics.large_requests_rejected.value, 0);
 });
 
 test('a request is not large when its length equals the threshold', async () => {

@@ -342,7 +342,7 @@ test('a client that expects another ensemble is disconnected without a reply, an
     server.settle();
     assert.deepEqual(client.takeNotes(), isAccepted ? ['reply -4 0'] : [], presented);
     assert.equal(client.ended, isAccepted ? undefined : 'closed', presented);
-    assert.equal(server.peer.metrics.ensembleAuthFail.value, isAccepted ? 0 : 1, presented);
+    assert.equal(server.peer.metrics.ensemble_auth_fail.value, isAccepted ? 0 : 1, presented);
     if (!isAccepted) continue;
     const acl = [{ perms: 31, id: { scheme: 'ensemble', id: presented } }];
     assert.equal(client.request(create('/a', { acl })).err, ErrorCode.INVALIDACL, presented);
@@ -435,7 +435,7 @@ test('the server removes the watches of a connection when it closes', async () =
   }
   const watchCount = (): number => {
     let count = 0;
-    server.peer.metrics.registry.dump((name, value) => {
+    server.peer.metrics.dump((name, value) => {
       if (name === 'watch_count') count = Number(value);
     });
     return count;

@@ -32,7 +32,7 @@ async function start(nodeCount = NODE_COUNT, lines = '') {
   }
   const metric = (name: string): number => {
     const all = new Map<string, unknown>();
-    server.peer.metrics.registry.dump((key, value) => all.set(key, value));
+    server.peer.metrics.dump((key, value) => all.set(key, value));
     return Number(all.get(name));
   };
   /** Returns clients that do not read. */

@@ -67,8 +67,8 @@ for (const pieceBytes of [1, 7, 1 << 16]) {
         ...head,
       });
       assert.doesNotMatch(JSON.stringify(server.log.lines), /secret/);
-      assert.equal(server.peer.metrics.longRequestCount.value, 1);
-      assert.equal(server.peer.metrics.okapi.longRequestBytes.read(0), bytes.length - 4);
+      assert.equal(server.peer.metrics.long_request_count.value, 1);
+      assert.equal(server.peer.metrics.longRequestBytes.read(0), bytes.length - 4);
     }
   });
 }
@@ -125,7 +125,7 @@ test('repeated long requests are all counted, and few are logged', async () => {
   send('/same');
   const skipped = warningsOf(server).map(({ fields }) => fields['skipped'] ?? 0);
   assert.deepEqual(skipped, [0, 19, 0, 0, 0, 0, 0, 0, 0, 0, 11]);
-  assert.equal(server.peer.metrics.longRequestCount.value, 41);
+  assert.equal(server.peer.metrics.long_request_count.value, 41);
 });
 
 test('bytes of a scanner are no long request', async () => {
@@ -134,7 +134,7 @@ test('bytes of a scanner are no long request', async () => {
   connection.send(Buffer.from('SSH-2.0-scanner\r\n'));
   server.settle();
   assert.equal(connection.ended, 'closed');
-  assert.deepEqual([warningsOf(server), server.peer.metrics.longRequestCount.value], [[], 0]);
+  assert.deepEqual([warningsOf(server), server.peer.metrics.long_request_count.value], [[], 0]);
 });
 
 type Case = {

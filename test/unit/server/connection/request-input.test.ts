@@ -124,7 +124,7 @@ async function restoringCrowd(): Promise<{
   const server = await InProcessServer.start({ clock });
   const crowd = Array.from({ length: 20 }, () => server.session({ timeOutMs: 4000 }));
   const other = server.session();
-  clock.restoredCount = () => server.peer.metrics.watchBytes.value / EVENT_BYTES;
+  clock.restoredCount = () => server.peer.metrics.watch_bytes.value / EVENT_BYTES;
   for (const client of crowd) client.sendTogether([RESTORE, EXISTS]);
   return { server, crowd, other, restoredCount: clock.restoredCount };
 }

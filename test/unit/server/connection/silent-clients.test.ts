@@ -11,7 +11,7 @@ test('thousands of silent clients are disconnected in several turns, unless they
   });
   const clients = Array.from({ length: COUNT }, () => server.client());
   server.settle();
-  const expiredCount = () => server.peer.metrics.sessionlessConnectionsExpired.value;
+  const expiredCount = () => server.peer.metrics.sessionless_connections_expired.value;
   server.clock.pass(2 * TIMEOUT_MS);
   while (expiredCount() === 0) assert.ok(server.turn());
   assert.ok(expiredCount() < COUNT / 2, `${expiredCount()} in one turn`);

@@ -89,7 +89,7 @@ test('a learner with low memory rejects growth, and forwards all other requests 
   equal(await client.errorOf(multi(OpCode.multi, [remove('/a')])), ErrorCode.OK);
   equal(await client.errorOf(onPath(OpCode.sync, '/')), ErrorCode.OK);
   const { metrics } = script.ensemble.member(4).peer!;
-  equal(metrics.memoryLowRefusedCount.value, 3);
+  equal(metrics.memory_low_refused_count.value, 3);
 });
 
 test('a learner with low memory rejects a createIfNotExists only if it creates', async () => {

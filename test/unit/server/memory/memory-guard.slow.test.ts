@@ -91,7 +91,7 @@ test('a server rejects only growth when memory is low', async () => {
   equal(client.request(create('/n0', { data: DATA })).err, -110, 'NODEEXISTS as ever');
   equal(client.request(remove('/n2')).err, 0);
   server.session().request(read(OpCode.getData, '/n0'));
-  equal(server.peer.metrics.memoryLowRefusedCount.value, 3);
+  equal(server.peer.metrics.memory_low_refused_count.value, 3);
 
   for (let id = 3; id < 60; id++) client.request(remove(`/n${id}`));
   await pass(server, 1000);

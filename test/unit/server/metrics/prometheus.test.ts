@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetricsRegistry } from '../../../../server/metrics/metrics-registry.ts';
+import { Gauge, type Metric } from '../../../../server/metrics/metric.ts';
 import { PrometheusExposition } from '../../../../server/metrics/prometheus.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 
-function exposition(registry: MetricsRegistry): {
+function exposition(byName: Map<string, Metric>): {
   readonly clock: { ms: number };
   text: () => Promise<string>;
 } {
   const clock = { ms: 0 };
-  const prometheus = new PrometheusExposition({ registry, nowMs: () => clock.ms });
+  const prometheus = new PrometheusExposition({ metrics: { byName }, nowMs: () => clock.ms });
   return { clock, text: () => prometheus.render() };
 }
 
@@ -19,15 +19,26 @@ function linesOf(text: string, name: string): readonly string[] {
 }
 
 test('the exposition gives each kind of metric the type and labels of Apache ZooKeeper', async () => {
-  const registry = new MetricsRegistry();
-  registry.counter('commit_count').add(3);
-  registry.gauge('uptime', 'integer', () => 12);
-  registry.gaugeSet('quota_bytes_usage_per_namespace', () => new Map([['a"b\\c', 7]]));
-  registry.summary('fsynctime').add(2);
-  registry.percentileSummary('readlatency').add(4);
-  registry.percentileSummarySet('ack_latency').add('2', 5);
-  registry.counterSet('quota_exceeded_error_per_namespace');
-  const text = await exposition(registry).text();
+  const metrics = new ServerMetrics();
+  metrics.commit_count.add(3);
+  metrics.show({
+    uptime: () => 12,
+    quota_bytes_usage_per_namespace: () => [[{ key: 'a"b\\c' }, 7]],
+  });
+  metrics.fsynctime.add(2);
+  metrics.readlatency.add(4);
+  metrics.ack_latency.add('2', 5);
+  const names = [
+    'commit_count',
+    'uptime',
+    'quota_bytes_usage_per_namespace',
+    'fsynctime',
+    'readlatency',
+    'ack_latency',
+    'quota_exceeded_error_per_namespace',
+    'learners',
+  ] as const;
+  const text = await exposition(new Map(names.map((name) => [name, metrics[name]]))).text();
   const types = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]);
   assert.deepEqual(types, [
     ['commit_count', 'counter'],
@@ -67,9 +78,8 @@ test('the exposition gives each kind of metric the type and labels of Apache Zoo
 });
 
 test('the quantiles of a summary forget observations after ten minutes, its sum does not', async () => {
-  const registry = new MetricsRegistry();
-  const summary = registry.summary('fsynctime');
-  const { clock, text } = exposition(registry);
+  const summary = new ServerMetrics().fsynctime;
+  const { clock, text } = exposition(new Map([['fsynctime', summary]]));
   const median = async (): Promise<string | undefined> =>
     linesOf(await text(), 'fsynctime')[0]?.split(' ')[1];
   assert.equal(await median(), 'Nan', 'before the first observation');
@@ -83,22 +93,22 @@ test('the quantiles of a summary forget observations after ten minutes, its sum 
     'fsynctime_count 2',
     'fsynctime_sum 43',
   ]);
-  registry.reset();
+  summary.reset();
   summary.add(5);
   assert.equal(await median(), '5', 'after a reset');
 });
 
 test('a metric that Okapi does not measure is 0 and says why', async () => {
-  const { registry } = new ServerMetrics();
-  const text = await exposition(registry).text();
+  const { byName } = new ServerMetrics();
+  const text = await exposition(byName).text();
   assert.match(text, /^# HELP response_packet_cache_hits always 0: a reply is copied/m);
   assert.match(text, /^response_packet_cache_hits 0$/m);
 });
 
 test('only metrics that Apache ZooKeeper 3.10 has renamed get a second name', async () => {
-  const { registry } = new ServerMetrics();
-  registry.gauge('jvm_memory_pool_bytes_used', 'integer', () => 7);
-  const text = await exposition(registry).text();
+  const { byName } = new ServerMetrics();
+  byName.set('jvm_memory_pool_bytes_used', Object.assign(new Gauge('integer'), { read: () => 7 }));
+  const text = await exposition(byName).text();
   assert.match(text, /^jvm_memory_pool_used_bytes 7$/m);
   assert.match(text, /^op_count_ping_total 0$/m);
   assert.equal(text.match(/^op_count_total/gm)?.length, 1);

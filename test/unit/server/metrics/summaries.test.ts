@@ -3,19 +3,19 @@ import { test } from 'node:test';
 import { BufferStats } from '../../../../server/metrics/buffer-stats.ts';
 import { Histogram } from '../../../../server/metrics/histogram.ts';
 import type { Metric } from '../../../../server/metrics/metric.ts';
-import { MAX_SET_KEYS, OTHER_KEYS } from '../../../../server/metrics/metric-set.ts';
-import { MetricsRegistry } from '../../../../server/metrics/metrics-registry.ts';
+import { MAX_SET_KEYS, OTHER_KEYS } from '../../../../server/metrics/metric.ts';
+import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 
-function valuesOf(metric: Metric): Record<string, number> {
+function valuesOf(metric: Metric, row = 'fsynctime'): Record<string, number> {
   const values: Record<string, number> = {};
-  metric.dump((name, value) => {
+  metric.dump(row, (name, value) => {
     values[name] = value;
   });
   return values;
 }
 
 test('a summary contains only zeros when there are no observations', () => {
-  const summary = new MetricsRegistry().summary('fsynctime');
+  const summary = new ServerMetrics().fsynctime;
   assert.deepEqual(valuesOf(summary), {
     avg_fsynctime: 0,
     min_fsynctime: 0,
@@ -26,7 +26,7 @@ test('a summary contains only zeros when there are no observations', () => {
 });
 
 test('a summary prints the average with fractions and other values as integers', () => {
-  const summary = new MetricsRegistry().summary('fsynctime');
+  const summary = new ServerMetrics().fsynctime;
   for (const ms of [0.25, 3.9, 7]) summary.add(ms);
   assert.deepEqual(valuesOf(summary), {
     avg_fsynctime: 3.7167,
@@ -41,7 +41,7 @@ test('a summary prints the average with fractions and other values as integers',
 });
 
 test('an average is rounded half up to four decimals', () => {
-  const summary = new MetricsRegistry().summary('x');
+  const summary = new ServerMetrics().fsynctime;
   for (let i = 0; i < 31; i++) summary.add(0);
   summary.add(1); // 0.03125
   assert.equal(summary.average, 0.0313);
@@ -85,9 +85,9 @@ test('values outside the range of the buckets are counted in the first or last b
 });
 
 test('a percentile summary prints four percentiles after the values of a summary', () => {
-  const summary = new MetricsRegistry().percentileSummary('readlatency');
+  const summary = new ServerMetrics().readlatency;
   for (let ms = 1; ms <= 60; ms++) summary.add(ms);
-  assert.deepEqual(Object.entries(valuesOf(summary)), [
+  assert.deepEqual(Object.entries(valuesOf(summary, 'readlatency')), [
     ['avg_readlatency', 30.5],
     ['min_readlatency', 1],
     ['max_readlatency', 60],
@@ -101,15 +101,15 @@ test('a percentile summary prints four percentiles after the values of a summary
 });
 
 test('a set names its metrics by their key', () => {
-  const registry = new MetricsRegistry();
-  const reads = registry.summarySet('read_per_namespace');
+  const { read_per_namespace: reads, quota_exceeded_error_per_namespace: errors } =
+    new ServerMetrics();
   reads.add('app', 80);
   reads.add('app', 72);
-  registry.counterSet('quota_exceeded_error_per_namespace').add('app', 1);
-  const values: Record<string, number> = {};
-  registry.dump((name, value) => {
-    values[name] = value;
-  });
+  errors.add('app', 1);
+  const values = {
+    ...valuesOf(reads, 'read_per_namespace'),
+    ...valuesOf(errors, 'quota_exceeded_error_per_namespace'),
+  };
   assert.deepEqual(values, {
     avg_app_read_per_namespace: 76,
     min_app_read_per_namespace: 72,
@@ -121,7 +121,7 @@ test('a set names its metrics by their key', () => {
 });
 
 test('a set counts all further keys together when it has reached its limit', () => {
-  const set = new MetricsRegistry().counterSet('x');
+  const set = new ServerMetrics().quota_exceeded_error_per_namespace;
   for (let i = 0; i < MAX_SET_KEYS + 50; i++) set.add(`key${i}`, 1);
   assert.equal([...set.entries()].length, MAX_SET_KEYS + 1);
   assert.equal(set.get(OTHER_KEYS).value, 50);

@@ -56,8 +56,8 @@ test('a server writes checkpoints while it serves, and starts a new log file aft
   await settle(f.server);
   ok(f.store.commitCount >= 2, `${f.store.commitCount} checkpoints`);
   ok(logFiles(f).length >= 3);
-  equal(f.server.peer.metrics.checkpointTimeMs.count, f.store.commitCount);
-  equal(f.server.peer.metrics.checkpointErrorCount.value, 0);
+  equal(f.server.peer.metrics.checkpoint_time_ms.count, f.store.commitCount);
+  equal(f.server.peer.metrics.checkpoint_error_count.value, 0);
 
   const again = await f.server.crashAndRestart();
   ok(again.recovery.checkpoint !== null, 'it begins with the checkpoint');
@@ -128,7 +128,7 @@ test('a server counts, logs and retries a checkpoint when it fails, and continue
   f.store.failure = diskError('ENOSPC', 'checkpoint');
   createMany(f.client, 1, 20);
   await settle(f.server);
-  equal(f.server.peer.metrics.checkpointErrorCount.value, 1);
+  equal(f.server.peer.metrics.checkpoint_error_count.value, 1);
   equal(f.server.log.matching('cannot write a checkpoint').length, 1);
   f.server.advance(31_000);
   await settle(f.server);

@@ -44,7 +44,7 @@ test('a server rejects growth before the disk is full, frees disk space, and acc
   equal(err, -1);
   ok(count > 40, `${count} nodes`);
   ok(server.disk.freeBytes > MARK_BYTES / 2, `${server.disk.freeBytes} bytes were still free`);
-  equal(server.peer.metrics.diskLowRefusedCount.value, 1);
+  equal(server.peer.metrics.disk_low_refused_count.value, 1);
   equal(server.log.matching('the disk is almost full').length, 1);
 
   equal(client.request(read(OpCode.getData, '/n0')).err, 0);
@@ -57,7 +57,7 @@ test('a server rejects growth before the disk is full, frees disk space, and acc
   await pass(server, 15_000);
   equal(server.log.matching('enough disk space is free again').length, 1);
   equal(other.request(create('/again', { data: DATA })).err, 0);
-  equal(server.peer.metrics.txnLogHeldCount.value, 0, 'it never came to the last byte');
+  equal(server.peer.metrics.txn_log_held_count.value, 0, 'it never came to the last byte');
   deepEqual(server.fatals, []);
 });
 

@@ -159,7 +159,7 @@ test('apply counts each txn after which the tree does not have the digest of the
     const isWrong = zxid === 2;
     const sent = isWrong ? { hi: digest.hi, lo: digest.lo ^ 1 } : digest;
     replica.live.apply(encoded(each, sent), packet);
-    assert.equal(metrics.digestMismatchesCount.value, zxid < 2 ? 0 : 1);
+    assert.equal(metrics.digest_mismatches_count.value, zxid < 2 ? 0 : 1);
   }
   assert.equal(replica.live.window.count, 0, 'a standalone server fills no window');
 });

@@ -145,7 +145,7 @@ for (const [name, isNumbered] of [
     await script.run(100);
     for (const { peer } of script.ensemble.members) {
       assert.equal(peer?.replica.database.tree.find('/p/node-2999') !== -1, true);
-      assert.equal(peer?.metrics.digestMismatchesCount.value, 0);
+      assert.equal(peer?.metrics.digest_mismatches_count.value, 0);
     }
   });
 }

@@ -170,6 +170,6 @@ test('a large session can be closed over every server of an ensemble', async () 
     assert.deepEqual(ephemeralCounts(script), [0, 0, 0, 0]);
   }
   for (const { peer } of script.ensemble.members) {
-    assert.equal(peer?.metrics.digestMismatchesCount.value, 0);
+    assert.equal(peer?.metrics.digest_mismatches_count.value, 0);
   }
 });

@@ -148,18 +148,18 @@ test('zxids of replies never decrease, and the reply to a write has its zxid or 
 test('writes of one turn are written to disk together', async () => {
   const server = await InProcessServer.start();
   const clients = Array.from({ length: 50 }, () => server.session());
-  const { syncProcessorBatchSize } = server.peer.metrics;
-  const before = syncProcessorBatchSize.count;
+  const { sync_processor_batch_size } = server.peer.metrics;
+  const before = sync_processor_batch_size.count;
   for (const client of clients) client.send(create('/n-', { flags: 2 }));
   server.settle();
-  assert.equal(syncProcessorBatchSize.count - before, 1);
-  assert.equal(syncProcessorBatchSize.max, 50);
+  assert.equal(sync_processor_batch_size.count - before, 1);
+  assert.equal(sync_processor_batch_size.max, 50);
 });
 
 test('writes are collected into the next batch while the disk writes one', async () => {
   const server = await InProcessServer.start();
   const client = server.session();
-  const { syncProcessorBatchSize } = server.peer.metrics;
+  const { sync_processor_batch_size } = server.peer.metrics;
   hold(server);
   client.send(create('/first'));
   server.settle();
@@ -167,10 +167,10 @@ test('writes are collected into the next batch while the disk writes one', async
     client.send(create(`/${i}`));
     server.settle();
   }
-  const before = syncProcessorBatchSize.count;
+  const before = sync_processor_batch_size.count;
   release(server);
-  assert.equal(syncProcessorBatchSize.count - before, 2);
-  assert.equal(syncProcessorBatchSize.max, 20);
+  assert.equal(sync_processor_batch_size.count - before, 2);
+  assert.equal(sync_processor_batch_size.max, 20);
 });
 
 test('latencies are measured from the arrival of a request to its reply', async () => {
@@ -185,8 +185,8 @@ test('latencies are measured from the arrival of a request to its reply', async 
   release(server);
   const { latencyMs } = server.peer.stats;
   assert.deepEqual([latencyMs.count, latencyMs.min, latencyMs.max], [2, 250, 250]);
-  const { readLatency, updateLatency } = server.peer.metrics;
-  assert.deepEqual([readLatency.count, updateLatency.count], [1, 1]);
+  const { readlatency, updatelatency } = server.peer.metrics;
+  assert.deepEqual([readlatency.count, updatelatency.count], [1, 1]);
 });
 
 // -- failed log writes
@@ -230,7 +230,7 @@ test('writes wait while the disk is full; reads, pings and other sessions are se
   }
   assert.deepEqual([...writer.take(), ...newcomer.take()], []);
   assert.equal(server.log.matching('is full: this server logs nothing').length, 1);
-  assert.equal(server.peer.metrics.txnLogHeldCount.value, 1);
+  assert.equal(server.peer.metrics.txn_log_held_count.value, 1);
   server.disk.alienBytes = 0;
   server.advance(250);
   const [created, seen, ...pings] = writer.take();

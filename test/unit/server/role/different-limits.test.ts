@@ -23,7 +23,7 @@ async function dataOn(script: EnsembleScript, sid: number, path: string): Promis
 
 /** Returns how often the servers have started an election. */
 function electionCounts(script: EnsembleScript): number[] {
-  return script.sids.map((sid) => script.ensemble.member(sid).peer!.metrics.lookingCount.value);
+  return script.sids.map((sid) => script.ensemble.member(sid).peer!.metrics.looking_count.value);
 }
 
 for (const [how, settings] of [
@@ -50,7 +50,7 @@ for (const [how, settings] of [
     for (const sid of [1, 4]) {
       assert.equal(await dataOn(script, sid, '/a'), DATA);
       assert.equal(await dataOn(script, sid, '/b'), DATA);
-      assert.equal(script.ensemble.member(sid).peer!.metrics.lookingCount.value, 1);
+      assert.equal(script.ensemble.member(sid).peer!.metrics.looking_count.value, 1);
     }
   });
 }
@@ -67,7 +67,7 @@ test('an observer of a follower with a smaller jute.maxbuffer reads and writes w
   const client = await script.session(3);
   assert.equal(await client.errorOf(create('/a', { data: DATA })), ErrorCode.OK);
   for (const sid of script.sids) assert.equal(await dataOn(script, sid, '/a'), DATA);
-  assert.equal(observer.peer?.metrics.lookingCount.value, 1);
+  assert.equal(observer.peer?.metrics.looking_count.value, 1);
 });
 
 test('a leader rejects a forwarded request above its jute.maxbuffer and keeps its followers', async () => {

@@ -166,7 +166,7 @@ async function takesLong(script: EnsembleScript, client: ScriptClient): Promise<
   const path = `/long-${script.nowMs}`;
   const peers = script.ensemble.members.flatMap(({ isUp, peer }) => (isUp ? [peer!] : []));
   const alerts = (): number =>
-    peers.reduce((sum, it) => sum + it.metrics.longRequestCount.value, 0);
+    peers.reduce((sum, it) => sum + it.metrics.long_request_count.value, 0);
   const before = alerts();
   const err = await client.errorOf(encodeRequest(largeMulti(path)));
   await script.run(50);
@@ -223,7 +223,7 @@ test('large multis end with the reconfig that adds an unknown member', async () 
   client.send(reconfig('server.9=server-9:2888:3888:observer;2181', null));
   assert.equal(await client.errorOf(encodeRequest(largeMulti('/a'))), ErrorCode.BADARGUMENTS);
   assert.equal(
-    script.ensemble.member(script.inMode('leader')).peer!.metrics.longRequestCount.value,
+    script.ensemble.member(script.inMode('leader')).peer!.metrics.long_request_count.value,
     1,
   );
   assert.equal(await client.errorOf(reconfig(null, '9')), ErrorCode.OK);
@@ -264,7 +264,7 @@ test('the pause is announced before the step that proposes a large multi, which 
   const { client } = await connect(script, sid);
   const calls: string[] = [];
   t.mock.method(peer!.member!.role as LeadingRole, 'expectPause', () => calls.push('pause'));
-  t.mock.method(peer!.metrics.proposalCount, 'add', () => calls.push('propose'));
+  t.mock.method(peer!.metrics.proposal_count, 'add', () => calls.push('propose'));
   await client.ask(encodeRequest(largeMulti('/short')));
   await client.ask(encodeRequest(largeMulti('/a', { count: 2200 })));
   assert.match(calls.join(), /^propose,(pause,)+propose/);

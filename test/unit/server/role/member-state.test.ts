@@ -146,5 +146,5 @@ test('two notifications of a leader without data in one packet start one electio
   await script.run(1000);
   const { peer } = script.ensemble.member(1);
   assert.equal(peer?.member?.position.epoch, 2);
-  assert.equal(peer.metrics.lookingCount.value, 2);
+  assert.equal(peer.metrics.looking_count.value, 2);
 });

@@ -33,7 +33,7 @@ function occupy(host: SimPeerHost, port: number): Listener {
 }
 
 function electionCount(script: EnsembleScript, sid: number): number {
-  return script.ensemble.member(sid).peer?.metrics.lookingCount.value ?? 0;
+  return script.ensemble.member(sid).peer?.metrics.looking_count.value ?? 0;
 }
 
 /** The configuration of a server with a wrong quorum port for another server. */

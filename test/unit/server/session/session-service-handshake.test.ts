@@ -309,7 +309,7 @@ test('a server that does not serve yet closes after the first frame', async () =
   const client = server.client();
   assert.equal(client.handshake(), undefined);
   assert.equal(client.ended, 'closed');
-  assert.equal(server.peer.metrics.cnxnClosedWithoutZkServerRunning.value, 1);
+  assert.equal(server.peer.metrics.cnxn_closed_without_zk_server_running.value, 1);
   server.peer.start();
   assert.equal(server.client().handshake()?.timeOut, 10_000);
 });
@@ -323,7 +323,7 @@ test('the server closes a connection without a reply when the connection throttl
   const timeouts = clients.map((client) => client.handshake()?.timeOut);
   assert.deepEqual(timeouts, [10_000, 10_000, undefined]);
   assert.equal(clients[2]?.ended, 'closed');
-  assert.equal(server.peer.metrics.connectionRejected.value, 1);
+  assert.equal(server.peer.metrics.connection_rejected.value, 1);
   const [line] = server.log.matching('connection rejected');
   assert.match(`${line?.level} ${line?.fields['reason']}`, /^warn .*connection_throttle_tokens/);
   server.advance(1001);

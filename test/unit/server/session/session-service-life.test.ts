@@ -34,7 +34,7 @@ test('a silent session expires after its timeout and at most one tick later', as
     server.advance(TICK_MS);
     assert.equal(has(server, '/mine'), false, `${startMs}`);
     assert.equal(sessionCount(server), 0);
-    assert.equal(server.peer.metrics.staleSessionsExpired.value, 1);
+    assert.equal(server.peer.metrics.stale_sessions_expired.value, 1);
   }
 });
 
@@ -203,7 +203,7 @@ test('a session does not also expire while its closeSession is pending', async (
   server.advance(3 * TIMEOUT_MS);
   server.isDiskHeld = false;
   server.settle();
-  assert.equal(server.peer.metrics.staleSessionsExpired.value, 0, 'it was closing already');
+  assert.equal(server.peer.metrics.stale_sessions_expired.value, 0, 'it was closing already');
   assert.equal(sessionCount(server), 0);
 });
 
@@ -300,7 +300,7 @@ test('a connection is closed after sessionlessCnxnTimeoutMs when it opens no ses
   assert.deepEqual([silent.ended, halfway.ended], [undefined, undefined]);
   server.advance(5000);
   assert.deepEqual([silent.ended, halfway.ended], ['closed', 'closed']);
-  assert.equal(server.peer.metrics.sessionlessConnectionsExpired.value, 2);
+  assert.equal(server.peer.metrics.sessionless_connections_expired.value, 2);
 });
 
 test('a connection is not closed for silence while its session exists', async () => {

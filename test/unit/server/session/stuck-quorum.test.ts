@@ -99,7 +99,7 @@ for (const timeOutMs of [4000, 40_000]) {
     assert.equal(client.ended, undefined);
     server.advance(1);
     assert.deepEqual([client.ended, client.take()], ['closed', []]);
-    assert.equal(server.peer.metrics.sessionlessConnectionsExpired.value, 1);
+    assert.equal(server.peer.metrics.sessionless_connections_expired.value, 1);
     server.isDiskHeld = false;
     server.advance(timeOutMs + server.config.tickTimeMs);
     assert.equal(server.recovery.database.sessions.size, 0);

@@ -34,8 +34,8 @@ function childCount(server: InProcessServer, path: string): number | undefined {
 
 function assertAlert(server: InProcessServer, warning: string): void {
   assert.equal(server.log.matching(warning).length, 1);
-  assert.equal(server.peer.metrics.longRequestCount.value, 1);
-  assert(server.peer.metrics.okapi.longRequestBytes.read(0) > 0);
+  assert.equal(server.peer.metrics.long_request_count.value, 1);
+  assert(server.peer.metrics.longRequestBytes.read(0) > 0);
 }
 
 test('it is atomic, fires no alert, and outlasts a crash and the removal of the key', async () => {
@@ -46,8 +46,8 @@ test('it is atomic, fires no alert, and outlasts a crash and the removal of the 
   assert.equal(results?.at(-1)?.err, ErrorCode.NODEEXISTS);
   assert.equal(childCount(server, '/a'), undefined);
   assert.equal(ask(client, largeMulti('/a')).results?.length, ops.length);
-  const { longRequestCount, okapi } = server.peer.metrics;
-  assert.deepEqual([longRequestCount.value, okapi.requestBytes.read(0) < 1000], [0, true]);
+  const { long_request_count, requestBytes } = server.peer.metrics;
+  assert.deepEqual([long_request_count.value, requestBytes.read(0) < 1000], [0, true]);
   assert.equal(childCount(await server.crashAndRestart({ keeper: null }), '/a'), ops.length - 1);
 });
 
@@ -155,7 +155,7 @@ for (const [limitedBy, lowWaterBytes, availableBytes] of [
       await pass(2100);
       assert.equal(has(path), succeeds, path);
     }
-    assert.equal(server.peer.metrics.longRequestCount.value, 2);
+    assert.equal(server.peer.metrics.long_request_count.value, 2);
   });
 }
 

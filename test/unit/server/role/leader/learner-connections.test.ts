@@ -158,6 +158,6 @@ test('learner_handler_qp_size counts every packet, whether it waits or not', () 
   for (let i = 0; i < 200; i++) send();
   scene.isFull = true;
   for (let i = 0; i < 2; i++) send();
-  const lengths = scene.metrics.learnerHandlerQpSize.get('2');
+  const lengths = scene.metrics.learner_handler_qp_size.get('2');
   deepEqual([lengths.count, lengths.sum], [202, 3]);
 });

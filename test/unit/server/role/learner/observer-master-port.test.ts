@@ -22,8 +22,8 @@ function ignoreFences(t: TestContext): void {
 
 function gaugesOf(script: EnsembleScript, sid: number): Map<string, number> {
   const gauges = new Map<string, number>();
-  const { registry } = script.ensemble.member(sid).peer!.metrics;
-  registry.dump((name, value) => gauges.set(name, value));
+  const { metrics } = script.ensemble.member(sid).peer!;
+  metrics.dump((name, value) => gauges.set(name, value));
   return gauges;
 }
 

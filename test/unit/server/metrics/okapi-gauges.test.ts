@@ -2,11 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RecentMax } from '../../../../lib/recent-max.ts';
 import { BucketHistogram } from '../../../../server/metrics/bucket-histogram.ts';
-import {
-  OkapiFamilies,
-  type OkapiFamiliesParts,
-} from '../../../../server/metrics/okapi-families.ts';
-import { OkapiMetrics } from '../../../../server/metrics/okapi-metrics.ts';
+import { type OkapiGaugeParts, showOkapiGauges } from '../../../../server/metrics/okapi-gauges.ts';
+import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { TopClients } from '../../../../server/metrics/top-clients.ts';
 import { Trend } from '../../../../server/metrics/trend.ts';
 
@@ -40,9 +37,9 @@ test('a recent maximum forgets a value after ten minutes at the latest', () => {
 });
 
 test('a histogram counts an observation in the first limit that is not below it', () => {
-  const histogram = new BucketHistogram([0.1, 1]);
+  const histogram = new BucketHistogram([0.1, 1], '');
   for (const value of [0.05, 0.1, 0.5, 30]) histogram.add(value);
-  const { values } = histogram.family('okapi_x_seconds', '');
+  const { values } = histogram.family('okapi_x_seconds');
   assert.deepEqual(
     values.map(({ labels, value }) => [labels['le'], value]),
     [
@@ -77,12 +74,11 @@ test('the busiest clients are the five addresses with the most requests since th
 });
 
 test('the age of the checkpoint counts from the last one, and is 0 if nothing has changed', () => {
-  const metrics = new OkapiMetrics();
+  const metrics = new ServerMetrics();
   let ms = 1000;
   let lo = 5;
-  const parts: OkapiFamiliesParts = {
+  const parts: OkapiGaugeParts = {
     version: '1',
-    metrics,
     nowMs: () => ms,
     wallMs: () => 90_000,
     mode: () => null,
@@ -95,19 +91,17 @@ test('the age of the checkpoint counts from the last one, and is 0 if nothing ha
     maxBufferBytes: 1,
     childListBytes: () => 0,
   };
-  const families = new OkapiFamilies(parts);
-  const read = (name: string): number | undefined =>
-    families.read().find((family) => family.name === name)?.values[0]?.value;
+  showOkapiGauges(metrics, parts);
   ms = 61_000;
-  assert.equal(read('okapi_checkpoint_age_seconds'), 0);
+  assert.equal(metrics.okapi_checkpoint_age_seconds.read?.(), 0);
   lo = 6;
-  assert.equal(read('okapi_checkpoint_age_seconds'), 60);
+  assert.equal(metrics.okapi_checkpoint_age_seconds.read?.(), 60);
   metrics.checkpoint = { zxid: { hi: 1, lo: 6 }, atMs: 60_000 };
   lo = 7;
-  assert.equal(read('okapi_checkpoint_age_seconds'), 1);
-  assert.equal(read('okapi_history_seconds'), undefined);
+  assert.equal(metrics.okapi_checkpoint_age_seconds.read?.(), 1);
+  assert.equal(metrics.okapi_history_seconds.read?.(), null);
   metrics.historyFromMs = 30_000;
-  assert.equal(read('okapi_history_seconds'), 60);
+  assert.equal(metrics.okapi_history_seconds.read?.(), 60);
   lo = -2;
-  assert.equal(read('okapi_zxid_remaining'), 1);
+  assert.equal(metrics.okapi_zxid_remaining.read?.(), 1);
 });

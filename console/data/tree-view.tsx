@@ -6,12 +6,12 @@ import { formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
 import { NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
+import { useRowWindow } from '../ui/use-row-window.ts';
 import { type DataRoute, go, isNarrow } from './data-route.ts';
 import { drafts, isUnsaved } from './drafts.ts';
 import { tree, treeVersion, useTreeAt } from './open-tree.ts';
 import { lineageOf, parentOf } from './paths.ts';
 import { indexOf, type Row, rowAt } from './tree-rows.ts';
-import { useRowWindow } from './use-row-window.ts';
 
 /** Rows this near to the view are loaded. */
 const PREFETCH_ROWS = 30;

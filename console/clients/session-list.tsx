@@ -1,7 +1,7 @@
 // biome-ignore-all lint/a11y/useSemanticElements: a table element cannot hold a virtual list
 // biome-ignore-all lint/a11y/useFocusableInteractive: the rows of a table are not interactive
 import type { ComponentChildren, VNode } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type {
   ApiSession,
   ApiSessionSort,
@@ -16,8 +16,8 @@ import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading, PartialList, Problem } from '../ui/notices.tsx';
 import { ClaimLegend, marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
+import { useRowWindow } from '../ui/use-row-window.ts';
 import { type SteadyRow, useSteadyOrder } from '../ui/use-steady-order.ts';
-import { VirtualList } from '../ui/virtual-list.tsx';
 import { memberOf, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
 import { formatFigure } from './wording.ts';
@@ -69,7 +69,7 @@ export function SessionList({ children }: { readonly children: ComponentChildren
     { everyMs: 2000 },
   );
   const listing = query.error ? undefined : (query.data ?? query.latest);
-  const onRange = (_: number, last: number): void => {
+  const onRange = (last: number): void => {
     lastInView.current = last;
     const count = listing?.sessions.length ?? 0;
     if (listing?.next && count < MAX_ROWS && last + MORE_ROWS / 4 > count) query.reload();
@@ -143,12 +143,16 @@ function MemberChoice({ members, chosen }: ChoiceProps): VNode | null {
 
 type TableProps = {
   readonly listing: Listing;
-  readonly onRange: (first: number, last: number) => void;
+  /** Is told the index of the last row that is drawn, so that it can load more. */
+  readonly onRange: (last: number) => void;
 };
 
 function SessionTable({ listing, onRange }: TableProps): VNode {
   const area = useRef<HTMLDivElement>(null);
   const rows = useSteadyOrder(area, listing.sessions, (it) => it.session);
+  const list = useRef<HTMLDivElement>(null);
+  const { first, end, heightPx, topPx } = useRowWindow(list, rows.length);
+  useEffect(() => onRange(end - 1), [end, rows.length]);
   return (
     <div class="session-table" role="table" aria-label="Sessions" aria-rowcount={rows.length + 1}>
       <div class="session-row session-head" role="row" aria-rowindex={1}>
@@ -157,12 +161,13 @@ function SessionTable({ listing, onRange }: TableProps): VNode {
         ))}
       </div>
       <div class="session-body" ref={area}>
-        <VirtualList
-          role="rowgroup"
-          count={rows.length}
-          onRange={onRange}
-          row={(index) => <Row key={rows[index]!.key} row={rows[index]!} index={index} />}
-        />
+        <div ref={list} class="virtual-list" role="rowgroup">
+          <div style={{ height: `${heightPx}px`, paddingTop: `${topPx}px` }}>
+            {rows.slice(first, end).map((row, at) => (
+              <Row key={row.key} row={row} index={first + at} />
+            ))}
+          </div>
+        </div>
       </div>
     </div>
   );

@@ -16,7 +16,7 @@ import { toOperand } from './acl-words.ts';
 import { mergeTexts } from './merge-texts.ts';
 import { toGzip, unpacked } from './open-gzip.ts';
 import { readNode, seen, sendChanges } from './requests.ts';
-import { fromEditable, looksBinary, mixesEncodings, toApiData } from './value-codec.ts';
+import { fromEditable, looksBinary, toApiData } from './value-codec.ts';
 
 type SaveDialogProps = {
   /** The znode from which the new value was made. */
@@ -177,12 +177,6 @@ export function SaveDialog(props: SaveDialogProps): VNode {
       {encoding !== oldEncoding && (
         <Notice tone="warn">
           The encoding changes from {oldEncoding} to {encoding}.
-        </Notice>
-      )}
-      {!looksBinary(result) && mixesEncodings(before, result) && (
-        <Notice tone="warn">
-          This value is not UTF-8, but your new characters are saved as UTF-8. To keep one encoding,
-          use ASCII, or replace the value with a file.
         </Notice>
       )}
     </Confirm>

@@ -1,9 +1,4 @@
-/**
- * Converts between the bytes of a value and text for an editor, without loss.
- *
- * A byte that is not part of valid UTF-8 becomes the lone surrogate U+DC00 + byte, as with Python's
- * `surrogateescape`. Valid UTF-8 never decodes to a lone surrogate, so the mapping is reversible.
- */
+/** Converts between the bytes of a value and text for an editor, without loss. */
 
 import type { ApiData } from '../../znodes/api/api-types.ts';
 import { decodeText, type Encoding } from '../text/bytes.ts';
@@ -51,12 +46,6 @@ function toUtf16(text: string, isLittleEndian: boolean): Uint8Array<ArrayBuffer>
     view.setUint16(2 * at, marked.charCodeAt(at), isLittleEndian);
   }
   return new Uint8Array(view.buffer);
-}
-
-/** Whether an edit puts UTF-8 beyond ASCII into a value of another encoding, such as Latin-1. */
-export function mixesEncodings(before: string, after: string): boolean {
-  const count = (text: string): number => text.match(/[^\p{ASCII}\p{Cs}]/gu)?.length ?? 0;
-  return ESCAPED_BYTE.test(after) && count(after) > count(before);
 }
 
 /** Returns bytes as data for the API. Base64 is exact, and its size is predictable. */

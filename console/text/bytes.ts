@@ -14,51 +14,22 @@ export function toText(data: ApiData): string {
   return data !== null && 'text' in data ? data.text : decodeText(toBytes(data)).text;
 }
 
-/** Decodes valid UTF-16 that has a BOM, and all else by {@link decodeBytes}. A BOM is kept. */
+/**
+ * Decodes UTF-8, or UTF-16 after its BOM, which is kept. Any other value is not text, and each of
+ * its bytes beyond ASCII becomes the lone surrogate U+DC00 plus that byte. No text has those, so no
+ * byte is lost. The components for text show them as `\xff`.
+ */
 export function decodeText(bytes: Uint8Array): { text: string; encoding: Encoding } {
   const mark = (bytes[0] ?? 0) * 256 + (bytes[1] ?? 0);
-  if (mark === 0xfffe || mark === 0xfeff) {
-    const encoding = mark === 0xfffe ? 'UTF-16LE' : 'UTF-16BE';
-    const text = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
-    // U+FFFD replaces what is invalid. The others suggest binary data.
-    if (!/[\0\ufffd\uffff]/.test(text)) return { text, encoding };
+  const encoding = mark === 0xfffe ? 'UTF-16LE' : mark === 0xfeff ? 'UTF-16BE' : 'UTF-8';
+  try {
+    const text = new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
+    // Binary data can begin like a BOM, and the editor cannot hold U+FFFF.
+    if (encoding === 'UTF-8' || !/[\0\uffff]/.test(text)) return { text, encoding };
+  } catch {
+    // The value has invalid bytes.
   }
-  return { text: decodeBytes(bytes), encoding: 'UTF-8' };
-}
-
-/**
- * Decodes UTF-8 without loss: an invalid byte becomes the lone surrogate U+DC00 plus that byte, as
- * with Python's `surrogateescape`. The components for text show it as `\xff`. A BOM is kept.
- */
-export function decodeBytes(bytes: Uint8Array): string {
-  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   let text = '';
-  let start = 0;
-  for (let at = 0; at < bytes.length; ) {
-    const length = sequenceLength(bytes, at);
-    if (length > 0) {
-      at += length;
-      continue;
-    }
-    if (at > start) text += decoder.decode(bytes.subarray(start, at));
-    text += String.fromCharCode(0xdc00 + bytes[at]!);
-    at += 1;
-    start = at;
-  }
-  return text + decoder.decode(bytes.subarray(start));
-}
-
-/** Returns the length of the UTF-8 sequence at an index; 0 if it is invalid (RFC 3629, 4). */
-function sequenceLength(bytes: Uint8Array, at: number): number {
-  const first = bytes[at]!;
-  if (first < 0x80) return 1;
-  if (first < 0xc2 || first > 0xf4) return 0;
-  const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  const second = bytes[at + 1] ?? 0;
-  if (second < (first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80)) return 0;
-  if (second > (first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf)) return 0;
-  for (let index = 2; index < length; index += 1) {
-    if (((bytes[at + index] ?? 0) & 0xc0) !== 0x80) return 0;
-  }
-  return length;
+  for (const byte of bytes) text += String.fromCharCode(byte < 0x80 ? byte : 0xdc00 + byte);
+  return { text, encoding: 'UTF-8' };
 }

@@ -34,7 +34,7 @@ export function visible(text: string): string {
     .join('');
 }
 
-/** U+DC80 to U+DCFF stand for bytes that are not UTF-8; see `decodeBytes`. */
+/** U+DC80 to U+DCFF stand for bytes that are not UTF-8; see `decodeText`. */
 function toEscape(character: string): string {
   const code = character.codePointAt(0)!;
   if (code >= 0xdc80 && code <= 0xdcff) return `\\x${(code - 0xdc00).toString(16)}`;

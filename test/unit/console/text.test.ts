@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { decodeBytes, toText } from '../../../console/text/bytes.ts';
+import { decodeText, toText } from '../../../console/text/bytes.ts';
 import { capitalized, formatAge, formatBytes } from '../../../console/text/format.ts';
 import { quote, toCommand } from '../../../console/text/shell.ts';
 import { toPieces, visible } from '../../../console/text/visible.ts';
@@ -27,7 +27,7 @@ test('a text of several lines keeps tabs and line ends, but no lone carriage ret
 
 test('bytes that are not UTF-8 are shown as such', () => {
   const base64 = Buffer.from([0xef, 0xbb, 0xbf, 0x61, 0xff, 0xc3, 0xa9, 0xc3]).toString('base64');
-  assert.equal(visible(toText({ base64 })), String.raw`\ufeffa\xffé\xc3`);
+  assert.equal(visible(toText({ base64 })), String.raw`\xef\xbb\xbfa\xff\xc3\xa9\xc3`);
 });
 
 test('decoding loses no byte, and agrees with Node.js about what is UTF-8', () => {
@@ -37,7 +37,7 @@ test('decoding loses no byte, and agrees with Node.js about what is UTF-8', () =
   ];
   for (let round = 0; round < 2000; round += 1) {
     const bytes = Buffer.from(Array.from({ length: 1 + (round % 5) }, () => random.pick(edges)));
-    const text = decodeBytes(bytes);
+    const text = decodeText(bytes).text;
     const back = Array.from(text, (it) =>
       /\p{Cs}/u.test(it) ? Buffer.of(it.charCodeAt(0) - 0xdc00) : Buffer.from(it),
     );

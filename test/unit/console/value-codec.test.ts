@@ -4,11 +4,10 @@ import { EditorState } from '@codemirror/state';
 import {
   fromEditable,
   looksBinary,
-  mixesEncodings,
   toApiData,
   toEditable,
 } from '../../../console/data/value-codec.ts';
-import { decodeBytes, toBytes } from '../../../console/text/bytes.ts';
+import { decodeText, toBytes } from '../../../console/text/bytes.ts';
 import { Random } from '../../support/random.ts';
 
 const TEXTS = [
@@ -65,10 +64,12 @@ test('a new line ends with CR LF only if all other lines do', () => {
   assert.equal(append('a'), 'a\nz');
 });
 
-test('valid UTF-8 is decoded beside invalid bytes', () => {
-  assert.equal(decodeBytes(Buffer.from('efbbbfc3a9fff09f9280', 'hex')), '\ufeffé\udcff💀');
-  assert.equal(looksBinary(decodeBytes(Buffer.from('name=Andr\xe9\r\n', 'latin1'))), false);
-  assert.equal(looksBinary(decodeBytes(new Random(1).bytes(100))), true);
+test('a value that is not UTF-8 has an escape for each byte beyond ASCII', () => {
+  const textOf = (bytes: Uint8Array): string => decodeText(bytes).text;
+  assert.equal(textOf(Buffer.from('efbbbfc3a9f09f9280', 'hex')), '\ufeffé💀');
+  assert.equal(textOf(Buffer.from('61c3a9ff', 'hex')), 'a\udcc3\udca9\udcff');
+  assert.equal(looksBinary(textOf(Buffer.from('name=Andr\xe9\r\n', 'latin1'))), false);
+  assert.equal(looksBinary(textOf(new Random(1).bytes(100))), true);
 });
 
 test('UTF-16 with a BOM is edited as text, and stays UTF-16', () => {
@@ -84,13 +85,6 @@ test('UTF-16 with a BOM is edited as text, and stays UTF-16', () => {
     const bytes = Buffer.concat([Buffer.from('fffe', 'hex'), randomBytes(new Random(seed))]);
     assert.deepEqual(Buffer.from(fromEditable(toEditable(bytes))), bytes, `seed ${seed}`);
   }
-});
-
-test('only new characters beyond ASCII mix encodings, and only beside invalid bytes', () => {
-  assert.equal(mixesEncodings('\udcf6', '\udcf6é'), true);
-  assert.equal(mixesEncodings('\udcf6', '\udcf6e'), false);
-  assert.equal(mixesEncodings('\udcf6', 'ö'), false);
-  assert.equal(mixesEncodings('💀', '💀é'), false);
 });
 
 test('empty and large data survive the JSON of the API', () => {

@@ -1,8 +1,8 @@
 // npm omits symbolic links from a package. `copy` replaces those of the clone by copies of their
 // targets, and `restore` reverts that. Both can be interrupted and repeated.
 //
-// links.json lists the links, inner ones first, because a checkout may lack them: Git for Windows
-// writes text files instead, and npm drops them when it downloads a commit as a tarball.
+// links.json lists the links, because a checkout may lack them: Git for Windows writes text files
+// instead, and npm drops them when it downloads a commit as a tarball.
 import { cpSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -35,7 +35,7 @@ export type TreeOptions = {
 /** Writes the content of the archive to the new folder `tree`, from the build in this directory. */
 export async function writeArchiveTree(tree: string, options: TreeOptions): Promise<void> {
   const { architecture, nodeFolder } = options;
-  if (!existsSync('docs/kubernetes/chart/Chart.yaml')) {
+  if (!existsSync('cli/container/bin')) {
     throw new ReleaseError(
       'cannot write the archive: this checkout has no symbolic links; run node scripts/links.js copy',
     );

@@ -3,15 +3,10 @@ import assert from 'node:assert/strict';
 import { cp, readlink, rm, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { makeFolder } from '../support/temp-dir.ts';
-import { CLONE, DEPLOY, render, skipWithoutHelm } from './helm.ts';
+import { DEPLOY, render, skipWithoutHelm } from './helm.ts';
 
 const skip = skipWithoutHelm();
 const VALUES = 'metrics.prometheusRule.enabled=true,metrics.dashboard.enabled=true';
-
-test('the chart renders the same at its path of release 0.1.0', { skip }, async () => {
-  const chart = `${CLONE}/docs/kubernetes/chart`;
-  assert.deepEqual((await render(VALUES, { chart })).all, (await render(VALUES)).all);
-});
 
 for (const name of ['values.yaml', 'okapi-alerts.yml', 'okapi-dashboard.json']) {
   test(`the chart is refused if the link ${name} is missing or a text file`, { skip }, async () => {

@@ -103,7 +103,7 @@ describe('the packed package', () => {
     const files = await readdir(folder, { recursive: true });
     const others = files
       .filter((file) => /\.([cm]?[jt]s|map)$/.test(file))
-      .filter((file) => !/^(deploy\/helm|docs\/kubernetes\/chart)\/scripts\//.test(file))
+      .filter((file) => !file.startsWith('deploy/helm/scripts/'))
       .filter(
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );
@@ -131,7 +131,7 @@ describe('the packed package', () => {
     assert.match(stdout, VERSION);
   });
 
-  test('has the deployment files, also at the paths of release 0.1.0', () =>
+  test('has the deployment files', () =>
     assertHasDeployFiles(`${project}/node_modules/okapi`));
 
   test('has the manual, and every file that it links to', () =>

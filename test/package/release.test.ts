@@ -99,7 +99,7 @@ describe('a release', { skip }, () => {
     assert.deepEqual(await bundleOf(`${home}/lib`), await bundleOf(REPOSITORY));
   });
 
-  test('has the deployment files as real files, also at the paths of release 0.1.0', async () => {
+  test('has the deployment files as real files', async () => {
     assertHasDeployFiles(home);
     assert.equal((await run('find', [home, '-type', 'l'])).stdout, '');
   });

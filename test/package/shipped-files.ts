@@ -5,10 +5,10 @@ import path from 'node:path';
 import { inRepository } from '../support/repository.ts';
 import { contentOf } from '../support/repository-links.ts';
 
-/** Asserts that the deployment files are complete, also at the paths of earlier releases. */
+/** Asserts that the deployment files are complete. */
 export function assertHasDeployFiles(root: string): void {
-  const current = ['helm', 'kubernetes', 'prometheus', 'grafana'].map((it) => `deploy/${it}`);
-  for (const it of [...current, 'docs/kubernetes', 'docs/monitoring']) {
+  const folders = ['helm', 'kubernetes', 'prometheus', 'grafana'].map((it) => `deploy/${it}`);
+  for (const it of folders) {
     assert.deepEqual(contentOf(path.join(root, it)), contentOf(inRepository(it)), it);
   }
 }

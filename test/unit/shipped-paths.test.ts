@@ -10,7 +10,6 @@ const TEMPORARY = /(?:\/(?:var\/)?tmp|\/dev\/shm)(?![\w-])[^\s`'",)]*/g;
 const HARMLESS: Readonly<Record<string, readonly string[]>> = {
   'CHANGELOG.md': ['/tmp/zookeeper'],
   'deploy/helm/templates/_config.tpl': ['/tmp'],
-  'docs/kubernetes/chart/templates/_config.tpl': ['/tmp'],
   'docs/kerberos.md': ['/tmp/krb5cc_$UID'],
   'docs/reference/data-directory.md': ['/tmp/okapi-lock-*.sock'],
   'docs/reference/kerberos.md': ['/tmp/krb5cc_<uid>'],

@@ -63,7 +63,7 @@ for (const kind of ['symbolic links', 'text files', 'missing'] as const) {
       assert(!lstatSync(at(link)).isSymbolicLink(), link);
       assert.deepEqual(contentOf(at(link)), contentOf(at(target)), link);
     }
-    assert.equal(contentOf(at('docs/kubernetes/chart/copies/values.yaml')), 'edited');
+    assert.equal(contentOf(at('deploy/helm/copies/values.yaml')), 'edited');
 
     if (kind === 'missing') return;
     run('restore');

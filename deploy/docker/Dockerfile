@@ -44,9 +44,8 @@ RUN apt-get update \
 WORKDIR /opt/okapi
 COPY --from=build /opt/okapi/package.json ./package.json
 COPY --from=build /opt/okapi/node_modules ./node_modules
-# As in the package: the bundle with its entry files, the console, and the client.
+# As in the package: the bundle with its entry file, the console, and the client.
 COPY --from=build /opt/okapi/dist/cli/main.js ./dist/cli/main.js
-COPY --from=build /opt/okapi/dist/server/main.js ./dist/server/main.js
 COPY --from=build /opt/okapi/dist/cli/bundle ./dist/cli/bundle
 COPY --from=build /opt/okapi/dist/ui ./dist/ui
 COPY --from=build /opt/okapi/client/package.json ./client/package.json

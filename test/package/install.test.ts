@@ -109,14 +109,13 @@ describe('the packed package', () => {
       );
     assert.deepEqual(others.toSorted(), [
       'dist/cli/main.js',
-      'dist/server/main.js',
       'scripts/require-build.js',
     ]);
     assert(files.includes('dist/cli/bundle/server-script.js.map'));
     // Only the Node.js that has packed it could use its bytecode.
     assert(!files.some((file) => file.endsWith('.cache')));
     for (const [program, ...args] of [
-      [process.execPath, path.join(folder, 'dist/server/main.js')],
+      [process.execPath, path.join(folder, 'dist/cli/main.js')],
       [path.join(folder, 'cli/container/bin/zkServer.sh')],
     ]) {
       assert.match((await run(program!, [...args, 'version'])).stdout, VERSION);

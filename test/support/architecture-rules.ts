@@ -67,9 +67,6 @@ const ALLOWED_IMPORTS: ReadonlyMap<string, readonly string[]> = new Map([
   ],
 ]);
 
-/** Former entry file of the command. Scripts still use it, so it may import `cli/`. */
-const LEGACY_ENTRY = 'server/main.ts';
-
 /** The files of `okapi`, `okapi/recipes` and `okapi/testing`. */
 const PACKAGE_ENTRIES: readonly string[] = [
   'client/index.ts',
@@ -208,7 +205,6 @@ function isOutside(file: string): boolean {
     /^cli\/[^/]+$/.test(file) ||
     file === 'client/index.ts' ||
     file === 'cli/testing/index.ts' ||
-    file === LEGACY_ENTRY ||
     file === 'protocol/jute-ts/src/cli.ts' ||
     isTest(file)
   );
@@ -248,7 +244,6 @@ function checkImports(file: SourceFile, source: ScannedSource): readonly string[
     const found: string[] = [];
     if (to === undefined) found.push(`${where}, which is outside of the house`);
     else if (isTest(target) && !isTest(file.path)) found.push(`${where}: nothing imports tests`);
-    else if (file.path === LEGACY_ENTRY) return found;
     else if (from !== undefined && from !== to && !ALLOWED_IMPORTS.get(from)?.includes(to)) {
       found.push(`${where}: ${from} must not import ${to}`);
     }

@@ -10,7 +10,6 @@ export type ImportGraph = ReadonlyMap<string, readonly string[]>;
  * other.
  */
 export const SERVER_ORDER: readonly string[] = [
-  'main.ts',
   'io/',
   'service-notice.ts',
   'server-state.ts',

@@ -16,7 +16,7 @@ export type OkapiOptions = ServerOptions & {
  * Main file of the built server, relative to dist/test/support. The environment variable OKAPI_MAIN
  * selects another version.
  */
-export const OKAPI_MAIN: string = process.env['OKAPI_MAIN'] ?? inRepository('dist/server/main.js');
+export const OKAPI_MAIN: string = process.env['OKAPI_MAIN'] ?? inRepository('dist/cli/main.js');
 
 /**
  * Returns the `skip` option of a test that needs a built Okapi server. With CI=true, it is always

@@ -63,8 +63,7 @@ test('every source file keeps the rules of the house', () => {
 test('no files or folders import each other, and cli/, server/ and znodes/ keep their order', () => {
   const graph = importGraph(SOURCES.filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
-  // Scripts still start the command by its former entry file.
-  assert.deepEqual(findMutualFolders(graph), ['server/main.ts imports cli/main.ts']);
+  assert.deepEqual(findMutualFolders(graph), []);
   const entries = [
     ...SERVER_ORDER.map((entry) => `server/${entry}`),
     ...CLI_ORDER.map((entry) => `cli/${entry}`),

@@ -2,7 +2,7 @@
  * Records what a version of Okapi stores, what its servers answered, and its interface: see
  * okapi/README.md.
  *
- *     OKAPI_MAIN=<built copy of that version>/dist/server/main.js node dist/test/vectors/record-okapi.js [name]
+ *     OKAPI_MAIN=<built copy of that version>/dist/cli/main.js node dist/test/vectors/record-okapi.js [name]
  *
  * The name is that of the folder; by default, the number of the version.
  */

@@ -43,7 +43,7 @@ export type ConfigFilesPorts = {
 
 /** What it means that zoo.cfg cannot be replaced. */
 export const UNWRITABLE_CONFIG_EFFECT =
-  'the members are stored with the data only, and reconfig works; before you start Apache ZooKeeper or an earlier Okapi with this zoo.cfg, write the lines of the present members into it';
+  'the members are stored with the data only, and reconfig works; before you start Apache ZooKeeper with this zoo.cfg, write the lines of the present members into it';
 
 /**
  * Writes the quorum configuration of a server: first with its data (`stored-members.ts`), then

@@ -107,10 +107,7 @@ describe('the packed package', () => {
       .filter(
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );
-    assert.deepEqual(others.toSorted(), [
-      'dist/cli/main.js',
-      'scripts/require-build.js',
-    ]);
+    assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'scripts/require-build.js']);
     assert(files.includes('dist/cli/bundle/server-script.js.map'));
     // Only the Node.js that has packed it could use its bytecode.
     assert(!files.some((file) => file.endsWith('.cache')));
@@ -130,8 +127,7 @@ describe('the packed package', () => {
     assert.match(stdout, VERSION);
   });
 
-  test('has the deployment files', () =>
-    assertHasDeployFiles(`${project}/node_modules/okapi`));
+  test('has the deployment files', () => assertHasDeployFiles(`${project}/node_modules/okapi`));
 
   test('has the manual, and every file that it links to', () =>
     assertHasManual(`${project}/node_modules/okapi`));

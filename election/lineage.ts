@@ -1,3 +1,4 @@
+import { int32ToHex } from '../lib/int32.ts';
 import { compareInt64 } from '../protocol/int64.ts';
 import { epochOf, type Zxid } from '../protocol/zxid.ts';
 import { splitEpochIds } from '../storage/metadata/epoch-files.ts';
@@ -69,11 +70,7 @@ export function epochIdsUpTo(ids: EpochIds, current: number): EpochIds {
 
 /** Returns an epoch id. `random` is uniform in [0, 1). */
 export function newEpochId(random: number): string {
-  return toWord(Math.floor(random * 0x1_0000_0000));
-}
-
-function toWord(value: number): string {
-  return (value >>> 0).toString(16).padStart(8, '0');
+  return int32ToHex(Math.floor(random * 0x1_0000_0000));
 }
 
 /**
@@ -84,7 +81,7 @@ function toWord(value: number): string {
 export function formatEpochIds(ids: EpochIds): string {
   const parts = [...ids].flatMap(([epoch, id]) => {
     const base = ids.bases?.get(epoch);
-    const words = base === undefined ? [id] : [toWord(base.hi), toWord(base.lo), id];
+    const words = base === undefined ? [id] : [int32ToHex(base.hi), int32ToHex(base.lo), id];
     return words.map((word) => `${epoch}:${word}`);
   });
   return parts.join(' ');

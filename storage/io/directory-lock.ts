@@ -1,6 +1,7 @@
 import { type BigIntStats, close, closeSync, fstat, open, promises } from 'node:fs';
 import { promisify } from 'node:util';
-import { hasCode, type OwnLock } from '../../lib/io/lock/lock-socket.ts';
+import { hasCode } from '../../lib/error-code.ts';
+import type { OwnLock } from '../../lib/io/lock/lock-socket.ts';
 import { findLockHolder, holderText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { findJavaWriter } from './java-writer.ts';
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { connect, createServer, type ListenOptions } from 'node:net';
+import { hasCode } from '../../error-code.ts';
 import { openServer } from '../listening-sockets.ts';
 
 /** Maximum time to wait for the holder of a lock to send its pid. */
@@ -76,8 +77,4 @@ export function digestOf(name: string): string {
 /** Whether the system never permits such a socket, as in a sandbox. */
 export function isForbidden(error: unknown): boolean {
   return hasCode(error, 'EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EACCES', 'EPERM', 'EROFS', 'ENOTSUP');
-}
-
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return codes.includes((error as NodeJS.ErrnoException).code ?? '');
 }

@@ -3,14 +3,15 @@
  * FILE_FLAG_FIRST_PIPE_INSTANCE, so the holder also keeps a file open without sharing it. That file
  * alone would not suffice, because each user has a temporary folder of their own.
  */
+
 import { closeSync, constants, openSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { hasCode } from '../../error-code.ts';
 import {
   ask,
   bind,
   digestOf,
-  hasCode,
   type LockHolder,
   type LockMethod,
   type LockOptions,

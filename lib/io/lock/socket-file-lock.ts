@@ -3,15 +3,16 @@
  * lock if no other file of that lock accepts connections. Of two contenders, the later one sees the
  * earlier one. No file name is used twice, so the removal of a stale file cannot hit a new holder.
  */
+
 import { randomBytes, randomInt } from 'node:crypto';
 import { readdir, unlink } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { hasCode } from '../../error-code.ts';
 import { isRunning } from '../is-running.ts';
 import {
   ask,
   bind,
   digestOf,
-  hasCode,
   type LockHolder,
   type LockMethod,
   type LockOptions,

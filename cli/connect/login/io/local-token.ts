@@ -1,13 +1,14 @@
 /** Finds the admin tokens of the servers on this machine; see `server/http/token-offer.ts`. */
+
 import { randomUUID } from 'node:crypto';
 import { constants, open, stat } from 'node:fs/promises';
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Endpoint } from '../../../../client/connect-string.ts';
 import type { ListeningPort } from '../../../../health/member-report.ts';
+import { hasCode } from '../../../../lib/error-code.ts';
 import { addressesOf } from '../../../../lib/io/listening-sockets.ts';
 import { askLocalService, listLocalServices, machineMs } from '../../../../lib/io/local-service.ts';
-import { hasCode } from '../../../../lib/io/lock/lock-socket.ts';
 import type { Authorize } from '../../../../lib/io/send-http.ts';
 import { MAX_TOKEN_FILE_BYTES, tokenIn } from '../../../../server/http/token.ts';
 import { OFFER_PREFIX, parseOffer, type TokenOffer } from '../../../../server/http/token-offer.ts';

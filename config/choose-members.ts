@@ -45,27 +45,20 @@ export type ChosenMembers = Members &
  *
  * deviates: Apache's server takes zoo.cfg in any case.
  */
-export function chooseMembers(
-  sources: MemberSources,
-  settings: Settings,
-  findings: Findings,
-): ChosenMembers {
+export function chooseMembers(sources: MemberSources, settings: Settings): ChosenMembers {
   const { file, dynamicText, membersFile } = sources;
   const content = membersFile?.content ?? null;
   const stored =
     typeof content === 'string' ? parseStoredMembers(content) : (content?.message ?? null);
   if (typeof stored === 'string') {
-    return withoutStored(membersFile!, stored, sources, { settings, findings });
+    return withoutStored(membersFile!, stored, sources, settings);
   }
   if (settings.value('declaredSize') !== null) {
-    return fromDeclared(readMembers(settings, dynamicText, findings), stored, settings, findings);
+    return fromDeclared(readMembers(settings, dynamicText), stored, settings);
   }
   const committed = stored?.committed ?? null;
   if (membersFile === null || stored === null || committed === null) {
-    return fromFile(readMembers(settings, dynamicText, findings), stored, sources, {
-      settings,
-      findings,
-    });
+    return fromFile(readMembers(settings, dynamicText), stored, sources, settings);
   }
   const { path } = membersFile;
   const place = { source: file, line: null };
@@ -80,13 +73,12 @@ export function chooseMembers(
   const dynamicFile = settings.value('dynamicConfigFile');
   if (dynamicFile !== null && dynamicText === null) {
     const text = `dynamicConfigFile=${dynamicFile} cannot be read, so the members in ${path} are used`;
-    findings.warn('STORED_MEMBERS', place, 'dynamicConfigFile', text);
+    settings.findings.warn('STORED_MEMBERS', place, 'dynamicConfigFile', text);
     return fromData(null);
   }
 
-  const given = readMembers(settings, dynamicText, findings);
-  const inFile = (kept: StoredMembers): ChosenMembers =>
-    fromFile(given, kept, sources, { settings, findings });
+  const given = readMembers(settings, dynamicText);
+  const inFile = (kept: StoredMembers): ChosenMembers => fromFile(given, kept, sources, settings);
   const byVersion = compareInt64(given.quorum?.version ?? INT64_ZERO, committed.version);
   // Apache's server has run on this data since.
   if (byVersion > 0) return inFile({ ...stored, proposed: null });
@@ -97,7 +89,7 @@ export function chooseMembers(
   if (byVersion === 0 || ![committed, stored.proposed].some(isResultOfChange)) {
     const text = `the server lines differ from ${learned}, and replace them; make them equal on all servers`;
     // Without reconfigEnabled, the stored members are not updated, and the warning would remain.
-    if (isChangeable) findings.warn('STORED_MEMBERS', place, 'server.N', text);
+    if (isChangeable) settings.findings.warn('STORED_MEMBERS', place, 'server.N', text);
     const replacedVoters = [committed, stored.proposed].flatMap((it) => [...(it?.voters ?? [])]);
     const chosen = inFile(byVersion === 0 ? stored : { ...stored, committed: null });
     return isChangeable ? { ...chosen, replacedVoters } : chosen;
@@ -106,11 +98,11 @@ export function chooseMembers(
   if (!hasKnownAddress(given, stored)) {
     // A copy of the data must not join the ensemble that it was taken from.
     const text = `no server line has an address of ${learned}, so the data may be that of another ensemble; check dataDir, or remove ${path} to use it with this configuration`;
-    findings.error('CONFLICT', place, 'server.N', text);
+    settings.findings.error('CONFLICT', place, 'server.N', text);
     return inFile(stored);
   }
   const text = `the server lines are ignored, because they differ from ${learned}; change members with okapi member; ${remedy}`;
-  findings.warn('STORED_MEMBERS', place, 'server.N', text);
+  settings.findings.warn('STORED_MEMBERS', place, 'server.N', text);
   return fromData(given.quorum);
 }
 
@@ -119,11 +111,10 @@ function fromDeclared(
   given: Members,
   stored: StoredMembers | null,
   settings: Settings,
-  findings: Findings,
 ): ChosenMembers {
   // As in stored members, several addresses of a server are sorted.
   const lines = given.quorum && QuorumConfig.parse(given.quorum.text);
-  const source = readSizeSource(lines, settings, findings);
+  const source = readSizeSource(lines, settings);
   const chosen = { ...given, quorum: lines, proposed: null, stored, overridden: null };
   if (source === null || lines === null) return chosen;
   const committed = stored?.committed ?? null;
@@ -147,24 +138,24 @@ function withoutStored(
   { path, content }: MembersFile,
   why: string,
   sources: MemberSources,
-  { settings, findings }: { readonly settings: Settings; readonly findings: Findings },
+  settings: Settings,
 ): ChosenMembers {
   const problem = `cannot read the members that this server has last learned: ${why}`;
   const refusal = `${problem}; copy the file from another member, or write the lines of the present members into zoo.cfg and remove it`;
   const place = { source: path, line: null };
-  const chosen = chooseMembers({ ...sources, membersFile: null }, settings, findings);
+  const chosen = chooseMembers({ ...sources, membersFile: null }, settings);
   const isDamaged = typeof content === 'string' ? !isLaterFormat(content) : isLostContent(content);
   const isRepairable = isDamaged && settings.value('selfRepair');
   const isCopy = settings.value('reconfigEnabled') && chosen.quorum !== null;
   if (!isRepairable || !(chosen.declared || isCopy)) {
-    findings.error('UNREADABLE', place, 'server.N', refusal);
+    settings.findings.error('UNREADABLE', place, 'server.N', refusal);
     return chosen;
   }
   const source = chosen.declared
     ? 'the other servers'
     : 'the server lines, unless those are outdated';
   const text = `${problem}; it takes them from ${source}; check its disk`;
-  findings.warn('STORED_MEMBERS', place, 'server.N', text);
+  settings.findings.warn('STORED_MEMBERS', place, 'server.N', text);
   return chosen.declared ? chosen : { ...chosen, damagedMembers: `${path}: ${refusal}` };
 }
 
@@ -173,13 +164,15 @@ function fromFile(
   { servers, quorum }: Members,
   stored: StoredMembers | null,
   sources: MemberSources,
-  { settings, findings }: { readonly settings: Settings; readonly findings: Findings },
+  settings: Settings,
 ): ChosenMembers {
   const chosen = { servers, quorum, proposed: null, stored, overridden: null };
   if (quorum === null || !settings.value('reconfigEnabled')) return chosen;
   const isStoredCurrent = stored !== null && isOf(stored, quorum);
   const inNextFile =
-    isStoredCurrent || stored?.proposed ? readUnlogged(sources) : readProposed(sources, findings);
+    isStoredCurrent || stored?.proposed
+      ? readUnlogged(sources)
+      : readProposed(sources, settings.findings);
   const ofData = laterThan(quorum, stored?.proposed ?? null);
   const proposed = laterThan(ofData ?? quorum, inNextFile) ?? ofData;
   if (settings.value('dynamicConfigFile') !== null) return { ...chosen, proposed };

@@ -77,7 +77,8 @@ export type Config = Fields<''> & {
    * `juteMaxBufferBytes`. Apache's servers read no longer ones from their logs and their leader.
    */
   readonly juteMaxBufferExtraBytes: number;
-  readonly requestThrottle: RequestThrottleConfig;
+  /** A queue in front of the pipeline. */
+  readonly requestThrottle: Fields<'requestThrottle.'>;
   readonly multiRead: MultiReadLimits;
   readonly connectionThrottle: ConnectionThrottleConfig;
   /** Longest time to wait for one more transaction while a batch is delayed. */
@@ -122,26 +123,15 @@ export type TlsConfig = {
   readonly handshakeTimeoutMs: number;
 };
 
-export type ClientTls = TlsConfig & {
-  /** Whether `clientPort` accepts TLS, too. */
-  readonly isOnClientPort: boolean;
-  /** Handshakes at one time, above which new clients are disconnected; null: no limit. */
-  readonly maxHandshakes: number | null;
-};
+export type ClientTls = TlsConfig & Fields<'clientTls.'>;
 
-export type PeerTls = TlsConfig & {
-  /** Whether this server uses TLS when it connects to a peer. */
-  readonly dialsTls: boolean;
-  readonly acceptsPlainText: boolean;
-  /** Whether the certificate of a peer must contain the name that this server connects to. */
-  readonly checksNames: boolean;
-  /** Whether names are compared as Java does for HTTPS, without a reverse look-up. */
-  readonly followsHttps: boolean;
-  /** Whether the certificate of a member passes `checksAddresses` from any address. */
-  readonly acceptsAnyMember: boolean;
-  /** Whether each certificate that `okapi secure` has made for a member passes it. */
-  readonly acceptsOwnIssuer: boolean;
-};
+export type PeerTls = TlsConfig &
+  Fields<'ensemble.tls.'> & {
+    /** Whether the certificate of a peer must contain the name that this server connects to. */
+    readonly checksNames: boolean;
+    /** Whether each certificate that `okapi secure` has made for a member passes it. */
+    readonly acceptsOwnIssuer: boolean;
+  };
 
 export type AuditConfig = {
   /** Directory of `zookeeper_audit.log`; null for standard output. */
@@ -235,9 +225,6 @@ export type EnsembleConfig = Fields<'ensemble.'> & {
   readonly observerLogs: boolean;
 };
 
-/** `request_throttle_*`: a queue in front of the pipeline. */
-export type RequestThrottleConfig = Fields<'requestThrottle.'>;
-
 /** What a server offers to ClickHouse. */
 export type KeeperConfig = {
   readonly availabilityZone: string | null;
@@ -294,14 +281,7 @@ export type SaslConfig = Fields<'sasl.'> & {
 };
 
 /** Authentication of the members of an ensemble by SASL, with DIGEST-MD5 or Kerberos. */
-export type PeerSaslConfig = {
-  /** Sections of the JAAS file: who may connect, and as whom this server connects. */
-  readonly serverSection: string;
-  readonly learnerSection: string;
-  /** Whether all who connect must authenticate. */
-  readonly isRequired: boolean;
-  /** Whether this server authenticates when it connects. */
-  readonly dialsSasl: boolean;
+export type PeerSaslConfig = Fields<'ensemble.sasl.'> & {
   /** Passwords of those who connect, by user; empty before the JAAS file is read. */
   readonly users: ReadonlyMap<string, string>;
   /** Null before the JAAS file is read, if `dialsSasl` is false, and with Kerberos. */

@@ -181,7 +181,7 @@ function parsed(
   if (flagFindings !== undefined) findings.include(flagFindings);
   const settings = new Settings(sources, findings);
   const given = givenSettings(sources);
-  const config = buildConfig({ ...sources, settings, given }, findings);
+  const config = buildConfig({ ...sources, settings, given });
   const directories = file === null ? [] : namedDirectories(settings);
   const { notApplicable } = settings;
   return { config, warnings: findings.warnings, notApplicable, directories };

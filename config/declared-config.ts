@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import { listenHost } from '../election/server-line.ts';
-import type { Findings } from './config-error.ts';
 import type { Settings } from './settings.ts';
 
 /** Where a server reads how many members its ensemble should have (`declaredSize`). */
@@ -28,16 +27,11 @@ const FORMS = 'a number, the absolute path of a file with a number, or statefuls
  *
  * @param lines null if the server lines form no ensemble
  */
-export function readSizeSource(
-  lines: QuorumConfig | null,
-  settings: Settings,
-  findings: Findings,
-): SizeSource | null {
-  const setting = settings.get(KEY);
+export function readSizeSource(lines: QuorumConfig | null, settings: Settings): SizeSource | null {
   const text = settings.value(KEY);
-  if (setting === undefined || text === null) return null;
+  if (text === null) return null;
   const refuse = (code: 'BAD_VALUE' | 'CONFLICT', why: string): null => {
-    findings.error(code, setting, KEY, `${KEY}=${text} ${why}`);
+    settings.error(code, KEY, `${KEY}=${text} ${why}`);
     return null;
   };
   if (lines === null) {

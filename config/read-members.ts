@@ -7,7 +7,7 @@ import {
 } from '../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/server-id.ts';
 import { parseServerLine, SERVER_LINE_FORM, type ServerLine } from '../election/server-line.ts';
-import { int64FromHex } from '../protocol/int64.ts';
+import { INT64_ZERO, int64FromHex } from '../protocol/int64.ts';
 import type { Findings } from './config-error.ts';
 import { findKey } from './keys/keys.ts';
 import { parseFile } from './properties-file.ts';
@@ -33,29 +33,22 @@ const FAMILIES = ['server.N', 'group.N', 'weight.N'] as const;
  * They form an ensemble if there are two participants, or one and `standaloneEnabled=false`
  * (QuorumPeerConfig, `isDistributed`).
  */
-export function readMembers(
-  settings: Settings,
-  dynamicText: string | null,
-  findings: Findings,
-): Members {
-  const pointer = settings.get('dynamicConfigFile');
+export function readMembers(settings: Settings, dynamicText: string | null): Members {
   const dynamicFile = settings.value('dynamicConfigFile');
-  if (pointer === undefined || dynamicFile === null) {
-    return membersOf(settings, settings, { hi: 0, lo: 0 }, findings);
-  }
+  if (dynamicFile === null) return membersOf(settings, settings, INT64_ZERO);
   const misplaced = FAMILIES.flatMap((family) => settings.family(family))[0];
   if (misplaced !== undefined) {
     const text = `${misplaced.name} is ignored because dynamicConfigFile is set; move it to ${dynamicFile}, or remove dynamicConfigFile`;
-    findings.error('CONFLICT', misplaced, misplaced.name, text);
+    settings.findings.error('CONFLICT', misplaced, misplaced.name, text);
     return NO_MEMBERS;
   }
   if (dynamicText === null) {
     const text = `dynamicConfigFile=${dynamicFile} cannot be read; name the file with the server lines`;
-    findings.error('UNREADABLE', pointer, 'dynamicConfigFile', text);
+    settings.error('UNREADABLE', 'dynamicConfigFile', text);
     return NO_MEMBERS;
   }
-  const lines = readDynamicFile(dynamicFile, dynamicText, findings);
-  return membersOf(settings, lines, versionOf(dynamicFile), findings);
+  const lines = readDynamicFile(dynamicFile, dynamicText, settings.findings);
+  return membersOf(settings, lines, versionOf(dynamicFile));
 }
 
 /**
@@ -84,45 +77,40 @@ function readDynamicFile(file: string, text: string, findings: Findings): Settin
  * number.
  */
 function versionOf(file: string): QuorumConfig['version'] {
-  return int64FromHex(file.slice(file.lastIndexOf('.') + 1)) ?? { hi: 0, lo: 0 };
+  return int64FromHex(file.slice(file.lastIndexOf('.') + 1)) ?? INT64_ZERO;
 }
 
-function membersOf(
-  settings: Settings,
-  lines: Settings,
-  version: QuorumConfig['version'],
-  findings: Findings,
-): Members {
-  const servers = readServers(lines, findings);
-  const hierarchy = readHierarchy(lines, findings);
+function membersOf(settings: Settings, lines: Settings, version: QuorumConfig['version']): Members {
+  const servers = readServers(lines);
+  const hierarchy = readHierarchy(lines);
   if (servers === undefined || hierarchy === undefined) return NO_MEMBERS;
-  if (!isEnsemble(servers, settings, lines, findings)) return { servers, quorum: null };
+  if (!isEnsemble(servers, settings, lines)) return { servers, quorum: null };
   try {
     return { servers, quorum: new QuorumConfig({ version, servers, hierarchy }) };
   } catch (error) {
     if (!(error instanceof QuorumConfigError)) throw error;
     const place = lines.family('group.N')[0] ?? lines.family('weight.N')[0]!;
-    findings.error('CONFLICT', place, 'group.N', error.message);
+    settings.findings.error('CONFLICT', place, 'group.N', error.message);
     return { servers, quorum: null };
   }
 }
 
 /** Returns the server lines; undefined if one is invalid. */
-function readServers(lines: Settings, findings: Findings): readonly ServerLine[] | undefined {
+function readServers(lines: Settings): readonly ServerLine[] | undefined {
   const settings = lines.family('server.N');
   const servers: ServerLine[] = [];
   for (const setting of settings) {
     const { name, text, raw } = setting;
-    const id = numberOf(setting, findings);
+    const id = numberOf(setting, lines.findings);
     if (id === undefined) continue;
     const line = parseServerLine(id, text);
     const slip = typeof line === 'string' ? findSlip(raw) : null;
     if (slip !== null && typeof parseServerLine(id, slip.meant ?? '') !== 'string') {
       const message = `${name}=${text} is not accepted: ${slip.why}; write ${name}=${slip.meant}`;
-      findings.error('BAD_VALUE', setting, name, message);
+      lines.findings.error('BAD_VALUE', setting, name, message);
     } else if (typeof line === 'string') {
       const remedy = `write ${SERVER_LINE_FORM}`;
-      findings.error('BAD_VALUE', setting, name, `${name}=${text} ${line}; ${remedy}`);
+      lines.findings.error('BAD_VALUE', setting, name, `${name}=${text} ${line}; ${remedy}`);
     } else {
       servers.push(line);
     }
@@ -131,22 +119,23 @@ function readServers(lines: Settings, findings: Findings): readonly ServerLine[]
 }
 
 /** Returns the groups; null if there are none, and undefined if a line is invalid. */
-function readHierarchy(lines: Settings, findings: Findings): QuorumGroups | null | undefined {
+function readHierarchy(lines: Settings): QuorumGroups | null | undefined {
   const groupLines = lines.family('group.N');
   const weightLines = lines.family('weight.N');
   if (groupLines.length + weightLines.length === 0) return null;
   const groups = new Map<number, readonly ServerId[]>();
   const weights = new Map<ServerId, number>();
   for (const setting of groupLines) {
-    const group = numberOf(setting, findings);
+    const group = numberOf(setting, lines.findings);
     const members = parseGroupMembers(setting.text);
-    if (members === undefined) refuse(setting, 'the ids of its servers, as in 1:2:3', findings);
+    if (members === undefined)
+      refuse(setting, 'the ids of its servers, as in 1:2:3', lines.findings);
     else if (group !== undefined) groups.set(group, members);
   }
   for (const setting of weightLines) {
-    const id = numberOf(setting, findings);
+    const id = numberOf(setting, lines.findings);
     const weight = parseWeight(setting.text);
-    if (weight === undefined) refuse(setting, 'a whole number from 0', findings);
+    if (weight === undefined) refuse(setting, 'a whole number from 0', lines.findings);
     else if (id !== undefined) weights.set(toServerId(id), weight);
   }
   const isWhole = groups.size === groupLines.length && weights.size === weightLines.length;
@@ -168,21 +157,15 @@ function refuse(setting: Setting, expected: string, findings: Findings): void {
   findings.error('BAD_VALUE', setting, name, `${name}=${text} is not accepted; write ${expected}`);
 }
 
-function isEnsemble(
-  servers: readonly ServerLine[],
-  settings: Settings,
-  lines: Settings,
-  findings: Findings,
-): boolean {
+function isEnsemble(servers: readonly ServerLine[], settings: Settings, lines: Settings): boolean {
   const observers = servers.filter(({ role }) => role === 'observer');
   const participantCount = servers.length - observers.length;
   if (participantCount > 1) return true;
   if (!settings.value('standaloneEnabled')) {
     if (participantCount === 1) return true;
-    const place = settings.get('standaloneEnabled')!;
     const text =
       'standaloneEnabled=false needs a participant; add server.1=host:2888:3888, or remove it';
-    findings.error('CONFLICT', place, 'standaloneEnabled', text);
+    settings.error('CONFLICT', 'standaloneEnabled', text);
     return false;
   }
   if (observers.length === 0) return false;
@@ -193,6 +176,6 @@ function isEnsemble(
   const there = participantCount === 0 ? 'no participant' : 'one participant';
   const alone = participantCount === 0 ? '' : ', or standaloneEnabled=false for an ensemble of one';
   const text = `${name} is an observer, but there is ${there}, which is not an ensemble; add server lines of participants${alone}`;
-  findings.error('CONFLICT', place, name, text);
+  settings.findings.error('CONFLICT', place, name, text);
   return false;
 }

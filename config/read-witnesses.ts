@@ -1,6 +1,5 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/server-id.ts';
-import type { Findings } from './config-error.ts';
 import type { Config } from './config-type.ts';
 import type { Settings } from './settings.ts';
 
@@ -12,16 +11,14 @@ import type { Settings } from './settings.ts';
 export function readWitnesses(
   quorum: QuorumConfig | null,
   settings: Settings,
-  findings: Findings,
 ): ReadonlySet<ServerId> {
-  const setting = settings.get('witness');
+  const text = settings.get('witness')?.text;
   const witnesses = new Set<ServerId>();
-  if (setting === undefined) return witnesses;
-  const { text } = setting;
+  if (text === undefined) return witnesses;
   for (const part of text.split(',').map((it) => it.trim())) {
     if (!/^\d{1,15}$/.test(part)) {
       const message = `witness=${text} is not accepted; write the id of a server, as in witness=3`;
-      findings.error('BAD_VALUE', setting, 'witness', message);
+      settings.error('BAD_VALUE', 'witness', message);
       return witnesses;
     }
     witnesses.add(toServerId(Number(part)));
@@ -30,11 +27,11 @@ export function readWitnesses(
   const unknown = [...witnesses].find((id) => !quorum.voters.has(id));
   if (unknown !== undefined) {
     const message = `witness=${text}: server.${unknown} has no vote here; it has one when reconfig makes it a participant`;
-    findings.warn('UNSAFE', setting, 'witness', message);
+    settings.warn('UNSAFE', 'witness', message);
   }
   if ([...quorum.voters].every((id) => witnesses.has(id))) {
     const message = `witness=${text} leaves no participant with data, so none could lead; remove an id`;
-    findings.error('CONFLICT', setting, 'witness', message);
+    settings.error('CONFLICT', 'witness', message);
   }
   return witnesses;
 }

@@ -1,5 +1,10 @@
 import { isSetByProperty } from './apache-value.ts';
-import type { ConfigWarningCode, Findings, SourceLocation } from './config-error.ts';
+import type {
+  ConfigErrorCode,
+  ConfigWarningCode,
+  Findings,
+  SourceLocation,
+} from './config-error.ts';
 import type { JvmFlag } from './flags/jvm-flags.ts';
 import { isSecretName } from './given-settings.ts';
 import type { ConfigKey } from './keys/key.ts';
@@ -55,7 +60,8 @@ type LostSetting = {
 export class Settings {
   /** Keys that do not apply to Node.js, as written. */
   readonly notApplicable: readonly string[];
-  readonly #findings: Findings;
+  /** Receives the errors and warnings about these settings. */
+  readonly findings: Findings;
   readonly #byName: Map<string, Setting> = new Map();
   /** Unknown keys by the key that was probably intended. */
   readonly #lookalikes: Map<string, SourceLocation & { readonly written: string }> = new Map();
@@ -64,7 +70,7 @@ export class Settings {
   readonly #sources: SettingSources;
 
   constructor(sources: SettingSources, findings: Findings) {
-    this.#findings = findings;
+    this.findings = findings;
     this.#sources = sources;
     const { file, properties, systemProperties, jvmFlags = [] } = sources;
     for (const [name, text] of systemProperties) {
@@ -101,6 +107,21 @@ export class Settings {
     return [...this.#byName.values()].filter(({ key }) => key.name === name);
   }
 
+  /** Returns where a key is set; the whole file if it is not. */
+  placeOf(name: KeyName): SourceLocation {
+    return this.get(name) ?? { source: this.#sources.file, line: null };
+  }
+
+  /** Reports an error at the place of a key. */
+  error(code: ConfigErrorCode, name: KeyName, text: string): void {
+    this.findings.error(code, this.placeOf(name), name, text);
+  }
+
+  /** Reports a warning at the place of a key. */
+  warn(code: ConfigWarningCode, name: KeyName, text: string): void {
+    this.findings.warn(code, this.placeOf(name), name, text);
+  }
+
   /**
    * Reports that a required key is missing, at the place of a misspelled one if there is any.
    *
@@ -109,14 +130,14 @@ export class Settings {
   missing(name: KeyName, place: SourceLocation, text: string, remedy: string): void {
     const lookalike = this.#lookalikes.get(name);
     if (lookalike === undefined) {
-      this.#findings.error('MISSING_KEY', place, name, `${text}; ${remedy}`);
+      this.findings.error('MISSING_KEY', place, name, `${text}; ${remedy}`);
       return;
     }
     const { written } = lookalike;
     const isCase = written.toLowerCase() === name.toLowerCase();
     const why = isCase ? 'upper and lower case count' : `${written} is not a known key`;
     const message = `${text}: ${why}; write ${name} in place of ${written}`;
-    this.#findings.error('MISSING_KEY', lookalike, name, message);
+    this.findings.error('MISSING_KEY', lookalike, name, message);
   }
 
   /** Returns the value of a key; its default if it is not set or invalid. */
@@ -139,7 +160,7 @@ export class Settings {
   #read(setting: Setting): Value | undefined {
     if (!this.#values.has(setting)) {
       const isProtecting = setting.key.protects === true && this.#isInUse(setting.key);
-      this.#values.set(setting, readValue(setting, this.#findings, { isProtecting }));
+      this.#values.set(setting, readValue(setting, this.findings, { isProtecting }));
     }
     return this.#values.get(setting);
   }
@@ -164,7 +185,7 @@ export class Settings {
     const setting: Setting = { ...place, key, name, ...value, ignoredByApache };
     if (ignoredByApache !== null && key.status.kind !== 'notApplicable') {
       const rest = `but Apache ZooKeeper ${ignoredByApache} and ignores this`;
-      this.#findings.warn('IGNORED_BY_APACHE', place, written, `${written} works here, ${rest}`);
+      this.findings.warn('IGNORED_BY_APACHE', place, written, `${written} works here, ${rest}`);
     }
     const slot = key.family === undefined ? key.name : name;
     const earlier = this.#byName.get(slot);
@@ -194,7 +215,7 @@ export class Settings {
     if (other !== undefined) {
       if (!isCertain || other.text === text || !asksForProtection(key, text)) return;
       const message = `${other.name} takes precedence over -D${name} in ${source}; remove one of them`;
-      this.#findings.warn('OVERRIDDEN_PROPERTY', other, other.name, message);
+      this.findings.warn('OVERRIDDEN_PROPERTY', other, other.name, message);
       return;
     }
     const isSecret = isSecretName(name);
@@ -204,7 +225,7 @@ export class Settings {
       const used = key.own === true ? 'is used' : 'is used, as by Apache ZooKeeper';
       const message = `${flag} ${used}; ${remedy} to keep it when you remove the old service`;
       // The checks below report keys without effect.
-      if (key.status.kind === 'used') this.#findings.warn('JVM_FLAG', place, written, message);
+      if (key.status.kind === 'used') this.findings.warn('JVM_FLAG', place, written, message);
       this.#add({ source: `${source}: -D${name}`, line: null }, name, { text, raw: text });
     } else {
       const known = isSecret || /[$`'"\\]/.test(text) ? '<value>' : text;
@@ -219,10 +240,10 @@ export class Settings {
     const isSet = this.#byName.has(key?.family === undefined ? (key?.name ?? '') : (meant ?? ''));
     const distrust = whyTrustUnknown(written, text);
     if (key !== undefined && !isSet && asksForProtection(key, text) && this.#isInUse(key)) {
-      this.#findings.error('MISSING_KEY', place, written, message);
+      this.findings.error('MISSING_KEY', place, written, message);
     } else if (distrust !== null && this.#isInUse(unknownTrustKey(written)!)) {
-      this.#findings.error('NOT_IN_THIS_RELEASE', place, written, distrust);
-    } else this.#findings.warn(code, place, written, message);
+      this.findings.error('NOT_IN_THIS_RELEASE', place, written, distrust);
+    } else this.findings.warn(code, place, written, message);
   }
 
   #addUnknown(place: SourceLocation, written: string, text: string): void {
@@ -232,7 +253,7 @@ export class Settings {
       // server.
       const remedy = `write ${member.toLowerCase()}`;
       const message = `${written} is not a known key: upper and lower case count; ${remedy}`;
-      this.#findings.error('BAD_VALUE', place, written, message);
+      this.findings.error('BAD_VALUE', place, written, message);
       return;
     }
     const isComment = /^(\/\/|;|--)/.test(written);
@@ -249,7 +270,7 @@ export class Settings {
     const code = winner.source === loser.source ? 'DUPLICATE_KEY' : 'OVERRIDDEN_PROPERTY';
     const where = loser.line === null ? loser.source : `${loser.name} in line ${loser.line}`;
     const text = `${winner.name} takes precedence over ${where}, as in Apache ZooKeeper; remove one of them`;
-    this.#findings.warn(code, winner, winner.name, text);
+    this.findings.warn(code, winner, winner.name, text);
   }
 
   #warnOfSlip(setting: Setting): void {
@@ -259,8 +280,8 @@ export class Settings {
     const shown = isSecretName(name) ? name : `${name}=${text}`;
     const remedy = isSecretName(name) ? 'write only the value' : `write ${name}=${slip.meant}`;
     const message = `${shown}: ${slip.why}; ${remedy}`;
-    if (key.own === true) this.#findings.error('BAD_VALUE', setting, name, message);
-    else this.#findings.warn('VALUE_SLIP', setting, name, message);
+    if (key.own === true) this.findings.error('BAD_VALUE', setting, name, message);
+    else this.findings.warn('VALUE_SLIP', setting, name, message);
   }
 
   /** Converts all settings, even unused ones, so that an invalid value is reported at once. */
@@ -275,10 +296,10 @@ export class Settings {
     const absent = `${feature} ${feature.endsWith('s') ? 'are' : 'is'} not in this release`;
     if (refused !== null) {
       const message = `${assignment}: ${absent}, and ${refused}; remove it`;
-      this.#findings.error('NOT_IN_THIS_RELEASE', setting, name, message);
+      this.findings.error('NOT_IN_THIS_RELEASE', setting, name, message);
     } else {
       const message = `${assignment} has no effect: ${absent}`;
-      this.#findings.warn('NOT_IN_THIS_RELEASE', setting, name, message);
+      this.findings.warn('NOT_IN_THIS_RELEASE', setting, name, message);
     }
   }
 }

@@ -151,6 +151,7 @@ export const LIMIT_KEYS = [
   used('netty.server.outstandingHandshake.limit', limit(integer(-1)), {
     meaning:
       'maximum number of concurrent TLS handshakes, above which new clients are disconnected; -1: unlimited',
+    field: 'clientTls.maxHandshakes',
     aliases: ['outstandingHandshake.limit'],
   }),
   notApplicable(

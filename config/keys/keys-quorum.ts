@@ -113,20 +113,24 @@ export const QUORUM_KEYS = [
   }),
   used('quorum.auth.serverRequireSasl', boolean(false), {
     meaning: 'require SASL authentication from connecting servers',
+    field: 'ensemble.sasl.isRequired',
     shared: 'minor',
     protects: true,
   }),
   used('quorum.auth.learnerRequireSasl', boolean(false), {
     meaning: 'authenticate when connecting to other servers',
+    field: 'ensemble.sasl.dialsSasl',
     protects: true,
   }),
   used('quorum.auth.server.saslLoginContext', text('QuorumServer'), {
     meaning: 'JAAS section used to authenticate connecting servers',
+    field: 'ensemble.sasl.serverSection',
     protects: true,
     onlyWith: ['quorum.auth.enableSasl'],
   }),
   used('quorum.auth.learner.saslLoginContext', text('QuorumLearner'), {
     meaning: 'JAAS section with the credentials that this server presents',
+    field: 'ensemble.sasl.learnerSection',
     protects: true,
     onlyWith: ['quorum.auth.enableSasl'],
   }),

@@ -145,6 +145,7 @@ const JVM_LIMIT_KEYS = [
 export const TLS_KEYS = [
   used('client.portUnification', boolean(false), {
     meaning: 'accept both TLS and plaintext on clientPort',
+    field: 'clientTls.isOnClientPort',
   }),
   used('client.certReload', boolean(false), {
     meaning: 'reload the ssl.* files when they change, for certificate rotation',
@@ -159,9 +160,14 @@ export const TLS_KEYS = [
       'timeout for distinguishing TLS from plaintext',
     ),
   ),
-  used('sslQuorum', boolean(false), { meaning: 'use TLS between the servers', shared: 'minor' }),
+  used('sslQuorum', boolean(false), {
+    meaning: 'use TLS between the servers',
+    field: 'ensemble.tls.dialsTls',
+    shared: 'minor',
+  }),
   used('portUnification', boolean(false), {
     meaning: 'accept both TLS and plaintext on the quorum and election ports',
+    field: 'ensemble.tls.acceptsPlainText',
     shared: 'minor',
   }),
   used('sslQuorumReloadCertFiles', boolean(false), {
@@ -177,12 +183,14 @@ export const TLS_KEYS = [
   own('ssl.quorum.allowAnyMemberAddress', boolean(false), {
     meaning:
       'accept a certificate for a member’s host from any source address, for example behind NAT',
+    field: 'ensemble.tls.acceptsAnyMember',
     shared: 'minor',
     protects: false,
   }),
   used('fips-mode', boolean(true), {
     meaning:
       'false: also match a peer’s certificate against the IP address of its host, or its reverse DNS name',
+    field: 'ensemble.tls.followsHttps',
     shared: 'minor',
     protects: false,
   }),

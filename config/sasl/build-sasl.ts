@@ -1,4 +1,4 @@
-import type { Findings, SourceLocation } from '../config-error.ts';
+import type { SourceLocation } from '../config-error.ts';
 import type { EnforceAuthConfig, KerberosNames, Krb5Source, SaslConfig } from '../config-type.ts';
 import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
@@ -22,7 +22,6 @@ export const DEFAULT_SECTION = 'Server';
  */
 export function readSasl(
   settings: Settings,
-  findings: Findings,
   { enforced, isMember }: { readonly enforced: EnforceAuthConfig; readonly isMember: boolean },
 ): SaslConfig {
   const setting = settings.get(JAAS_FILE);
@@ -39,7 +38,12 @@ export function readSasl(
     // standalone server have no other one, and are told the reason.
     if (isMember) settings.missing(JAAS_FILE, cause, text, remedy);
     else
-      findings.warn('DISABLED', cause, JAAS_FILE, `${text}; all requests are rejected; ${remedy}`);
+      settings.findings.warn(
+        'DISABLED',
+        cause,
+        JAAS_FILE,
+        `${text}; all requests are rejected; ${remedy}`,
+      );
   }
   const superUsers = [
     settings.value('superUser'),
@@ -61,7 +65,7 @@ export function readSasl(
     users: null,
     kerberos: null,
     krb5: readKrb5Source(settings),
-    names: readKerberosNames(settings, findings),
+    names: readKerberosNames(settings),
     superUsers: new Set(superUsers.filter((user): user is string => user !== null && user !== '')),
   };
 }
@@ -80,7 +84,7 @@ function readKrb5Source(settings: Settings): Krb5Source {
   };
 }
 
-function readKerberosNames(settings: Settings, findings: Findings): KerberosNames {
+function readKerberosNames(settings: Settings): KerberosNames {
   // Apache ZooKeeper compares with "true", and the ids must be the same on all servers.
   const isOn = (key: KeyName): boolean => {
     const setting = settings.get(key);
@@ -88,7 +92,7 @@ function readKerberosNames(settings: Settings, findings: Findings): KerberosName
     if (setting.text === 'true') return true;
     const text = `${key}=${setting.text} counts as false, as in Apache ZooKeeper`;
     const remedy = 'write false to retain the ids of clients, or true to shorten them';
-    findings.warn('AS_APACHE', setting, key, `${text}; ${remedy}`);
+    settings.warn('AS_APACHE', key, `${text}; ${remedy}`);
     return false;
   };
   // An empty value means no rules, and not the default ones.

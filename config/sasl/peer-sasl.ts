@@ -11,18 +11,16 @@ import { checkValues, exampleOf, type SaslFiles, type Sections, usersOf } from '
  * Reads how the members of an ensemble authenticate among themselves; null if they do not.
  * `withSaslUsers` adds the users.
  */
-export function readPeerSasl(settings: Settings, findings: Findings): PeerSaslConfig | null {
+export function readPeerSasl(settings: Settings): PeerSaslConfig | null {
   const enable = 'quorum.auth.enableSasl';
   const accept = 'quorum.auth.serverRequireSasl';
   const dial = 'quorum.auth.learnerRequireSasl';
   const isEnabled = settings.value(enable);
-  const isRequired = settings.value(accept);
-  const dialsSasl = settings.value(dial);
+  const fields = settings.fields('ensemble.sasl.');
+  const { isRequired, dialsSasl } = fields;
   // Apache ZooKeeper does not start either.
-  const needs = (key: KeyName, other: KeyName): void => {
-    const text = `${key}=true needs ${other}=true; add it`;
-    findings.error('CONFLICT', settings.get(key)!, key, text);
-  };
+  const needs = (key: KeyName, other: KeyName): void =>
+    settings.error('CONFLICT', key, `${key}=true needs ${other}=true; add it`);
   if (!isEnabled) {
     if (isRequired) needs(accept, enable);
     if (dialsSasl) needs(dial, enable);
@@ -32,16 +30,13 @@ export function readPeerSasl(settings: Settings, findings: Findings): PeerSaslCo
   if (settings.value(JAAS_FILE) === null) {
     const text = `${enable}=true needs passwords or keytabs, and ${JAAS_FILE} is missing`;
     const remedy = `add ${JAAS_FILE}=<file with the sections QuorumServer and QuorumLearner>`;
-    const place = settings.get(enable)!;
-    if (isRequired || dialsSasl) settings.missing(JAAS_FILE, place, text, remedy);
-    else findings.warn('DISABLED', place, enable, `${text}; ${remedy}`);
+    if (isRequired || dialsSasl)
+      settings.missing(JAAS_FILE, settings.placeOf(enable), text, remedy);
+    else settings.warn('DISABLED', enable, `${text}; ${remedy}`);
   }
   const list = (key: KeyName): readonly string[] => settings.get(key)?.text.match(/[^\s,]+/g) ?? [];
   return {
-    serverSection: settings.value('quorum.auth.server.saslLoginContext'),
-    learnerSection: settings.value('quorum.auth.learner.saslLoginContext'),
-    isRequired,
-    dialsSasl,
+    ...fields,
     users: new Map(),
     own: null,
     kerberosSettings: {

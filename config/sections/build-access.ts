@@ -1,5 +1,4 @@
 import { nearestName } from '../../lib/nearest-name.ts';
-import type { Findings } from '../config-error.ts';
 import type { AuthProviderConfig, EnforceAuthConfig } from '../config-type.ts';
 import { SASL_LINE } from '../config-type.ts';
 import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
@@ -25,15 +24,14 @@ const CLASS_PREFIX = 'org.apache.zookeeper.server.auth.';
  */
 export function readAccess(
   settings: Settings,
-  findings: Findings,
   { isMember, hasTlsLines }: { readonly isMember: boolean; readonly hasTlsLines: boolean },
 ) {
   if (settings.value('skipACL')) {
     const text = 'skipACL=yes: every client can read and change everything; remove the line';
-    findings.warn('UNSAFE', settings.get('skipACL')!, 'skipACL', text);
+    settings.warn('UNSAFE', 'skipACL', text);
   }
-  const authProviders = readAuthProviders(settings, findings);
-  const enforceAuth = readEnforceAuth(settings, findings, [
+  const authProviders = readAuthProviders(settings);
+  const enforceAuth = readEnforceAuth(settings, [
     ...(settings.value('DigestAuthenticationProvider.enabled') ? ['digest'] : []),
     'ip',
     ...(authProviders.some(({ scheme }) => scheme === 'sasl') ? ['sasl'] : []),
@@ -41,58 +39,50 @@ export function readAccess(
       ? ['x509']
       : []),
   ]);
-  warnOfIdleSettings(settings, findings, enforceAuth);
-  warnOfSuperPassword(settings, findings);
+  warnOfIdleSettings(settings, enforceAuth);
+  warnOfSuperPassword(settings);
   return {
     authProviders,
     enforceAuth,
-    sasl: readSasl(settings, findings, { enforced: enforceAuth, isMember }),
+    sasl: readSasl(settings, { enforced: enforceAuth, isMember }),
   };
 }
 
 /** Warns of settings that seem to protect the server, but need a further one for that. */
-function warnOfIdleSettings(
-  settings: Settings,
-  findings: Findings,
-  { enabled, schemes }: EnforceAuthConfig,
-): void {
-  const named = settings.get('enforce.auth.schemes');
-  if (named !== undefined && !enabled && !settings.has('enforce.auth.enabled')) {
-    const text = `${named.name} has no effect: clients need not authenticate; add enforce.auth.enabled=true`;
-    if (schemes.length > 0) findings.warn('AS_APACHE', named, named.name, text);
+function warnOfIdleSettings(settings: Settings, { enabled, schemes }: EnforceAuthConfig): void {
+  if (schemes.length > 0 && !enabled && !settings.has('enforce.auth.enabled')) {
+    const text =
+      'enforce.auth.schemes has no effect: clients need not authenticate; add enforce.auth.enabled=true';
+    settings.warn('AS_APACHE', 'enforce.auth.schemes', text);
   }
-  const ensembleName = settings.get('ensembleAuthName');
+  const providerOf = (className: string) =>
+    settings.family('authProvider.N').find(({ text }) => text === className);
   const ofEnsemble = `${CLASS_PREFIX}EnsembleAuthenticationProvider`;
-  if (
-    ensembleName?.text &&
-    !settings.family('authProvider.N').some((it) => it.text === ofEnsemble)
-  ) {
+  if (settings.get('ensembleAuthName')?.text && providerOf(ofEnsemble) === undefined) {
     const text = `ensembleAuthName has no effect, and a client that presents any name is rejected; add authProvider.ensemble=${ofEnsemble}`;
-    findings.warn('DISABLED', ensembleName, ensembleName.name, text);
+    settings.warn('DISABLED', 'ensembleAuthName', text);
   }
-  const provider = settings
-    .family('authProvider.N')
-    .find(({ text }) => text === `${CLASS_PREFIX}SASLAuthenticationProvider`);
+  const provider = providerOf(`${CLASS_PREFIX}SASLAuthenticationProvider`);
   // `readSasl` reports a missing file if SASL is required.
   const isRequired = enabled && schemes.every((scheme) => scheme === 'sasl');
   if (provider !== undefined && !isRequired && settings.value(JAAS_FILE) === null) {
     const text = `${provider.name}: no client can authenticate by SASL, because ${JAAS_FILE} is missing; add ${JAAS_FILE}=<file with the section Server>`;
-    findings.warn('DISABLED', provider, provider.name, text);
+    settings.findings.warn('DISABLED', provider, provider.name, text);
   }
 }
 
 /** Warns if the superuser has a password in place of its hash. */
-function warnOfSuperPassword(settings: Settings, findings: Findings): void {
+function warnOfSuperPassword(settings: Settings): void {
   const key = 'DigestAuthenticationProvider.superDigest';
   const setting = settings.get(key);
   // Base64 pads the hashes of all algorithms, except those of 384 bits.
   if (setting?.text && !/:(.*=|[A-Za-z0-9+/]{64})/.test(setting.text)) {
     const text = `${key} matches no password: it is not user:hash; write super: and the output of printf super:PASSWORD | openssl dgst -binary -sha1 | base64`;
-    findings.warn('AS_APACHE', setting, key, text);
+    settings.warn('AS_APACHE', key, text);
   }
 }
 
-function readAuthProviders(settings: Settings, findings: Findings): AuthProviderConfig[] {
+function readAuthProviders(settings: Settings): AuthProviderConfig[] {
   return settings.family('authProvider.N').map((setting) => {
     const { name, text: className } = setting;
     const known = className.startsWith(CLASS_PREFIX)
@@ -107,23 +97,19 @@ function readAuthProviders(settings: Settings, findings: Findings): AuthProvider
           ? `write ${name}=${CLASS_PREFIX}${meant}, or remove the line`
           : 'remove the line if no client or ACL needs it';
       const text = `${name}=${className} would protect nothing: it is ${what}, which is not in this release; ${remedy}`;
-      findings.error('NOT_IN_THIS_RELEASE', setting, name, text);
+      settings.findings.error('NOT_IN_THIS_RELEASE', setting, name, text);
     }
     return { name: name.slice('authProvider.'.length), className, scheme: known?.scheme ?? null };
   });
 }
 
 /** Reports an error if no client could pass the check. Apache ZooKeeper does not start either. */
-function readEnforceAuth(
-  settings: Settings,
-  findings: Findings,
-  available: readonly string[],
-): EnforceAuthConfig {
+function readEnforceAuth(settings: Settings, available: readonly string[]): EnforceAuthConfig {
   const required = settings.get('sessionRequireClientSASLAuth');
   if (required !== undefined && settings.value('sessionRequireClientSASLAuth')) {
     if (!available.includes('sasl')) {
       const text = `sessionRequireClientSASLAuth=true needs the scheme sasl; add ${SASL_LINE}`;
-      findings.error('MISSING_KEY', required, 'authProvider.N', text);
+      settings.findings.error('MISSING_KEY', required, 'authProvider.N', text);
     }
     return { enabled: true, schemes: ['sasl'] };
   }
@@ -134,13 +120,13 @@ function readEnforceAuth(
   if (schemes.length === 0) {
     const text =
       'enforce.auth.schemes is missing; add enforce.auth.schemes=digest, or disable enforce.auth.enabled';
-    findings.error('MISSING_KEY', place, 'enforce.auth.schemes', text);
+    settings.findings.error('MISSING_KEY', place, 'enforce.auth.schemes', text);
   }
   for (const scheme of schemes) {
     if (available.includes(scheme)) continue;
     const remedy = scheme === 'sasl' ? `add ${SASL_LINE}` : `choose from ${available.join(', ')}`;
     const text = `enforce.auth.schemes names ${scheme}, which is not available; ${remedy}`;
-    findings.error('CONFLICT', place, 'enforce.auth.schemes', text);
+    settings.findings.error('CONFLICT', place, 'enforce.auth.schemes', text);
   }
   return { enabled, schemes };
 }

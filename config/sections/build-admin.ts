@@ -23,14 +23,14 @@ const CLOSED: AdminPort = { admin: null, adminTls: null };
  * configuration must ask for it. The client ports have its commands, too, unless a setting
  * restricts them.
  */
-export function readAdmin(settings: Settings, findings: Findings): AdminPort {
+export function readAdmin(settings: Settings): AdminPort {
   const tlsKey = TLS_KEYS.find((name) => settings.value(name));
   const isWanted = tlsKey !== undefined || ADMIN_KEYS.some((name) => settings.has(name));
   if (!isWanted || !settings.value('admin.enableServer')) return CLOSED;
   const host = settings.value('admin.serverAddress');
   const admin = { host, port: settings.value('admin.serverPort') };
   if (tlsKey === undefined) return { admin, adminTls: null };
-  const adminTls = readAdminTls(tlsKey, settings, findings);
+  const adminTls = readAdminTls(tlsKey, settings);
   return adminTls === null ? CLOSED : { admin, adminTls };
 }
 
@@ -51,7 +51,7 @@ export function readAdminRestriction(settings: Settings): AdminRestriction | nul
  *
  * deviates: Apache's server starts then, without the AdminServer.
  */
-function readAdminTls(cause: KeyName, settings: Settings, findings: Findings): AdminTls | null {
+function readAdminTls(cause: KeyName, settings: Settings): AdminTls | null {
   const own = new Findings();
   // As in Apache's JettyAdminServer, the separate stores apply only between members.
   const {
@@ -71,7 +71,7 @@ function readAdminTls(cause: KeyName, settings: Settings, findings: Findings): A
   ];
   if (reasons.length > 0) {
     const text = `${cause}=true: the AdminServer cannot use TLS: ${reasons.join(', and ')}`;
-    findings.error('MISSING_KEY', settings.get(cause)!, cause, text);
+    settings.error('MISSING_KEY', cause, text);
     return null;
   }
   return {

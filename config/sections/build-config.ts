@@ -1,7 +1,6 @@
 import { listenHost } from '../../election/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { chooseMembers, type MemberSources } from '../choose-members.ts';
-import type { Findings, SourceLocation } from '../config-error.ts';
 import type { Config } from '../config-type.ts';
 import { FOUR_LETTER_WORDS, wordsAllowed } from '../four-letter-words.ts';
 import type { GivenSetting } from '../given-settings.ts';
@@ -23,13 +22,13 @@ export type ConfigSources = MemberSources & {
   readonly given: readonly GivenSetting[];
 };
 
-/** Builds a Config from the settings. If `findings` then has errors, the result is invalid. */
-export function buildConfig(sources: ConfigSources, findings: Findings): Config {
+/** Builds a Config from the settings. If their `findings` then has errors, the result is invalid. */
+export function buildConfig(sources: ConfigSources): Config {
   const { file, settings, given } = sources;
-  const members = chooseMembers(sources, settings, findings);
+  const members = chooseMembers(sources, settings);
   const { servers, quorum } = members;
-  const timeouts = readSessionTimeouts(file, settings, findings);
-  if (quorum === null) readWitnesses(null, settings, findings);
+  const timeouts = readSessionTimeouts(settings);
+  if (quorum === null) readWitnesses(null, settings);
   const hasTlsLines = servers.some(({ secureClient }) => secureClient !== undefined);
   const config: Config = {
     file,
@@ -37,57 +36,50 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
     ...settings.fields(''),
     container: settings.fields('container.'),
     requestThrottle: settings.fields('requestThrottle.'),
-    ...readDirectories(file, settings, findings),
-    ...readListener(file, settings, { ...members, hasTlsLines }, findings),
+    ...readDirectories(settings),
+    ...readListener(file, settings, { ...members, hasTlsLines }),
     ...readLimits(settings),
-    ...readAccess(settings, findings, { isMember: quorum !== null, hasTlsLines }),
+    ...readAccess(settings, { isMember: quorum !== null, hasTlsLines }),
     ...timeouts,
     serverId: null,
     servers,
     peerType: settings.has('peerType') ? settings.value('peerType') : null,
-    ensemble:
-      quorum === null ? null : readEnsemble(file, { ...members, quorum }, settings, findings),
-    fourLetterWords: readFourLetterWords(settings, findings),
+    ensemble: quorum === null ? null : readEnsemble({ ...members, quorum }, settings),
+    fourLetterWords: readFourLetterWords(settings),
     hasWordWhitelist: settings.has('4lw.commands.whitelist'),
-    ...readKeeper(settings, findings),
-    audit: readAudit(settings, findings),
-    http: readHttp(settings, findings),
+    ...readKeeper(settings),
+    audit: readAudit(settings),
+    http: readHttp(settings),
   };
   // A standalone server needs no `myid` to find its line.
-  return quorum === null ? withSecurePort(config, servers[0], findings) : config;
+  return quorum === null ? withSecurePort(config, servers[0], settings.findings) : config;
 }
 
-function readDirectories(file: string | null, settings: Settings, findings: Findings) {
+function readDirectories(settings: Settings) {
   const dataDir = settings.value('dataDir') ?? '';
   if (dataDir === '') {
-    const place = settings.get('dataDir') ?? { source: file, line: null };
     const remedy = 'add dataDir=<directory for snapshots and myid>';
-    settings.missing('dataDir', place, 'dataDir is missing', remedy);
+    settings.missing('dataDir', settings.placeOf('dataDir'), 'dataDir is missing', remedy);
   }
   if (!settings.value('forceSync')) {
     const text = 'forceSync=no: a power cut loses acknowledged writes; remove the line';
-    findings.warn('UNSAFE', settings.get('forceSync')!, 'forceSync', text);
+    settings.warn('UNSAFE', 'forceSync', text);
   }
   return { dataDir, dataLogDir: settings.value('dataLogDir') ?? dataDir };
 }
 
-function readSessionTimeouts(file: string | null, settings: Settings, findings: Findings) {
+function readSessionTimeouts(settings: Settings) {
   const tickTimeMs = settings.value('tickTime');
   const min = settings.value('minSessionTimeout');
   const max = settings.value('maxSessionTimeout');
   const minSessionTimeoutMs = min === -1 ? 2 * tickTimeMs : min;
   const maxSessionTimeoutMs = max === -1 ? 20 * tickTimeMs : max;
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
-    const place = settings.get(min === -1 ? 'maxSessionTimeout' : 'minSessionTimeout');
-    const given = (value: number, ticks: number): string =>
+    const place = settings.placeOf(min === -1 ? 'maxSessionTimeout' : 'minSessionTimeout');
+    const note = (value: number, ticks: number): string =>
       value === -1 ? ` (${ticks} ticks)` : '';
-    findings.error(
-      'CONFLICT',
-      place ?? { source: file, line: null },
-      'minSessionTimeout',
-      `minSessionTimeout=${minSessionTimeoutMs}${given(min, 2)} is above ` +
-        `maxSessionTimeout=${maxSessionTimeoutMs}${given(max, 20)}; lower the one or raise the other`,
-    );
+    const text = `minSessionTimeout=${minSessionTimeoutMs}${note(min, 2)} is above maxSessionTimeout=${maxSessionTimeoutMs}${note(max, 20)}; lower the one or raise the other`;
+    settings.findings.error('CONFLICT', place, 'minSessionTimeout', text);
   }
   return { minSessionTimeoutMs, maxSessionTimeoutMs };
 }
@@ -96,7 +88,6 @@ function readListener(
   file: string | null,
   settings: Settings,
   { servers, quorum, hasTlsLines }: Members & { readonly hasTlsLines: boolean },
-  findings: Findings,
 ) {
   const port = settings.value('clientPort');
   const securePort = settings.value('secureClientPort');
@@ -108,17 +99,21 @@ function readListener(
     hasTlsLines || (quorum !== null && servers.some(({ client }) => client !== null));
   const isMissing = fromLine === null && !isInLines && securePort === null;
   if (!settings.has('clientPort') && (isMissing || address !== null)) {
-    const place: SourceLocation = settings.get('clientPortAddress') ?? { source: file, line: null };
+    const place = settings.placeOf('clientPortAddress');
     const because = address === null ? '' : ' although clientPortAddress is given';
     settings.missing('clientPort', place, `clientPort is missing${because}`, 'add clientPort=2181');
   }
-  const secure = settings.get('secureClientPortAddress');
-  if (secure !== undefined && secureAddress !== null && !settings.has('secureClientPort')) {
+  if (secureAddress !== null && !settings.has('secureClientPort')) {
     // Apache ZooKeeper does not start either.
     const text = 'secureClientPort is missing although secureClientPortAddress is given';
-    settings.missing('secureClientPort', secure, text, 'add secureClientPort=2281');
+    settings.missing(
+      'secureClientPort',
+      settings.placeOf('secureClientPortAddress'),
+      text,
+      'add secureClientPort=2281',
+    );
   }
-  const clientTls = readClientTls(settings, findings);
+  const clientTls = readClientTls(settings);
   const mayGetTlsPort = hasTlsLines || (quorum !== null && settings.value('reconfigEnabled'));
   return {
     clientPort: port ?? fromLine?.port ?? (isInLines || securePort !== null ? UNKNOWN_PORT : 0),
@@ -127,10 +122,7 @@ function readListener(
     secureClient:
       securePort === null
         ? null
-        : {
-            port: securePort,
-            address: secureAddress === null ? null : listenHost(secureAddress),
-          },
+        : { port: securePort, address: secureAddress && listenHost(secureAddress) },
     clientTls,
     ...(clientTls === null && mayGetTlsPort && { standby: readStandbyTls(file, settings) }),
   };
@@ -140,12 +132,12 @@ function readListener(
  * Reads the allowed commands. `srvr` is always allowed, because zkServer.sh needs it, and `isro` if
  * clients can look for a writable server.
  */
-function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySet<string> {
-  const setting = settings.get('4lw.commands.whitelist');
-  if (setting === undefined) return new Set(wordsAllowed('by default'));
+function readFourLetterWords(settings: Settings): ReadonlySet<string> {
+  const key = '4lw.commands.whitelist';
+  if (!settings.has(key)) return new Set(wordsAllowed('by default'));
   const words = new Set(['srvr']);
   if (settings.value('readonlymode.enabled')) words.add('isro');
-  for (const word of settings.value('4lw.commands.whitelist')) {
+  for (const word of settings.value(key)) {
     if (word === '*') return new Set(FOUR_LETTER_WORDS);
     words.add(word);
     if ((FOUR_LETTER_WORDS as readonly string[]).includes(word)) continue;
@@ -153,8 +145,7 @@ function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySe
     const meant = nearestName(word, FOUR_LETTER_WORDS);
     const otherwise = /\s/.test(word) ? 'separate words by commas' : 'it has no effect';
     const hint = meant === undefined ? otherwise : `did you mean ${meant}?`;
-    const text = `${word} is not a four-letter word; ${hint}`;
-    findings.warn('UNKNOWN_KEY', setting, setting.name, text);
+    settings.warn('UNKNOWN_KEY', key, `${word} is not a four-letter word; ${hint}`);
   }
   return words;
 }

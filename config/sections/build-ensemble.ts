@@ -1,6 +1,5 @@
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import type { ChosenMembers } from '../choose-members.ts';
-import type { Findings, SourceLocation } from '../config-error.ts';
 import type { EnsembleConfig } from '../config-type.ts';
 import { readWitnesses } from '../read-witnesses.ts';
 import { readPeerSasl } from '../sasl/peer-sasl.ts';
@@ -9,14 +8,11 @@ import { readPeerTls } from './build-tls.ts';
 
 /** Reads the keys that apply to the members of an ensemble. */
 export function readEnsemble(
-  file: string | null,
   members: ChosenMembers & { readonly quorum: QuorumConfig },
   settings: Settings,
-  findings: Findings,
 ): EnsembleConfig {
   const { quorum, proposed, stored, overridden, damagedMembers, declared = null } = members;
-  const place: SourceLocation = { source: file, line: null };
-  const initLimitTicks = readLimit('initLimit', { place, example: 10 }, settings, findings);
+  const initLimitTicks = readLimit('initLimit', 10, settings);
   const queueLimit = 'learnerQueueLimitInKb';
   const wins = settings.has('observer.syncEnabled');
   return {
@@ -29,32 +25,26 @@ export function readEnsemble(
     ...(damagedMembers !== undefined && { damagedMembers }),
     ...(members.replacedVoters && { replacedVoters: members.replacedVoters }),
     declared,
-    witnesses: readWitnesses(quorum, settings, findings),
+    witnesses: readWitnesses(quorum, settings),
     initLimitTicks,
-    syncLimitTicks: readLimit('syncLimit', { place, example: 5 }, settings, findings),
+    syncLimitTicks: readLimit('syncLimit', 5, settings),
     connectLimitTicks: settings.value('connectToLearnerMasterLimit') ?? initLimitTicks,
-    tls: readPeerTls(settings, findings),
-    sasl: readPeerSasl(settings, findings),
+    tls: readPeerTls(settings),
+    sasl: readPeerSasl(settings),
     learnerQueueLimitBytes: settings.has(queueLimit) ? settings.value(queueLimit) : null,
     observerLogs: settings.value(wins ? 'observer.syncEnabled' : 'syncEnabled'),
   };
 }
 
 /** Reads a limit that has no default in Apache ZooKeeper either. */
-function readLimit(
-  key: 'initLimit' | 'syncLimit',
-  { place, example }: { readonly place: SourceLocation; readonly example: number },
-  settings: Settings,
-  findings: Findings,
-): number {
-  const setting = settings.get(key);
+function readLimit(key: 'initLimit' | 'syncLimit', example: number, settings: Settings): number {
   const value = settings.value(key);
-  if (setting === undefined) {
+  if (!settings.has(key)) {
     const text = `${key} is missing, and a member of an ensemble needs it`;
-    settings.missing(key, place, text, `add ${key}=${example}`);
+    settings.missing(key, settings.placeOf(key), text, `add ${key}=${example}`);
   } else if (value === 0) {
     const text = `${key}=0 is not accepted for a member of an ensemble; write ${key}=${example}`;
-    findings.error('BAD_VALUE', setting, key, text);
+    settings.error('BAD_VALUE', key, text);
   }
   return value ?? example;
 }

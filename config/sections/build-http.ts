@@ -1,11 +1,10 @@
-import type { Findings } from '../config-error.ts';
 import type { HttpConfig } from '../config-type.ts';
 import type { Settings } from '../settings.ts';
 import { readAdmin, readAdminRestriction } from './build-admin.ts';
 
 /** Reads the keys of HTTP; null if it is disabled. */
-export function readHttp(settings: Settings, findings: Findings): HttpConfig | null {
-  checkAllowedHosts(settings, findings);
+export function readHttp(settings: Settings): HttpConfig | null {
+  checkAllowedHosts(settings);
   if (!settings.value('http.enabled')) return null;
   const provider = settings.value('metricsProvider.className');
   const hasPrometheusProvider = provider.endsWith('.PrometheusMetricsProvider');
@@ -13,7 +12,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
   const hasMetrics = hasPrometheusProvider || settings.has(host) || settings.has(port);
   return {
     ...settings.fields('http.'),
-    ...readAdmin(settings, findings),
+    ...readAdmin(settings),
     isAdminKeySet: settings.has('admin.enableServer'),
     adminRestriction: readAdminRestriction(settings),
     hasPrometheusProvider,
@@ -26,12 +25,12 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
 const ALLOWED_HOST = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 
 /** An entry of `http.allowedHosts` that no `Host` header can match is an error. */
-function checkAllowedHosts(settings: Settings, findings: Findings): void {
-  const invalid = settings.value('http.allowedHosts').find((name) => !ALLOWED_HOST.test(name));
+function checkAllowedHosts(settings: Settings): void {
+  const key = 'http.allowedHosts';
+  const invalid = settings.value(key).find((name) => !ALLOWED_HOST.test(name));
   if (invalid === undefined) return;
-  const setting = settings.get('http.allowedHosts')!;
   const remedy =
     'write names without port or quotes, separated by commas; .example.org for all names below it, * for all';
-  const message = `${setting.name}=${setting.text} is not accepted: ${invalid} is no host name; ${remedy}`;
-  findings.error('BAD_VALUE', setting, setting.name, message);
+  const message = `${key}=${settings.get(key)!.text} is not accepted: ${invalid} is no host name; ${remedy}`;
+  settings.error('BAD_VALUE', key, message);
 }

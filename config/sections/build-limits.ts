@@ -1,4 +1,3 @@
-import type { Findings } from '../config-error.ts';
 import type { ConnectionThrottleConfig, KeeperConfig } from '../config-type.ts';
 import type { KeyName } from '../keys/keys.ts';
 import type { Settings } from '../settings.ts';
@@ -51,16 +50,16 @@ function readConnectionThrottle(settings: Settings): ConnectionThrottleConfig {
 }
 
 /** Reads what the server offers to ClickHouse, and the keys whose defaults ClickHouse changes. */
-export function readKeeper(settings: Settings, findings: Findings) {
+export function readKeeper(settings: Settings) {
   const isEnabled = settings.value('clickhouse.enabled');
   const isImplied = (name: KeyName): boolean => isEnabled && !settings.has(name);
-  const zone = settings.get('clickhouse.availabilityZone');
-  if (!isEnabled && zone?.text) {
-    const text = `${zone.name} has no effect: without clickhouse.enabled=true there is no /keeper; set that key, or remove this one`;
-    findings.warn('DISABLED', zone, zone.name, text);
+  const zone = 'clickhouse.availabilityZone';
+  if (!isEnabled && settings.value(zone) !== null) {
+    const text = `${zone} has no effect: without clickhouse.enabled=true there is no /keeper; set that key, or remove this one`;
+    settings.warn('DISABLED', zone, text);
   }
   const keeper: KeeperConfig = {
-    availabilityZone: settings.value('clickhouse.availabilityZone'),
+    availabilityZone: settings.value(zone),
     impliesTtl: isImplied('extendedTypesEnabled'),
   };
   return {

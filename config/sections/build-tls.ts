@@ -14,11 +14,11 @@ type Store = 'keyStore' | 'trustStore';
 type StoreName = `${TlsPrefix}${Store | 'client.keyStore' | 'server.trustStore'}`;
 
 /** Reads how the ports for clients use TLS; null if they do not. */
-export function readClientTls(settings: Settings, findings: Findings): ClientTls | null {
+export function readClientTls(settings: Settings): ClientTls | null {
   const isOnClientPort = settings.value('client.portUnification');
   const cause = settings.get('secureClientPort') ?? settings.get('client.portUnification');
   if (cause === undefined || (cause.name !== 'secureClientPort' && !isOnClientPort)) return null;
-  return readTlsOfClients(cause, settings, findings);
+  return readTlsOfClients(cause, settings);
 }
 
 /** Reads how a port in a server line would use TLS. Its errors count only once it is needed. */
@@ -28,7 +28,7 @@ export function readStandbyTls(
 ): NonNullable<Config['standby']> {
   const findings = new Findings();
   const cause = { source: file, line: null, name: 'the TLS port in the server line' };
-  const tls = readTlsOfClients(cause, settings.withTlsLine(findings), findings);
+  const tls = readTlsOfClients(cause, settings.withTlsLine(findings));
   const problems = findings.take(() => true);
   return { tls: problems.length === 0 ? tls : null, problems };
 }
@@ -36,10 +36,9 @@ export function readStandbyTls(
 function readTlsOfClients(
   cause: SourceLocation & { readonly name: string },
   settings: Settings,
-  findings: Findings,
 ): ClientTls {
-  requireX509(settings, findings);
-  const tls = readTls('ssl.', cause, settings, findings);
+  requireX509(settings);
+  const tls = readTls('ssl.', cause, settings);
   const key = 'ssl.trustStore.location';
   // Without this key, Apache's server accepts no certificate, whatever the trust store of the JVM
   // confirms. That store often has the public authorities.
@@ -47,7 +46,7 @@ function readTlsOfClients(
   const isAnonymous = tls.clientAuth === 'want' && !hasTrustStore;
   if (isAnonymous) {
     const text = `ssl.clientAuth=want: no client is asked for a certificate, because ${key} is missing; add it, or set ssl.clientAuth=none`;
-    findings.warn('AS_APACHE', settings.get('ssl.clientAuth')!, 'ssl.clientAuth', text);
+    settings.warn('AS_APACHE', 'ssl.clientAuth', text);
   } else if (tls.clientAuth !== 'none' && !hasTrustStore) {
     const text = `${key} is missing, so that no client could connect`;
     const remedy = `add ${key}=<file with the certificate that has signed those of clients>, or ssl.clientAuth=none`;
@@ -58,8 +57,7 @@ function readTlsOfClients(
     ...(isAnonymous && { clientAuth: 'none' }),
     reloadsFiles: settings.value('client.certReload'),
     handshakeTimeoutMs: settings.value('nio.sessionlessCnxnTimeout'),
-    isOnClientPort: settings.value('client.portUnification'),
-    maxHandshakes: settings.value('netty.server.outstandingHandshake.limit'),
+    ...settings.fields('clientTls.'),
   };
 }
 
@@ -67,18 +65,18 @@ function readTlsOfClients(
  * Reports an error if another scheme than x509 must decide about certificates: it could reject some
  * that the trust store confirms. Apache ZooKeeper does not start with an unknown scheme either.
  */
-function requireX509(settings: Settings, findings: Findings): void {
+function requireX509(settings: Settings): void {
   const key = 'ssl.authProvider';
   const scheme = settings.value(key);
   if (scheme.toLowerCase() === 'x509') return;
   const text = `${key}=${scheme}: Okapi cannot load this scheme, and would accept all certificates that the trust store confirms; remove it`;
-  findings.error('NOT_IN_THIS_RELEASE', settings.get(key)!, key, text);
+  settings.error('NOT_IN_THIS_RELEASE', key, text);
 }
 
 /** Reads how the members of an ensemble use TLS; null if they do not. */
-export function readPeerTls(settings: Settings, findings: Findings): PeerTls | null {
-  const dialsTls = settings.value('sslQuorum');
-  const acceptsPlainText = settings.value('portUnification');
+export function readPeerTls(settings: Settings): PeerTls | null {
+  const fields = settings.fields('ensemble.tls.');
+  const { dialsTls, acceptsPlainText } = fields;
   const cause = settings.get(dialsTls ? 'sslQuorum' : 'portUnification');
   if (cause === undefined || (!dialsTls && !acceptsPlainText)) return null;
   const keyStore = 'ssl.quorum.keyStore.location';
@@ -88,10 +86,10 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
   ) {
     const text = `${cause.name}=true accepts only plain text, because ${keyStore} is missing`;
     const remedy = `add ${keyStore}=<file with key and certificate>`;
-    findings.warn('DISABLED', cause, cause.name, `${text}; ${remedy}`);
+    settings.findings.warn('DISABLED', cause, cause.name, `${text}; ${remedy}`);
     return null;
   }
-  const tls = readTls('ssl.quorum.', cause, settings, findings);
+  const tls = readTls('ssl.quorum.', cause, settings);
   const lacksIncoming = tls.clientAuth !== 'none' && incomingTrustStore(tls.settings) === null;
   if (lacksIncoming || (dialsTls && tls.settings.trustStore === null)) {
     // deviates: Apache ZooKeeper then trusts the public authorities that Java knows.
@@ -102,23 +100,20 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
   }
   return {
     ...tls,
+    ...fields,
     checksNames: settings.value('ssl.quorum.hostnameVerification'),
-    followsHttps: settings.value('fips-mode'),
-    acceptsAnyMember: settings.value('ssl.quorum.allowAnyMemberAddress'),
     acceptsOwnIssuer: !settings.has('ssl.quorum.clientHostnameVerification'),
     reloadsFiles: settings.value('sslQuorumReloadCertFiles'),
-    handshakeTimeoutMs: readHandshakeTimeout(settings, findings),
-    dialsTls,
-    acceptsPlainText,
+    handshakeTimeoutMs: readHandshakeTimeout(settings),
   };
 }
 
-function readHandshakeTimeout(settings: Settings, findings: Findings): number {
+function readHandshakeTimeout(settings: Settings): number {
   const key = 'ssl.quorum.handshakeDetectionTimeoutMillis';
   const ms = settings.value(key);
   if (ms >= 1) return ms;
   const text = `${key}=${ms} stands for ${DEFAULT_HANDSHAKE_MS}, as in Apache ZooKeeper`;
-  findings.warn('AS_APACHE', settings.get(key)!, key, text);
+  settings.warn('AS_APACHE', key, text);
   return DEFAULT_HANDSHAKE_MS;
 }
 
@@ -131,9 +126,8 @@ function readTls(
   prefix: TlsPrefix,
   cause: SourceLocation & { readonly name: string },
   settings: Settings,
-  findings: Findings,
 ): Pick<TlsConfig, 'settings' | 'clientAuth' | 'checksAddresses' | 'looksUpNames'> {
-  const files = readTlsSettings(prefix, settings, findings);
+  const files = readTlsSettings(prefix, settings, settings.findings);
   if (files.keyStore === null) {
     const key = `${prefix}keyStore.location` as const;
     const text = `${key} is missing, and ${cause.name} needs it`;
@@ -142,7 +136,7 @@ function readTls(
   const supplier = `${prefix}context.supplier.class` as const;
   if (settings.value(supplier) !== null) {
     const text = `${supplier}: Okapi cannot load a Java class, and would not apply its checks; remove it`;
-    findings.error('NOT_IN_THIS_RELEASE', settings.get(supplier)!, supplier, text);
+    settings.error('NOT_IN_THIS_RELEASE', supplier, text);
   }
   return {
     settings: files,

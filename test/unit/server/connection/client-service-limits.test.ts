@@ -1,7 +1,7 @@
 /** Limits of pending requests, and what happens at each limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Config, RequestThrottleConfig } from '../../../../config/config-type.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
@@ -81,14 +81,14 @@ test('the requests of a paused client no longer count when it disconnects', asyn
 // -- request throttle
 // ---------------------------------------------------------------------------------------
 
-const THROTTLE: RequestThrottleConfig = {
+const THROTTLE: Config['requestThrottle'] = {
   maxRequests: 2,
   dropStale: true,
   staleLatencyCheck: false,
 };
 
 function throttled(
-  throttle: Partial<RequestThrottleConfig> = {},
+  throttle: Partial<Config['requestThrottle']> = {},
   config: Partial<Config> = {},
 ): Promise<InProcessServer> {
   return InProcessServer.start({

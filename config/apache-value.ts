@@ -5,7 +5,7 @@ import type { Value } from './keys/value-types.ts';
  * Keys that the parser of Apache ZooKeeper reads itself, only from zoo.cfg. It does not start if a
  * value is invalid. All other keys become Java properties.
  */
-const PARSED: ReadonlySet<KeyName> = new Set([
+export const PARSED: ReadonlySet<string> = new Set<KeyName>([
   'dataDir',
   'dataLogDir',
   'clientPort',

@@ -3,6 +3,7 @@ import { ConfigError, type ConfigProblem, type ConfigWarning, Findings } from '.
 import type { Config } from './config-type.ts';
 import type { JvmFlag } from './flags/jvm-flags.ts';
 import { givenSettings } from './given-settings.ts';
+import type { KeyName } from './keys/keys.ts';
 import { warningsOfMember, withMyid } from './myid.ts';
 import { type NamedDirectory, namedDirectories } from './named-directory.ts';
 import { parseFile } from './properties-file.ts';
@@ -140,7 +141,7 @@ export function quickStartConfig(
   systemProperties: SystemProperties,
   flags: FoundFlags = {},
 ): ParsedConfig {
-  const given = (key: string): boolean =>
+  const given = (key: KeyName): boolean =>
     systemProperties.has(key) || systemProperties.has(`zookeeper.${key}`);
   return parsedFrom(
     {
@@ -154,7 +155,7 @@ export function quickStartConfig(
 }
 
 function parsedFrom(
-  values: Readonly<Record<string, string | number>>,
+  values: Readonly<Partial<Record<KeyName, string | number>>>,
   systemProperties: SystemProperties,
   flags: FoundFlags,
 ): ParsedConfig {

@@ -1,3 +1,4 @@
+import type { KeyName } from '../config/keys/keys.ts';
 import type { SettingValues } from '../config/shared-settings.ts';
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/server-id.ts';
@@ -25,7 +26,7 @@ export type ProbeResult = {
 };
 
 /** Shared settings in the reply to `conf`. */
-const CONF_KEYS = ['tickTime', 'initLimit', 'syncLimit'] as const;
+const CONF_KEYS: readonly KeyName[] = ['tickTime', 'initLimit', 'syncLimit'];
 
 /** Returns the `Mode:` of a server; null if it does not serve, or does not tell. */
 export function roleOf({ answer }: ProbeResult): string | null {

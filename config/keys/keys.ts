@@ -18,6 +18,8 @@ type Row = (
 
 /** The name of any key. */
 export type KeyName = Row['name'];
+/** The name of a key, or of a member of a numbered family. */
+export type WrittenName = KeyName | `${'server' | 'authProvider'}.${string}`;
 export type KnownKey = ConfigKey<KeyName>;
 
 /** The type of the value of each key. */

@@ -1,3 +1,4 @@
+import type { KeyName } from '../../config/keys/keys.ts';
 import { shortened } from '../../lib/client-text.ts';
 import type {
   AccessAction,
@@ -24,7 +25,7 @@ export const SUPER_USER_KEYS = {
   digest: 'DigestAuthenticationProvider.superDigest',
   x509: 'X509AuthenticationProvider.superUser',
   sasl: 'superUser',
-} as const;
+} as const satisfies Record<string, KeyName>;
 
 /** The check of an ACL that an operation makes. */
 export type AccessCheck = {

@@ -1,4 +1,5 @@
 import type { Config } from '../../config/config-type.ts';
+import type { WrittenName } from '../../config/keys/keys.ts';
 import {
   listeningEndpointsOfLine,
   type ServerAddress,
@@ -9,7 +10,7 @@ import {
 export type ListeningEndpoint = {
   readonly role: 'clients' | 'elections' | 'followers' | 'observers';
   /** The key that sets the port. */
-  readonly key: string;
+  readonly key: WrittenName;
   /** Name or address; null for all interfaces. */
   readonly host: string | null;
   readonly port: number;
@@ -38,7 +39,7 @@ export function listeningEndpointsOf(config: Config): readonly ListeningEndpoint
   if (ensemble !== null && own !== null) {
     const add = (
       role: ListeningEndpoint['role'],
-      key: string,
+      key: WrittenName,
       portOf: (address: ServerAddress) => number,
     ): void => {
       for (const place of listeningEndpointsOfLine(own, portOf, ensemble.listensOnAllIps)) {

@@ -1,4 +1,5 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
+import type { KeyName } from '../../../config/keys/keys.ts';
 import { addressText } from '../../../health/address.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import { nameOf } from '../../../health/learned-ensemble.ts';
@@ -35,7 +36,7 @@ export async function whyUnenforced(
     const candidates = members.filter(
       (it) => it.line?.role !== 'observer' && !witnesses.has(it.id),
     );
-    const different = differences.filter(({ key }) => key === 'enforceQuota');
+    const different = differences.filter(({ key }) => key === ('enforceQuota' satisfies KeyName));
     if (candidates.some(({ id }) => different.some((it) => it.id === id)))
       return { isCertain: true, text: `only some members have enforceQuota=true; ${REMEDY}` };
     const report = leader?.report;

@@ -1,4 +1,5 @@
 import type { Config } from '../../../config/config.ts';
+import type { KeyName } from '../../../config/keys/keys.ts';
 import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
 import { MAX_CVERSION, NEAR_MAX_CVERSION } from '../../../server/request/write/sequence-numbers.ts';
 import type { Database } from '../../../storage/database.ts';
@@ -121,7 +122,7 @@ function reportCreates(limit: Limit, diagnosis: Diagnosis): void {
 
 function reportLargest(
   { largestPath, largestBelow, bytes }: Limit,
-  { request, key }: { readonly request: string; readonly key: string },
+  { request, key }: { readonly request: string; readonly key: KeyName },
   diagnosis: Diagnosis,
 ): void {
   if (largestPath === '') return;

@@ -1,4 +1,4 @@
-import { findKey, KEY_NAMES } from '../../../config/keys/keys.ts';
+import { findKey, KEY_NAMES, type KeyName } from '../../../config/keys/keys.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 import {
   EXTRA_LINES,
@@ -59,7 +59,7 @@ export function imageConfig(
  */
 function unpublish(config: ZooCfg, servers: readonly ZooCfgLine[]): void {
   const values = new Map(config.lines.map(({ key, value }) => [key, value]));
-  const is = (key: string, value: string): boolean => values.get(key)?.toLowerCase() === value;
+  const is = (key: KeyName, value: string): boolean => values.get(key)?.toLowerCase() === value;
   const hasOwnLines = [...values].some(
     ([key, value]) => key.startsWith('server.') && !servers.some((it) => it.value === value),
   );

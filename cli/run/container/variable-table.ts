@@ -1,4 +1,6 @@
 import { JVM_FLAG_VARIABLES } from '../../../config/flags/jvm-flags.ts';
+import type { WrittenName } from '../../../config/keys/keys.ts';
+import type { TlsPrefix } from '../../../config/keys/keys-tls.ts';
 
 /** The images whose containers can change to Okapi's image. */
 export const IMAGES = ['official', 'bitnami', 'confluent'] as const;
@@ -10,7 +12,7 @@ export type VariableEffect =
   /** Sets a key of zoo.cfg. */
   | {
       readonly kind: 'key';
-      readonly key: string;
+      readonly key: WrittenName;
       /** Value of the key in an image if the variable is not set. */
       readonly defaults?: Readonly<Partial<Record<ImageKind, string>>>;
       /** Whether `yes` and `no` stand for `true` and `false`. */
@@ -53,8 +55,12 @@ export const NUMBERED_PROVIDER: RegExp = /^ZOOKEEPER_AUTH_PROVIDER_(\d+)$/;
 type Effects = Readonly<Record<string, VariableEffect>>;
 type KeyEffect = Extract<VariableEffect, { kind: 'key' }>;
 
-function key(name: string, more: Omit<KeyEffect, 'kind' | 'key'> = {}): KeyEffect {
+function key(name: WrittenName, more: Omit<KeyEffect, 'kind' | 'key'> = {}): KeyEffect {
   return { kind: 'key', key: name, ...more };
+}
+
+function feature(keys: Partial<Record<WrittenName | 'client.secure', string>>): VariableEffect {
+  return { kind: 'feature', keys: keys as Record<string, string> };
 }
 
 function read(topic: VariableTopic): VariableEffect {
@@ -96,14 +102,15 @@ const OFFICIAL: Effects = {
   ...harmless('the server runs as user 1000, or as the user of the container', 'ZOO_USER'),
 };
 
-function bitnami(name: string, value: string, more: Partial<KeyEffect> = {}): VariableEffect {
+function bitnami(name: WrittenName, value: string, more: Partial<KeyEffect> = {}): VariableEffect {
   return key(name, { defaults: { bitnami: value }, ...more });
 }
 
-function bitnamiStores(whom: 'CLIENT' | 'QUORUM', prefix: string): Effects {
+function bitnamiStores(whom: 'CLIENT' | 'QUORUM', prefix: TlsPrefix): Effects {
   const needs = `ZOO_TLS_${whom}_ENABLE`;
-  const stores = ['keyStore', 'trustStore'].flatMap((store) =>
-    Object.entries({ FILE: 'location', PASSWORD: 'password', TYPE: 'type' }).map(([end, part]) => [
+  const parts = { FILE: 'location', PASSWORD: 'password', TYPE: 'type' } as const;
+  const stores = (['keyStore', 'trustStore'] as const).flatMap((store) =>
+    Object.entries(parts).map(([end, part]) => [
       `ZOO_TLS_${whom}_${store.toUpperCase()}_${end}`,
       key(`${prefix}${store}.${part}`, { needs }),
     ]),
@@ -133,41 +140,34 @@ const BITNAMI: Effects = {
   ZOO_ENABLE_ADMIN_SERVER: bitnami('admin.enableServer', 'no', { isSwitch: true }),
   ZOO_ADMIN_SERVER_ADDRESS: key('admin.serverAddress'),
   ZOO_ADMIN_SERVER_PORT_NUMBER: bitnami('admin.serverPort', '8080'),
-  ZOO_ENABLE_PROMETHEUS_METRICS: {
-    kind: 'feature',
-    keys: {
-      'metricsProvider.className':
-        'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
-      'metricsProvider.exportJvmInfo': 'true',
-    },
-  },
+  ZOO_ENABLE_PROMETHEUS_METRICS: feature({
+    'metricsProvider.className':
+      'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+    'metricsProvider.exportJvmInfo': 'true',
+  }),
   ZOO_PROMETHEUS_METRICS_PORT_NUMBER: bitnami('metricsProvider.httpPort', '7000', {
     needs: 'ZOO_ENABLE_PROMETHEUS_METRICS',
   }),
   ALLOW_ANONYMOUS_LOGIN: read('users'),
   ALLOW_EMPTY_PASSWORD: read('users'),
-  ZOO_ENABLE_AUTH: {
-    kind: 'feature',
-    keys: { 'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider' },
-  },
+  ZOO_ENABLE_AUTH: feature({
+    'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+  }),
   ZOO_SERVER_USERS: read('users'),
   ZOO_SERVER_PASSWORDS: read('users'),
-  ZOO_ENABLE_QUORUM_AUTH: {
-    kind: 'feature',
-    keys: {
-      'quorum.auth.enableSasl': 'true',
-      'quorum.auth.learnerRequireSasl': 'true',
-      'quorum.auth.serverRequireSasl': 'true',
-    },
-  },
+  ZOO_ENABLE_QUORUM_AUTH: feature({
+    'quorum.auth.enableSasl': 'true',
+    'quorum.auth.learnerRequireSasl': 'true',
+    'quorum.auth.serverRequireSasl': 'true',
+  }),
   ZOO_QUORUM_LEARNER_USER: read('users'),
   ZOO_QUORUM_LEARNER_PASSWORD: read('users'),
   ZOO_QUORUM_SERVER_USERS: read('users'),
   ZOO_QUORUM_SERVER_PASSWORDS: read('users'),
-  ZOO_TLS_CLIENT_ENABLE: { kind: 'feature', keys: { 'client.secure': 'true' } },
+  ZOO_TLS_CLIENT_ENABLE: feature({ 'client.secure': 'true' }),
   ZOO_TLS_PORT_NUMBER: bitnami('secureClientPort', '3181', { needs: 'ZOO_TLS_CLIENT_ENABLE' }),
   ...bitnamiStores('CLIENT', 'ssl.'),
-  ZOO_TLS_QUORUM_ENABLE: { kind: 'feature', keys: { sslQuorum: 'true' } },
+  ZOO_TLS_QUORUM_ENABLE: feature({ sslQuorum: 'true' }),
   ...bitnamiStores('QUORUM', 'ssl.quorum.'),
   ...harmless('the first start needs no password', 'ZOO_CLIENT_USER', 'ZOO_CLIENT_PASSWORD'),
   ...harmless('health checks wait for 5 s', 'ZOO_HC_TIMEOUT'),
@@ -179,7 +179,7 @@ const BITNAMI: Effects = {
   ),
 };
 
-function confluentTls(name: string, prefix: string): Effects {
+function confluentTls(name: string, prefix: TlsPrefix): Effects {
   return {
     [`${name}_CLIENT_AUTH`]: key(`${prefix}clientAuth`),
     [`${name}_KEYSTORE_LOCATION`]: key(`${prefix}keyStore.location`),

@@ -1,46 +1,13 @@
+import { PARSED } from '../../../config/apache-value.ts';
 import type { GivenSetting } from '../../../config/given-settings.ts';
 import type { Environment } from '../../admin/server-status.ts';
 
 /**
- * Keys of zoo.cfg that Apache's server uses itself. It exports every other one as a system property
- * `zookeeper.<key>`.
+ * Keys of zoo.cfg that Apache's server uses itself, besides `PARSED`. It exports every other one as
+ * a system property `zookeeper.<key>`.
  */
-const USED_BY_THE_PARSER: ReadonlySet<string> = new Set([
-  'autopurge.purgeInterval',
-  'autopurge.snapRetainCount',
-  'clientPort',
-  'clientPortAddress',
-  'clientPortListenBacklog',
-  'connectToLearnerMasterLimit',
-  'dataDir',
-  'dataLogDir',
-  'dynamicConfigFile',
-  'electionAlg',
-  'initLimit',
-  'localSessionsEnabled',
-  'localSessionsUpgradingEnabled',
-  'maxClientCnxns',
-  'maxSessionTimeout',
-  'minSessionTimeout',
-  'multiAddress.enabled',
-  'multiAddress.reachabilityCheckEnabled',
-  'multiAddress.reachabilityCheckTimeoutMs',
-  'observerMasterPort',
-  'oraclePath',
-  'peerType',
-  'portUnification',
-  'quorumListenOnAllIPs',
-  'reconfigEnabled',
-  'secureClientPort',
-  'secureClientPortAddress',
-  'sslQuorum',
-  'sslQuorumReloadCertFiles',
-  'standaloneEnabled',
-  'syncEnabled',
-  'syncLimit',
-  'tickTime',
-]);
-const USED_FAMILY = /^(metricsProvider\.|quorum\.|jvm\.pause\.)/;
+const USED_FAMILY =
+  /^(metricsProvider\.|quorum\.|jvm\.pause\.|multiAddress\.(enabled|reachabilityCheck(Enabled|TimeoutMs))$)/;
 
 /** Properties in `envi` that are no system properties of Java. */
 const NO_PROPERTY = /^(zookeeper|host|os\.memory|node)\./;
@@ -56,7 +23,7 @@ export function exportedProperties(
   const facts = environment.filter(([name, value]) => !NO_PROPERTY.test(name) && value !== '<NA>');
   const given = settings.filter(({ isInFile }) => !isInFile);
   const exported = settings.filter(
-    ({ name, isInFile }) => isInFile && !USED_BY_THE_PARSER.has(name) && !USED_FAMILY.test(name),
+    ({ name, isInFile }) => isInFile && !PARSED.has(name) && !USED_FAMILY.test(name),
   );
   const properties = new Map<string, string>([
     ...facts,

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
 import type { AdminTls, HttpAddress } from '../../../config/config-type.ts';
+import type { KeyName } from '../../../config/keys/keys.ts';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../../lib/connection-quota.ts';
 import { openServer } from '../../../lib/io/listening-sockets.ts';
 import { certificateOf } from '../../../lib/io/tls-acceptor.ts';
@@ -82,7 +83,7 @@ export class HttpPort {
   async listen(
     kind: HttpListenerKind,
     { host, port }: HttpAddress,
-    { key, tls }: { readonly key: string; readonly tls: AdminTls | null },
+    { key, tls }: { readonly key: KeyName; readonly tls: AdminTls | null },
   ): Promise<number | null> {
     const { log } = this.#options;
     const listener = await this.#listener(kind, tls);

@@ -59,7 +59,11 @@ async function startHttp(t: TestContext): Promise<{ peers: Peers; paths: EventQu
     onInsecureAdmin: () => {},
     log: new SimLog(),
   });
-  const port = await http.listen('admin', { host: '127.0.0.1', port: 0 }, { key: '', tls: null });
+  const port = await http.listen(
+    'admin',
+    { host: '127.0.0.1', port: 0 },
+    { key: 'admin.serverPort', tls: null },
+  );
   t.after(() => http.close());
   return { peers: new Peers(t, port!), paths };
 }

@@ -23,7 +23,11 @@ async function serve(t: TestContext): Promise<Served> {
     onInsecureAdmin: () => {},
     log: new SimLog(),
   });
-  const port = await http.listen('admin', { host: '127.0.0.1', port: 0 }, { key: '', tls: null });
+  const port = await http.listen(
+    'admin',
+    { host: '127.0.0.1', port: 0 },
+    { key: 'admin.serverPort', tls: null },
+  );
   t.after(() => http.close());
   const send: Served['send'] = (bytes) =>
     new Promise((resolve) => {

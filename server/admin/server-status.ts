@@ -146,7 +146,7 @@ export type ConnectionStatus = {
 export type ConnectionSessionStatus = {
   readonly id: Int64;
   readonly timeoutMs: number;
-  /** Short name of the last request with a reply (`lastOperationName`); `NA` before the first. */
+  /** Short name of the last request with a reply; `NA` before the first. */
   readonly lastOperation: string;
   /** Wall clock, ms since 1970. */
   readonly establishedAtMs: number;

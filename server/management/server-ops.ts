@@ -192,15 +192,7 @@ export class ServerOps {
   /** What the routes of the console need from this server. */
   get consoleParts(): ConsoleParts {
     const { shared, config, replica, clients } = this.#peer;
-    return {
-      ...shared,
-      config,
-      replica,
-      clients,
-      audit: this.#ports.audit?.output ?? null,
-      http: this.http,
-      accept: (transport) => this.#peer.accept(transport),
-    };
+    return { ...shared, config, replica, clients, accept: (it) => this.#peer.accept(it) };
   }
 
   /** Records the traffic since the previous call, for the plots of the console. */

@@ -1,7 +1,6 @@
 /** The replies about the connections of clients. */
 import { INT64_MINUS_ONE, INT64_ZERO } from '../../../protocol/int64.ts';
 import { javaSocketAddress } from '../../admin/java-format.ts';
-import { NO_OPERATION } from '../../admin/last-operation.ts';
 import type {
   ConnectionSessionStatus,
   ConnectionStatus,
@@ -59,7 +58,7 @@ function sessionFields(session: ConnectionSessionStatus): JsonObject {
 const NO_SESSION: ConnectionSessionStatus = {
   id: INT64_ZERO,
   timeoutMs: 0,
-  lastOperation: NO_OPERATION,
+  lastOperation: 'NA',
   establishedAtMs: 0,
   lastCxid: null,
   lastZxid: INT64_MINUS_ONE,

@@ -1,7 +1,6 @@
 /** Status of a serving server, for tests of four-letter words and commands. */
 import type { Int64 } from 'jute-ts';
 import { INT64_MINUS_ONE, int64FromHex, int64FromNumber } from '../../../../protocol/int64.ts';
-import { lastOperationName } from '../../../../server/admin/last-operation.ts';
 import type {
   ConnectionSessionStatus,
   ConnectionStatus,
@@ -40,7 +39,7 @@ export function connection(
 export const CONNECTION_A: ConnectionStatus = connection(44294, [312, 313], {
   id: A,
   timeoutMs: 10_000,
-  lastOperation: lastOperationName(4),
+  lastOperation: 'GETD',
   establishedAtMs: 1795343513333,
   lastCxid: 0x137,
   lastZxid: id('134'),
@@ -53,7 +52,7 @@ export const CONNECTION_A: ConnectionStatus = connection(44294, [312, 313], {
 export const CONNECTION_B: ConnectionStatus = connection(44306, [5, 6], {
   id: B,
   timeoutMs: 6000,
-  lastOperation: lastOperationName(8),
+  lastOperation: 'GETC',
   establishedAtMs: 1795343513359,
   lastCxid: 4,
   lastZxid: id('8'),

@@ -169,5 +169,8 @@ test('included files are read from the disk, and an unreadable one is named', as
 test('invalid bytes are refused with their line, but only in values that Okapi uses', async () => {
   const start = '# f\ufffdr\n[appdefaults]\nbanner = f\ufffdr\n[libdefaults]\n';
   assert.equal((await read(`${start}default_realm = A # f\ufffdr`)).defaultRealm, 'A');
-  await assert.rejects(read(`${start}default_realm = \ufffd`), /main:5: the line is not valid UTF-8/);
+  await assert.rejects(
+    read(`${start}default_realm = \ufffd`),
+    /main:5: the line is not valid UTF-8/,
+  );
 });

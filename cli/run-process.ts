@@ -31,7 +31,7 @@ export async function runProcess(line: readonly string[]): Promise<void> {
     process.exitCode = Exit.FOUND_PROBLEM;
   }
   await endLookups();
-  if (command.endsProcess === true) process.exit();
+  if (command.text.endsProcess === true) process.exit();
 }
 
 /** Moves `--config <directory>` before a command to ZOOCFGDIR, as zkServer.sh does. */

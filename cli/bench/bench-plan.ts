@@ -6,10 +6,11 @@ import {
 import { addressText } from '../../health/address.ts';
 import { toCountText, toPlural } from '../../lib/text/quantities.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import type { Arguments } from '../command/arguments.ts';
+import type { Arguments } from '../command/command.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../data/node/acl-operand.ts';
 import { DATA_BYTES, KEY_COUNT, MAX_CREATED, NAME_COUNT, TABLE_COUNT } from './bench-paths.ts';
+import type { benchText } from './bench-text.ts';
 import { type BenchCase, CASES, CLICKHOUSE_CASE, selectCases } from './cases.ts';
 import { TABLE_ZNODES } from './insert-source.ts';
 import type { TimeWindow } from './measurement.ts';
@@ -63,26 +64,28 @@ const EXTRA_MS = 10_000;
 /** Slowest creation of znodes that is waited for. */
 const MIN_ZNODES_PER_MS = 1;
 
+type Args = Arguments<typeof benchText>;
+
 /**
  * @param preset the server of a line that names none
  * @throws InvocationError
  */
-export function benchPlan(args: Arguments, preset: string | null = null): BenchPlan {
-  const [operand, option] = [args.optionalOperand(0), args.text('server')];
+export function benchPlan(args: Args, preset: string | null = null): BenchPlan {
+  const [operand, option] = [args.address, args.server];
   if (operand !== null && option !== null) {
     throw new InvocationError(`both ${operand} and --server ${option} name a server; omit one`);
   }
   const server = operand ?? option ?? preset;
   if (server === null) {
-    throw new InvocationError('<server> is missing; name it, as in okapi bench localhost:2181');
+    throw new InvocationError('<address> is missing; name it, as in okapi bench localhost:2181');
   }
-  const against = args.text('against');
+  const against = args.against;
   const servers = [serverOf(server, pidOf(args, 'pid'))];
   if (against !== null) servers.push(serverOf(against, pidOf(args, 'against-pid')));
-  const names = args.text('case');
+  const names = args.case;
   const defaultRounds = against === null ? 1 : DEFAULT_COMPARED_ROUNDS;
   const rate = numberOf(args, 'rate', { least: 0.1, most: 1_000_000 });
-  const acl = args.text('acl');
+  const acl = args.acl;
   return {
     servers,
     cases: names === null ? CASES : selectCases(names.split(',').filter((name) => name !== '')),
@@ -92,9 +95,9 @@ export function benchPlan(args: Arguments, preset: string | null = null): BenchP
     znodeCount: countOf(args, 'znodes', { least: MULTI_SIZE, most: MAX_ZNODES }) ?? DEFAULT_ZNODES,
     dataBytes: countOf(args, 'data-bytes', { least: 0, most: MAX_DATA_BYTES }) ?? DATA_BYTES,
     acl: acl === null ? null : parseAcl(acl),
-    svgFile: args.text('svg'),
-    isJson: args.flag('json'),
-    isConfirmed: args.flag('yes'),
+    svgFile: args.svg,
+    isJson: args.json,
+    isConfirmed: args.yes,
   };
 }
 
@@ -112,18 +115,22 @@ function serverOf(text: string, pid: number | null): BenchServer {
   throw new InvocationError(`${text}: name a single server, as in localhost:2181`);
 }
 
-function pidOf(args: Arguments, name: string): number | null {
+function pidOf(args: Args, name: 'pid' | 'against-pid'): number | null {
   return countOf(args, name, { least: 1, most: 2 ** 31 });
 }
 
 type Range = { readonly least: number; readonly most: number };
 
-function countOf(args: Arguments, name: string, range: Range): number | null {
-  return inRange(name, args.count(name), range);
+function countOf<Name extends string>(
+  args: Record<NoInfer<Name>, number | null>,
+  name: Name,
+  range: Range,
+): number | null {
+  return inRange(name, args[name], range);
 }
 
-function numberOf(args: Arguments, name: string, range: Range): number | null {
-  const text = args.text(name);
+function numberOf(args: Args, name: 'rate' | 'seconds', range: Range): number | null {
+  const text = args[name];
   if (text !== null && !/^\d+(\.\d+)?$/.test(text)) {
     throw new InvocationError(`--${name} ${text}: expected a number, as in --${name} 10`);
   }

@@ -1,9 +1,9 @@
-import { type CommandText, JSON_OPTION } from '../command/command.ts';
+import { type Declaration, JSON_OPTION } from '../command/command.ts';
 import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
 import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
 import { CASES } from './cases.ts';
 
-export const benchText: CommandText = {
+export const benchText = {
   name: 'bench',
   description:
     'Measures the throughput and latency of an Okapi or Apache ZooKeeper server under load. In a ' +
@@ -35,78 +35,64 @@ export const benchText: CommandText = {
     'Ctrl-C; if the command is killed, the next run deletes it. Without --yes, the command ' +
     'refuses a server that has other clients or data, or is an ensemble member. Cases with 64 or ' +
     'more connections need a higher maxClientCnxns than the default.',
-  operands: [
-    {
-      name: 'server',
+  operands: {
+    address: {
       describe: 'the server, as in localhost:2181 or zk1:2181/chroot; default $OKAPI_SERVER',
       required: false,
     },
-  ],
-  options: [
-    {
-      name: 'server',
-      short: 's',
-      value: 'host:port',
-      describe: 'alternative to the server argument',
-    },
-    {
-      name: 'case',
+  },
+  options: {
+    server: { short: 's', value: 'host:port', describe: 'alternative to the address argument' },
+    case: {
       value: 'names',
       isRepeatable: true,
       describe:
         'only these cases, as in get-1x1,create; default: all but greedy, crowd and clickhouse',
     },
-    {
-      name: 'seconds',
+    seconds: {
       value: 'number',
       describe: 'measurement time per case and round, after a warm-up; default 2',
     },
-    {
-      name: 'rounds',
+    rounds: {
       value: 'count',
       isCount: true,
       describe: 'number of runs per case; default 1, or 3 with --against',
     },
-    { name: 'rate', value: 'number', describe: 'fixed rate, in operations per second' },
-    {
-      name: 'znodes',
+    rate: { value: 'number', describe: 'fixed rate, in operations per second' },
+    znodes: {
       value: 'count',
       isCount: true,
       describe: 'number of znodes that bulk creates; default 50000',
     },
-    {
-      name: 'data-bytes',
+    'data-bytes': {
       value: 'count',
       isCount: true,
       describe: 'data size for get, set and mixed; default 100, which all other cases use',
     },
-    {
-      name: 'acl',
+    acl: {
       value: 'acl',
       describe:
         'ACL of the data znodes instead of the root’s, in setAcl syntax; auth grants access only to your identities',
     },
-    { name: 'against', value: 'host:port', describe: 'a second server to compare with' },
-    {
-      name: 'pid',
+    against: { value: 'host:port', describe: 'a second server to compare with' },
+    pid: {
       value: 'pid',
       isCount: true,
       describe:
         'process whose CPU time is reported, even if it is not the server; default: the server, found by its port',
     },
-    {
-      name: 'against-pid',
+    'against-pid': {
       value: 'pid',
       implies: 'against',
       isCount: true,
       describe: 'process ID of the second server',
     },
-    { name: 'svg', value: 'file', describe: 'also plot the latency distributions' },
-    { name: 'yes', value: null, describe: 'run even if the server is in use' },
+    svg: { value: 'file', describe: 'also plot the latency distributions' },
+    yes: { describe: 'run even if the server is in use' },
     ...LOGIN_OPTIONS,
-    CLIENT_CONFIGURATION,
-    JSON_OPTION,
-  ],
+    ...CLIENT_CONFIGURATION,
+    ...JSON_OPTION,
+  },
   examples: [
     ['bench localhost:2181', 'the default cases, in about a minute'],
     ['bench localhost:2181 --case get,set --rate 5000', 'latencies at a given load'],
@@ -114,4 +100,4 @@ export const benchText: CommandText = {
     ['bench localhost:2181 --auth digest:bob --acl auth', 'with a login and an ACL'],
     ['bench localhost:2181 --case bulk --znodes 1000000', 'load a million znodes'],
   ],
-};
+} as const satisfies Declaration;

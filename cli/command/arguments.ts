@@ -1,73 +1,29 @@
-import assert from 'node:assert/strict';
 import type { Int64 } from 'jute-ts';
 import type { SystemProperties } from '../../config/config.ts';
 import { int64FromHex } from '../../protocol/int64.ts';
+import type { AnyArguments, CommandText } from './command.ts';
 import { InvocationError } from './exit.ts';
 
-/** The validated operands and options of a command, whose text declares each name that is read. */
-export class Arguments {
-  readonly #operands: readonly string[];
-  readonly #options: ReadonlyMap<string, string | true>;
-  /** `-D` properties, for commands that read zoo.cfg. */
-  readonly systemProperties: SystemProperties;
-
-  constructor(
-    operands: readonly string[],
-    options: ReadonlyMap<string, string | true>,
-    systemProperties: SystemProperties = new Map(),
-  ) {
-    this.#operands = operands;
-    this.#options = options;
-    this.systemProperties = systemProperties;
+/** Returns the `Arguments` of a command, with a value for each operand and option of its text. */
+export function toArguments(
+  text: CommandText,
+  operands: readonly string[],
+  options: Readonly<Record<string, unknown>> = {},
+  systemProperties: SystemProperties = new Map(),
+): AnyArguments {
+  const args: Record<string, unknown> = {};
+  for (const [at, { name, isRepeated }] of text.operands.entries()) {
+    args[name] = isRepeated ? operands.slice(at) : (operands[at] ?? null);
   }
-
-  /** Returns a copy with other values of options. An option whose value is null stays as it is. */
-  withOptions(values: Readonly<Record<string, string | null>>): Arguments {
-    const options = new Map(this.#options);
-    for (const [name, value] of Object.entries(values))
-      if (value !== null) options.set(name, value);
-    return new Arguments(this.#operands, options, this.systemProperties);
+  for (const { name, value } of text.options) {
+    args[name] = options[name] ?? (value === undefined ? false : null);
   }
+  return { ...args, operands, systemProperties };
+}
 
-  /** Returns all operands. */
-  get operands(): readonly string[] {
-    return this.#operands;
-  }
-
-  /** Returns a required operand. */
-  operand(index: number): string {
-    const operand = this.#operands[index];
-    if (operand === undefined) throw new InvocationError('an argument is missing');
-    return operand;
-  }
-
-  /** Returns an optional operand; null if it is absent. */
-  optionalOperand(index: number): string | null {
-    return this.#operands[index] ?? null;
-  }
-
-  flag(name: string): boolean {
-    return this.#options.get(name) === true;
-  }
-
-  text(name: string): string | null {
-    const value = this.#options.get(name);
-    return typeof value === 'string' ? value : null;
-  }
-
-  /** Returns an option that is declared with `isCount`; null if it is absent. */
-  count(name: string): number | null {
-    const text = this.text(name);
-    if (text === null) return null;
-    assert(/^\d+$/.test(text), `the parser has validated --${name}`);
-    return Number(text);
-  }
-
-  /** @throws InvocationError */
-  zxid(name: string): Int64 | null {
-    const text = this.text(name);
-    return text === null ? null : parseId(text, `--${name} ${text}`, 'zxid');
-  }
+/** Returns whether the command line has the option whose value this is. */
+export function isGiven(value: unknown): boolean {
+  return value !== null && value !== false;
 }
 
 /**
@@ -75,7 +31,7 @@ export class Arguments {
  *
  * @throws InvocationError
  */
-export function parseId(text: string, where: string, what: string): Int64 {
+export function parseId(text: string, where: string, what = 'zxid'): Int64 {
   const id = int64FromHex(text.replace(/^0x/i, ''));
   if (id !== undefined) return id;
   throw new InvocationError(

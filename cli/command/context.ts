@@ -1,9 +1,9 @@
 import type { ClientOptions } from '../../client/client-options.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import type { SystemProperties } from '../../config/config.ts';
 import type { EnsemblePorts } from '../../health/ensemble-ports.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
 import type { ApiClient } from './api-client.ts';
-import type { Arguments } from './arguments.ts';
 import type { DiskPorts } from './disk-ports.ts';
 import type { Environment } from './environment.ts';
 import type { VipPorts } from './vip-ports.ts';
@@ -23,11 +23,11 @@ export type Context = Environment & {
    *
    * @throws InvocationError
    */
-  openTarget(args: Arguments, options?: TargetOptions): Promise<Target>;
+  openTarget(args: TargetArguments, options?: TargetOptions): Promise<Target>;
   /** Opens a temporary file. Its methods reject with CommandError. */
   openScratch(): Promise<ScratchFile>;
   /** Opens the access to keepalived's files, and to the network of this machine. */
-  openVip(args: Arguments): Promise<VipPorts>;
+  openVip(args: VipArguments): Promise<VipPorts>;
 };
 
 /** A context whose owner closes it after the last command. */
@@ -35,6 +35,22 @@ export type SystemContext = Context & {
   /** Closes the sessions that commands have opened. */
   close(): Promise<void>;
 };
+
+/** The values of `CLIENT_OPTIONS` or `SERVER_OPTIONS` that name servers and credentials. */
+export type TargetArguments = {
+  readonly [Name in keyof typeof NO_TARGET]: string | null;
+} & { readonly 'token-file'?: string | null; readonly systemProperties: SystemProperties };
+
+/** For a command that declares only some of these options. */
+export const NO_TARGET = {
+  server: null,
+  auth: null,
+  'auth-file': null,
+  keytab: null,
+  'client-configuration': null,
+} as const;
+
+export type VipArguments = Pick<TargetArguments, 'systemProperties'> & Partial<TargetArguments>;
 
 export type TargetOptions = {
   /** Whether the command concerns one server, which a list of servers cannot choose. */
@@ -132,13 +148,13 @@ export const SERVER_VARIABLE = 'OKAPI_SERVER';
 export const DEFAULT_SERVER = 'localhost:2181';
 
 /** Opens a session with the servers that the options name. Check the operands first. */
-export async function connect(args: Arguments, context: Context): Promise<OkapiClient> {
+export async function connect(args: TargetArguments, context: Context): Promise<OkapiClient> {
   return (await context.openTarget(args)).connect();
 }
 
 /** Opens the target that the options name, and joins it with the environment. */
 export async function openTargetPorts(
-  args: Arguments,
+  args: TargetArguments,
   context: Context,
   options: TargetOptions = {},
 ): Promise<TargetPorts> {

@@ -1,25 +1,23 @@
-import type { Arguments } from './arguments.ts';
-import type { CommandOption } from './command.ts';
+import type { Options, Values } from './command.ts';
 import type { Environment } from './environment.ts';
 import { CommandError, Exit } from './exit.ts';
 
 /** Option of every command that calls `requireConsent`. */
-export const YES_OPTION: CommandOption = {
-  name: 'yes',
-  value: null,
-  describe: 'do not ask for confirmation',
-};
+export const YES_OPTION = {
+  yes: { describe: 'do not ask for confirmation' },
+} as const satisfies Options;
 
 /** Option of the commands that fail if they have done only a part of their job. */
-export const PARTIAL_OPTION: CommandOption = {
-  name: 'partial',
-  value: null,
-  describe: 'exit with 0 even if the result is incomplete',
-};
+export const PARTIAL_OPTION = {
+  partial: { describe: 'exit with 0 even if the result is incomplete' },
+} as const satisfies Options;
 
 /** Returns the exit code for an incomplete result, which the command has described. */
-export function partialExit(args: Arguments, { out }: Pick<Environment, 'out'>): Exit {
-  if (args.flag('partial')) return Exit.FINE;
+export function partialExit(
+  args: Values<typeof PARTIAL_OPTION>,
+  { out }: Pick<Environment, 'out'>,
+): Exit {
+  if (args.partial) return Exit.FINE;
   out.error('the result is incomplete; --partial accepts that');
   return Exit.FOUND_PROBLEM;
 }
@@ -31,10 +29,10 @@ export function partialExit(args: Arguments, { out }: Pick<Environment, 'out'>):
  */
 export async function requireConsent(
   question: string,
-  args: Arguments,
+  args: Values<typeof YES_OPTION>,
   ports: Pick<Environment, 'canAsk' | 'confirm'>,
 ): Promise<void> {
-  if (args.flag('yes') || (await ports.confirm(question))) return;
+  if (args.yes || (await ports.confirm(question))) return;
   throw new CommandError(
     ports.canAsk()
       ? 'nothing was changed: the answer was not yes'

@@ -11,8 +11,7 @@ import { ApiError } from '../../znodes/api/api-error.ts';
 import type { ApiChangeDetails } from '../../znodes/api/tree-types.ts';
 import { ExportError } from '../../znodes/transfer/export-lines.ts';
 import { OutputClosedError } from '../output/output.ts';
-import type { Arguments } from './arguments.ts';
-import type { Command } from './command.ts';
+import type { AnyArguments, Command } from './command.ts';
 import type { Context } from './context.ts';
 import { CommandError, Exit, InvocationError } from './exit.ts';
 import { explainSystemError } from './system-error.ts';
@@ -49,7 +48,7 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
 /** Runs a command, and resolves with its exit code. Prints errors, and never rejects. */
 export async function runCommand(
   command: Command,
-  args: Arguments,
+  args: AnyArguments,
   context: Context,
 ): Promise<number> {
   try {

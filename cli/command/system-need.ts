@@ -1,5 +1,4 @@
-import type { Arguments } from './arguments.ts';
-import { dashed, type SystemNeed } from './command.ts';
+import { type AnyArguments, dashed, type SystemNeed } from './command.ts';
 
 const NAMES: Readonly<Record<string, string>> = { win32: 'Windows', darwin: 'macOS' };
 
@@ -8,10 +7,10 @@ const NAMES: Readonly<Record<string, string>> = { win32: 'Windows', darwin: 'mac
  *
  * @param platform a value of `process.platform`
  */
-export function refusalOn(platform: string, need: SystemNeed, args: Arguments): string | null {
+export function refusalOn(platform: string, need: SystemNeed, args: AnyArguments): string | null {
   const { system, feature, remedy, exceptWith } = need;
   if (system === 'Linux' ? platform === 'linux' : platform !== 'win32') return null;
-  if (exceptWith !== undefined && args.flag(exceptWith)) return null;
+  if (exceptWith !== undefined && args[exceptWith]) return null;
   const exception = exceptWith === undefined ? '' : `, except with ${dashed(exceptWith)}`;
   return `not available on ${NAMES[platform] ?? platform}${exception}: it needs ${feature}; ${remedy}`;
 }

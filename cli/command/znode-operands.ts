@@ -1,19 +1,15 @@
-import type { CommandOption, Operand } from './command.ts';
+import type { Operand, Options } from './command.ts';
 import type { Environment } from './environment.ts';
 import { InvocationError } from './exit.ts';
 
-export const PATH_OPERAND: Operand = {
-  name: 'path',
+export const PATH_OPERAND = {
   describe: 'znode path, such as /app/config',
   isZnode: true,
-};
+} as const satisfies Operand;
 
-export const VERSION_OPTION: CommandOption = {
-  name: 'version',
-  value: 'number',
-  isCount: true,
-  describe: 'only if the data version matches',
-};
+export const VERSION_OPTION = {
+  version: { value: 'number', isCount: true, describe: 'only if the data version matches' },
+} as const satisfies Options;
 
 /** Returns a path operand without a slash at its end. @throws InvocationError */
 export function pathOperand(path: string): string {

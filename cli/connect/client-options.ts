@@ -1,11 +1,10 @@
-import { type CommandOption, JSON_OPTION } from '../command/command.ts';
+import { JSON_OPTION, type Options } from '../command/command.ts';
 import { LOGIN_OPTIONS } from './login/login-options.ts';
 import { CLIENT_CONFIGURATION } from './tls/client-configuration-option.ts';
 
-/** Options of every command that opens a target: `Context.openTarget` reads all but `--json`. */
-export const CLIENT_OPTIONS: readonly CommandOption[] = [
-  {
-    name: 'server',
+/** The options that `Context.openTarget` reads. */
+export const SESSION_OPTIONS = {
+  server: {
     short: 's',
     value: 'host:port',
     describe:
@@ -13,19 +12,20 @@ export const CLIENT_OPTIONS: readonly CommandOption[] = [
       'localhost:2181',
   },
   ...LOGIN_OPTIONS,
-  CLIENT_CONFIGURATION,
-  JSON_OPTION,
-];
+  ...CLIENT_CONFIGURATION,
+} as const satisfies Options;
+
+/** Options of every command that opens a target and prints data. */
+export const CLIENT_OPTIONS = { ...SESSION_OPTIONS, ...JSON_OPTION } as const satisfies Options;
 
 /** Options of commands that change what a server does. */
-export const SERVER_OPTIONS: readonly CommandOption[] = [
+export const SERVER_OPTIONS = {
   ...CLIENT_OPTIONS,
-  {
-    name: 'token-file',
+  'token-file': {
     value: 'file',
     describe: 'file with the admin token; default $OKAPI_TOKEN, or that of a local member',
   },
-];
+} as const satisfies Options;
 
 /** Text about the authorization of such commands. */
 export const NEEDS_AUTHORIZATION: string =

@@ -1,7 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { withSlashes } from '../../lib/file-path.ts';
-import type { Arguments } from '../command/arguments.ts';
+import type { Arguments } from '../command/command.ts';
 import { InvocationError } from '../command/exit.ts';
 import {
   ADMIN,
@@ -14,6 +14,13 @@ import {
   type SecureSettings,
 } from './authority.ts';
 import { checkPorts, parseMember, toHost } from './member-operand.ts';
+import type {
+  secureAddClientText,
+  secureAddMemberText,
+  secureRenewText,
+  secureRevokeText,
+  secureText,
+} from './secure-text.ts';
 
 /** The part of an {@link Authority} that a command line decides. */
 export type Roster = Pick<Authority, 'settings' | 'members' | 'clients' | 'issued'>;
@@ -58,13 +65,13 @@ const COMMAND_WORDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** `okapi secure HOST…`. Options that are absent retain their values. @throws InvocationError */
-export function setUp(roster: Roster, args: Arguments): Change {
-  const meant = COMMAND_WORDS.get(args.operand(0));
+export function setUp(roster: Roster, args: Arguments<typeof secureText>): Change {
+  const meant = COMMAND_WORDS.get(args.host[0]!);
   if (meant !== undefined) {
-    throw new InvocationError(`${args.operand(0)} is not a command; write okapi secure ${meant}`);
+    throw new InvocationError(`${args.host[0]} is not a command; write okapi secure ${meant}`);
   }
   const given: Member[] = [];
-  for (const operand of listOf(args.operands.join())) {
+  for (const operand of listOf(args.host.join())) {
     given.push(parseMember(operand, given, Math.max(0, ...given.map(({ id }) => id)) + 1));
   }
   if (!given.some(({ role }) => role === 'participant')) {
@@ -82,13 +89,13 @@ export function setUp(roster: Roster, args: Arguments): Change {
   const settings = settingsOf(args, roster.settings);
   checkPorts(members, settings.plainPort);
   let { clients } = roster;
-  for (const name of listOf(args.text('client') ?? '')) clients = withClient(clients, name, null);
+  for (const name of listOf(args.client ?? '')) clients = withClient(clients, name, null);
   return { roster: { ...roster, settings, members, clients } };
 }
 
 /** `okapi secure add-member HOST`; a present member stays as it is. @throws InvocationError */
-export function addMember(roster: Roster, args: Arguments): Change {
-  const operand = args.operand(0);
+export function addMember(roster: Roster, args: Arguments<typeof secureAddMemberText>): Change {
+  const operand = args.host;
   const present = roster.members.findLast((it) => {
     const alone = parseMember(operand, [], it.id);
     return isDeepStrictEqual({ ...alone, slot: it.slot }, it);
@@ -104,16 +111,16 @@ export function addMember(roster: Roster, args: Arguments): Change {
 }
 
 /** `okapi secure add-client NAME`. @throws InvocationError */
-export function addClient(roster: Roster, args: Arguments): Change {
-  const name = args.operand(0);
-  const clients = withClient(roster.clients, name, absolutePath(args, 'path'));
+export function addClient(roster: Roster, args: Arguments<typeof secureAddClientText>): Change {
+  const name = args.name;
+  const clients = withClient(roster.clients, name, absolutePath(args.path, 'path'));
   return { roster: { ...roster, clients }, client: clients.find((it) => it.name === name)! };
 }
 
 /** `okapi secure renew [NAME…]`. @throws InvocationError */
-export function renew(roster: Roster, args: Arguments): Change {
+export function renew(roster: Roster, args: Arguments<typeof secureRenewText>): Change {
   const all = foldersOf(roster);
-  const renewed = args.operands.length === 0 ? all : args.operands.map((it) => findFolder(it, all));
+  const renewed = args.name.length === 0 ? all : args.name.map((it) => findFolder(it, all));
   const settings = { ...roster.settings, days: daysOf(args) ?? roster.settings.days };
   return { roster: { ...roster, settings }, renewed };
 }
@@ -123,11 +130,15 @@ export function renew(roster: Roster, args: Arguments): Change {
  *
  * @throws InvocationError
  */
-export function revoke(roster: Roster, args: Arguments, nowMs: number): Change {
+export function revoke(
+  roster: Roster,
+  args: Arguments<typeof secureRevokeText>,
+  nowMs: number,
+): Change {
   const known = [...new Set([...foldersOf(roster), ...roster.issued.map((it) => it.folder)])];
-  const folders = args.operands.map((word) => findFolder(word, known));
+  const folders = args.name.map((word) => findFolder(word, known));
   const stays = (folder: string): boolean =>
-    !folders.includes(folder) || folder === ADMIN || args.flag('replace');
+    !folders.includes(folder) || folder === ADMIN || args.replace;
   const members = roster.members.filter((it) => stays(memberFolder(it)));
   if (members.length === 0) {
     throw new InvocationError('no member would remain; add --replace to give it a new certificate');
@@ -175,12 +186,12 @@ function withClient(
   return clients.map((it) => (it === same ? { name, path: path ?? it.path } : it));
 }
 
-function settingsOf(args: Arguments, before: SecureSettings): SecureSettings {
-  const plainPort = args.count('plain-port') ?? before.plainPort;
-  const names = args.text('name');
+function settingsOf(args: Arguments<typeof secureText>, before: SecureSettings): SecureSettings {
+  const plainPort = args['plain-port'] ?? before.plainPort;
+  const names = args.name;
   return {
-    path: absolutePath(args, 'path') ?? before.path,
-    dataDir: absolutePath(args, 'data-dir') ?? before.dataDir,
+    path: absolutePath(args.path, 'path') ?? before.path,
+    dataDir: absolutePath(args['data-dir'], 'data-dir') ?? before.dataDir,
     plainPort: plainPort === 0 ? null : plainPort,
     names: names === null ? before.names : listOf(names).map(nameOf),
     days: daysOf(args) ?? before.days,
@@ -194,14 +205,12 @@ function nameOf(text: string): string {
   throw new InvocationError(`--name ${text}: expected a name or an address, as in zk.example.com`);
 }
 
-function daysOf(args: Arguments): number | null {
-  const days = args.count('days');
+function daysOf({ days }: { readonly days: number | null }): number | null {
   if (days === null || (days >= 1 && days <= MAX_DAYS)) return days;
   throw new InvocationError(`--days ${days}: expected 1 to ${MAX_DAYS}`);
 }
 
-function absolutePath(args: Arguments, option: string): string | null {
-  const text = args.text(option);
+function absolutePath(text: string | null, option: string): string | null {
   if (text === null) return null;
   if (isAbsolute(text) && text === text.trim()) return withSlashes(text).replace(/(.)\/+$/, '$1');
   throw new InvocationError(`--${option} ${text}: expected an absolute path, as in /srv/okapi`);

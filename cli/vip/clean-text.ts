@@ -1,7 +1,7 @@
-import type { CommandText } from '../command/command.ts';
+import type { Declaration } from '../command/command.ts';
 import { DEFAULT_FILE } from './site.ts';
 
-export const vipCleanText: CommandText = {
+export const vipCleanText = {
   name: 'vip clean',
   description:
     'Removes the kernel state that a killed okapi vip left on this machine: first the virtual ' +
@@ -13,14 +13,9 @@ export const vipCleanText: CommandText = {
     'removed.\n\n' +
     'The exit code is 0 if nothing is left, and 1 if okapi vip is running or something cannot be ' +
     'removed.',
-  operands: [],
-  options: [
-    {
-      name: 'f',
-      value: 'file',
-      describe: `configuration file; default ${DEFAULT_FILE}, if it exists`,
-    },
-    { name: 'i', value: 'id', describe: 'configuration ID, for lines such as @ka1 priority 9' },
-  ],
+  options: {
+    f: { value: 'file', describe: `configuration file; default ${DEFAULT_FILE}, if it exists` },
+    i: { value: 'id', describe: 'configuration ID, for lines such as @ka1 priority 9' },
+  },
   examples: [['vip clean', 'after kill -9, if okapi vip will not be restarted']],
-};
+} as const satisfies Declaration;

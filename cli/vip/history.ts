@@ -1,26 +1,20 @@
 import { readVipStatus } from '../../vip/report/vip-status.ts';
-import type { Arguments } from '../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../command/command.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 import { openSite, SITE_OPTIONS } from './site.ts';
 
 /** Lists the last changes of all machines. */
-export const vipHistory: Command = {
-  text: {
-    name: 'vip history',
-    description:
-      'Lists recent state changes on all machines, oldest first: time, machine, instance or ' +
-      'group, new state and reason. Each machine keeps the last 50 changes per instance. Times ' +
-      'come from each machine’s own clock.',
-    operands: [],
-    options: [...SITE_OPTIONS, JSON_OPTION],
-    examples: [['vip history', 'why the addresses have moved']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'vip history',
+  description:
+    'Lists recent state changes on all machines, oldest first: time, machine, instance or ' +
+    'group, new state and reason. Each machine keeps the last 50 changes per instance. Times ' +
+    'come from each machine’s own clock.',
+  options: { ...SITE_OPTIONS, ...JSON_OPTION },
+  examples: [['vip history', 'why the addresses have moved']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipHistory = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
   const { out, time } = ports;
   const { client, site } = await openSite(args, ports);
@@ -29,7 +23,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     .flatMap(({ machines }) => machines)
     .flatMap(({ machine, unit, changes: own }) => own.map((it) => ({ machine, unit, ...it })))
     .sort((a, b) => a.atMs - b.atMs);
-  if (args.flag('json')) {
+  if (args.json) {
     for (const change of changes) out.json(change);
   } else {
     const rows = changes.map(({ atMs, machine, unit, state, why }) => {
@@ -38,4 +32,4 @@ async function run(args: Arguments, context: Context): Promise<number> {
     if (rows.length > 0) out.line(fittedTable(rows).join('\n'));
   }
   return 0;
-}
+});

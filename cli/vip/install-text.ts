@@ -1,8 +1,8 @@
-import type { CommandText } from '../command/command.ts';
+import type { Declaration } from '../command/command.ts';
 import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
 import { DEFAULT_FILE } from './site.ts';
 
-export const vipInstallText: CommandText = {
+export const vipInstallText = {
   name: 'vip install',
   description:
     'Installs okapi vip as a systemd service, and starts it in place of keepalived. The command ' +
@@ -12,27 +12,24 @@ export const vipInstallText: CommandText = {
     'interrupted, it restores the units and restarts what was running before.\n\n' +
     'Afterwards, systemctl start, stop, restart and reload keepalived act on this service. okapi ' +
     'service uninstall --name okapi-vip removes it, and starts keepalived again.',
-  operands: [],
-  options: [
-    { name: 'f', value: 'file', describe: `configuration file; default ${DEFAULT_FILE}` },
-    {
-      name: 'ensemble',
+  options: {
+    f: { value: 'file', describe: `configuration file; default ${DEFAULT_FILE}` },
+    ensemble: {
       value: 'host:port',
       describe: 'the ensemble, if the configuration does not specify one',
     },
-    CLIENT_CONFIGURATION,
-    {
-      name: 'user',
+    ...CLIENT_CONFIGURATION,
+    user: {
       value: 'name',
       describe:
         'user that runs the service and its scripts; default root, which can run scripts as ' +
         'other users',
     },
-    { name: 'name', value: 'unit', describe: 'unit name; default okapi-vip' },
-    { name: 'print', value: null, describe: 'print the unit without changing anything' },
-  ],
+    name: { value: 'unit', describe: 'unit name; default okapi-vip' },
+    print: { describe: 'print the unit without changing anything' },
+  },
   examples: [
     ['vip install', 'take over the addresses in this machine’s keepalived.conf'],
     ['vip install --print', 'preview the unit'],
   ],
-};
+} as const satisfies Declaration;

@@ -1,5 +1,5 @@
-import type { Arguments } from '../command/arguments.ts';
-import type { CommandOption } from '../command/command.ts';
+import { isGiven } from '../command/arguments.ts';
+import type { AnyArguments, Options } from '../command/command.ts';
 import { InvocationError } from '../command/exit.ts';
 import { DEFAULT_FILE } from './site.ts';
 
@@ -11,7 +11,7 @@ type KeepalivedOption = {
   readonly value: string | null;
   /** `missing` is accepted with a line in the log. `refused` cannot be ignored without harm. */
   readonly kind: 'works' | 'needless' | 'missing' | 'refused';
-  /** Its help, or the cause and the remedy. Empty if the option is declared elsewhere. */
+  /** The cause and the remedy. Empty for an option that works, which `vipText` declares. */
   readonly text: string;
 };
 
@@ -26,12 +26,11 @@ const OPTIONS: readonly KeepalivedOption[] = [
     'f use-file=file': '',
     'i config-id=id': '',
     't config-test=[file]': '',
-    'S log-facility=facility':
-      'log to syslog, not to standard output: 0 to 7 for local0 to local7, user, daemon',
-    'p pid=file': 'the pid file; default /run/keepalived.pid',
-    'l log-console': 'log to standard output, even with -S',
-    'P vrrp': 'hold addresses only, without virtual servers',
-    'C check': 'run virtual servers only, without addresses',
+    'S log-facility=facility': '',
+    'p pid=file': '',
+    'l log-console': '',
+    'P vrrp': '',
+    'C check': '',
   }),
   ...rows('needless', {
     'n dont-fork': 'it always runs in the foreground',
@@ -89,14 +88,12 @@ function rows(
   });
 }
 
-/** The options of keepalived that `okapi vip` accepts, by their letter. */
-export const KEEPALIVED_OPTIONS: readonly CommandOption[] = OPTIONS.filter(
-  ({ kind, text }) => kind !== 'refused' && text !== '',
-).map(({ name, value, kind, text }) => ({
-  name,
-  value,
-  describe: kind === 'works' ? text : `no effect: ${text}`,
-}));
+/** The options of keepalived that `okapi vip` accepts without effect, by their letter. */
+export const IGNORED_OPTIONS: Options = Object.fromEntries(
+  OPTIONS.filter(({ kind }) => kind === 'needless' || kind === 'missing').map(
+    ({ name, value, text }) => [name, { ...(value && { value }), describe: `no effect: ${text}` }],
+  ),
+);
 
 /**
  * Returns the arguments with one letter for each option, as in `-n -S 6` for `-nS6`.
@@ -120,9 +117,9 @@ export function expandKeepalivedOptions(args: readonly string[]): readonly strin
 }
 
 /** Returns a line for each given option that asks for something which the agent does not do. */
-export function missingOptionLines(args: Arguments): readonly string[] {
+export function missingOptionLines(args: AnyArguments): readonly string[] {
   return OPTIONS.filter(({ kind }) => kind === 'missing')
-    .filter(({ name, value }) => (value === null ? args.flag(name) : args.text(name) !== null))
+    .filter(({ name }) => isGiven(args[name]))
     .map((option) => `${titleOf(option)} has no effect: ${option.text}`);
 }
 

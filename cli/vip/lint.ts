@@ -4,9 +4,7 @@ import type { Machine } from '../../vip/forecast/candidates.ts';
 import { compareMachines } from '../../vip/forecast/compare-machines.ts';
 import { forecast } from '../../vip/forecast/forecast.ts';
 import { checkMachine } from '../../vip/machine/check-machine.ts';
-import type { Arguments } from '../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../command/command.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { ensembleOption } from './ensemble-option.ts';
 import { diagnosticLines, forecastText, groupDiagnostics, verdictText } from './lint-text.ts';
@@ -19,55 +17,46 @@ const OTHER_MACHINE = 'another machine';
 const EXIT = { fine: 0, mistakes: 1, cannotStart: 2 } as const;
 
 /** Checks configurations of `okapi vip`. */
-export const vipLint: Command = {
-  text: {
-    name: 'vip lint',
-    description:
-      'Parses a keepalived.conf as okapi vip and keepalived 2.2 do. Prints each problem with its ' +
-      'file and line, how okapi vip and keepalived each handle it, and how to fix it. It then ' +
-      'shows which machine would hold each address in normal operation, if each machine fails, ' +
-      'and if each check fails.\n\n' +
-      'Given files from several machines, it also compares them; each machine is named after its ' +
-      'file. Given one file, it also inspects this machine: interfaces, scripts and their ' +
-      'permissions, kernel settings, and whether nftables accepts the rules. The command changes ' +
-      'nothing.\n\n' +
-      'The exit code is 0 if there are no problems, 1 if okapi vip would run despite them, and 2 ' +
-      'if it would not start.',
-    operands: [
-      {
-        name: 'file',
-        describe: `the configuration of each machine; default ${DEFAULT_FILE}`,
-        required: false,
-        isRepeated: true,
-      },
-    ],
-    options: [
-      {
-        name: 'ensemble',
-        value: 'host:port',
-        describe: 'the ensemble, if you also pass it to okapi vip on the command line',
-      },
-      { name: 'f', value: 'file', describe: 'configuration file, as for keepalived -t' },
-      {
-        name: 'i',
-        value: 'id',
-        describe: 'configuration ID, for lines such as @ka1 priority 9',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['vip lint', 'the configuration of this machine'],
-      ['vip lint ka1.conf ka2.conf', 'compare the configurations of two machines'],
-    ],
+const TEXT = {
+  name: 'vip lint',
+  description:
+    'Parses a keepalived.conf as okapi vip and keepalived 2.2 do. Prints each problem with its ' +
+    'file and line, how okapi vip and keepalived each handle it, and how to fix it. It then ' +
+    'shows which machine would hold each address in normal operation, if each machine fails, ' +
+    'and if each check fails.\n\n' +
+    'Given files from several machines, it also compares them; each machine is named after its ' +
+    'file. Given one file, it also inspects this machine: interfaces, scripts and their ' +
+    'permissions, kernel settings, and whether nftables accepts the rules. The command changes ' +
+    'nothing.\n\n' +
+    'The exit code is 0 if there are no problems, 1 if okapi vip would run despite them, and 2 ' +
+    'if it would not start.',
+  operands: {
+    file: {
+      describe: `the configuration of each machine; default ${DEFAULT_FILE}`,
+      required: false,
+      isRepeated: true,
+    },
   },
-  run,
-};
+  options: {
+    ensemble: {
+      value: 'host:port',
+      describe: 'the ensemble, if you also pass it to okapi vip on the command line',
+    },
+    f: { value: 'file', describe: 'configuration file, as for keepalived -t' },
+    i: { value: 'id', describe: 'configuration ID, for lines such as @ka1 priority 9' },
+    ...JSON_OPTION,
+  },
+  examples: [
+    ['vip lint', 'the configuration of this machine'],
+    ['vip lint ka1.conf ka2.conf', 'compare the configurations of two machines'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipLint = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
-  const named = [...args.operands, ...(args.text('f') === null ? [] : [args.text('f')!])];
+  const named = [...args.file, ...(args.f === null ? [] : [args.f])];
   const files = named.length === 0 ? [DEFAULT_FILE] : named;
-  const loaded = await loadMachines(files, args.text('i'), ports);
+  const loaded = await loadMachines(files, args.i, ports);
   const readable = loaded.filter((it) => it.files.length > 0);
   const machines = readable.map(({ name, config }): Machine => ({ name, config }));
   const diagnostics = unique([
@@ -79,7 +68,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   ]);
   const forecasts = forecast(machines);
   const { out } = ports;
-  if (args.flag('json')) {
+  if (args.json) {
     for (const { place, ...diagnostic } of diagnostics) {
       out.json({ file: place?.file ?? null, line: place?.line ?? null, ...diagnostic });
     }
@@ -96,7 +85,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   }
   if (hasSeverity(diagnostics, 'error')) return EXIT.cannotStart;
   return hasSeverity(diagnostics, 'warning') ? EXIT.mistakes : EXIT.fine;
-}
+});
 
 type LoadedMachine = LoadedConfig & { readonly name: string };
 

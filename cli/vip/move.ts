@@ -6,9 +6,7 @@ import { decodeRecord, type LeaseRecord } from '../../vip/lease/lease-record.ts'
 import { encodeRequest } from '../../vip/lease/move-request.ts';
 import { leaseNodesOf, leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
 import { readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
-import type { Arguments } from '../command/arguments.ts';
-import type { Command } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Declaration, defineCommand } from '../command/command.ts';
 import { CommandError } from '../command/exit.ts';
 import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 
@@ -16,38 +14,34 @@ import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 const LIMIT_MS = 10_000;
 
 /** Moves addresses to another machine. */
-export const vipMove: Command = {
-  text: {
-    name: 'vip move',
-    description:
-      'Moves the addresses of an instance or a sync group to another machine, and waits until it ' +
-      'holds them. They stay there until that machine stops, fails or loses priority because of ' +
-      'a check. During the move, the addresses are unreachable for about a tenth of a second. If ' +
-      'that machine is down or in the fault state, the holder keeps the addresses, and the exit ' +
-      'code is 1.',
-    operands: [{ name: 'name', describe: 'an instance, a sync group, or one of their addresses' }],
-    options: [
-      {
-        name: 'to',
-        value: 'machine',
-        describe: 'target machine; default: the one with the highest priority',
-      },
-      ...SITE_OPTIONS,
-    ],
-    examples: [
-      ['vip move VI_1', 'before maintenance of the machine that holds it'],
-      ['vip move 10.0.0.100 --to ka2', 'to a specific machine'],
-    ],
+const TEXT = {
+  name: 'vip move',
+  description:
+    'Moves the addresses of an instance or a sync group to another machine, and waits until it ' +
+    'holds them. They stay there until that machine stops, fails or loses priority because of ' +
+    'a check. During the move, the addresses are unreachable for about a tenth of a second. If ' +
+    'that machine is down or in the fault state, the holder keeps the addresses, and the exit ' +
+    'code is 1.',
+  operands: { name: { describe: 'an instance, a sync group, or one of their addresses' } },
+  options: {
+    to: {
+      value: 'machine',
+      describe: 'target machine; default: the one with the highest priority',
+    },
+    ...SITE_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['vip move VI_1', 'before maintenance of the machine that holds it'],
+    ['vip move 10.0.0.100 --to ka2', 'to a specific machine'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipMove = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
   const { client, site, config } = await openSite(args, ports);
   const all = await readVipStatus(client, { site, nowMs: ports.time.nowMs() });
-  const status = findStatus(all, args.operands[0]!, config);
-  const to = args.text('to');
+  const status = findStatus(all, args.name, config);
+  const to = args.to;
   const title = titleOf(status);
   const { holder, epoch, machines, addresses } = status;
   if (holder === null)
@@ -72,7 +66,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   if (record === null) throw new CommandError(refusalText(status, to));
   ports.out.line(`${record.name} holds ${title}`);
   return 0;
-}
+});
 
 function findStatus(all: readonly VipStatus[], wanted: string, config: VipConfig): VipStatus {
   const named = all.filter(({ name, addresses, machines }) => {

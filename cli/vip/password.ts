@@ -5,39 +5,30 @@ import { ownerOf } from '../../vip/lease/node-owner.ts';
 import { leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
 import { ownedLeases } from '../../vip/owned-leases.ts';
 import { decodeReport, reportsPath } from '../../vip/report/machine-report.ts';
-import type { Arguments } from '../command/arguments.ts';
-import type { Command } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Declaration, defineCommand } from '../command/command.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
 import { DEFAULT_FILE, openSite, SITE_OPTIONS } from './site.ts';
 
 /** Admits the machines to their nodes after a change of the password. */
-export const vipPassword: Command = {
-  text: {
-    name: 'vip password',
-    description:
-      'Restores the machines’ access to the ensemble after all of them were restarted with a new ' +
-      'auth_pass. In that case no machine knows the old password, and the log reports that ' +
-      'another auth_pass protects the addresses. This command is not needed after a reload.',
-    operands: [
-      {
-        name: 'old',
-        describe: 'the previous auth_pass; default: prompt for it',
-        required: false,
-      },
-    ],
-    options: SITE_OPTIONS,
-    examples: [
-      ['vip password', 'prompts for the old auth_pass; reads the new one from the configuration'],
-    ],
+const TEXT = {
+  name: 'vip password',
+  description:
+    'Restores the machines’ access to the ensemble after all of them were restarted with a new ' +
+    'auth_pass. In that case no machine knows the old password, and the log reports that ' +
+    'another auth_pass protects the addresses. This command is not needed after a reload.',
+  operands: {
+    old: { describe: 'the previous auth_pass; default: prompt for it', required: false },
   },
-  run,
-};
+  options: SITE_OPTIONS,
+  examples: [
+    ['vip password', 'prompts for the old auth_pass; reads the new one from the configuration'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipPassword = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
-  const { config } = await loadConfig(args.text('f') ?? DEFAULT_FILE, ports);
-  const given = args.optionalOperand(0) ?? (await ports.askPassword('Old auth_pass: '));
+  const { config } = await loadConfig(args.f ?? DEFAULT_FILE, ports);
+  const given = args.old ?? (await ports.askPassword('Old auth_pass: '));
   if (given === null) {
     throw new InvocationError(
       'cannot ask for the old auth_pass without a terminal; add it as an operand',
@@ -62,7 +53,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   if (count === 0) throw new CommandError('there are no nodes of these instances in the ensemble');
   ports.out.line(`${count} nodes now have the auth_pass of the configuration`);
   return 0;
-}
+});
 
 /** Whether a report concerns one of these leases, and not an unrelated instance of that name. */
 async function reportsOn(

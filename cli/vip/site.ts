@@ -2,8 +2,7 @@ import type { OkapiClient } from '../../client/index.ts';
 import { loadConfig } from '../../vip/config/load-config.ts';
 import type { VipConfig } from '../../vip/config/model.ts';
 import type { VipStatus } from '../../vip/report/vip-status.ts';
-import type { Arguments } from '../command/arguments.ts';
-import type { CommandOption } from '../command/command.ts';
+import type { Options, Values } from '../command/command.ts';
 import { CommandError } from '../command/exit.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
@@ -13,20 +12,18 @@ import { ensembleOption } from './ensemble-option.ts';
 export const DEFAULT_FILE = '/etc/keepalived/keepalived.conf';
 
 /** Options of the commands that work on a running ensemble. */
-export const SITE_OPTIONS: readonly CommandOption[] = [
-  {
-    name: 'f',
+export const SITE_OPTIONS = {
+  f: {
     value: 'file',
     describe: `configuration file with the ensemble and passwords; default ${DEFAULT_FILE}`,
   },
-  {
-    name: 'ensemble',
+  ensemble: {
     value: 'host:port',
     describe: 'the servers, as in zk1:2181,zk2:2181/chroot, instead of those in the file',
   },
   ...LOGIN_OPTIONS,
-  CLIENT_CONFIGURATION,
-];
+  ...CLIENT_CONFIGURATION,
+} as const satisfies Options;
 
 /**
  * Connects to the ensemble of a configuration.
@@ -34,11 +31,11 @@ export const SITE_OPTIONS: readonly CommandOption[] = [
  * @param morePasswords besides those in the configuration
  */
 export async function openSite(
-  args: Arguments,
+  args: Values<typeof SITE_OPTIONS>,
   ports: VipPorts,
   morePasswords: readonly string[] = [],
 ): Promise<{ readonly client: OkapiClient; readonly site: string; readonly config: VipConfig }> {
-  const file = args.text('f') ?? DEFAULT_FILE;
+  const file = args.f ?? DEFAULT_FILE;
   const { config, diagnostics } = await loadConfig(file, ports);
   const servers = ensembleOption(args) ?? config.okapi.ensemble;
   if (servers === null) {

@@ -1,7 +1,5 @@
 import { type MachineStatus, readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
-import type { Arguments } from '../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../command/command.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 import type { WallClock } from '../output/output.ts';
 import { downServers, virtualServersText } from './server-text.ts';
@@ -10,23 +8,19 @@ import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 const EXIT = { allHeld: 0, notHeld: 1 } as const;
 
 /** Tells who holds each address. */
-export const vipStatus: Command = {
-  text: {
-    name: 'vip status',
-    description:
-      'Prints which machine holds each virtual IP, since when and why, and the state of every ' +
-      'machine with its priority and problems: failed checks and configuration errors. It then ' +
-      'lists virtual servers and their real servers, as seen by the address holder. It works on ' +
-      'any machine that has the configuration.\n\n' +
-      'The exit code is 0 if every address is held, and 1 if one is not.',
-    operands: [],
-    options: [...SITE_OPTIONS, JSON_OPTION],
-    examples: [['vip status', 'the addresses of this machine’s ensemble']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'vip status',
+  description:
+    'Prints which machine holds each virtual IP, since when and why, and the state of every ' +
+    'machine with its priority and problems: failed checks and configuration errors. It then ' +
+    'lists virtual servers and their real servers, as seen by the address holder. It works on ' +
+    'any machine that has the configuration.\n\n' +
+    'The exit code is 0 if every address is held, and 1 if one is not.',
+  options: { ...SITE_OPTIONS, ...JSON_OPTION },
+  examples: [['vip status', 'the addresses of this machine’s ensemble']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipStatus = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
   const { out, time } = ports;
   const { client, site } = await openSite(args, ports);
@@ -35,12 +29,12 @@ async function run(args: Arguments, context: Context): Promise<number> {
   // The nodes of addresses that were removed from all configurations remain.
   const all = found.filter((it) => it.machines.length > 0 || isHeld(it, nowMs));
   for (const [at, status] of all.entries()) {
-    if (args.flag('json')) out.json(status);
+    if (args.json) out.json(status);
     else out.line([...(at === 0 ? [] : ['']), ...statusText(status, nowMs, time)].join('\n'));
   }
-  if (all.length === 0 && !args.flag('json')) out.line('no machine has held an address yet');
+  if (all.length === 0 && !args.json) out.line('no machine has held an address yet');
   return all.every((status) => isHeld(status, nowMs)) ? EXIT.allHeld : EXIT.notHeld;
-}
+});
 
 /** Returns whether there is a holder whose lease has not ended. */
 function isHeld({ untilMs }: VipStatus, nowMs: number): boolean {

@@ -4,9 +4,7 @@ import { scriptWord, shellWord } from '../../lib/text/shell-word.ts';
 import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { VIP_ROOT } from '../../vip/lease/lease-paths.ts';
 import { PEER_PORT } from '../../vip/lease/peer-message.ts';
-import type { Arguments } from '../command/arguments.ts';
-import type { Command } from '../command/command.ts';
-import type { Context } from '../command/context.ts';
+import { type Arguments, type Declaration, defineCommand } from '../command/command.ts';
 import { InvocationError } from '../command/exit.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { parseClientConfiguration } from '../connect/tls/client-configuration.ts';
@@ -32,54 +30,48 @@ const ELECTION_PORT = 3888;
 const HOST_COUNT = 3;
 
 /** Sets up an ensemble for two machines. */
-export const vipWitness: Command = {
-  text: {
-    name: 'vip witness',
-    description:
-      'In a network partition, two machines alone cannot tell which of them is isolated. A small ' +
-      'third machine, the witness, therefore joins the ensemble but holds no address. This ' +
-      'command prints shell commands that set up zoo.cfg and the systemd units on each of the ' +
-      'three. It changes nothing itself.\n\n' +
-      'The printed commands start the servers. When all three are running, run okapi vip install ' +
-      'on the two main machines, the backup first, to replace keepalived.\n\n' +
-      'Clients and servers must authenticate with a shared secret. The commands for the first ' +
-      `machine create ${SECRET_FILE}; copy it to the other two before you set them up. okapi vip ` +
-      `and its subcommands log in using ${VIP_CLIENT_FILE}.\n\n` +
-      `Firewalls must allow TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ` +
-      `${CLIENT_PORT} (with TLS: ${SECURE_CLIENT_PORT}) from the two main machines to all three. ` +
-      `on_ensemble_loss ask_peers needs UDP ${PEER_PORT} between the two.\n\n` +
-      'This witness is a full server with data, unlike one configured with the witness key in ' +
-      'zoo.cfg. It has the highest ID, so it wins an election among servers with the same data. ' +
-      'While it is the leader, losing one of the other two causes no election. Okapi must be ' +
-      'installed at the same path on all three.\n\n' +
-      'With --client-configuration, all connections use TLS, including those between servers. ' +
-      'Each machine needs that file, its own key store with a certificate for its host, and the ' +
-      'trust store, all at the same paths. The okapi user must be able to read the stores.',
-    operands: [
-      {
-        name: 'host',
-        describe: 'names or addresses of the two machines, followed by the witness',
-        isRepeated: true,
-      },
-    ],
-    options: [
-      { name: 'for', value: 'host', describe: 'print the commands for this machine only' },
-      {
-        name: 'client-configuration',
-        value: 'file',
-        describe:
-          'use TLS with the stores set in this file; default: plaintext with a shared secret',
-      },
-      { name: 'open', value: null, describe: 'without TLS, accept any client or server' },
-    ],
-    examples: [
-      ['vip witness ka1 ka2 w1', 'see what each machine needs'],
-      ['vip witness ka1 ka2 w1 --for ka1 | sudo sh', 'set up ka1'],
-      ['vip witness ka1 ka2 w1 --client-configuration /etc/okapi/client.cfg', 'the same with TLS'],
-    ],
+const TEXT = {
+  name: 'vip witness',
+  description:
+    'In a network partition, two machines alone cannot tell which of them is isolated. A small ' +
+    'third machine, the witness, therefore joins the ensemble but holds no address. This ' +
+    'command prints shell commands that set up zoo.cfg and the systemd units on each of the ' +
+    'three. It changes nothing itself.\n\n' +
+    'The printed commands start the servers. When all three are running, run okapi vip install ' +
+    'on the two main machines, the backup first, to replace keepalived.\n\n' +
+    'Clients and servers must authenticate with a shared secret. The commands for the first ' +
+    `machine create ${SECRET_FILE}; copy it to the other two before you set them up. okapi vip ` +
+    `and its subcommands log in using ${VIP_CLIENT_FILE}.\n\n` +
+    `Firewalls must allow TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ` +
+    `${CLIENT_PORT} (with TLS: ${SECURE_CLIENT_PORT}) from the two main machines to all three. ` +
+    `on_ensemble_loss ask_peers needs UDP ${PEER_PORT} between the two.\n\n` +
+    'This witness is a full server with data, unlike one configured with the witness key in ' +
+    'zoo.cfg. It has the highest ID, so it wins an election among servers with the same data. ' +
+    'While it is the leader, losing one of the other two causes no election. Okapi must be ' +
+    'installed at the same path on all three.\n\n' +
+    'With --client-configuration, all connections use TLS, including those between servers. ' +
+    'Each machine needs that file, its own key store with a certificate for its host, and the ' +
+    'trust store, all at the same paths. The okapi user must be able to read the stores.',
+  operands: {
+    host: {
+      describe: 'names or addresses of the two machines, followed by the witness',
+      isRepeated: true,
+    },
   },
-  run,
-};
+  options: {
+    for: { value: 'host', describe: 'print the commands for this machine only' },
+    'client-configuration': {
+      value: 'file',
+      describe: 'use TLS with the stores set in this file; default: plaintext with a shared secret',
+    },
+    open: { describe: 'without TLS, accept any client or server' },
+  },
+  examples: [
+    ['vip witness ka1 ka2 w1', 'see what each machine needs'],
+    ['vip witness ka1 ka2 w1 --for ka1 | sudo sh', 'set up ka1'],
+    ['vip witness ka1 ka2 w1 --client-configuration /etc/okapi/client.cfg', 'the same with TLS'],
+  ],
+} as const satisfies Declaration;
 
 /** How all connections are secured. */
 type Tls = {
@@ -91,11 +83,11 @@ type Tls = {
   readonly files: readonly string[];
 };
 
-async function run(args: Arguments, context: Context): Promise<number> {
+export const vipWitness = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
   const { out, program } = ports;
-  const hosts = args.operands;
-  const only = args.text('for');
+  const hosts = args.host;
+  const only = args.for;
   if (hosts.length !== HOST_COUNT || new Set(hosts).size !== HOST_COUNT) {
     throw new InvocationError(
       'name two machines and the witness, as in okapi vip witness ka1 ka2 w1',
@@ -107,10 +99,10 @@ async function run(args: Arguments, context: Context): Promise<number> {
     throw new InvocationError(`--for ${only}: write one of ${hosts.join(', ')}`);
   }
   const tls = await readTls(args, ports);
-  if (tls !== null && args.flag('open')) {
+  if (tls !== null && args.open) {
     throw new InvocationError('--open and TLS exclude each other; remove --open');
   }
-  const hasSecret = tls === null && !args.flag('open');
+  const hasSecret = tls === null && !args.open;
   const texts = hosts.flatMap((host, at) => {
     return only === null || only === host
       ? [commandsFor({ hosts, at, program, tls, hasSecret })]
@@ -118,15 +110,15 @@ async function run(args: Arguments, context: Context): Promise<number> {
   });
   out.line(texts.join('\n\n'));
   return 0;
-}
+});
 
 /**
  * Reads the client configuration. Returns null if connections use plain text.
  *
  * Ignores $OKAPI_CLIENT_CONFIGURATION: that says how this machine connects, not what to set up.
  */
-async function readTls(args: Arguments, { files }: VipPorts): Promise<Tls | null> {
-  const file = args.text('client-configuration');
+async function readTls(args: Arguments<typeof TEXT>, { files }: VipPorts): Promise<Tls | null> {
+  const file = args['client-configuration'];
   if (!file) return null;
   const content = await files.read(file);
   if (content.kind !== 'text') {

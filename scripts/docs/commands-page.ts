@@ -5,11 +5,18 @@ import {
   type CommandOption,
   dashed,
   JSON_OPTION,
+  listOf,
+  type Option,
+  type Options,
   optionHeading,
   usageOf,
 } from '../../cli/command/command.ts';
 import { COMMAND_TABLE } from '../../cli/command-table.ts';
-import { CLIENT_OPTIONS, SERVER_OPTIONS } from '../../cli/connect/client-options.ts';
+import {
+  CLIENT_OPTIONS,
+  SERVER_OPTIONS,
+  SESSION_OPTIONS,
+} from '../../cli/connect/client-options.ts';
 import { TREE_OPTIONS } from '../../cli/data/node/open-tree.ts';
 import { SECOND_TARGET_OPTIONS } from '../../cli/data/node/second-target.ts';
 import { SITE_OPTIONS } from '../../cli/vip/site.ts';
@@ -17,16 +24,16 @@ import { SITE_OPTIONS } from '../../cli/vip/site.ts';
 type OptionGroup = { readonly title: string; readonly options: readonly CommandOption[] };
 
 /**
- * Options that the page describes once. They are matched by identity, so an option of the same name
- * with another meaning stays in its command's table.
+ * Options that the page describes once. An option of the same name with another meaning stays in
+ * its command's table.
  */
 const GROUPS: readonly OptionGroup[] = [
-  { title: 'Connection', options: without(CLIENT_OPTIONS, [JSON_OPTION]) },
-  { title: 'Operator token', options: without(SERVER_OPTIONS, CLIENT_OPTIONS) },
-  { title: 'History', options: without(TREE_OPTIONS, CLIENT_OPTIONS) },
-  { title: 'Second ensemble', options: SECOND_TARGET_OPTIONS },
-  { title: 'VIP configuration', options: without(SITE_OPTIONS, CLIENT_OPTIONS) },
-  { title: 'JSON output', options: [JSON_OPTION] },
+  { title: 'Connection', options: listOf<Option>(SESSION_OPTIONS) },
+  { title: 'Operator token', options: besideClient(SERVER_OPTIONS) },
+  { title: 'History', options: besideClient(TREE_OPTIONS) },
+  { title: 'Second ensemble', options: listOf<Option>(SECOND_TARGET_OPTIONS) },
+  { title: 'VIP configuration', options: besideClient(SITE_OPTIONS) },
+  { title: 'JSON output', options: listOf(JSON_OPTION) },
 ];
 
 /** An operand or option. */
@@ -224,7 +231,11 @@ function without(
   options: readonly CommandOption[],
   others: readonly CommandOption[],
 ): CommandOption[] {
-  return options.filter((it) => !others.includes(it));
+  return options.filter((a) => !others.some((b) => a.name === b.name && a.describe === b.describe));
+}
+
+function besideClient(options: Options): CommandOption[] {
+  return without(listOf(options), listOf<Option>(CLIENT_OPTIONS));
 }
 
 function optionEntry(option: CommandOption): Entry {

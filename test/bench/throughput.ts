@@ -29,12 +29,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { benchPlan } from '../../cli/bench/bench-plan.ts';
-import { benchText } from '../../cli/bench/bench-text.ts';
 import { type BenchCase, rowsOf } from '../../cli/bench/cases.ts';
 import { FIGURE_NAMES } from '../../cli/bench/figures.ts';
 import { BenchTarget } from '../../cli/bench/io/bench-target.ts';
+import { bench } from '../../cli/bench/io/run-bench.ts';
 import { findServerProcess } from '../../cli/bench/io/server-process.ts';
-import { Arguments } from '../../cli/command/arguments.ts';
 import { parseArguments } from '../../cli/command/io/yargs-parser.ts';
 import { findLogin } from '../../cli/connect/login/io/find-login.ts';
 import { findServerAccess } from '../../cli/connect/tls/io/find-server-access.ts';
@@ -103,16 +102,13 @@ const refused = positionals.find((it) => it.startsWith('-') && !LOAD_OPTION.test
 if (refused !== undefined) {
   throw new Error(`${refused} cannot follow --; see npm run bench -- throughput --help`);
 }
-const { operands, options } = parseArguments(
-  [...security.flatMap((it) => it.options), ...positionals],
-  benchText,
-);
-const given = new Arguments(operands, options);
-const args = given.withOptions({
-  seconds: given.text('seconds') ?? '5',
-  rounds: given.text('rounds') ?? '5',
-  case: given.text('case') ?? (isEnsemble ? 'set' : null),
-});
+const given = parseArguments([...security.flatMap((it) => it.options), ...positionals], bench);
+const args = {
+  ...given,
+  seconds: given.seconds ?? '5',
+  rounds: given.rounds ?? 5,
+  case: given.case ?? (isEnsemble ? 'set' : null),
+};
 // Each contestant has its own address.
 const plan = benchPlan(args, 'localhost');
 for (const benchCase of plan.cases) {
@@ -121,10 +117,10 @@ for (const benchCase of plan.cases) {
     throw new Error(`the limit cannot run ${benchCase.name}; omit one of them`);
   }
 }
-if (roundTripMs > 0 && args.text('data-bytes') !== null) {
+if (roundTripMs > 0 && args['data-bytes'] !== null) {
   throw new Error('long data could block the relay of --round-trip-ms; omit --data-bytes');
 }
-const serverAccess = await findServerAccess(args.text('client-configuration'));
+const serverAccess = await findServerAccess(args['client-configuration']);
 const access = { ...serverAccess, login: await findLogin(args, serverAccess) };
 
 const quorumPorts: number[] = [];

@@ -8,7 +8,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { connect as connectPlain } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { Arguments } from '../../cli/command/arguments.ts';
+import { NO_TARGET } from '../../cli/command/context.ts';
 import { openTarget } from '../../cli/connect/io/open-target.ts';
 import { digestId, type OkapiClient } from '../../client/index.ts';
 import { FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
@@ -105,7 +105,7 @@ type Site = {
 type Caller = { readonly headers: string; readonly hasKey?: boolean; readonly speaksZk?: boolean };
 
 async function connect(options: Site['login']): Promise<OkapiClient> {
-  const args = new Arguments([], new Map(Object.entries(options)));
+  const args = { ...NO_TARGET, ...options, systemProperties: new Map() };
   return (await openTarget(args, {}, () => {})).connect();
 }
 

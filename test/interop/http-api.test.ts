@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import type { ApiClient } from '../../cli/command/api-client.ts';
-import { Arguments } from '../../cli/command/arguments.ts';
+import { NO_TARGET } from '../../cli/command/context.ts';
 import { openTarget } from '../../cli/connect/io/open-target.ts';
 import { digestId, type OkapiClient } from '../../client/index.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
@@ -36,10 +36,12 @@ async function user(
   port: number,
   options: Record<string, string> = {},
 ): Promise<User> {
-  const args = new Arguments(
-    [],
-    new Map(Object.entries({ server: `127.0.0.1:${port}`, ...options })),
-  );
+  const args = {
+    ...NO_TARGET,
+    server: `127.0.0.1:${port}`,
+    ...options,
+    systemProperties: new Map(),
+  };
   const target = await openTarget(args, {}, (session) => t.after(() => session.close()));
   const client = await target.connect();
   return { client, api: await target.openApi(client) };

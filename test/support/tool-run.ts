@@ -1,5 +1,4 @@
-import type { Arguments } from '../../cli/command/arguments.ts';
-import type { Command } from '../../cli/command/command.ts';
+import type { AnyArguments, Command } from '../../cli/command/command.ts';
 import type { SystemContext } from '../../cli/command/context.ts';
 import type { DiskPorts } from '../../cli/command/disk-ports.ts';
 import { type Invocation, parseCommandLine } from '../../cli/command/io/parse-command-line.ts';
@@ -59,7 +58,7 @@ export function contextOf(out: Output): SystemContext {
 }
 
 /** Runs a command whose disk is `ports`. Resolves with the exit code. */
-export function runTool(command: Command, args: Arguments, ports: DiskPorts): Promise<number> {
+export function runTool(command: Command, args: AnyArguments, ports: DiskPorts): Promise<number> {
   return runCommand(command, args, { ...contextOf(ports.out), openDisk: async () => ports });
 }
 

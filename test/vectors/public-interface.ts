@@ -84,8 +84,10 @@ async function readCommands(dist: string): Promise<Fact[]> {
 
 /** Returns a word for each form of an option. Its restrictions are a part of these words. */
 function optionWords(option: CommandOption): string[] {
-  const { value, choices, isCount, isValueOptional, isRepeatable, conflicts, implies } = option;
+  const { choices, isCount, isValueOptional, isRepeatable, conflicts, implies } = option;
   const name = dashed(option.name);
+  // In 0.5.0, the value of a flag is null.
+  const value = option.value ?? null;
   const values = value === null ? [] : (choices ?? [isCount ? '<count>' : '<text>']);
   const forms = [
     ...(value === null || isValueOptional ? [name] : []),

@@ -1,7 +1,6 @@
 import { constants } from 'node:os';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, SERVER_VARIABLE } from '../../command/context.ts';
+import { defineCommand } from '../../command/command.ts';
+import { SERVER_VARIABLE } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { findLogin } from '../../connect/login/io/find-login.ts';
 import { findServerAccess } from '../../connect/tls/io/find-server-access.ts';
@@ -11,9 +10,7 @@ import { BenchRun } from './bench-run.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-export const bench: Command = { text: benchText, run };
-
-async function run(args: Arguments, { out, environmentVariable }: Context): Promise<number> {
+export const bench = defineCommand(benchText, async (args, { out, environmentVariable }) => {
   const stop = new AbortController();
   let exitCode: number | null = null;
   const onSignal = (signal: NodeJS.Signals): void => {
@@ -27,7 +24,7 @@ async function run(args: Arguments, { out, environmentVariable }: Context): Prom
   let overtime: NodeJS.Timeout | undefined;
   try {
     const plan = benchPlan(args, environmentVariable(SERVER_VARIABLE)?.trim() || null);
-    const access = await findServerAccess(args.text('client-configuration'));
+    const access = await findServerAccess(args['client-configuration']);
     const login = await findLogin(args, access);
     overtime = setTimeout(
       () => stop.abort(new CommandError('the run takes longer than it may; a server is too slow')),
@@ -45,4 +42,4 @@ async function run(args: Arguments, { out, environmentVariable }: Context): Prom
     clearTimeout(overtime);
     for (const name of SIGNALS) process.off(name, onSignal);
   }
-}
+});

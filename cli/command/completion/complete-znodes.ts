@@ -1,9 +1,7 @@
 import { childPath } from '../../../lib/text/znode-path.ts';
 import { visibleLine } from '../../output/visible-text.ts';
-import { Arguments } from '../arguments.ts';
-import type { CommandText } from '../command.ts';
-import type { Context } from '../context.ts';
-import { expandShortOptions } from '../short-options.ts';
+import { type CommandText, type CommonArguments, optionOf } from '../command.ts';
+import { type Context, NO_TARGET, type TargetArguments } from '../context.ts';
 import { resolveAddress } from '../znode-path.ts';
 
 /** A key press must not hang when no server answers. */
@@ -37,7 +35,11 @@ export async function completeZnodes(
   return isBash ? found.map((it) => forBash(it, typed, line.at(-1) ?? '')) : found;
 }
 
-async function candidatesOf(typed: string, args: Arguments, context: Context): Promise<string[]> {
+async function candidatesOf(
+  typed: string,
+  args: TargetArguments,
+  context: Context,
+): Promise<string[]> {
   const start = typed.slice(0, typed.lastIndexOf('/') + 1);
   const { servers, path } = resolveAddress(start, context);
   const options = { requestTimeoutMs: TIMEOUT_MS, ...(servers === null ? {} : { servers }) };
@@ -55,22 +57,24 @@ async function candidatesOf(typed: string, args: Arguments, context: Context): P
 }
 
 /** Reads an incomplete line. Null if the next word is the value of an option. */
-function argumentsBefore(words: readonly string[], text: CommandText): Arguments | null {
-  const line = expandShortOptions(words, text);
+function argumentsBefore(
+  words: readonly string[],
+  text: CommandText,
+): (CommonArguments & TargetArguments) | null {
   const operands: string[] = [];
-  const options = new Map<string, string>();
-  for (let i = 0; i < line.length; i++) {
-    const [, name, joined] = /^--?([^=]+)(?:=(.*))?$/s.exec(line[i]!) ?? [];
-    if (name === undefined) operands.push(line[i]!);
-    else if (text.options.some((it) => it.name === name && it.value !== null)) {
-      const value = joined ?? line[++i];
-      if (value === undefined) return null;
-      options.set(name, value);
-    }
+  const options: Record<string, string | null> = {};
+  for (let i = 0; i < words.length; i++) {
+    const [, word, joined] = /^(-[^=]+)(?:=(.*))?$/s.exec(words[i]!) ?? [];
+    if (word === undefined) operands.push(words[i]!);
+    const option = optionOf(word ?? '', text);
+    if (option?.value === undefined) continue;
+    const value = joined ?? words[++i];
+    if (value === undefined) return null;
+    options[option.name] = value;
   }
   // A completion cannot ask for a password.
-  if (/^(digest|sasl):[^:]*$/.test(options.get('auth') ?? '')) options.delete('auth');
-  return new Arguments(operands, options);
+  if (/^(digest|sasl):[^:]*$/.test(options['auth'] ?? '')) options['auth'] = null;
+  return { ...NO_TARGET, ...options, operands, systemProperties: new Map() };
 }
 
 /** Joins the words that bash splits at `:`, `=` and `@`. */

@@ -1,20 +1,20 @@
 import type { SystemProperties } from '../../../config/config.ts';
-import { Arguments } from '../arguments.ts';
+import { toArguments } from '../arguments.ts';
 import {
+  type AnyArguments,
   type Command,
   type CommandEntry,
   type CommandTable,
-  type CommandText,
+  defineCommand,
   entriesOf,
 } from '../command.ts';
 import { Exit, InvocationError } from '../exit.ts';
-import { expandShortOptions } from '../short-options.ts';
 import { refusalOn } from '../system-need.ts';
 
 /** What a command line asks for. */
 export type Invocation = {
   readonly command: Command;
-  readonly args: Arguments;
+  readonly args: AnyArguments;
   /** Why the line is invalid; `command` then prints this, and ends with exit code 2. */
   readonly problem?: string;
 };
@@ -30,8 +30,6 @@ const FOR_FOREIGN_S: ReadonlyMap<string, string> = new Map([
   ['ls', 'zkCli; okapi stat prints the Stat'],
   ['set', 'zkCli; okapi stat prints the Stat'],
 ]);
-
-const NO_ARGUMENTS = new Arguments([], new Map());
 
 /**
  * Parses the arguments after the program's name, and loads the module of the command. Requests for
@@ -81,7 +79,7 @@ export async function parseCommandLine(
     if (remedy !== undefined && path !== undefined) {
       throw new InvocationError(`-s ${path}: -s names the servers, unlike in ${remedy}`);
     }
-    const args = await readArguments(others, command.text, systemProperties);
+    const args = await readArguments(others, command, systemProperties);
     const refusal = entry?.needs && refusalOn(process.platform, entry.needs, args);
     if (!refusal) return { command, args };
     return {
@@ -101,22 +99,22 @@ async function separated(
 ): Promise<readonly string[]> {
   const { entry, others } = findEntry(line, entries);
   const text = (await entry?.load())?.text;
-  return text?.separateOperands ? [text.name, ...text.separateOperands(others)] : line;
+  return text?.separateOperands ? [text.name, ...text.separateOperands(others, text)] : line;
 }
 
 /** @throws InvocationError */
 async function readArguments(
   line: readonly string[],
-  text: CommandText,
+  command: Command,
   systemProperties: SystemProperties,
-): Promise<Arguments> {
+): Promise<AnyArguments> {
+  const { text } = command;
   // `okapi server [FILE]` has nothing to parse, and a restart should not wait for yargs to load.
   if (text.name === 'server' && line.length <= 1 && !line[0]?.startsWith('-')) {
-    return new Arguments(line, new Map(), systemProperties);
+    return toArguments(text, line, {}, systemProperties);
   }
-  const expanded = expandShortOptions(text.expandOptions?.(line) ?? line, text);
-  const { operands, options } = (await import('./yargs-parser.ts')).parseArguments(expanded, text);
-  return new Arguments(operands, options, systemProperties);
+  const { parseArguments } = await import('./yargs-parser.ts');
+  return parseArguments(text.expandOptions?.(line) ?? line, command, systemProperties);
 }
 
 /**
@@ -173,7 +171,7 @@ function areSameWords(a: readonly string[], b: readonly string[]): boolean {
 
 /** @param line the words up to the one at the cursor; bash and zsh begin with the program */
 function completion(line: readonly string[], table: CommandTable): Invocation {
-  const { command, args } = builtIn('completion', async (_, context) => {
+  const run: Command['run'] = async (_, context) => {
     const { out } = context;
     const entries = entriesOf(table);
     const words = line.slice(line.length > 1 && line[0]!.split('/').at(-1) === 'okapi' ? 1 : 0);
@@ -187,9 +185,9 @@ function completion(line: readonly string[], table: CommandTable): Invocation {
       znodes ?? (await (await import('./yargs-parser.ts')).complete(words, entries, text));
     for (const candidate of candidates) out.line(candidate);
     return Exit.FINE;
-  });
+  };
   // A connection can still be opening.
-  return { command: { ...command, endsProcess: true }, args };
+  return builtIn('completion', run, { endsProcess: true });
 }
 
 /** @param topic the command whose help explains more; absent for the general help */
@@ -203,7 +201,7 @@ function invalid(reason: string, topic: string | undefined): Invocation {
   return { ...printing, problem };
 }
 
-function builtIn(name: string, run: Command['run']): Invocation {
-  const text = { name, description: '', operands: [], options: [], examples: [] };
-  return { command: { text, run }, args: NO_ARGUMENTS };
+function builtIn(name: string, run: Command['run'], { endsProcess = false } = {}): Invocation {
+  const command = defineCommand({ name, description: '', examples: [], endsProcess }, run);
+  return { command, args: toArguments(command.text, []) };
 }

@@ -1,18 +1,15 @@
 import { okapiVersion, serverVersion } from '../../io/version.ts';
-import type { Command } from '../command.ts';
+import { type Declaration, defineCommand } from '../command.ts';
 import { Exit } from '../exit.ts';
 
-export const version: Command = {
-  text: {
-    name: 'version',
-    description: 'Prints the Okapi version, and the version that it reports to clients.',
-    operands: [],
-    acceptsMoreOperands: true,
-    options: [],
-    examples: [],
-  },
-  run: async (_, { out }) => {
-    out.line(`okapi ${okapiVersion()} (ZooKeeper ${serverVersion()})`);
-    return Exit.FINE;
-  },
-};
+const TEXT = {
+  name: 'version',
+  description: 'Prints the Okapi version, and the version that it reports to clients.',
+  acceptsMoreOperands: true,
+  examples: [],
+} as const satisfies Declaration;
+
+export const version = defineCommand(TEXT, async (_, { out }) => {
+  out.line(`okapi ${okapiVersion()} (ZooKeeper ${serverVersion()})`);
+  return Exit.FINE;
+});

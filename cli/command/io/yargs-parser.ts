@@ -2,31 +2,32 @@
  * Declares commands, operands and options to yargs, which parses, validates, suggests and
  * completes. Each call has its own instance, which neither prints nor ends the process.
  */
-import yargs, { type ArgumentsCamelCase, type Argv } from 'yargs';
+import yargs, { type Argv } from 'yargs';
+import type { SystemProperties } from '../../../config/config.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
+import { toArguments } from '../arguments.ts';
 import {
+  type Command,
   type CommandEntry,
   type CommandOption,
   type CommandText,
   dashed,
   operandRange,
+  optionOf,
   optionUsage,
   usageOf,
 } from '../command.ts';
 import { InvocationError } from '../exit.ts';
 
-export type ParsedArguments = {
-  readonly operands: readonly string[];
-  /** By name without dashes; `true` for a flag. */
-  readonly options: ReadonlyMap<string, string | true>;
-};
-
 export const PROGRAM = 'okapi';
+
+const NUMBER = /^-?\d+(\.\d+)?$/;
 
 /** Our wording of the messages of yargs. */
 const MESSAGES = {
   'Arguments %s and %s are mutually exclusive':
     '--%s and --%s exclude each other; omit one of them',
+  'Argument unexpected for: %s': 'the flag %s takes no value; give it alone, or omit it',
   'Invalid values:': 'a value is not accepted:',
   'Argument: %s, Given: %s, Choices: %s': '--%s %s; write one of %s',
 };
@@ -48,32 +49,83 @@ const FOR_ZKCLI: ReadonlyMap<string, string> = new Map([
  *
  * @throws InvocationError
  */
-export function parseArguments(line: readonly string[], text: CommandText): ParsedArguments {
+export function parseArguments<Args>(
+  line: readonly string[],
+  { text }: Command<Args>,
+  systemProperties?: SystemProperties,
+): Args {
+  const words = line.slice(0, line.includes('--') ? line.indexOf('--') : undefined);
   // With this option, yargs would print completions and validate nothing.
-  const end = line.includes('--') ? line.indexOf('--') : undefined;
-  const request = line.slice(0, end).find((arg) => /^--?get-yargs-completions(=|$)/.test(arg));
-  if (request !== undefined) throw new InvocationError(`unknown option: ${request}`);
-  const pinned = withPinnedFlags(line, text);
-  try {
-    return parse(pinned ?? line, text);
-  } catch (error) {
-    if (pinned === null || !(error instanceof InvocationError)) throw error;
-    // The word cannot be an operand, as in `get /a --json true`, so it is the value of the flag.
-    return parse(line, text);
+  const request = words.find((word) => /^--?get-yargs-completions(=|$)/.test(word));
+  if (request !== undefined) throw unknownOption(request, text);
+  // yargs reads a word with one dash as a group of letters, or as a name, as in zkCli's `-server`.
+  const names = words.map((word) => word.split('=')[0]!);
+  const hasGroups = !text.options.some(({ name }) => name.length > 1 && names.includes(`-${name}`));
+  // An unknown option can have taken an operand as its value, so it is reported first.
+  const parser = newParser({ hasGroups }).middleware((it) => checkWords(it, words, text), true);
+  const { _: before, '--': after = [], ...options } = defineOptions(parser, text).parseSync(line);
+  // Positionals of yargs would be read again as options, and would miss those after `--`.
+  const operands = [...before, ...(after as string[])].map(String);
+  for (const option of text.options) {
+    const { name, describe, required, implies, isValueOptional } = option;
+    const value = options[name];
+    if (value === undefined) {
+      if (required) throw new InvocationError(`${optionUsage(option)} is missing: ${describe}`);
+    } else if (implies !== undefined && options[implies] === undefined) {
+      throw new InvocationError(`--${name} needs --${implies}`);
+    } else if (isValueOptional && words.includes(`--${name}`) && !NUMBER.test(`${value || 0}`)) {
+      // The word after the option is an operand, as in `status --watch zoo.cfg`.
+      operands.push(String(value));
+      options[name] = '';
+    }
+  }
+  checkCount(operands, text);
+  return toArguments(text, operands, options, systemProperties) as Args;
+}
+
+/** Refuses unknown options, and words that could be meant as an option or as an operand. */
+function checkWords(
+  { _: operands, $0, '--': after, ...options }: Record<string, unknown> & { _: unknown[] },
+  words: readonly string[],
+  text: CommandText,
+): void {
+  const known = text.options.flatMap(({ name, short = '' }) => [name, ...short]);
+  const key = Object.keys(options).find((it) => !known.includes(it));
+  if (key !== undefined) {
+    // The key can be a letter of a group, which can be a misspelt name, as in `-sever`.
+    const names = words.map((word) => word.split('=')[0]!);
+    const word = names.find((it) => it === `--${key}` || (/^-[^-]/.test(it) && it.includes(key)));
+    throw unknownOption(word ?? dashed(key), text);
+  }
+  const negative = operands.find((it) => /^-[\d.]/.test(String(it)));
+  if (negative !== undefined) {
+    throw new InvocationError(`unknown option: ${negative}; put -- before it if it is an argument`);
+  }
+  for (const [at, word] of words.entries()) {
+    const [option, next] = [optionOf(word, text), words[at + 1]];
+    if (option && option.value === undefined && (next === 'true' || next === 'false')) {
+      throw new InvocationError(
+        `${word} ${next}: a flag takes no value; give ${word} alone or omit it, or put -- before ${next} if that is an argument`,
+      );
+    }
   }
 }
 
-function parse(line: readonly string[], text: CommandText): ParsedArguments {
-  const parser = newParser((message) => reword(message, text));
-  defineOptions(parser, text);
-  defineOperands(parser, text);
-  const parsed = parser.strictOptions().parseSync(joinNumbers(line, text));
-  const options = new Map<string, string | true>();
-  for (const { name } of text.options) {
-    const value = parsed[name];
-    if (value === true || typeof value === 'string') options.set(name, value);
+function unknownOption(word: string, { options }: CommandText): InvocationError {
+  // yargs suggests only commands. Any two letters are near each other.
+  const names = options.map(({ name }) => name).filter(({ length }) => length > 1);
+  const meant = word.length > 2 && nearestName(word.replace(/^--?/, ''), names);
+  return new InvocationError(`unknown option: ${word}${meant ? `; did you mean --${meant}?` : ''}`);
+}
+
+function checkCount(operands: readonly string[], text: CommandText): void {
+  const { min, max } = operandRange(text);
+  if (operands.length > max) {
+    throw new InvocationError(`too many arguments: ${operands.slice(max).join(' ')}`);
   }
-  return { operands: operandsOf(parsed), options };
+  if (operands.length >= min) return;
+  const { name, describe } = text.operands[operands.length]!;
+  throw new InvocationError(`${PROGRAM} ${usageOf(text)}: <${name}> is missing: ${describe}`);
 }
 
 /**
@@ -99,7 +151,7 @@ export function rejectUnknownCommand(
   const missing = subject
     ? `${subject} needs a command${choices}`
     : 'No command given. okapi server starts a server.';
-  const parser = newParser((message) => message).updateStrings({
+  const parser = newParser().updateStrings({
     'Did you mean %s?': `${unknown}; did you mean ${[PROGRAM, ...group].join(' ')} %s?`,
   });
   defineCommands(parser, names ? members : entries, group.length)
@@ -120,7 +172,7 @@ export async function complete(
   entries: readonly CommandEntry[],
   text: CommandText | undefined,
 ): Promise<readonly string[]> {
-  const parser = newParser((message) => message).completion('completion', false);
+  const parser = newParser().completion('completion', false);
   if (words.length <= 1) defineCommands(parser, entries, 0);
   if (words.length === 2) defineCommands(parser, membersOf(words[0], entries), 1);
   if (text !== undefined) defineOptions(parser, text);
@@ -131,7 +183,7 @@ export async function complete(
   return candidates.filter((it) => it.startsWith('-') === isOption);
 }
 
-function newParser(explain: (message: string) => string): Argv {
+function newParser({ hasGroups = true } = {}): Argv {
   // yargs would query the working directory, which fails if that has been deleted.
   return yargs([], '/')
     .scriptName(PROGRAM)
@@ -146,10 +198,11 @@ function newParser(explain: (message: string) => string): Argv {
       'camel-case-expansion': false,
       'boolean-negation': false,
       'dot-notation': false,
-      'short-option-groups': false,
+      'short-option-groups': hasGroups,
+      'populate--': true,
     })
     .fail((message) => {
-      throw new InvocationError(explain(message));
+      throw new InvocationError(message);
     });
 }
 
@@ -164,116 +217,39 @@ function defineCommands(parser: Argv, entries: readonly CommandEntry[], depth: n
   return parser;
 }
 
-function defineOptions(parser: Argv, text: CommandText): void {
+function defineOptions(parser: Argv, text: CommandText): Argv {
   for (const option of text.options) {
-    const { name, value, describe, choices, required, conflicts, implies } = option;
+    const { name, short = '', value, describe, choices, conflicts } = option;
     parser.option(name, {
-      type: value === null ? 'boolean' : 'string',
+      // Without `nargs`, a flag would read `--dry-run=yes` as false.
+      ...(value === undefined ? { type: 'boolean', nargs: 0 } : { type: 'string' }),
+      alias: [...short],
       describe,
       choices,
       conflicts,
-      implies,
-      demandOption: required,
-      // A flag that is switched off, as by `--json=false`, conflicts with nothing.
-      coerce: (given) => (value === null ? given || undefined : toValue(given, option)),
+      coerce: (given) => toValue(given, option),
     });
   }
+  return parser;
 }
 
-/**
- * Declares the number of operands. They are not positionals of yargs, which would read them again
- * as options, and would miss those after `--`.
- */
-function defineOperands(parser: Argv, text: CommandText): void {
-  const { min, max } = operandRange(text);
-  const demand = (parsed: ArgumentsCamelCase): void => {
-    // An unknown option can have taken an operand as its value, and is the better message.
-    const { _, $0, '--': rest, ...options } = parsed;
-    if (Object.keys(options).some((key) => !text.options.some(({ name }) => name === key))) return;
-    const given = operandsOf(parsed);
-    const { name, describe } = text.operands[given.length] ?? {};
-    const missing = `${PROGRAM} ${usageOf(text)}: <${name}> is missing: ${describe}`;
-    parser.demandCommand(min, max, missing, `too many arguments: ${given.slice(max).join(' ')}`);
-  };
-  parser.middleware(demand, true);
-}
-
-function operandsOf(parsed: ArgumentsCamelCase): string[] {
-  return [...parsed._, ...((parsed['--'] as string[] | undefined) ?? [])].map(String);
-}
-
-/** Returns the value of an option; true if an optional value is omitted. */
-function toValue(given: string | readonly string[], option: CommandOption): string | true {
+/** Converts what yargs has read for an option into the type that `Arguments` promises. */
+function toValue(given: boolean | string | readonly string[], option: CommandOption): unknown {
   const name = dashed(option.name);
+  if (given === true) return true;
+  // yargs reads a flag with something attached, as in `-r5`, as false.
+  if (given === false) throw new InvocationError(`${name} takes no value; give it alone`);
   if (typeof given !== 'string') {
     if (option.isRepeatable !== true) throw new InvocationError(`${name} is given twice`);
     return given.join(',');
   }
-  if (given === '') {
-    if (option.isValueOptional === true) return true;
+  // After a short option, yargs takes `--` as the value.
+  if (given === '--' || (given === '' && option.isValueOptional !== true)) {
     throw new InvocationError(`${name} needs a value: ${optionUsage(option)}`);
   }
-  if (option.isCount === true && !/^\d{1,15}$/.test(given)) {
-    throw new InvocationError(`${name} ${given}: expected a whole number, as in ${name} 10`);
-  }
-  return given;
-}
-
-/**
- * yargs reads `true` or `false` after a flag as its value, but in `create /a --parents true` it is
- * the data. Returns the line with `=true` after such flags; null if there is none.
- *
- * Also null unless each option stands once, as `--name` or `--name value` with a required value:
- * beside other forms, every release has read the word as the value, and scripts can rely on that.
- */
-function withPinnedFlags(line: readonly string[], { options }: CommandText): string[] | null {
-  const pinned = [...line];
-  const unused = new Map(options.map((option) => [`--${option.name}`, option]));
-  for (const [at, arg] of line.entries()) {
-    if (arg === '--') break;
-    if (!arg.startsWith('-') || arg === '-') continue;
-    const option = unused.get(arg);
-    if (option === undefined || option.isValueOptional === true) return null;
-    unused.delete(arg);
-    if (option.value === null && /^(true|false)$/.test(line[at + 1] ?? '')) pinned[at] += '=true';
-  }
-  return pinned.some((arg, at) => arg !== line[at]) ? pinned : null;
-}
-
-/**
- * Joins options whose value can be omitted with the number that follows, if there is one. Otherwise
- * they would take the next operand.
- */
-function joinNumbers(line: readonly string[], text: CommandText): string[] {
-  const optional = text.options
-    .filter(({ isValueOptional }) => isValueOptional === true)
-    .map(({ name }) => `--${name}`);
-  const joined: string[] = [];
-  for (let i = 0; i < line.length; i++) {
-    const arg = line[i]!;
-    if (arg === '--') return [...joined, ...line.slice(i)];
-    if (!optional.includes(arg)) joined.push(arg);
-    else joined.push(`${arg}=${/^\d+(\.\d+)?$/.test(line[i + 1] ?? '') ? line[++i] : ''}`);
-  }
-  return joined;
-}
-
-/** Adds dashes and a remedy to messages of yargs that name an option. */
-function reword(message: string, { options }: CommandText): string {
-  const [, unknown] = /^Unknown arguments?: ([^,]*)/.exec(message) ?? [];
-  if (unknown !== undefined) {
-    // yargs suggests only commands. Any two letters are near each other.
-    const names = options.map(({ name }) => name).filter(({ length }) => length > 1);
-    const meant = unknown.length === 1 ? undefined : nearestName(unknown, names);
-    return `unknown option: ${dashed(unknown)}${meant ? `; did you mean --${meant}?` : ''}`;
-  }
-  const [, absent] = /^Missing required arguments?: ([^,]*)/.exec(message) ?? [];
-  const option = options.find(({ name }) => name === absent);
-  if (option !== undefined) return `${optionUsage(option)} is missing: ${option.describe}`;
-  return message.replace(
-    /^(?:Implications failed|Missing dependent arguments):\s+(\S+) -> (\S+)$/,
-    '--$1 needs --$2',
-  );
+  if (option.isCount !== true) return option.parse?.(given, `${name} ${given}`) ?? given;
+  if (/^\d{1,15}$/.test(given)) return Number(given);
+  throw new InvocationError(`${name} ${given}: expected a whole number, as in ${name} 10`);
 }
 
 function membersOf(

@@ -1,11 +1,11 @@
 import { isSrvName, parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import type { ApiClient } from '../../command/api-client.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import {
   DEFAULT_SERVER,
   SERVER_VARIABLE,
   type Target,
+  type TargetArguments,
   type TargetOptions,
 } from '../../command/context.ts';
 import { InvocationError } from '../../command/exit.ts';
@@ -38,20 +38,20 @@ const DOWNLOAD_TIMEOUT_MS = 30 * 60_000;
  * @throws InvocationError
  */
 export async function openTarget(
-  args: Arguments,
+  args: TargetArguments,
   options: TargetOptions,
   onSession: (session: OkapiClient) => void,
   givenAccess?: ServerAccess,
 ): Promise<SystemTarget> {
   const { isOneServer = false, requestTimeoutMs = REQUEST_TIMEOUT_MS } = options;
-  const access = givenAccess ?? (await findServerAccess(args.text('client-configuration')));
+  const access = givenAccess ?? (await findServerAccess(args['client-configuration']));
   const login = await findLogin(args, access, options.ignoredAuth);
   const listed = access.defaults?.servers ?? null;
   const variable = process.env[SERVER_VARIABLE]?.trim() || null;
   const preset = variable ?? listed;
   if (
     isOneServer &&
-    args.text('server') === null &&
+    args.server === null &&
     preset !== null &&
     (preset.includes(',') || isSrvName(preset))
   ) {
@@ -60,7 +60,7 @@ export async function openTarget(
       `${source} lists several servers (${preset}); name one with --server`,
     );
   }
-  const connectString = options.servers ?? chosenServers(args.text('server') ?? variable, listed);
+  const connectString = options.servers ?? chosenServers(args.server ?? variable, listed);
   const servers = connectString ?? DEFAULT_SERVER;
   const { identity } = login;
   const connect = async (to: string): Promise<OkapiClient> => {
@@ -75,7 +75,7 @@ export async function openTarget(
     access,
     login,
     connectString,
-    auth: identity === null ? args.text('auth') : `${identity.scheme}:${identity.id}`,
+    auth: identity === null ? args.auth : `${identity.scheme}:${identity.id}`,
     connect: () => connect(servers),
     connectTo: connect,
     openApi: async (session) => openApi(session ?? (await connect(servers))),

@@ -1,10 +1,11 @@
-import type { CommandOption } from '../../command/command.ts';
+import type { Options } from '../../command/command.ts';
 
 /** Option of every command that connects to servers, read by `io/find-server-access.ts`. */
-export const CLIENT_CONFIGURATION: CommandOption = {
-  name: 'client-configuration',
-  value: 'file',
-  describe:
-    'file with TLS settings (zkCli.sh format), servers and credentials; default ' +
-    '$OKAPI_CLIENT_CONFIGURATION',
-};
+export const CLIENT_CONFIGURATION = {
+  'client-configuration': {
+    value: 'file',
+    describe:
+      'file with TLS settings (zkCli.sh format), servers and credentials; default ' +
+      '$OKAPI_CLIENT_CONFIGURATION',
+  },
+} as const satisfies Options;

@@ -6,15 +6,15 @@ import { HistoryCache } from '../../../storage/history/file-history.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { HistoryApi } from '../../../znodes/api/api-types.ts';
 import type { History } from '../../../znodes/history/history.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { hasFailed } from '../../command/exit.ts';
+import type { HistoryArguments } from '../history-source/history-options.ts';
 import { openHistory } from '../history-source/open-history.ts';
 import { explained, explainedLines } from './api-failure.ts';
 import type { KeptSession } from './kept-session.ts';
 
 export type ConsoleHistoryParts = {
-  readonly args: Arguments;
+  readonly args: HistoryArguments;
   readonly context: Context;
   readonly target: Target & { connectTo(server: string): Promise<OkapiClient> };
   readonly session: KeptSession;
@@ -46,7 +46,7 @@ export class ConsoleHistory {
 
   /** Returns the history for one request. Rejects with ApiError, as the methods of its `api` do. */
   async open(): Promise<History> {
-    const isFiles = this.#parts.args.text('from') !== null;
+    const isFiles = this.#parts.args.from !== null;
     const history = await explained(isFiles ? this.openFiles() : this.#ofServers());
     return {
       ...history,
@@ -58,7 +58,7 @@ export class ConsoleHistory {
   /** Opens the files anew, because a running server adds to them. @throws CommandError */
   openFiles(): Promise<History> {
     const { args, context, target } = this.#parts;
-    const withChroot = args.withOptions({ server: target.connectString });
+    const withChroot = { ...args, server: target.connectString ?? args.server };
     return openHistory(withChroot, context, { cache: this.#cache });
   }
 

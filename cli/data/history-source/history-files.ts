@@ -11,12 +11,12 @@ import type { Disk } from '../../../storage/ports.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { HistoryApi } from '../../../znodes/api/api-types.ts';
 import { HistoryReader } from '../../../znodes/history/history-reader.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { findHistoryLocation, type HistoryLocation } from '../../files/backup/backup-location.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
+import type { HistoryArguments } from './history-options.ts';
 
 /**
  * Opens the history in a data directory, the directories of a zoo.cfg, or a backup. Nothing is
@@ -26,7 +26,7 @@ import { dataDirectoriesOf } from '../../files/load-data.ts';
  */
 export async function openHistoryFiles(
   place: string,
-  args: Arguments,
+  args: HistoryArguments,
   context: Context,
   cache: HistoryCache = new HistoryCache(),
 ): Promise<HistoryApi> {

@@ -12,11 +12,11 @@ import {
   type OtherMembers,
 } from '../../../znodes/history/history.ts';
 import type { ApiClient } from '../../command/api-client.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Context, Target, TargetOptions } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { chrootOf } from '../../connect/chroot.ts';
 import { chrootApi } from './chroot-api.ts';
+import type { HistoryArguments } from './history-options.ts';
 
 export type HistoryOptions = TargetOptions & {
   /** The session of the command, if it has one. */
@@ -31,16 +31,14 @@ export type HistoryOptions = TargetOptions & {
  * @throws CommandError if there are no such files, or the server has no history
  */
 export async function openHistory(
-  args: Arguments,
+  args: HistoryArguments,
   context: Context,
   { session, cache, ...options }: HistoryOptions = {},
 ): Promise<History> {
-  const place = args.text('from');
+  const place = args.from;
   if (place !== null) {
     const servers =
-      session?.target.connectString ??
-      args.text('server') ??
-      context.environmentVariable('OKAPI_SERVER');
+      session?.target.connectString ?? args.server ?? context.environmentVariable('OKAPI_SERVER');
     const { openHistoryFiles } = await import('./history-files.ts');
     const api = chrootApi(
       await openHistoryFiles(place, args, context, cache),

@@ -17,8 +17,7 @@ import {
   omissionsText,
 } from '../../../znodes/history/omissions.ts';
 import { gapText, reachText } from '../../../znodes/history/reach-text.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { MOMENT_FORM } from '../../command/moment.ts';
@@ -36,76 +35,65 @@ const TERMINAL_ROWS = 20;
 /** Rows that are read for each one that is shown, to find its repetitions. */
 const FOLD_FACTOR = 50;
 
-export const history: Command = {
-  text: {
-    name: 'history',
-    description:
-      'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
-      'recursive delete or ACL change is one row. On a terminal, repeated changes to a znode by ' +
-      'one session are folded into one row. The last line shows how far back the logs reach.\n\n' +
-      'To see an old value, you need READ permission in both the ACL at that time and the ' +
-      'current ACL. An ACL in between can hide the value, too. Authors, and changes older than ' +
-      'history.retainHours, are shown only to an administrator, or with --from. A digest user ' +
-      'name is claimed by the client, not verified.',
-    operands: [PATH_OPERAND],
-    options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'include descendants' },
-      { name: 'since', value: 'time', describe: `only later changes, ${MOMENT_FORM}` },
-      {
-        name: 'limit',
-        short: 'n',
-        value: 'count',
-        isCount: true,
-        describe: `number of rows; default all, or ${TERMINAL_ROWS} on a terminal without --since`,
-      },
-      { name: 'kind', value: 'kinds', describe: `only these kinds of change: any of ${KINDS}` },
-      {
-        name: 'author',
-        value: 'who',
-        describe: 'only changes by this user, address or session (0x…)',
-      },
-      { name: 'unfold', value: null, describe: 'show repeated changes to a znode individually' },
-      {
-        name: 'fold',
-        value: null,
-        conflicts: 'unfold',
-        describe: 'fold repeated changes even in a pipe or JSON',
-      },
-      { name: 'ephemerals', value: null, describe: 'also show ephemeral znodes below the path' },
-      ...FROM_OPTIONS,
-      TOKEN_OPTION,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['history /app/config', 'who changed or deleted it'],
-      ['history -r /app --since 14:00', 'all changes in a subtree'],
-      ['history -r / --kind delete,acl --author bob', 'one user’s deletes and ACL changes'],
-      ['history /app --from /var/lib/zookeeper', 'from files, without a server'],
-    ],
+const TEXT = {
+  name: 'history',
+  description:
+    'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
+    'recursive delete or ACL change is one row. On a terminal, repeated changes to a znode by ' +
+    'one session are folded into one row. The last line shows how far back the logs reach.\n\n' +
+    'To see an old value, you need READ permission in both the ACL at that time and the ' +
+    'current ACL. An ACL in between can hide the value, too. Authors, and changes older than ' +
+    'history.retainHours, are shown only to an administrator, or with --from. A digest user ' +
+    'name is claimed by the client, not verified.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    recursive: { short: 'rR', describe: 'include descendants' },
+    since: { value: 'time', describe: `only later changes, ${MOMENT_FORM}` },
+    limit: {
+      short: 'n',
+      value: 'count',
+      isCount: true,
+      describe: `number of rows; default all, or ${TERMINAL_ROWS} on a terminal without --since`,
+    },
+    kind: { value: 'kinds', describe: `only these kinds of change: any of ${KINDS}` },
+    author: { value: 'who', describe: 'only changes by this user, address or session (0x…)' },
+    unfold: { describe: 'show repeated changes to a znode individually' },
+    fold: { conflicts: 'unfold', describe: 'fold repeated changes even in a pipe or JSON' },
+    ephemerals: { describe: 'also show ephemeral znodes below the path' },
+    ...FROM_OPTIONS,
+    ...TOKEN_OPTION,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['history /app/config', 'who changed or deleted it'],
+    ['history -r /app --since 14:00', 'all changes in a subtree'],
+    ['history -r / --kind delete,acl --author bob', 'one user’s deletes and ACL changes'],
+    ['history /app --from /var/lib/zookeeper', 'from files, without a server'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+type Args = Arguments<typeof TEXT>;
+
+export const history = defineCommand(TEXT, async (args, context) => {
   const { out, style, time } = context;
-  const path = resolvePath(args.operand(0), context);
+  const path = resolvePath(args.path, context);
   const since = momentOption(args, 'since', time);
-  const isJson = args.flag('json');
+  const isJson = args.json;
   const isScreen = style.isTerminal === true && !isJson && since === null;
-  const limit = args.count('limit') ?? (isScreen ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
+  const limit = args.limit ?? (isScreen ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
   if (limit === 0) throw new InvocationError('--limit 0: no row would be shown; write 1 or more');
   const { wanted, ...filter } = filterOf(args);
   const isFiltered = wanted !== null || Object.keys(filter).length > 0;
-  const fold = args.flag('fold') || (style.isTerminal === true && !isJson && !args.flag('unfold'));
+  const fold = args.fold || (style.isTerminal === true && !isJson && !args.unfold);
   const history = await openHistory(args, context);
-  const recursive = args.flag('recursive');
+  const recursive = args.recursive;
   const query = {
     path,
     recursive,
     ...filter,
     ...(since !== null && { since }),
     // A fold ends with its page, which ephemerals would fill.
-    ...(fold && { fold, ephemerals: args.flag('ephemerals') }),
+    ...(fold && { fold, ephemerals: args.ephemerals }),
   };
   const authors = new AuthorFinder(history);
   if (wanted !== null) await authors.checkMayFilter();
@@ -122,7 +110,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     hasRepeats: false,
     isCut: false,
   };
-  const isHidden = (row: FoundRow): boolean => !args.flag('ephemerals') && isFolded(row, path);
+  const isHidden = (row: FoundRow): boolean => !args.ephemerals && isFolded(row, path);
   for await (const page of feed.pages) {
     const rows = page.filter((row) => row.kind === 'row').filter((row) => !isHidden(row));
     const found = await authors.find(wanted === null ? rows.slice(0, limit - tally.rows) : rows);
@@ -207,13 +195,11 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (style.isTerminal === true && tally.rows > 0) out.line('');
   for (const note of notes) out.line(paint(wrapped(note, style), 'dim', style));
   return Exit.FINE;
-}
+});
 
 /** `wanted` is a user or an address. @throws InvocationError */
-function filterOf(
-  args: Arguments,
-): Pick<RowsQuery, 'kinds' | 'session'> & { wanted: string | null } {
-  const [kind, author] = [args.text('kind'), args.text('author')];
+function filterOf(args: Args): Pick<RowsQuery, 'kinds' | 'session'> & { wanted: string | null } {
+  const [kind, author] = [args.kind, args.author];
   const kinds = kind === null ? undefined : parseKinds(kind);
   if (kinds === null)
     throw new InvocationError(`--kind ${kind}: no such kind; write some of ${KINDS}`);
@@ -228,10 +214,10 @@ function filterOf(
 function printRow(
   row: FoundRow,
   author: RowAuthor,
-  { path, args }: { readonly path: string; readonly args: Arguments },
+  { path, args }: { readonly path: string; readonly args: Args },
   context: Context,
 ): void {
-  if (!args.flag('json')) {
+  if (!args.json) {
     context.out.line(rowLines(row, author, path, { ...context, args }).join('\n'));
     return;
   }

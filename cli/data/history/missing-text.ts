@@ -6,12 +6,12 @@ import type { ApiBySession, ApiSessionShare } from '../../../znodes/api/undo-typ
 import { addToHex } from '../../../znodes/history/history.ts';
 import { pointText } from '../../../znodes/history/reach-text.ts';
 import type { Missing } from '../../../znodes/undo/checked-undo.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import { paint } from '../../output/visible-text.ts';
 import { INDENT, safePath, type TextPorts, whoText, wrapped } from './row-text.ts';
-import { widerCommand } from './undo-commands.ts';
+import { type UndoArguments, widerCommand } from './undo-commands.ts';
 
-type Ports = TextPorts & { readonly args: Arguments };
+type Args = UndoArguments & { readonly 'dry-run': boolean; readonly except: string | null };
+type Ports = TextPorts & { readonly args: Args };
 
 /** Sessions of each list that a plan names, except with `--dry-run`. */
 const NAMED_SESSIONS = 10;
@@ -73,7 +73,7 @@ function sessionLines(
   { args }: Ports,
   linesOf: (share: ApiSessionShare) => string[],
 ): string[] {
-  const named = args.flag('dry-run') ? sessions : sessions.slice(0, NAMED_SESSIONS);
+  const named = args['dry-run'] ? sessions : sessions.slice(0, NAMED_SESSIONS);
   const more = sessionCount - named.length;
   return [
     ...named.flatMap(linesOf),
@@ -94,9 +94,9 @@ function deletedLine(share: ApiSessionShare, { style, time }: Ports): string {
   return wrapped(`  ${when}  ${what}  by ${who}`, style, INDENT);
 }
 
-function commandLine({ session, path, first, last }: ApiSessionShare, args: Arguments): string[] {
+function commandLine({ session, path, first, last }: ApiSessionShare, args: Args): string[] {
   // `--deleted-by` cannot leave out a subtree.
-  if (session === null || session === '0x0' || args.text('except')?.includes('/')) return [];
+  if (session === null || session === '0x0' || args.except?.includes('/')) return [];
   const deletes = { path, to: addToHex(first.zxid, -1), until: last.zxid, deletedBy: session };
   return [INDENT + widerCommand(deletes, args)];
 }

@@ -17,20 +17,25 @@ import type { OfRow, Planned } from '../../../znodes/undo/undo-goals.ts';
 import { wholeTarget } from '../../../znodes/undo/undo-goals.ts';
 import { isAtomic } from '../../../znodes/undo/undo-plan.ts';
 import { countOthers } from '../../../znodes/undo/undo-row.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { JsonArguments, Values } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
+import type { YES_OPTION } from '../../command/question.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
+import type { DRY_RUN_OPTION } from '../write/copy-command.ts';
 import { deleterLines, missingLines } from './missing-text.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
 import type { TextPorts } from './row-text.ts';
 import { headLines, safePath, wrapped } from './row-text.ts';
-import { rowCommand, wholeCommand, widerCommand } from './undo-commands.ts';
+import { rowCommand, type UndoArguments, wholeCommand, widerCommand } from './undo-commands.ts';
+import type { TARGET_OPTIONS } from './undo-target.ts';
 
 export type Proposal = CheckedUndo & {
   readonly path: string;
   readonly history: History;
-  readonly args: Arguments;
+  readonly args: Required<UndoArguments> &
+    Values<typeof TARGET_OPTIONS & typeof DRY_RUN_OPTION & typeof YES_OPTION> &
+    JsonArguments;
   /** The servers that are written, and their last transaction before the past was opened. */
   readonly servers: string;
   readonly startZxid: Hex;
@@ -58,7 +63,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
   const list = async (title: string, first: readonly string[], all?: (it: Judged) => string[]) => {
     if (first.length === 0) return;
     heading(title);
-    if (all === undefined || !args.flag('dry-run')) return out.line(first.join('\n'));
+    if (all === undefined || !args['dry-run']) return out.line(first.join('\n'));
     for await (const batch of judgeTree(undo, null)) {
       for (const line of batch.flatMap(all)) out.line(line);
       await out.drained();
@@ -126,12 +131,12 @@ export function lacksZnodes(missing: Missing): boolean {
 }
 
 /** Returns the command for the znodes that will be, or are, missing. */
-export function missingCommand(missing: Missing, args: Arguments): string | undefined {
+export function missingCommand(missing: Missing, args: UndoArguments): string | undefined {
   const whole = missing && 'lost' in missing ? missing.whole : undefined;
   return whole && widerCommand(whole, args);
 }
 
-export function missingJson(missing: Missing, args: Arguments): object | undefined {
+export function missingJson(missing: Missing, args: UndoArguments): object | undefined {
   return missing && { ...missing, command: missingCommand(missing, args) };
 }
 
@@ -183,7 +188,7 @@ async function findRest({
   const isOneTransaction = isBelow(row.path, path) && row.firstZxid === row.lastZxid;
   const otherCount = isOneTransaction ? await countOthers(planned) : 0;
   const endsEarly =
-    history.isFiles && args.text('row') === null && compareHex(reach.to.zxid, startZxid) < 0;
+    history.isFiles && args.row === null && compareHex(reach.to.zxid, startZxid) < 0;
   return { isPart: larger !== undefined || otherCount > 0 || endsEarly, otherCount, endsEarly };
 }
 

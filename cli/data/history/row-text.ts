@@ -10,14 +10,13 @@ import type {
   ApiOp,
   ApiRow,
 } from '../../../znodes/api/api-types.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Environment } from '../../command/environment.ts';
 import { shortened, textWidth, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { aclText, isOpenAcl } from '../../output/value-text.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
 import { valueDifference } from '../node/value-difference.ts';
-import { wholeCommand } from './undo-commands.ts';
+import { type UndoArguments, wholeCommand } from './undo-commands.ts';
 
 export type TextPorts = Pick<Environment, 'style' | 'time'>;
 
@@ -55,7 +54,7 @@ export function rowLines(
   row: ApiRow,
   author: RowAuthor,
   path: string,
-  ports: TextPorts & { readonly args: Arguments },
+  ports: TextPorts & { readonly args: UndoArguments },
 ): string[] {
   const { style } = ports;
   const details = detailLines(row, path, style).map((line) => fitted(INDENT + line, style));

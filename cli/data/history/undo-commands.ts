@@ -1,18 +1,24 @@
 /** Commands to paste, which mean the same later, on the same servers and files. */
+
 import { countOf } from '../../../lib/text/repeats.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
 import type { ApiWhole } from '../../../znodes/api/api-types.ts';
 import type { ApiMissingSince } from '../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../znodes/history/history.ts';
 import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { HistoryArguments } from '../history-source/history-options.ts';
 import { repeatedCommand } from '../write/repeated-command.ts';
 
 /** Options that a repetition needs again, besides the servers and the login. */
 const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const;
 const REPEATED_FLAGS = ['partial', 'overwrite', 'without-counters'] as const;
 
-export function rowCommand(row: FoundRow, args: Arguments): string {
+/** `okapi history` prints such commands too, and lacks the options that only `okapi undo` has. */
+export type UndoArguments = HistoryArguments & { readonly 'max-bytes'?: number | null } & {
+  readonly [Name in (typeof REPEATED_FLAGS)[number]]?: boolean;
+};
+
+export function rowCommand(row: FoundRow, args: UndoArguments): string {
   const { scope, firstZxid, lastZxid, session } = row;
   // Single deletes can later become a part of a recursive delete, which `--row` would then mean.
   if (row.action === null && row.cause === 'client' && row.counts.delete === countOf(row)) {
@@ -24,25 +30,25 @@ export function rowCommand(row: FoundRow, args: Arguments): string {
   return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
 }
 
-export function wholeCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
+export function wholeCommand(whole: ApiWhole | ApiMissingSince, args: UndoArguments): string {
   return undoCommand([whole.path, ...momentOptions(whole)], args);
 }
 
 /** For more znodes than the user has named, and so more than `--overwrite` was meant for. */
-export function widerCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
+export function widerCommand(whole: ApiWhole | ApiMissingSince, args: UndoArguments): string {
   const flags = REPEATED_FLAGS.filter((it) => it !== 'overwrite');
   return undoCommand([whole.path, ...momentOptions(whole)], args, flags);
 }
 
 function undoCommand(
   words: readonly string[],
-  args: Arguments,
-  repeated: readonly string[] = REPEATED_FLAGS,
+  args: UndoArguments,
+  repeated: readonly (typeof REPEATED_FLAGS)[number][] = REPEATED_FLAGS,
 ): string {
-  const flags = repeated.filter((name) => args.flag(name)).map((name) => `--${name}`);
+  const flags = repeated.filter((name) => args[name]).map((name) => `--${name}`);
   const options = REPEATED_OPTIONS.flatMap((name) => {
-    const value = args.text(name);
-    return value === null ? [] : [`--${name}`, value];
+    const value = args[name] ?? null;
+    return value === null ? [] : [`--${name}`, String(value)];
   });
   return repeatedCommand(['undo', ...words, ...flags, ...options], args);
 }

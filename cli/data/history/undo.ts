@@ -17,8 +17,7 @@ import { countsOf } from '../../../znodes/undo/undo-plan.ts';
 import { AmbiguousUndoError } from '../../../znodes/undo/undo-row.ts';
 import type { ObstacleReason } from '../../../znodes/undo/verdict.ts';
 import { isConflict } from '../../../znodes/write/write-refusal.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { DEFAULT_SERVER } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
@@ -53,54 +52,45 @@ import { TARGET_OPTIONS, targetOf } from './undo-target.ts';
 
 const PART = '; the row may be only a part, see above';
 
-export const undo: Command = {
-  text: {
-    name: 'undo',
-    description:
-      'With --missing-since, restores the znodes that existed at that time and are missing now. ' +
-      'With --to, rolls the subtree back to that time. Otherwise, reverts the last row of okapi ' +
-      'history. Data, ACLs and counters are restored. The command first shows its plan and what ' +
-      'will still be missing, and asks for confirmation. Stop the application first: if it sees ' +
-      'only part of its tree, it may delete its own data.\n\n' +
-      'An undo is a new write with your permissions, in a single multi if possible. Undoing a ' +
-      'delete keeps the new value of a znode that a client has recreated, unless --overwrite is ' +
-      'given. Undo stops rather than overwrite a change made after the plan. The one exception, ' +
-      'with --to or --overwrite, is a znode that a client keeps writing to; the plan lists ' +
-      'these. An interrupted undo can be run again. With --from, it also works on Apache ' +
-      'ZooKeeper.',
-    operands: [PATH_OPERAND],
-    options: [
-      ...TARGET_OPTIONS,
-      {
-        name: 'overwrite',
-        value: null,
-        describe: 'replace the newer values of znodes that clients have recreated',
-      },
-      WITHOUT_COUNTERS_OPTION,
-      YES_OPTION,
-      { name: 'dry-run', value: null, describe: 'show the full plan without changing anything' },
-      {
-        name: 'partial',
-        value: null,
-        describe:
-          'skip znodes that were changed later, or whose values are unknown, and exit with 0 even if only a part is reverted',
-      },
-      MAX_BYTES_OPTION,
-      ...FROM_OPTIONS,
-      TOKEN_OPTION,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['undo /app --missing-since 14:05', 'restore what has been deleted since'],
-      ['undo /app/config', 'revert its last change or deletion'],
-      ['undo /app --to 1h', 'the subtree as it was an hour ago'],
-      ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
-    ],
+const TEXT = {
+  name: 'undo',
+  description:
+    'With --missing-since, restores the znodes that existed at that time and are missing now. ' +
+    'With --to, rolls the subtree back to that time. Otherwise, reverts the last row of okapi ' +
+    'history. Data, ACLs and counters are restored. The command first shows its plan and what ' +
+    'will still be missing, and asks for confirmation. Stop the application first: if it sees ' +
+    'only part of its tree, it may delete its own data.\n\n' +
+    'An undo is a new write with your permissions, in a single multi if possible. Undoing a ' +
+    'delete keeps the new value of a znode that a client has recreated, unless --overwrite is ' +
+    'given. Undo stops rather than overwrite a change made after the plan. The one exception, ' +
+    'with --to or --overwrite, is a znode that a client keeps writing to; the plan lists ' +
+    'these. An interrupted undo can be run again. With --from, it also works on Apache ' +
+    'ZooKeeper.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    ...TARGET_OPTIONS,
+    overwrite: { describe: 'replace the newer values of znodes that clients have recreated' },
+    ...WITHOUT_COUNTERS_OPTION,
+    ...YES_OPTION,
+    'dry-run': { describe: 'show the full plan without changing anything' },
+    partial: {
+      describe:
+        'skip znodes that were changed later, or whose values are unknown, and exit with 0 even if only a part is reverted',
+    },
+    ...MAX_BYTES_OPTION,
+    ...FROM_OPTIONS,
+    ...TOKEN_OPTION,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['undo /app --missing-since 14:05', 'restore what has been deleted since'],
+    ['undo /app/config', 'revert its last change or deletion'],
+    ['undo /app --to 1h', 'the subtree as it was an hour ago'],
+    ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const undo = defineCommand(TEXT, async (args, context) => {
   const { time } = context;
   const asked = targetOf(args, context);
   const { path } = asked;
@@ -113,9 +103,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports: UndoPorts = {
     ...{ history, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
     tree: requestOn(ClientTree.of(client, target)),
-    maxBytes: args.count('max-bytes') ?? undefined,
+    maxBytes: args['max-bytes'] ?? undefined,
     presentZxid: startZxid,
-    overwrites: args.flag('overwrite'),
+    overwrites: args.overwrite,
     openServers: async () =>
       (await hasHistory(client, target))
         ? serversHistory({ target, client }).catch((error: unknown) => {
@@ -147,28 +137,28 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   } finally {
     await checked.close();
   }
-}
+});
 
 async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   const { out, progress } = context;
   const { args } = proposal;
   const { plan } = proposal.planned;
   const { forbidden, behind, tally } = plan;
-  const printed = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
+  const printed = await (args.json ? printPlanJson : printPlan)(proposal, context);
   out.flush();
-  if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
+  if (plan.obstacles.count > 0 && !args.partial) throw obstacleError(proposal);
   if (forbidden !== null) {
     throw new CommandError(
       `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; ${ACL_COMMAND_REMEDY}`,
     );
   }
-  if (behind.count > 0 && !args.flag('without-counters')) {
+  if (behind.count > 0 && !args['without-counters']) {
     throw new CommandError(
       `nothing was changed: ${firstOf(behind)} cannot keep its counters: ${REASONS[behind.all[0]!.reason]}; ${COUNTERS_REMEDY}`,
     );
   }
   if (tally.steps === 0) return endWithoutWrites(proposal, printed, context);
-  if (args.flag('dry-run')) return Exit.FINE;
+  if (args['dry-run']) return Exit.FINE;
   const differing = plan.live.of('unfilled').count + plan.limits.of('otherKind').count;
   const isAnnounced = printed.otherCount + differing > 0 || lacksZnodes(proposal.missing);
   const what = isAnnounced ? 'Undo only a part' : 'Undo';
@@ -187,14 +177,14 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
     ...differenceTexts(differences.all, pathText),
     ...missingTexts(missing, pathText),
   ].join('; ');
-  if (differences.of('behind').count > 0 && !args.flag('without-counters')) {
+  if (differences.of('behind').count > 0 && !args['without-counters']) {
     throw new CommandError(
       `the undo is incomplete: ${summary}; pause their clients, and run: ${repetition(proposal)}`,
     );
   }
   const changed = counts.create + counts.change + counts.delete;
   // --yes was given before the plan was known, so it accepts no part.
-  const isAccepted = isAnnounced && !args.flag('yes');
+  const isAccepted = isAnnounced && !args.yes;
   const ending = { ...printed, changed, differences: differences.all, missing, isAccepted };
   return printEnd(`Done: ${summary}`, ending, args, context);
 }
@@ -226,7 +216,7 @@ function endWithoutWrites(
       ? `this undo has nothing to restore in ${pathText(path)}`
       : `${pathText(path)} is as it was then`;
   const summary = [state, ...differenceTexts(differences, pathText), ...notes].join('; ');
-  const ending = { ...printed, changed: 0, differences, missing, isAccepted: args.flag('dry-run') };
+  const ending = { ...printed, changed: 0, differences, missing, isAccepted: args['dry-run'] };
   return printEnd(`Nothing to do: ${summary}`, ending, args, context);
 }
 
@@ -238,14 +228,14 @@ type Ending = Printed & {
   readonly isAccepted: boolean;
 };
 
-function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Context): Exit {
+function printEnd(summary: string, ending: Ending, args: Proposal['args'], { out }: Context): Exit {
   const { changed, differences, missing, isPart, otherCount, isAccepted } = ending;
   const lacksState = differences.some(
     ({ reason, count }) => count > 0 && (reason === 'unfilled' || reason === 'otherKind'),
   );
   const isWhole = otherCount === 0 && !lacksZnodes(missing) && !lacksState;
   const whole = missingCommand(missing, args);
-  if (args.flag('json')) {
+  if (args.json) {
     const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));
     const part = (isPart || !isWhole) && { isPart: true };
     out.json({

@@ -7,8 +7,7 @@ import { isKeepersOwn } from '../../../znodes/transfer/copy-source.ts';
 import { countersToKeep, lowerCounters } from '../../../znodes/tree/counters.ts';
 import { hasOwner, isOtherKind } from '../../../znodes/tree/present-nodes.ts';
 import type { TreeReader } from '../../../znodes/tree/tree-port.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress, type ZnodeAddress } from '../../command/znode-path.ts';
@@ -29,39 +28,36 @@ import { ALWAYS_RECURSIVE } from './subtree-arguments.ts';
 import { valueDifference } from './value-difference.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const diff: Command = {
-  text: {
-    name: 'diff',
-    description:
-      'Compares the names, data and ACLs of two subtrees, which can be on different ensembles. ' +
-      'With --at, the first is read as of that time, and the second defaults to the current ' +
-      'state of the same path. In the output, - marks a znode that is only in the first subtree, ' +
-      '+ one that is only in the second, and ~ one that differs.\n\n' +
-      'To verify a copy, add --counters. A znode then also differs if the second has a lower ' +
-      'counter (next sequence number, version or aversion) or a different type. Without the ' +
-      'option, these cause only a warning.\n\n' +
-      'The exit code is 0 if the subtrees are equal, and 1 if they differ. It is also 1, with a ' +
-      'message on standard error, if the comparison fails or is incomplete.',
-    operands: [
-      { name: 'path', describe: `the first subtree, ${ADDRESS_FORM}`, isZnode: true },
-      { name: 'other', describe: 'the second subtree', isZnode: true, required: false },
-    ],
-    options: [
-      { name: 'brief', short: 'q', value: null, describe: 'print only the paths' },
-      { name: 'ignore-acl', value: null, describe: 'do not compare ACLs' },
-      { name: 'counters', value: null, describe: 'also compare counters and znode types' },
-      ALWAYS_RECURSIVE,
-      ...TREE_OPTIONS,
-      ...SECOND_TARGET_OPTIONS,
-    ],
-    examples: [
-      ['diff /app/staging /app/live', 'two subtrees'],
-      ['diff /app --at 1h', 'what has changed in the last hour'],
-      ['diff --counters /app zk2:2181/app', 'verify a copy on another ensemble'],
-    ],
+const TEXT = {
+  name: 'diff',
+  description:
+    'Compares the names, data and ACLs of two subtrees, which can be on different ensembles. ' +
+    'With --at, the first is read as of that time, and the second defaults to the current ' +
+    'state of the same path. In the output, - marks a znode that is only in the first subtree, ' +
+    '+ one that is only in the second, and ~ one that differs.\n\n' +
+    'To verify a copy, add --counters. A znode then also differs if the second has a lower ' +
+    'counter (next sequence number, version or aversion) or a different type. Without the ' +
+    'option, these cause only a warning.\n\n' +
+    'The exit code is 0 if the subtrees are equal, and 1 if they differ. It is also 1, with a ' +
+    'message on standard error, if the comparison fails or is incomplete.',
+  operands: {
+    path: { describe: `the first subtree, ${ADDRESS_FORM}`, isZnode: true },
+    other: { describe: 'the second subtree', isZnode: true, required: false },
   },
-  run,
-};
+  options: {
+    brief: { short: 'q', describe: 'print only the paths' },
+    'ignore-acl': { describe: 'do not compare ACLs' },
+    counters: { describe: 'also compare counters and znode types' },
+    ...ALWAYS_RECURSIVE,
+    ...TREE_OPTIONS,
+    ...SECOND_TARGET_OPTIONS,
+  },
+  examples: [
+    ['diff /app/staging /app/live', 'two subtrees'],
+    ['diff /app --at 1h', 'what has changed in the last hour'],
+    ['diff --counters /app zk2:2181/app', 'verify a copy on another ensemble'],
+  ],
+} as const satisfies Declaration;
 
 /** Lines of the data of a znode that only one side has. */
 const SHOWN_LINES = 5;
@@ -70,10 +66,10 @@ const CONFIG_PATH = '/zookeeper/config';
 const HIDDEN_COUNTERS =
   'ClickHouse Keeper does not show its counters of sequential children, so a lower one can go unnoticed';
 
-async function run(args: Arguments, outer: Context): Promise<Exit> {
-  const first = resolveAddress(args.operand(0), outer);
-  const other = args.optionalOperand(1);
-  if (other === null && args.text('at') === null && args.text('from') === null) {
+export const diff = defineCommand(TEXT, async (args, outer) => {
+  const first = resolveAddress(args.path, outer);
+  const other = args.other;
+  if (other === null && args.at === null && args.from === null) {
     throw new InvocationError('nothing to compare with; name a second path, or a time with --at');
   }
   const second = other === null ? first : resolveAddress(other, outer);
@@ -81,14 +77,14 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
   const leftTree = await openTree(args, context, serversOption(first.servers));
   // With --from, the second subtree is the only one on a server, and the login is meant for it.
   const isShared =
-    !hasSecondTarget(args) && (first.servers === second.servers || args.text('from') !== null);
+    !hasSecondTarget(args) && (first.servers === second.servers || args.from !== null);
   const target = await context.openTarget(args, serversOption((isShared ? second : first).servers));
   const rightTarget = isShared
     ? target
     : await openSecondTarget(second.servers, target, args, outer);
   const rightTree = ClientTree.of(await rightTarget.connect());
-  const side = { withAcl: !args.flag('ignore-acl'), mayBeAbsent: other === null };
-  const withCounters = args.flag('counters');
+  const side = { withAcl: !args['ignore-acl'], mayBeAbsent: other === null };
+  const withCounters = args.counters;
   const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
   const visit = new TreeVisit(context);
   let isEmpty = true;
@@ -114,7 +110,7 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     if (change === null && behind.length > 0) behindCount++;
     if (change === null) continue;
     differs = true;
-    if (args.flag('json')) context.out.json(changeJson(change, side));
+    if (args.json) context.out.json(changeJson(change, side));
     else printChange(change, args, context);
   }
   context.progress.end();
@@ -127,7 +123,7 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
   if (isEmpty)
     throw new CommandError(`${first.path}: the node exists neither then nor now; check the path`);
   return visit.end() === Exit.FINE && !differs ? Exit.FINE : Exit.FOUND_PROBLEM;
-}
+});
 
 /** Returns a context that asks for the password of an ensemble only once. */
 function askingOnce(context: Context): Context {
@@ -227,7 +223,7 @@ function changeJson({ left, right, parts }: Change, { withAcl }: Side): Record<s
 
 function printChange(
   { left, right, parts }: Change,
-  args: Arguments,
+  args: Arguments<typeof TEXT>,
   { out, style }: Context,
 ): void {
   const [sign, colour] =
@@ -237,7 +233,7 @@ function printChange(
         ? (['-', 'red'] as const)
         : (['~', 'yellow'] as const);
   out.line(paint(`${sign} ${shownPath((right ?? left)!.path, style)}`, colour, style));
-  if (args.flag('brief')) return;
+  if (args.brief) return;
   const isWhole = left === null || right === null;
   const lines =
     isWhole && (right ?? left)!.stat.dataLength === 0

@@ -1,8 +1,6 @@
 import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
-import type { Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
@@ -10,59 +8,49 @@ import { walkEntries } from './read-tree.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const du: Command = {
-  text: {
-    name: 'du',
-    description:
-      'Prints the data size and znode count of each child’s subtree, followed by the total. On a ' +
-      'terminal, it shows the 20 largest. In a pipe, it prints all of them as tab-separated ' +
-      'bytes, znodes and path.',
-    operands: [SUBTREE_OPERAND],
-    options: [
-      {
-        name: 'depth',
-        short: 'd',
-        value: 'levels',
-        isCount: true,
-        describe: 'print subtrees down to this depth; default 1, or 0 for the total only',
-      },
-      {
-        name: 'top',
-        short: 'n',
-        value: 'count',
-        isCount: true,
-        describe: 'print only this many of the largest',
-      },
-      {
-        name: 'sort',
-        value: 'key',
-        choices: ['bytes', 'znodes'],
-        describe: 'sort in descending order by',
-      },
-      ...TREE_OPTIONS,
-    ],
-    examples: [
-      ['du', 'find the largest subtrees'],
-      ['du /app -d 3 --sort znodes', 'find the subtrees with the most znodes'],
-    ],
+const TEXT = {
+  name: 'du',
+  description:
+    'Prints the data size and znode count of each child’s subtree, followed by the total. On a ' +
+    'terminal, it shows the 20 largest. In a pipe, it prints all of them as tab-separated ' +
+    'bytes, znodes and path.',
+  operands: { path: SUBTREE_OPERAND },
+  options: {
+    depth: {
+      short: 'd',
+      value: 'levels',
+      isCount: true,
+      describe: 'print subtrees down to this depth; default 1, or 0 for the total only',
+    },
+    top: {
+      short: 'n',
+      value: 'count',
+      isCount: true,
+      describe: 'print only this many of the largest',
+    },
+    sort: { value: 'key', choices: ['bytes', 'znodes'], describe: 'sort in descending order by' },
+    ...TREE_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['du', 'find the largest subtrees'],
+    ['du /app -d 3 --sort znodes', 'find the subtrees with the most znodes'],
+  ],
+} as const satisfies Declaration;
 
 const TERMINAL_ROWS = 20;
 
 type Usage = { readonly path: string; bytes: number; znodes: number };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const du = defineCommand(TEXT, async (args, context) => {
   const { out, style } = context;
-  const path = subtreePath(args.optionalOperand(0), context);
-  const maxDepth = args.count('depth') ?? 1;
-  const isTable = style.isTerminal === true && !args.flag('json');
-  const limit = args.count('top') ?? (isTable ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
-  const isSorted = Number.isFinite(limit) || args.text('sort') !== null;
-  const key = args.text('sort') === 'znodes' ? 'znodes' : 'bytes';
+  const path = subtreePath(args.path, context);
+  const maxDepth = args.depth ?? 1;
+  const isTable = style.isTerminal === true && !args.json;
+  const limit = args.top ?? (isTable ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
+  const isSorted = Number.isFinite(limit) || args.sort !== null;
+  const key = args.sort === 'znodes' ? 'znodes' : 'bytes';
   const print = (it: Usage): void => {
-    if (args.flag('json')) out.json(it);
+    if (args.json) out.json(it);
     else out.line(`${it.bytes}\t${it.znodes}\t${shownPath(it.path, style)}`);
   };
   const largest: Usage[] = [];
@@ -94,7 +82,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (isTable) printTable(largest, rowCount - largest.length, open[0]!, context);
   else for (const usage of [...largest, ...open]) print(usage);
   return visit.end();
-}
+});
 
 function printTable(
   largest: readonly Usage[],

@@ -8,9 +8,7 @@ import {
 } from '../../../znodes/transfer/copy-source.ts';
 import { ExportWriter } from '../../../znodes/transfer/export-writer.ts';
 import { openSubtree, walkedNote } from '../../../znodes/tree/open-subtree.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
@@ -19,27 +17,24 @@ import { entriesOf, requestOn, type WalkEntry, walkEntries } from './read-tree.t
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const exportTree: Command = {
-  text: {
-    name: 'export',
-    description:
-      'Prints a subtree with its data, ACLs and counters as JSON Lines, for okapi import. The ' +
-      'first line contains the format version, and the last the znode count. Ephemeral, ' +
-      'container and TTL znodes are marked; with Apache ZooKeeper, the last two are detected ' +
-      'only with --from.\n\n' +
-      'The export shows one state of the subtree. With Apache ZooKeeper, or without HTTP, it ' +
-      'reads the znodes one by one, and says so. Exporting the digest hashes in an ACL requires ' +
-      'the ADMIN permission on the znode.',
-    operands: [SUBTREE_OPERAND],
-    options: [PARTIAL_OPTION, ...TREE_OPTIONS],
-    examples: [['export /app > app.jsonl', 'save a subtree']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'export',
+  description:
+    'Prints a subtree with its data, ACLs and counters as JSON Lines, for okapi import. The ' +
+    'first line contains the format version, and the last the znode count. Ephemeral, ' +
+    'container and TTL znodes are marked; with Apache ZooKeeper, the last two are detected ' +
+    'only with --from.\n\n' +
+    'The export shows one state of the subtree. With Apache ZooKeeper, or without HTTP, it ' +
+    'reads the znodes one by one, and says so. Exporting the digest hashes in an ACL requires ' +
+    'the ADMIN permission on the znode.',
+  operands: { path: SUBTREE_OPERAND },
+  options: { ...PARTIAL_OPTION, ...TREE_OPTIONS },
+  examples: [['export /app > app.jsonl', 'save a subtree']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const exportTree = defineCommand(TEXT, async (args, context) => {
   const { out } = context;
-  const path = subtreePath(args.optionalOperand(0), context);
+  const path = subtreePath(args.path, context);
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   const writer = new ExportWriter();
@@ -72,4 +67,4 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   return isWhole ? Exit.FINE : partialExit(args, context);
-}
+});

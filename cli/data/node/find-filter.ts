@@ -1,38 +1,25 @@
 import { isEphemeralNode, type NodeStat } from '../../../client/node-stat.ts';
 import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
 import { nameOf } from '../../../protocol/path.ts';
-import { type Arguments, parseId } from '../../command/arguments.ts';
-import type { CommandOption } from '../../command/command.ts';
+import { parseId } from '../../command/arguments.ts';
+import type { Options, Values } from '../../command/command.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { MOMENT_FORM, parseMoment } from '../../command/moment.ts';
 import type { WallClock } from '../../output/output.ts';
 import { globPattern, regularExpression } from './patterns.ts';
 import type { WalkEntry } from './read-tree.ts';
 
-export const FIND_OPTIONS: readonly CommandOption[] = [
-  { name: 'name', value: 'pattern', describe: 'the name matches this glob pattern (*, ? and […])' },
-  { name: 'iname', value: 'pattern', describe: 'like --name, but case-insensitive' },
-  {
-    name: 'regex',
-    value: 'expression',
-    describe: 'part of the path matches this regular expression',
-  },
-  {
-    name: 'type',
-    value: 'kind',
-    choices: ['ephemeral', 'persistent'],
-    describe: 'znode type',
-  },
-  { name: 'owner', value: 'session', describe: 'ephemeral znodes of this session' },
-  { name: 'size', value: 'bytes', describe: 'data size; +10k means larger, --size=-1M smaller' },
-  { name: 'empty', value: null, describe: 'no data and no children' },
-  {
-    name: 'since',
-    value: 'time',
-    describe: `data last written at or after this time, ${MOMENT_FORM}`,
-  },
-  { name: 'until', value: 'time', describe: 'data last written at or before this time' },
-];
+export const FIND_OPTIONS = {
+  name: { value: 'pattern', describe: 'the name matches this glob pattern (*, ? and […])' },
+  iname: { value: 'pattern', describe: 'like --name, but case-insensitive' },
+  regex: { value: 'expression', describe: 'part of the path matches this regular expression' },
+  type: { value: 'kind', choices: ['ephemeral', 'persistent'], describe: 'znode type' },
+  owner: { value: 'session', describe: 'ephemeral znodes of this session' },
+  size: { value: 'bytes', describe: 'data size; +10k means larger, --size=-1M smaller' },
+  empty: { describe: 'no data and no children' },
+  since: { value: 'time', describe: `data last written at or after this time, ${MOMENT_FORM}` },
+  until: { value: 'time', describe: 'data last written at or before this time' },
+} as const satisfies Options;
 
 /**
  * Returns the test of {@link FIND_OPTIONS}. A znode that may not be read passes only conditions on
@@ -40,11 +27,14 @@ export const FIND_OPTIONS: readonly CommandOption[] = [
  *
  * @throws InvocationError
  */
-export function findFilter(args: Arguments, time: WallClock): (entry: WalkEntry) => boolean {
+export function findFilter(
+  args: Values<typeof FIND_OPTIONS>,
+  time: WallClock,
+): (entry: WalkEntry) => boolean {
   const ofPath: ((path: string) => boolean)[] = [];
   const ofStat: ((stat: NodeStat) => boolean)[] = [];
-  const given = (name: string, add: (text: string) => void): void => {
-    const text = args.text(name);
+  const given = (name: Exclude<keyof typeof args, 'empty'>, add: (text: string) => void): void => {
+    const text = args[name];
     if (text !== null) add(text);
   };
   for (const [name, flags] of [
@@ -66,7 +56,7 @@ export function findFilter(args: Arguments, time: WallClock): (entry: WalkEntry)
     ofStat.push((it) => equalInt64(it.ephemeralOwner, session));
   });
   given('size', (text) => ofStat.push(sizeTest(text)));
-  if (args.flag('empty')) ofStat.push((it) => it.dataLength === 0 && it.numChildren === 0);
+  if (args.empty) ofStat.push((it) => it.dataLength === 0 && it.numChildren === 0);
   for (const [name, sign] of [
     ['since', 1],
     ['until', -1],

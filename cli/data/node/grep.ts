@@ -1,8 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../../lib/as-buffer.ts';
 import { isGzip, MAX_OPENED_BYTES, openGzip } from '../../../lib/gzip-value.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
@@ -14,67 +13,52 @@ import { walkEntries } from './read-tree.ts';
 import { ALWAYS_RECURSIVE, SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const grep: Command = {
-  text: {
-    name: 'grep',
-    description:
-      'Searches the data in subtrees, and prints each matching line after its znode path. On a ' +
-      'terminal, long lines are trimmed to the matching part. Gzip values are decompressed, up ' +
-      `to ${MAX_OPENED_BYTES >> 20} MiB each; other formats are not.\n\n` +
-      'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
-      'standard error, if the search fails or is incomplete.',
-    operands: [
-      { name: 'pattern', describe: 'a regular expression, as for grep -E' },
-      { ...SUBTREE_OPERAND, isRepeated: true },
-    ],
-    options: [
-      { name: 'ignore-case', short: 'i', value: null, describe: 'match case-insensitively' },
-      {
-        name: 'fixed-strings',
-        short: 'F',
-        value: null,
-        conflicts: 'extended-regexp',
-        describe: 'the pattern is plain text',
-      },
-      {
-        name: 'extended-regexp',
-        short: 'E',
-        value: null,
-        describe: 'the pattern is a regular expression (default)',
-      },
-      { name: 'word-regexp', short: 'w', value: null, describe: 'match whole words only' },
-      { name: 'files-with-matches', short: 'l', value: null, describe: 'print only the paths' },
-      { name: 'line-number', short: 'n', value: null, describe: 'print line numbers' },
-      {
-        name: 'quiet',
-        short: 'q',
-        value: null,
-        describe: 'print nothing; stop at the first match',
-      },
-      ALWAYS_RECURSIVE,
-      ...TREE_OPTIONS,
-    ],
-    examples: [
-      ['grep -wF 10.0.0.5', 'which znodes mention this address'],
-      ["grep -il 'password|secret' /app", 'only their paths'],
-    ],
+const TEXT = {
+  name: 'grep',
+  description:
+    'Searches the data in subtrees, and prints each matching line after its znode path. On a ' +
+    'terminal, long lines are trimmed to the matching part. Gzip values are decompressed, up ' +
+    `to ${MAX_OPENED_BYTES >> 20} MiB each; other formats are not.\n\n` +
+    'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
+    'standard error, if the search fails or is incomplete.',
+  operands: {
+    pattern: { describe: 'a regular expression, as for grep -E' },
+    path: { ...SUBTREE_OPERAND, isRepeated: true },
   },
-  run,
-};
+  options: {
+    'ignore-case': { short: 'i', describe: 'match case-insensitively' },
+    'fixed-strings': {
+      short: 'F',
+      conflicts: 'extended-regexp',
+      describe: 'the pattern is plain text',
+    },
+    'extended-regexp': { short: 'E', describe: 'the pattern is a regular expression (default)' },
+    'word-regexp': { short: 'w', describe: 'match whole words only' },
+    'files-with-matches': { short: 'l', describe: 'print only the paths' },
+    'line-number': { short: 'n', describe: 'print line numbers' },
+    quiet: { short: 'q', describe: 'print nothing; stop at the first match' },
+    ...ALWAYS_RECURSIVE,
+    ...TREE_OPTIONS,
+  },
+  examples: [
+    ['grep -wF 10.0.0.5', 'which znodes mention this address'],
+    ["grep -il 'password|secret' /app", 'only their paths'],
+  ],
+} as const satisfies Declaration;
 
 type Match = { readonly number: number; readonly text: string };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const word = args.operand(0);
-  const source = args.flag('fixed-strings') ? literalPattern(word) : word;
-  const flags = args.flag('ignore-case') ? 'i' : '';
+export const grep = defineCommand(TEXT, async (args, context) => {
+  const word = args.pattern;
+  const source = args['fixed-strings'] ? literalPattern(word) : word;
+  const flags = args['ignore-case'] ? 'i' : '';
   const plain = regularExpression(source, flags);
-  const pattern = args.flag('word-regexp')
+  const pattern = args['word-regexp']
     ? new RegExp(`(?<!\\w)(?:${plain.source})(?!\\w)`, flags)
     : plain;
-  const words = args.operands.length > 1 ? args.operands.slice(1) : [null];
+  const words = args.path.length > 0 ? args.path : [null];
   const paths = words.map((it) => subtreePath(it, context));
-  const isQuiet = args.flag('quiet');
+  const isQuiet = args.quiet;
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   let hasMatch = false;
@@ -100,7 +84,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     if (hasMatch && isQuiet) return Exit.FINE;
   }
   return visit.end() === Exit.FINE && hasMatch && !isPartial ? Exit.FINE : Exit.FOUND_PROBLEM;
-}
+});
 
 function matchesIn(data: Uint8Array, pattern: RegExp): Match[] {
   const lines = asBuffer(data).toString().split(/\r?\n/);
@@ -121,17 +105,17 @@ type Found = {
 
 function print(
   { path, matches, isBinary, pattern }: Found,
-  args: Arguments,
+  args: Arguments<typeof TEXT>,
   { out, style }: Context,
 ): void {
-  const isJson = args.flag('json');
+  const isJson = args.json;
   const shown = paint(shownPath(path, style), 'cyan', style);
-  if (args.flag('files-with-matches')) out.line(isJson ? JSON.stringify({ path }) : shown);
+  if (args['files-with-matches']) out.line(isJson ? JSON.stringify({ path }) : shown);
   else if (isBinary) {
     out.line(isJson ? JSON.stringify({ path, binary: true }) : `${shown}: binary data matches`);
   } else {
     for (const { number, text } of matches) {
-      const prefix = args.flag('line-number') ? `${shown}:${number}:` : `${shown}:`;
+      const prefix = args['line-number'] ? `${shown}:${number}:` : `${shown}:`;
       if (isJson) out.json({ path, line: number, text });
       else if (style.isTerminal !== true) out.line(prefix + text);
       else out.line(prefix + excerpt(text, pattern, style.width - textWidth(prefix), style));

@@ -1,8 +1,7 @@
 import { isEphemeralNode } from '../../../client/node-stat.ts';
 import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
 import { nameOf } from '../../../protocol/path.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
@@ -14,45 +13,32 @@ import { entryJson, statColumns } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const ls: Command = {
-  text: {
-    name: 'ls',
-    description:
-      'Prints the children of a znode in alphabetical order, one per line. On a terminal, names ' +
-      'are quoted for the shell where necessary.',
-    operands: [SUBTREE_OPERAND],
-    options: [
-      {
-        name: 'recursive',
-        short: 'Rr',
-        value: null,
-        describe: 'print the paths of all descendants',
-      },
-      {
-        name: 'long',
-        short: 'l',
-        value: null,
-        describe: 'also print size, version, child count and time',
-      },
-      ...TREE_OPTIONS,
-    ],
-    examples: [
-      ['ls', 'the top level'],
-      ['ls -l /app', 'with sizes and versions'],
-      ['ls -R / -s zk1:2181', 'everything on another server'],
-    ],
+const TEXT = {
+  name: 'ls',
+  description:
+    'Prints the children of a znode in alphabetical order, one per line. On a terminal, names ' +
+    'are quoted for the shell where necessary.',
+  operands: { path: SUBTREE_OPERAND },
+  options: {
+    recursive: { short: 'Rr', describe: 'print the paths of all descendants' },
+    long: { short: 'l', describe: 'also print size, version, child count and time' },
+    ...TREE_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['ls', 'the top level'],
+    ['ls -l /app', 'with sizes and versions'],
+    ['ls -R / -s zk1:2181', 'everything on another server'],
+  ],
+} as const satisfies Declaration;
 
 /** Rows that are aligned with each other; a longer listing is printed in parts. */
 const TABLE_ROWS = 5000;
 const HEADINGS = ['NAME', 'SIZE', 'VERSION', 'CHILDREN', 'MODIFIED', 'KIND'];
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const ls = defineCommand(TEXT, async (args, context) => {
   const { out, style, time } = context;
-  const path = subtreePath(args.optionalOperand(0), context);
-  const [isRecursive, isLong, isJson] = ['recursive', 'long', 'json'].map((it) => args.flag(it));
+  const path = subtreePath(args.path, context);
+  const { recursive: isRecursive, long: isLong, json: isJson } = args;
   const tree = await openTree(args, context);
   if (!isRecursive && !isLong && !isJson) {
     for (const name of await childNames(tree, path)) out.line(shownPath(name, style));
@@ -73,7 +59,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   );
   print(rows, context);
   return visit.end();
-}
+});
 
 function rowOf(name: string, entry: WalkEntry, { style, time }: Context): string[] {
   const shown = style.isTerminal === true ? shownPath(name, style) : pathText(name);

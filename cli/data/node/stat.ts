@@ -1,8 +1,7 @@
 import { isEphemeralNode } from '../../../client/node-stat.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
@@ -15,18 +14,15 @@ import type { TreeNode } from './read-tree.ts';
 import { readNode } from './read-tree.ts';
 import { statJson } from './stat-text.ts';
 
-export const stat: Command = {
-  text: {
-    name: 'stat',
-    description:
-      'Prints the Stat and the ACL of znodes: versions, zxids, times, owner and size. The exit ' +
-      'code is 1 if a znode does not exist.',
-    operands: [{ ...PATH_OPERAND, isRepeated: true }],
-    options: TREE_OPTIONS,
-    examples: [['stat /app/config', 'when it was changed, and how often']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'stat',
+  description:
+    'Prints the Stat and the ACL of znodes: versions, zxids, times, owner and size. The exit ' +
+    'code is 1 if a znode does not exist.',
+  operands: { path: { ...PATH_OPERAND, isRepeated: true } },
+  options: TREE_OPTIONS,
+  examples: [['stat /app/config', 'when it was changed, and how often']],
+} as const satisfies Declaration;
 
 const MEANINGS: Readonly<Record<string, string>> = {
   version: 'changes of the data',
@@ -40,8 +36,8 @@ const MEANINGS: Readonly<Record<string, string>> = {
   dataLength: 'bytes',
 };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const paths = args.operands.map((word) => resolvePath(word, context));
+export const stat = defineCommand(TEXT, async (args, context) => {
+  const paths = args.path.map((word) => resolvePath(word, context));
   const tree = await openTree(args, context);
   for (const [at, path] of paths.entries()) {
     // Older servers give the Stat to clients that may not read the ACL.
@@ -50,11 +46,11 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       return readNode(tree, path, 'stat');
     });
     const acl = node.acl === null ? null : aclText(node.acl);
-    if (args.flag('json')) context.out.json({ path, ...statJson(node.stat, context.time), acl });
+    if (args.json) context.out.json({ path, ...statJson(node.stat, context.time), acl });
     else context.out.line([...(at > 0 ? [''] : []), ...linesOf(node, acl, context)].join('\n'));
   }
   return Exit.FINE;
-}
+});
 
 function linesOf({ path, stat }: TreeNode, acl: string | null, { style, time }: Context): string[] {
   const isTerminal = style.isTerminal === true;

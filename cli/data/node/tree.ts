@@ -1,10 +1,7 @@
 import { isEphemeralNode } from '../../../client/node-stat.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { nameOf } from '../../../protocol/path.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
-import type { Exit } from '../../command/exit.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { dataJson, dataText } from '../../output/value-text.ts';
@@ -15,35 +12,31 @@ import { entryJson } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
-export const tree: Command = {
-  text: {
-    name: 'tree',
-    description: 'Prints a znode and its descendants as a tree.',
-    operands: [SUBTREE_OPERAND],
-    options: [
-      {
-        name: 'depth',
-        short: 'Ld',
-        value: 'levels',
-        isCount: true,
-        describe: 'descend at most this many levels',
-      },
-      { name: 'data', value: null, describe: 'print the data beside each name' },
-      ...TREE_OPTIONS,
-    ],
-    examples: [
-      ['tree -L 2', 'the first two levels'],
-      ['tree /app --data', 'a subtree with its values'],
-    ],
+const TEXT = {
+  name: 'tree',
+  description: 'Prints a znode and its descendants as a tree.',
+  operands: { path: SUBTREE_OPERAND },
+  options: {
+    depth: {
+      short: 'Ld',
+      value: 'levels',
+      isCount: true,
+      describe: 'descend at most this many levels',
+    },
+    data: { describe: 'print the data beside each name' },
+    ...TREE_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['tree -L 2', 'the first two levels'],
+    ['tree /app --data', 'a subtree with its values'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const tree = defineCommand(TEXT, async (args, context) => {
   const { out, style, time } = context;
-  const path = subtreePath(args.optionalOperand(0), context);
-  const maxDepth = args.count('depth') ?? undefined;
-  const withData = args.flag('data');
+  const path = subtreePath(args.path, context);
+  const maxDepth = args.depth ?? undefined;
+  const withData = args.data;
   const source = await openTree(args, context);
   /** For each depth, the indentation of the children, and how many of them are still to come. */
   const levels: { readonly indent: string; remaining: number }[] = [];
@@ -54,7 +47,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     (entry) => {
       const { depth } = entry;
       count += 1;
-      if (args.flag('json')) {
+      if (args.json) {
         const data = withData && entry.kind === 'node' ? dataJson(entry.data) : {};
         out.json({ ...entryJson(entry, time), depth, ...data });
         return;
@@ -72,9 +65,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       out.line(withNotes(line, notesOf(entry, { withData, maxDepth }), style));
     },
   );
-  if (style.isTerminal === true && !args.flag('json')) out.line(`\n${toPlural(count, 'znode')}`);
+  if (style.isTerminal === true && !args.json) out.line(`\n${toPlural(count, 'znode')}`);
   return visit.end();
-}
+});
 
 function notesOf(
   entry: WalkEntry,

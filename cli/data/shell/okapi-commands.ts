@@ -1,11 +1,9 @@
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context, Target } from '../../command/context.ts';
+import type { AnyArguments, Command } from '../../command/command.ts';
+import { type Context, NO_TARGET, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { runCommand } from '../../command/run-command.ts';
-import { LOGIN_OPTIONS } from '../../connect/login/login-options.ts';
 import type { Output } from '../../output/output.ts';
 import { type Loan, lendClient } from './lend-client.ts';
 import type { ShellSession } from './shell-session.ts';
@@ -20,11 +18,7 @@ export type OkapiCommandPorts = {
 };
 
 /** Options with which a command leaves the session of the shell, for one of its own. */
-const TARGET_OPTIONS: readonly string[] = [
-  'server',
-  'client-configuration',
-  ...LOGIN_OPTIONS.map(({ name }) => name),
-];
+const TARGET_OPTIONS = Object.keys(NO_TARGET) as (keyof typeof NO_TARGET)[];
 
 /**
  * Runs a command of `okapi` in the session of a shell, and resolves with its exit code.
@@ -33,7 +27,7 @@ const TARGET_OPTIONS: readonly string[] = [
  *   because its requests fail with the reason of the signal.
  */
 export async function runInSession(
-  { command, args }: { readonly command: Command; readonly args: Arguments },
+  { command, args }: { readonly command: Command; readonly args: AnyArguments },
   place: {
     readonly session: ShellSession;
     readonly workingDirectory: string;
@@ -70,12 +64,13 @@ export async function runInSession(
     out: stoppable(base.out, () => stopsItself || signal.throwIfAborted()),
     readInput: () => (ports.ownsInput ? Promise.reject(inputIsTaken()) : base.readInput()),
     openTarget: async (given, options = {}) => {
-      if (options.servers === undefined && TARGET_OPTIONS.every((it) => given.text(it) === null)) {
+      if (options.servers === undefined && TARGET_OPTIONS.every((it) => given[it] === null)) {
         return lent(sessionTarget(session, ports.target));
       }
       // Other credentials alone must not lead to the default server.
-      const server = given.text('server') ?? session.servers;
-      return lent(await base.openTarget(given.withOptions({ server }), options));
+      return lent(
+        await base.openTarget({ ...given, server: given.server ?? session.servers }, options),
+      );
     },
   };
   try {

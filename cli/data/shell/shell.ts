@@ -2,8 +2,7 @@ import { ConnectStringError } from '../../../client/connect-string.ts';
 import { ZkError } from '../../../client/zk-error.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command, CommandEntry } from '../../command/command.ts';
+import type { AnyArguments, Command, CommandEntry } from '../../command/command.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { resolvePath } from '../../command/znode-path.ts';
 import {
@@ -28,7 +27,9 @@ export type ShellPorts = OkapiCommandPorts & {
   /** The commands of `okapi` that run in a shell. */
   readonly entries: readonly CommandEntry[];
   /** Parses a command line of `okapi`; an invalid one becomes a command that says so. */
-  parse(words: readonly string[]): Promise<{ readonly command: Command; readonly args: Arguments }>;
+  parse(
+    words: readonly string[],
+  ): Promise<{ readonly command: Command; readonly args: AnyArguments }>;
   out(text: string): void;
   error(text: string): void;
   /** Asks on the terminal without echo. */

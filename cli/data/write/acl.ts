@@ -1,9 +1,7 @@
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { setSubtreeAcl } from '../../../znodes/write/subtree-acl.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../../command/question.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
@@ -16,43 +14,35 @@ import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { requestOn, walkEntries } from '../node/read-tree.ts';
 import { LOCK_OUT, lockOutQuestion } from './warnings.ts';
 
-export const acl: Command = {
-  text: {
-    name: 'acl',
-    description:
-      'Prints or replaces the ACLs of znodes. The permissions are c (create children), d (delete ' +
-      'children), r (read), w (write) and a (change the ACL). ACLs are not inherited.\n\n' +
-      'A digest ID consists of a user name and a password hash. On a terminal, the command warns ' +
-      'about an ACL that may lock you out. In okapi shell, it asks for confirmation.',
-    operands: [{ ...PATH_OPERAND, isRepeated: true }],
-    options: [
-      { name: 'set', value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
-      {
-        name: 'recursive',
-        short: 'rR',
-        value: null,
-        describe: 'include descendants; --set skips /zookeeper',
-      },
-      YES_OPTION,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['acl /app', 'print the ACL'],
-      ['acl /app --set auth,world:anyone:r', 'other clients can only read'],
-      ['acl -R /app', 'print the ACLs of a subtree'],
-    ],
+const TEXT = {
+  name: 'acl',
+  description:
+    'Prints or replaces the ACLs of znodes. The permissions are c (create children), d (delete ' +
+    'children), r (read), w (write) and a (change the ACL). ACLs are not inherited.\n\n' +
+    'A digest ID consists of a user name and a password hash. On a terminal, the command warns ' +
+    'about an ACL that may lock you out. In okapi shell, it asks for confirmation.',
+  operands: { path: { ...PATH_OPERAND, isRepeated: true } },
+  options: {
+    set: { value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
+    recursive: { short: 'rR', describe: 'include descendants; --set skips /zookeeper' },
+    ...YES_OPTION,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['acl /app', 'print the ACL'],
+    ['acl /app --set auth,world:anyone:r', 'other clients can only read'],
+    ['acl -R /app', 'print the ACLs of a subtree'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const tops = args.operands.map((word) => resolvePath(word, context));
-  const text = args.text('set');
+export const acl = defineCommand(TEXT, async (args, context) => {
+  const tops = args.path.map((word) => resolvePath(word, context));
+  const text = args.set;
   const wanted = text === null ? null : parseAcl(text);
-  const isRecursive = args.flag('recursive');
+  const isRecursive = args.recursive;
   const target = await context.openTarget(args);
   const client = await target.connect();
-  if (wanted !== null && context.canAsk() && !args.flag('yes')) {
+  if (wanted !== null && context.canAsk() && !args.yes) {
     // A script that was started by hand has a terminal too, and must not wait for an answer.
     const isAtPrompt = context.workingDirectory !== undefined;
     const question = await lockOutQuestion(client, target, wanted);
@@ -61,7 +51,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   const print = (path: string, entries: readonly ACL[] | null): void => {
     const acl = aclText(entries);
-    if (args.flag('json')) context.out.json({ path, acl });
+    if (args.json) context.out.json({ path, acl });
     else context.out.line(tops.length === 1 && !isRecursive ? acl : `${lineText(path)} ${acl}`);
   };
   let exit: Exit = Exit.FINE;
@@ -90,4 +80,4 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   if (exit !== Exit.FINE) context.out.error(`okapi acl: ${ACL_COMMAND_REMEDY}`);
   return exit;
-}
+});

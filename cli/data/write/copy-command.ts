@@ -13,8 +13,7 @@ import { missingParents } from '../../../znodes/tree/present-nodes.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
 import { MAX_MULTI_BYTES } from '../../../znodes/write/multis.ts';
 import { BEHIND_REASONS } from '../../../znodes/write/raising.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { CommandOption } from '../../command/command.ts';
+import type { JsonArguments, Options, Values } from '../../command/command.ts';
 import type { Environment } from '../../command/environment.ts';
 import { CommandError } from '../../command/exit.ts';
 import { PARTIAL_OPTION } from '../../command/question.ts';
@@ -43,77 +42,70 @@ export type CopyRules = Pick<CopyJob, 'existing' | 'acl' | 'keepsKinds'> & {
   readonly isJson: boolean;
 };
 
-export const OVERWRITE_OPTION: CommandOption = {
-  name: 'overwrite',
-  value: null,
-  describe:
-    'replace the data and ACL of existing znodes that differ; only with --acl does that open one to everybody',
-};
+export const OVERWRITE_OPTION = {
+  overwrite: {
+    describe:
+      'replace the data and ACL of existing znodes that differ; only with --acl does that open one to everybody',
+  },
+} as const satisfies Options;
 
-export const DRY_RUN_OPTION: CommandOption = {
-  name: 'dry-run',
-  value: null,
-  describe: 'print what would be written without changing anything',
-};
+export const DRY_RUN_OPTION = {
+  'dry-run': { describe: 'print what would be written without changing anything' },
+} as const satisfies Options;
 
-export const NEW_ACL_OPTION: CommandOption = {
-  name: 'acl',
-  value: 'acl',
-  describe: `give all znodes this ACL instead of their own, ${ACL_FORM}; with parent, new znodes take their parent’s, and existing ones keep theirs`,
-};
+export const NEW_ACL_OPTION = {
+  acl: {
+    value: 'acl',
+    describe: `give all znodes this ACL instead of their own, ${ACL_FORM}; with parent, new znodes take their parent’s, and existing ones keep theirs`,
+  },
+} as const satisfies Options;
 
-export const MAX_BYTES_OPTION: CommandOption = {
-  name: 'max-bytes',
-  value: 'bytes',
-  isCount: true,
-  describe: 'maximum size of a multi, for servers with a jute.maxbuffer below the default',
-};
+export const MAX_BYTES_OPTION = {
+  'max-bytes': {
+    value: 'bytes',
+    isCount: true,
+    describe: 'maximum size of a multi, for servers with a jute.maxbuffer below the default',
+  },
+} as const satisfies Options;
 
-export const WITHOUT_COUNTERS_OPTION: CommandOption = {
-  name: 'without-counters',
-  value: null,
-  describe: 'continue even if sequence numbers and versions cannot be preserved',
-};
+export const WITHOUT_COUNTERS_OPTION = {
+  'without-counters': {
+    describe: 'continue even if sequence numbers and versions cannot be preserved',
+  },
+} as const satisfies Options;
 
-export const PERSISTENT_OPTION: CommandOption = {
-  name: 'persistent',
-  value: null,
-  describe: 'convert container and TTL znodes to persistent znodes',
-};
+export const PERSISTENT_OPTION = {
+  persistent: { describe: 'convert container and TTL znodes to persistent znodes' },
+} as const satisfies Options;
 
 /** What a command says after it has named znodes whose counters it cannot keep. */
 export const COUNTERS_REMEDY: string =
   '--without-counters continues anyway; their sequential numbers and versions are then reused, and an application such as ClickHouse loses data';
 
-export const COPY_OPTIONS: readonly CommandOption[] = [
-  OVERWRITE_OPTION,
-  {
-    name: 'skip-existing',
-    value: null,
-    conflicts: 'overwrite',
-    describe: 'skip existing znodes that differ',
-  },
-  NEW_ACL_OPTION,
-  WITHOUT_COUNTERS_OPTION,
-  PERSISTENT_OPTION,
-  PARTIAL_OPTION,
-  DRY_RUN_OPTION,
-  MAX_BYTES_OPTION,
-];
+export const COPY_OPTIONS = {
+  ...OVERWRITE_OPTION,
+  'skip-existing': { conflicts: 'overwrite', describe: 'skip existing znodes that differ' },
+  ...NEW_ACL_OPTION,
+  ...WITHOUT_COUNTERS_OPTION,
+  ...PERSISTENT_OPTION,
+  ...PARTIAL_OPTION,
+  ...DRY_RUN_OPTION,
+  ...MAX_BYTES_OPTION,
+} as const satisfies Options;
 
 /** @throws InvocationError */
-export function copyRules(args: Arguments): CopyRules {
-  const acl = args.text('acl');
-  const otherwise = args.flag('skip-existing') ? 'skip' : 'refuse';
+export function copyRules(args: Values<typeof COPY_OPTIONS> & JsonArguments): CopyRules {
+  const acl = args.acl;
+  const otherwise = args['skip-existing'] ? 'skip' : 'refuse';
   return {
-    existing: args.flag('overwrite') ? 'overwrite' : otherwise,
+    existing: args.overwrite ? 'overwrite' : otherwise,
     acl: acl === null ? 'source' : acl === 'parent' ? acl : parseAcl(acl),
-    maxBytes: Math.min(args.count('max-bytes') ?? MAX_MULTI_BYTES, MAX_MULTI_BYTES),
-    keepsKinds: !args.flag('persistent'),
-    needsCounters: !args.flag('without-counters'),
-    acceptsPart: args.flag('partial'),
-    isDryRun: args.flag('dry-run'),
-    isJson: args.flag('json'),
+    maxBytes: Math.min(args['max-bytes'] ?? MAX_MULTI_BYTES, MAX_MULTI_BYTES),
+    keepsKinds: !args.persistent,
+    needsCounters: !args['without-counters'],
+    acceptsPart: args.partial,
+    isDryRun: args['dry-run'],
+    isJson: args.json,
   };
 }
 

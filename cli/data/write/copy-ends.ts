@@ -7,8 +7,7 @@ import { equalInt64 } from '../../../protocol/int64.ts';
 import { nameOf, parentPath, validatePath } from '../../../protocol/path.ts';
 import { CopySource } from '../../../znodes/transfer/copy-source.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { CommandOption, Operand } from '../../command/command.ts';
+import type { Operand, Options } from '../../command/command.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress } from '../../command/znode-path.ts';
@@ -20,6 +19,7 @@ import {
   hasSecondTarget,
   openSecondTarget,
   SECOND_TARGET_OPTIONS,
+  type SecondTargetArguments,
   serversOption,
 } from '../node/second-target.ts';
 
@@ -33,30 +33,27 @@ export type CopyEnd = {
 
 export type CopyEnds = { readonly source: CopyEnd; readonly destination: CopyEnd };
 
-export const END_OPERANDS: readonly Operand[] = [
-  { name: 'source', describe: `the znode, ${ADDRESS_FORM}`, isZnode: true },
-  {
-    name: 'destination',
+export const END_OPERANDS = {
+  source: { describe: `the znode, ${ADDRESS_FORM}`, isZnode: true },
+  destination: {
     describe: 'its new path, in the same form; with a trailing slash, its new parent',
     isZnode: true,
   },
-];
+} as const satisfies Record<string, Operand>;
 
-export const DESTINATION_OPTIONS: readonly CommandOption[] = [
-  {
-    name: 'parents',
-    short: 'p',
-    value: null,
-    describe: 'create the missing parents of the destination',
-  },
+export const DESTINATION_OPTIONS = {
+  parents: { short: 'p', describe: 'create the missing parents of the destination' },
   ...SECOND_TARGET_OPTIONS,
-];
+} as const satisfies Options;
 
 /** Opens the sessions that the operands and options name. @throws InvocationError, CommandError */
-export async function openEnds(args: Arguments, context: Context): Promise<CopyEnds> {
-  const from = resolveAddress(args.operand(0), context);
-  const to = resolveAddress(args.operand(1), context);
-  const isParent = args.operand(1).endsWith('/') && from.path !== '/';
+export async function openEnds(
+  args: SecondTargetArguments & Record<keyof typeof END_OPERANDS, string>,
+  context: Context,
+): Promise<CopyEnds> {
+  const from = resolveAddress(args.source, context);
+  const to = resolveAddress(args.destination, context);
+  const isParent = args.destination.endsWith('/') && from.path !== '/';
   const toPath = isParent ? childPath(to.path, nameOf(from.path)) : to.path;
   for (const path of [from.path, toPath]) {
     const problem = validatePath(path);

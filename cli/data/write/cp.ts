@@ -1,6 +1,4 @@
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { partialExit } from '../../command/question.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
@@ -8,37 +6,34 @@ import { lineText } from '../../output/value-text.ts';
 import { COPY_OPTIONS, CopyCommand, copyRules } from './copy-command.ts';
 import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, openSource, overlapOf } from './copy-ends.ts';
 
-export const cp: Command = {
-  text: {
-    name: 'cp',
-    description:
-      'Copies a znode or subtree with its data, ACLs and counters, within an ensemble or to ' +
-      'another one. It first compares source and destination, and writes nothing if a ' +
-      'destination znode differs or the source cannot be read completely. Identical znodes are ' +
-      'left untouched, so an interrupted copy can be run again.\n\n' +
-      'Sequence numbers and versions continue from their values in the source. If the ' +
-      'destination cannot preserve them, cp lists the affected znodes and writes nothing. ' +
-      'Ephemeral znodes are reported and skipped. Your credentials are sent to another ensemble ' +
-      'only with --same-login; use the --to-… options to give different ones.',
-    operands: END_OPERANDS,
-    options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'also copy descendants' },
-      ...COPY_OPTIONS,
-      ...DESTINATION_OPTIONS,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['cp /app/config /app/config.old', 'one znode'],
-      ['cp -r /app zk2:2181/app', 'a subtree to another ensemble'],
-      ['cp -r /app zk2:2181/app --to-auth digest:eve', 'with different credentials there'],
-    ],
+const TEXT = {
+  name: 'cp',
+  description:
+    'Copies a znode or subtree with its data, ACLs and counters, within an ensemble or to ' +
+    'another one. It first compares source and destination, and writes nothing if a ' +
+    'destination znode differs or the source cannot be read completely. Identical znodes are ' +
+    'left untouched, so an interrupted copy can be run again.\n\n' +
+    'Sequence numbers and versions continue from their values in the source. If the ' +
+    'destination cannot preserve them, cp lists the affected znodes and writes nothing. ' +
+    'Ephemeral znodes are reported and skipped. Your credentials are sent to another ensemble ' +
+    'only with --same-login; use the --to-… options to give different ones.',
+  operands: END_OPERANDS,
+  options: {
+    recursive: { short: 'rR', describe: 'also copy descendants' },
+    ...COPY_OPTIONS,
+    ...DESTINATION_OPTIONS,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['cp /app/config /app/config.old', 'one znode'],
+    ['cp -r /app zk2:2181/app', 'a subtree to another ensemble'],
+    ['cp -r /app zk2:2181/app --to-auth digest:eve', 'with different credentials there'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const cp = defineCommand(TEXT, async (args, context) => {
   const rules = copyRules(args);
-  const isRecursive = args.flag('recursive');
+  const isRecursive = args.recursive;
   const ends = await openEnds(args, context);
   const { source, destination } = ends;
   const overlap = await overlapOf(ends);
@@ -60,11 +55,11 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     lastZxid: () => source.tree.lastZxid(),
     from: source.path,
     to: destination.path,
-    createsParents: args.flag('parents'),
+    createsParents: args.parents,
     isMove: false,
   };
   const command = new CopyCommand(job, rules, context);
   const result = await command.run().finally(() => nodes.close());
   await command.report('copied', result);
   return command.isPart(result) ? partialExit(args, context) : Exit.FINE;
-}
+});

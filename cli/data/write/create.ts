@@ -9,9 +9,7 @@ import type { TreePort } from '../../../znodes/tree/tree-port.ts';
 import { inheritedAcl } from '../../../znodes/write/inherited-acl.ts';
 import type { NodeCreation } from '../../../znodes/write/node-change.ts';
 import { writeNodes } from '../../../znodes/write/node-writer.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { connect } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PATH_OPERAND, valueOperand } from '../../command/znode-operands.ts';
@@ -21,53 +19,46 @@ import { ClientTree } from '../../connect/client-tree.ts';
 import { lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 
-export const create: Command = {
-  text: {
-    name: 'create',
-    description:
-      'Creates a persistent znode and prints its path. Without --acl, it takes the ACL of its ' +
-      'parent. The parent’s ACL also determines who can delete it.',
-    operands: [
-      PATH_OPERAND,
-      {
-        name: 'data',
-        describe: 'its data; - reads standard input; default: none',
-        required: false,
-      },
-    ],
-    options: [
-      { name: 'parents', short: 'p', value: null, describe: 'create missing parents' },
-      { name: 'sequential', value: null, describe: 'append a sequence number to the name' },
-      { name: 'acl', value: 'acl', describe: `its ACL, and that of new parents, ${ACL_FORM}` },
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['create /hello world', 'a znode with text'],
-      ['create /app/db/host db1 -p', 'a znode with its missing parents'],
-      ['create /secret hush --acl auth --auth digest:bob', 'a znode that only bob can use'],
-      ['create /queue/item- job --sequential', 'prints /queue/item-0000000000'],
-    ],
+const TEXT = {
+  name: 'create',
+  description:
+    'Creates a persistent znode and prints its path. Without --acl, it takes the ACL of its ' +
+    'parent. The parent’s ACL also determines who can delete it.',
+  operands: {
+    path: PATH_OPERAND,
+    data: { describe: 'its data; - reads standard input; default: none', required: false },
   },
-  run,
-};
+  options: {
+    parents: { short: 'p', describe: 'create missing parents' },
+    sequential: { describe: 'append a sequence number to the name' },
+    acl: { value: 'acl', describe: `its ACL, and that of new parents, ${ACL_FORM}` },
+    ...CLIENT_OPTIONS,
+  },
+  examples: [
+    ['create /hello world', 'a znode with text'],
+    ['create /app/db/host db1 -p', 'a znode with its missing parents'],
+    ['create /secret hush --acl auth --auth digest:bob', 'a znode that only bob can use'],
+    ['create /queue/item- job --sequential', 'prints /queue/item-0000000000'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const word = args.operand(0);
-  const isSequential = args.flag('sequential');
+export const create = defineCommand(TEXT, async (args, context) => {
+  const word = args.path;
+  const isSequential = args.sequential;
   const resolved = resolvePath(word, context);
   // The number of a sequential znode can be its whole name.
   const path = isSequential && word.endsWith('/') && resolved !== '/' ? `${resolved}/` : resolved;
   if (path === '/' && !isSequential) throw new InvocationError('/ exists on every server');
-  const aclOption = args.text('acl');
+  const aclOption = args.acl;
   const stated = aclOption === null ? null : parseAcl(aclOption);
-  const value = args.optionalOperand(1);
+  const value = args.data;
   const data = value === null ? null : await valueOperand(value, context);
   const client = await connect(args, context);
   const tree = ClientTree.of(client);
   // The server of the session may not have the latest ACL of the parent yet.
   if (stated === null) await tree.sync();
   const aclOf = async (it: string): Promise<readonly ACL[]> => stated ?? inheritedAcl(tree, it);
-  const hasParents = args.flag('parents');
+  const hasParents = args.parents;
   if (hasParents)
     await createParents(
       tree,
@@ -87,10 +78,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       `cannot create ${lineText(path)}: its parent does not exist; -p creates the missing parents`,
     );
   }
-  if (args.flag('json')) context.out.json({ path: created });
+  if (args.json) context.out.json({ path: created });
   else context.out.line(lineText(created));
   return Exit.FINE;
-}
+});
 
 /** Creates the missing parents of `path`, which other clients can create meanwhile, and `rest`. */
 async function createParents(

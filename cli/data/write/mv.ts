@@ -2,8 +2,7 @@ import { toPlural } from '../../../lib/text/quantities.ts';
 import { Originals } from '../../../znodes/transfer/originals.ts';
 import { isPresent } from '../../../znodes/tree/present-nodes.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';
@@ -25,39 +24,36 @@ import {
 } from './copy-command.ts';
 import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, openSource, overlapOf } from './copy-ends.ts';
 
-export const mv: Command = {
-  text: {
-    name: 'mv',
-    description:
-      'Moves a znode with its descendants, data, ACLs and counters, within an ensemble or to ' +
-      'another one. Within an ensemble, a move of up to 1 MB is a single multi. Otherwise, mv ' +
-      'copies all znodes first, and does not delete any that have changed since.\n\n' +
-      'The destination must not exist unless --overwrite is given, which also resumes an ' +
-      'interrupted move. A subtree with ephemeral znodes cannot be moved. Your credentials are ' +
-      'sent to another ensemble only with --same-login.',
-    operands: END_OPERANDS,
-    options: [
-      OVERWRITE_OPTION,
-      NEW_ACL_OPTION,
-      WITHOUT_COUNTERS_OPTION,
-      PERSISTENT_OPTION,
-      PARTIAL_OPTION,
-      DRY_RUN_OPTION,
-      MAX_BYTES_OPTION,
-      ...DESTINATION_OPTIONS,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['mv /app/old /app/new', 'rename a subtree'],
-      ['mv /app/old /archive/', 'move it to /archive/old'],
-      ['mv /app zk2:2181/app', 'move it to another ensemble'],
-    ],
+const TEXT = {
+  name: 'mv',
+  description:
+    'Moves a znode with its descendants, data, ACLs and counters, within an ensemble or to ' +
+    'another one. Within an ensemble, a move of up to 1 MB is a single multi. Otherwise, mv ' +
+    'copies all znodes first, and does not delete any that have changed since.\n\n' +
+    'The destination must not exist unless --overwrite is given, which also resumes an ' +
+    'interrupted move. A subtree with ephemeral znodes cannot be moved. Your credentials are ' +
+    'sent to another ensemble only with --same-login.',
+  operands: END_OPERANDS,
+  options: {
+    ...OVERWRITE_OPTION,
+    ...NEW_ACL_OPTION,
+    ...WITHOUT_COUNTERS_OPTION,
+    ...PERSISTENT_OPTION,
+    ...PARTIAL_OPTION,
+    ...DRY_RUN_OPTION,
+    ...MAX_BYTES_OPTION,
+    ...DESTINATION_OPTIONS,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['mv /app/old /app/new', 'rename a subtree'],
+    ['mv /app/old /archive/', 'move it to /archive/old'],
+    ['mv /app zk2:2181/app', 'move it to another ensemble'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const rules = copyRules(args);
+export const mv = defineCommand(TEXT, async (args, context) => {
+  const rules = copyRules({ ...args, 'skip-existing': false });
   const ends = await openEnds(args, context);
   const { source, destination } = ends;
   const [from, to] = [lineText(source.path), lineText(destination.path)];
@@ -86,7 +82,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     lastZxid: () => source.tree.lastZxid(),
     from: source.path,
     to: destination.path,
-    createsParents: args.flag('parents'),
+    createsParents: args.parents,
     isMove: true,
   };
   try {
@@ -99,7 +95,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   } finally {
     await Promise.all([originals.close(), nodes.close()]);
   }
-}
+});
 
 async function deleteOriginals(
   tree: TreePort,

@@ -15,9 +15,13 @@ import { isMaskedAcl } from '../../../znodes/tree/acls.ts';
 import { isPresent, missingParents } from '../../../znodes/tree/present-nodes.ts';
 import type { NodeChange } from '../../../znodes/write/node-change.ts';
 import { writeNodes } from '../../../znodes/write/node-writer.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context, Target } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  type JsonArguments,
+} from '../../command/command.ts';
+import type { Context, Target, TargetArguments } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { resolvePath } from '../../command/znode-path.ts';
@@ -29,94 +33,97 @@ import { lineText } from '../../output/value-text.ts';
 import { walkEntries } from '../node/read-tree.ts';
 import { type Unenforced, whyUnenforced } from './quota-enforcement.ts';
 
-/** The limits of a quota: the option, its letter in zkCli, and the key in `zookeeper_limits`. */
+/** The limits of a quota: the option, and the key in `zookeeper_limits`. */
 const LIMITS = [
-  { name: 'count', short: 'n', key: 'count', what: 'soft limit of znodes' },
-  { name: 'bytes', short: 'b', key: 'bytes', what: 'soft limit of data' },
-  { name: 'hard-count', short: 'N', key: 'countHardLimit', what: 'hard limit of znodes' },
-  { name: 'hard-bytes', short: 'B', key: 'byteHardLimit', what: 'hard limit of data' },
+  { name: 'count', key: 'count' },
+  { name: 'bytes', key: 'bytes' },
+  { name: 'hard-count', key: 'countHardLimit' },
+  { name: 'hard-bytes', key: 'byteHardLimit' },
 ] as const;
+
+const SIZE_FORM = 'as in 4096, 500kB or 10MiB';
 
 /** −1 stands for no limit. */
 type Limits = Record<(typeof LIMITS)[number]['key'], number>;
 
 type LimitKind = 'soft' | 'hard';
 
-export const quota: Command = {
-  text: {
-    name: 'quota',
-    description:
-      'Prints the limits and usage of quotas on, above and below a znode. Change them with okapi ' +
-      'quota set and okapi quota delete. These are the same quotas that zkCli manages with ' +
-      'setquota, listquota and delquota.',
-    operands: [{ ...PATH_OPERAND, describe: 'znode path; default /', required: false }],
-    options: CLIENT_OPTIONS,
-    examples: [
-      ['quota', 'all quotas'],
-      ['quota /app', 'quotas that affect /app'],
-    ],
-  },
-  run: show,
-};
+const QUOTA_TEXT = {
+  name: 'quota',
+  description:
+    'Prints the limits and usage of quotas on, above and below a znode. Change them with okapi ' +
+    'quota set and okapi quota delete. These are the same quotas that zkCli manages with ' +
+    'setquota, listquota and delquota.',
+  operands: { path: { ...PATH_OPERAND, describe: 'znode path; default /', required: false } },
+  options: CLIENT_OPTIONS,
+  examples: [
+    ['quota', 'all quotas'],
+    ['quota /app', 'quotas that affect /app'],
+  ],
+} as const satisfies Declaration;
 
-export const quotaSet: Command = {
-  text: {
-    name: 'quota set',
-    description:
-      'Sets limits for a subtree; its other limits are unchanged. The count includes the znode ' +
-      'itself. A server logs writes beyond a soft limit, and rejects writes beyond a hard limit, ' +
-      'both only with enforceQuota=true. If a member lacks that setting, the command warns about ' +
-      'a soft limit and refuses a hard one. Quotas cannot be nested.',
-    operands: [PATH_OPERAND],
-    options: [
-      ...LIMITS.map(({ name, short, what }) =>
-        name.endsWith('count')
-          ? { name, short, value: 'number', isCount: true, describe: `the ${what}` }
-          : { name, short, value: 'size', describe: `the ${what}, as in 4096, 500kB or 10MiB` },
-      ),
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [['quota set /app --count 1000 --hard-bytes 10MB', 'two limits']],
+const QUOTA_SET_TEXT = {
+  name: 'quota set',
+  description:
+    'Sets limits for a subtree; its other limits are unchanged. The count includes the znode ' +
+    'itself. A server logs writes beyond a soft limit, and rejects writes beyond a hard limit, ' +
+    'both only with enforceQuota=true. If a member lacks that setting, the command warns about ' +
+    'a soft limit and refuses a hard one. Quotas cannot be nested.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    count: { short: 'n', value: 'number', isCount: true, describe: 'the soft limit of znodes' },
+    bytes: { short: 'b', value: 'size', describe: `the soft limit of data, ${SIZE_FORM}` },
+    'hard-count': {
+      short: 'N',
+      value: 'number',
+      isCount: true,
+      describe: 'the hard limit of znodes',
+    },
+    'hard-bytes': { short: 'B', value: 'size', describe: `the hard limit of data, ${SIZE_FORM}` },
+    ...CLIENT_OPTIONS,
   },
-  run: (args, context) => set(args, context).catch(explainDenial),
-};
+  examples: [['quota set /app --count 1000 --hard-bytes 10MB', 'two limits']],
+} as const satisfies Declaration;
 
-export const quotaDelete: Command = {
-  text: {
-    name: 'quota delete',
-    description: 'Deletes the quota on a znode, or some of its limits.',
-    operands: [PATH_OPERAND],
-    options: [
-      ...LIMITS.map(({ name, short, what }) => ({
-        name,
-        short,
-        value: null,
-        describe: `only the ${what}`,
-      })),
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [['quota delete /app', 'all limits']],
+export const quotaSet = defineCommand(QUOTA_SET_TEXT, (args, context) =>
+  set(args, context).catch(explainDenial),
+);
+
+const QUOTA_DELETE_TEXT = {
+  name: 'quota delete',
+  description: 'Deletes the quota on a znode, or some of its limits.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    count: { short: 'n', describe: 'only the soft limit of znodes' },
+    bytes: { short: 'b', describe: 'only the soft limit of data' },
+    'hard-count': { short: 'N', describe: 'only the hard limit of znodes' },
+    'hard-bytes': { short: 'B', describe: 'only the hard limit of data' },
+    ...CLIENT_OPTIONS,
   },
-  run: (args, context) => remove(args, context).catch(explainDenial),
-};
+  examples: [['quota delete /app', 'all limits']],
+} as const satisfies Declaration;
 
-async function show(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.optionalOperand(0) ?? '/', context);
+export const quotaDelete = defineCommand(QUOTA_DELETE_TEXT, (args, context) =>
+  remove(args, context).catch(explainDenial),
+);
+
+export const quota = defineCommand(QUOTA_TEXT, async (args, context) => {
+  const path = resolvePath(args.path ?? '/', context);
   const { client, target } = await connectToRoot(args, context);
   const paths = await relatedQuotas(client, path);
   if (paths.length === 0) context.out.error(`no quota concerns ${lineText(path)}`);
   const kind = await print(client, paths, args, context);
   if (kind !== null) warn(kind, await whyUnenforced(client, target), context);
   return Exit.FINE;
-}
+});
 
-async function set(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.operand(0), context);
+async function set(args: Arguments<typeof QUOTA_SET_TEXT>, context: Context): Promise<Exit> {
+  const path = resolvePath(args.path, context);
   const fail = (why: string): string => `cannot set a quota on ${lineText(path)}: ${why}`;
   const given: Partial<Limits> = {};
   for (const { name, key } of LIMITS) {
-    const text = args.text(name);
-    if (text !== null) given[key] = parseLimit(name, text);
+    const text = args[name];
+    if (text !== null) given[key] = parseLimit(name, String(text));
   }
   if (Object.keys(given).length === 0) {
     throw new InvocationError(
@@ -189,13 +196,13 @@ function explainDenial(error: unknown): never {
   );
 }
 
-async function remove(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.operand(0), context);
+async function remove(args: Arguments<typeof QUOTA_DELETE_TEXT>, context: Context): Promise<Exit> {
+  const path = resolvePath(args.path, context);
   const { client } = await connectToRoot(args, context);
   if (path === '/' || !(await isPresent(ClientTree.of(client), limitsPath(path)))) {
     throw new CommandError(`${lineText(path)} has no quota; okapi quota lists all quotas`);
   }
-  const named = LIMITS.filter(({ name }) => args.flag(name));
+  const named = LIMITS.filter(({ name }) => args[name]);
   if (named.length > 0) {
     await changeLimits(client, path, Object.fromEntries(named.map(({ key }) => [key, -1])));
     await print(client, [path], args, context);
@@ -211,12 +218,12 @@ async function remove(args: Arguments, context: Context): Promise<Exit> {
     // The ancestor leads to another quota.
     if (!isZkError(error, ErrorCode.NOTEMPTY)) throw error;
   }
-  if (args.flag('json')) context.out.json({ path });
+  if (args.json) context.out.json({ path });
   return Exit.FINE;
 }
 
 async function connectToRoot(
-  args: Arguments,
+  args: TargetArguments & JsonArguments,
   context: Context,
 ): Promise<{ readonly client: OkapiClient; readonly target: Target }> {
   const target = await context.openTarget(args);
@@ -257,7 +264,7 @@ async function changeLimits(
 async function print(
   client: OkapiClient,
   paths: readonly string[],
-  args: Arguments,
+  args: TargetArguments & JsonArguments,
   { out }: Context,
 ): Promise<LimitKind | null> {
   let kind: LimitKind | null = null;
@@ -279,7 +286,7 @@ async function print(
       byteLimit: limits.bytes,
       byteHardLimit: limits.byteHardLimit,
     }).map(([name, value]) => [name, value < 0 ? null : value] as const);
-    if (args.flag('json')) out.json({ path, ...Object.fromEntries(numbers) });
+    if (args.json) out.json({ path, ...Object.fromEntries(numbers) });
     else
       rows.push([
         lineText(path),

@@ -1,15 +1,14 @@
 import { endpointToString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { pastedWord } from '../../../lib/text/shell-word.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Target } from '../../command/context.ts';
+import type { Target, TargetArguments } from '../../command/context.ts';
 
-const REPEATED_OPTIONS = ['server', 'auth', 'auth-file', 'keytab', 'client-configuration'];
+const REPEATED_OPTIONS = ['server', 'auth', 'auth-file', 'keytab', 'client-configuration'] as const;
 
 /** Returns a command line to paste, with the servers and the login of `args` but no password. */
-export function repeatedCommand(words: readonly string[], args: Arguments): string {
+export function repeatedCommand(words: readonly string[], args: TargetArguments): string {
   const options = REPEATED_OPTIONS.flatMap((name) => {
-    const value = args.text(name);
+    const value = args[name];
     if (value === null) return [];
     if (name === 'server') return ['-s', value];
     if (name !== 'auth' || value.startsWith('kerberos')) return [`--${name}`, value];

@@ -7,8 +7,7 @@ import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../../command/question.ts';
@@ -20,75 +19,59 @@ import { hexText, lineText } from '../../output/value-text.ts';
 import { deleteAll, listSubtree } from './delete-tree.ts';
 import { hasHistory, repeatedCommand } from './repeated-command.ts';
 
-export const rm: Command = {
-  text: {
-    name: 'rm',
-    description:
-      'Deletes znodes. With -r it first counts their descendants, and on a terminal asks for ' +
-      'confirmation. It deletes only the znodes that it has counted. If the server keeps a ' +
-      'history, rm -r then prints the command that restores them.\n\n' +
-      'rm -r / skips /zookeeper, and needs --yes without a terminal.',
-    operands: [{ ...PATH_OPERAND, isRepeated: true }],
-    options: [
-      {
-        name: 'recursive',
-        short: 'rR',
-        value: null,
-        conflicts: 'version',
-        describe: 'also delete descendants',
-      },
-      {
-        name: 'force',
-        short: 'f',
-        value: null,
-        describe: 'ignore missing znodes and never prompt, except for /',
-      },
-      YES_OPTION,
-      VERSION_OPTION,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['rm /hello', 'a znode without children'],
-      ['rm -r /app', 'a whole subtree'],
-    ],
+const RM_TEXT = {
+  name: 'rm',
+  description:
+    'Deletes znodes. With -r it first counts their descendants, and on a terminal asks for ' +
+    'confirmation. It deletes only the znodes that it has counted. If the server keeps a ' +
+    'history, rm -r then prints the command that restores them.\n\n' +
+    'rm -r / skips /zookeeper, and needs --yes without a terminal.',
+  operands: { path: { ...PATH_OPERAND, isRepeated: true } },
+  options: {
+    recursive: { short: 'rR', conflicts: 'version', describe: 'also delete descendants' },
+    force: { short: 'f', describe: 'ignore missing znodes and never prompt, except for /' },
+    ...YES_OPTION,
+    ...VERSION_OPTION,
+    ...CLIENT_OPTIONS,
   },
-  run: (args, context) => run('rm', args, context),
-};
+  examples: [
+    ['rm /hello', 'a znode without children'],
+    ['rm -r /app', 'a whole subtree'],
+  ],
+} as const satisfies Declaration;
 
-export const deleteNode: Command = {
-  text: {
-    name: 'delete',
-    description:
-      'Deletes a znode that has no children. With --recursive it deletes the descendants first, ' +
-      'so other clients may see a large subtree partially deleted. Unlike rm, it never prompts ' +
-      'and prints nothing.',
-    operands: [PATH_OPERAND],
-    options: [
-      {
-        name: 'recursive',
-        short: 'rR',
-        value: null,
-        conflicts: 'version',
-        describe: 'also delete descendants',
-      },
-      VERSION_OPTION,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['delete /hello', 'a single znode'],
-      ['delete /app --recursive', 'a whole subtree'],
-    ],
+export const rm = defineCommand(RM_TEXT, (args, context) => run('rm', args, context));
+
+const DELETE_NODE_TEXT = {
+  name: 'delete',
+  description:
+    'Deletes a znode that has no children. With --recursive it deletes the descendants first, ' +
+    'so other clients may see a large subtree partially deleted. Unlike rm, it never prompts ' +
+    'and prints nothing.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    recursive: { short: 'rR', conflicts: 'version', describe: 'also delete descendants' },
+    ...VERSION_OPTION,
+    ...CLIENT_OPTIONS,
   },
-  run: (args, context) => run('delete', args, context),
-};
+  examples: [
+    ['delete /hello', 'a single znode'],
+    ['delete /app --recursive', 'a whole subtree'],
+  ],
+} as const satisfies Declaration;
 
+export const deleteNode = defineCommand(DELETE_NODE_TEXT, (args, context) =>
+  run('delete', { ...args, path: [args.path], force: false, yes: false }, context),
+);
+
+type Args = Arguments<typeof RM_TEXT>;
 type Subtree = { readonly top: string; readonly paths: readonly string[] };
 
 /** Scripts rely on how `delete` differs: it never asks, and reports only the path, with --json. */
-async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Promise<Exit> {
+async function run(name: 'rm' | 'delete', args: Args, context: Context): Promise<Exit> {
   const isQuiet = name === 'delete';
-  const tops = [...new Set(args.operands.map((word) => resolvePath(word, context)))];
-  const isRecursive = args.flag('recursive');
+  const tops = [...new Set(args.path.map((word) => resolvePath(word, context)))];
+  const isRecursive = args.recursive;
   if (tops.includes('/') && (isQuiet || !isRecursive)) {
     throw new InvocationError('/ cannot be deleted; rm -r / deletes its descendants');
   }
@@ -104,15 +87,15 @@ async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Pr
   }
   const client = await target.connect();
   const unlessMissing = (error: unknown): null => {
-    if (args.flag('force') && isZkError(error, ErrorCode.NONODE)) return null;
+    if (args.force && isZkError(error, ErrorCode.NONODE)) return null;
     if (isQuiet || !isZkError(error, ErrorCode.NOTEMPTY)) throw error;
     throw new CommandError(`${error.message}; rm -r deletes them, too`);
   };
   if (!isRecursive) {
     for (const path of tops) {
-      const result = await client.delete(path, args.count('version') ?? -1).catch(unlessMissing);
+      const result = await client.delete(path, args.version ?? -1).catch(unlessMissing);
       const deleted = result === null ? 0 : 1;
-      if (args.flag('json')) context.out.json(isQuiet ? { path } : { path, deleted });
+      if (args.json) context.out.json(isQuiet ? { path } : { path, deleted });
     }
     return Exit.FINE;
   }
@@ -129,11 +112,11 @@ async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Pr
   if (isQuiet) {
     const { top, paths } = subtrees[0]!;
     await deleteAll(client, paths, context);
-    if (args.flag('json')) context.out.json({ path: top });
+    if (args.json) context.out.json({ path: top });
     return Exit.FINE;
   }
   const count = subtrees.reduce((sum, { paths }) => sum + paths.length, 0);
-  if (count > 0 && (tops.includes('/') || (context.canAsk() && !args.flag('force')))) {
+  if (count > 0 && (tops.includes('/') || (context.canAsk() && !args.force))) {
     const names = subtrees.map(({ top }) => lineText(top)).join(', ');
     if (ephemeralCount > 0 && context.canAsk())
       context.out.error(
@@ -148,7 +131,7 @@ async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Pr
 async function remove(
   { top, paths }: Subtree,
   { client, target }: { readonly client: OkapiClient; readonly target: Target },
-  args: Arguments,
+  args: Args,
   context: Context,
 ): Promise<void> {
   let deleted = 0;
@@ -179,7 +162,7 @@ async function remove(
   const until = isUnknown ? undefined : hexText(client.lastZxidSeen);
   const canUndo = deleted > 0 && (await hasHistory(client, target));
   const undo = canUndo ? undoCommand(until) : null;
-  if (args.flag('json')) context.out.json({ path: top, deleted, undo });
+  if (args.json) context.out.json({ path: top, deleted, undo });
   else {
     context.out.line(`deleted ${toPlural(deleted, 'znode')} in ${lineText(top)}`);
     if (undo !== null) context.out.line(`to undo: ${undo}`);

@@ -10,8 +10,7 @@ import { type Owner, readOwners } from '../../../health/activity/read-owners.ts'
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { pastedWord } from '../../../lib/text/shell-word.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
@@ -23,28 +22,25 @@ import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
 import { NEEDS_ADMIN, TargetSampler } from './target-sampler.ts';
 import { usersText } from './users-text.ts';
 
-export const blame: Command = {
-  text: {
-    name: 'blame',
-    description:
-      'Shows which clients use a path, across all members: who holds a lock and who is waiting ' +
-      'for it, in order; who watches the znode; and who wrote it last. A znode counts as a lock ' +
-      'if its children follow the naming of a known recipe, such as the Curator and kazoo locks ' +
-      'and elections. Other ephemeral znodes are listed with their owners.\n\n' +
-      `${NEEDS_ADMIN}`,
-    operands: [PATH_OPERAND],
-    options: SERVER_OPTIONS,
-    examples: [
-      ['blame /locks/report', 'the holder and waiters'],
-      ['blame /app/config --json', 'the watchers and last writer'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'blame',
+  description:
+    'Shows which clients use a path, across all members: who holds a lock and who is waiting ' +
+    'for it, in order; who watches the znode; and who wrote it last. A znode counts as a lock ' +
+    'if its children follow the naming of a known recipe, such as the Curator and kazoo locks ' +
+    'and elections. Other ephemeral znodes are listed with their owners.\n\n' +
+    `${NEEDS_ADMIN}`,
+  operands: { path: PATH_OPERAND },
+  options: SERVER_OPTIONS,
+  examples: [
+    ['blame /locks/report', 'the holder and waiters'],
+    ['blame /app/config --json', 'the watchers and last writer'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const blame = defineCommand(TEXT, async (args, context) => {
   const { out } = context;
-  const path = resolvePath(args.operand(0), context);
+  const path = resolvePath(args.path, context);
   const ports = await openTargetPorts(args, context);
   const { chroot } = parseConnectString(ports.connectString ?? DEFAULT_SERVER);
   const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
@@ -70,7 +66,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
         : `${path} does not exist; okapi history ${pastedWord(path)} shows whether it did`,
     );
   }
-  if (args.flag('json')) out.json(jsonOf(blamed, context));
+  if (args.json) out.json(jsonOf(blamed, context));
   else for (const line of linesOf(blamed, context)) out.line(line);
   const notes = [
     read === null && `the ACL of ${path} hides its children; ${ACL_COMMAND_REMEDY}`,
@@ -81,7 +77,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ];
   for (const note of notes) if (note) out.error(note);
   return Exit.FINE;
-}
+});
 
 function jsonOf({ owners, lastWrite, ...rest }: Blamed, { time }: Context): object {
   const inState = (wanted: Owner['state']): object[] =>

@@ -7,8 +7,7 @@ import {
   withCounts,
 } from '../../../health/activity/member-sessions.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
@@ -20,27 +19,23 @@ import { usersText } from './users-text.ts';
 
 const MEASURED_MS = 1000;
 
-export const clients: Command = {
-  text: {
-    name: 'clients',
-    description:
-      'Lists the sessions connected to all ensemble members, busiest first: address, users, ' +
-      'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
-      'Members that do not respond are reported on standard error.\n\n' +
-      `${NEEDS_ADMIN}`,
-    operands: [],
-    options: SERVER_OPTIONS,
-    examples: [
-      ['clients -s zk1', 'all sessions in zk1’s ensemble'],
-      ['clients | grep 10.0.0.7', 'sessions from one machine'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'clients',
+  description:
+    'Lists the sessions connected to all ensemble members, busiest first: address, users, ' +
+    'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
+    'Members that do not respond are reported on standard error.\n\n' +
+    `${NEEDS_ADMIN}`,
+  options: SERVER_OPTIONS,
+  examples: [
+    ['clients -s zk1', 'all sessions in zk1’s ensemble'],
+    ['clients | grep 10.0.0.7', 'sessions from one machine'],
+  ],
+} as const satisfies Declaration;
 
 type Row = MemberSession & { readonly rate: number | null };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const clients = defineCommand(TEXT, async (args, context) => {
   const { out } = context;
   const sampler = new TargetSampler(await openTargetPorts(args, context));
   const { serving, absent } = await sampler.findServing();
@@ -48,7 +43,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const rows = lists
     .flatMap((list) => list ?? [])
     .sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0) || b.requestCount - a.requestCount);
-  if (args.flag('json')) for (const row of rows) out.json(jsonOf(row, context));
+  if (args.json) for (const row of rows) out.json(jsonOf(row, context));
   else if (lists.some((list) => list !== null)) out.line(tableOf(rows, context).join('\n'));
   const notes = absent.map(absentLine);
   const unlisted = serving.filter((_, at) => lists[at] === null);
@@ -56,7 +51,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     const { name, id } = member;
     const answer = await sampler.examine(member);
     if (answer.kind !== 'serves') notes.push(absentLine({ name, id, problem: answer.why }));
-    else if (args.flag('json')) notes.push(countLine(name, answer.facts.clientCount));
+    else if (args.json) notes.push(countLine(name, answer.facts.clientCount));
     else out.line(countLine(name, answer.facts.clientCount));
   }
   const missing = sampler.missingLine([
@@ -67,7 +62,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ]);
   for (const note of missing === null ? notes : [...notes, missing]) out.error(note);
   return Exit.FINE;
-}
+});
 
 /** Resolves with the sessions of a member and their rates; null if it does not list them. */
 async function measure(

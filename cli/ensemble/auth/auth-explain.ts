@@ -11,14 +11,9 @@ import { int64ToHex } from '../../../protocol/int64.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { unauthenticatedReport } from '../../../server/auth/explain-access.ts';
 import { NOT_CONNECTED_STATUS } from '../../../server/http/explain-route.ts';
-import { type Arguments, parseId } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import {
-  type Context,
-  DEFAULT_SERVER,
-  openTargetPorts,
-  type TargetPorts,
-} from '../../command/context.ts';
+import { parseId } from '../../command/arguments.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { DEFAULT_SERVER, openTargetPorts, type TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PATH_OPERAND, pathOperand } from '../../command/znode-operands.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
@@ -29,60 +24,53 @@ const INFERRED_NOTE =
   'This server does not explain its decisions, so the report is inferred from whoAmI, getACL and ' +
   'getData. Its settings, masked passwords and ACLs that this client cannot read are unknown.';
 
-export const authExplain: Command = {
-  text: {
-    name: 'auth explain',
-    description:
-      'Shows which operations on a znode are granted or denied to the given credentials, and the ' +
-      'ACL entry or setting responsible for each. It needs no permissions, changes nothing, and ' +
-      'shows an ACL only if these credentials can read it. The exit code is 0 even if operations ' +
-      'are denied.\n\n' +
-      'With --session, it explains the access of a client connected to one of the servers. This ' +
-      'requires Okapi servers, and the token or super user credentials.\n\n' +
-      'With Apache ZooKeeper 3.7 or later, it infers what it can and reports what is unknown.',
-    operands: [PATH_OPERAND],
-    options: [
-      {
-        name: 'session',
-        value: 'id',
-        describe: 'explain this session’s access, as in 0x100a3f20000',
-      },
-      ...SERVER_OPTIONS,
-    ],
-    examples: [
-      ['auth explain /app', 'for a client without credentials'],
-      ['auth explain /app --auth digest:bob:secret', 'for this user'],
-      ['auth explain /app --session 0x100a3f20000', 'for a running client'],
-    ],
+const TEXT = {
+  name: 'auth explain',
+  description:
+    'Shows which operations on a znode are granted or denied to the given credentials, and the ' +
+    'ACL entry or setting responsible for each. It needs no permissions, changes nothing, and ' +
+    'shows an ACL only if these credentials can read it. The exit code is 0 even if operations ' +
+    'are denied.\n\n' +
+    'With --session, it explains the access of a client connected to one of the servers. This ' +
+    'requires Okapi servers, and the token or super user credentials.\n\n' +
+    'With Apache ZooKeeper 3.7 or later, it infers what it can and reports what is unknown.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    session: { value: 'id', describe: 'explain this session’s access, as in 0x100a3f20000' },
+    ...SERVER_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['auth explain /app', 'for a client without credentials'],
+    ['auth explain /app --auth digest:bob:secret', 'for this user'],
+    ['auth explain /app --session 0x100a3f20000', 'for a running client'],
+  ],
+} as const satisfies Declaration;
 
 /** A report, and whether the server has made it. */
 type Explanation = { readonly report: AccessReport; readonly isInferred: boolean };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const authExplain = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
-  const path = pathOperand(args.operand(0));
+  const path = pathOperand(args.path);
   const invalid = validatePath(path);
   if (invalid !== null) {
     throw new InvocationError(escapeUnprintable(`${path} is not a valid path: ${invalid}`));
   }
   const servers = parseConnectString(ports.connectString ?? DEFAULT_SERVER);
   const chroot = new Chroot(servers.chroot);
-  const session = args.text('session');
+  const session = args.session;
   const { report, isInferred } = await (session === null
     ? explainOwn(ports, path, chroot)
     : explainSession(session, chroot.toServer(path), servers.endpoints, ports));
   const notes = [...hintsOf(report), ...(isInferred ? [INFERRED_NOTE] : [])];
   const decisions = report.decisions.map((each) => ({ ...each, reason: reasonOf(each) }));
-  const lines = args.flag('json')
+  const lines = args.json
     ? [JSON.stringify({ ...report, decisions, inferred: isInferred, notes })]
     : [...accessText(report), ...(notes.length === 0 ? [] : ['', ...notes])];
   // Any client can put control characters into an ACL. The escapes are valid in JSON, too.
   for (const line of lines) ports.out.line(escapeUnprintable(line));
   return Exit.FINE;
-}
+});
 
 /** Explains for the credentials of the command, in a session that has them. */
 async function explainOwn(ports: TargetPorts, path: string, chroot: Chroot): Promise<Explanation> {

@@ -4,9 +4,8 @@ import { examineMember } from '../../../health/member-answer.ts';
 import { isLastForClients } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import type { MemberFacts } from '../../../protocol/word-replies.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts, type TargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts, type TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { addressedServer, runAction } from '../../connect/server-command.ts';
@@ -15,46 +14,41 @@ const LOOK_INTERVAL_MS = 500;
 /** Time after the last slice in which the last requests get their replies. */
 const PATIENCE_MS = 10_000;
 
-export const drain: Command = {
-  text: {
-    name: 'drain',
-    description:
-      'Moves a member’s clients to the other members, for example before maintenance. The member ' +
-      'stops accepting new clients and gradually closes its connections, each when it has no ' +
-      'pending request. Sessions continue on the other servers. The member stays drained until ' +
-      '--undo or a restart. Clients that know only this server lose their connection.\n\n' +
-      `${NEEDS_AUTHORIZATION}\n\n` +
-      'During a graceful shutdown, a member drains itself within a second.',
-    operands: [],
-    options: [
-      ...SERVER_OPTIONS,
-      {
-        name: 'seconds',
-        value: 'count',
-        isCount: true,
-        describe: 'period over which clients are disconnected; default 10',
-      },
-      { name: 'undo', value: null, describe: 'accept clients again' },
-    ],
-    examples: [
-      ['drain --server zk2', 'move the clients of zk2 to the other members'],
-      ['drain --server zk2 --undo', 'let clients connect to zk2 again'],
-    ],
+const TEXT = {
+  name: 'drain',
+  description:
+    'Moves a member’s clients to the other members, for example before maintenance. The member ' +
+    'stops accepting new clients and gradually closes its connections, each when it has no ' +
+    'pending request. Sessions continue on the other servers. The member stays drained until ' +
+    '--undo or a restart. Clients that know only this server lose their connection.\n\n' +
+    `${NEEDS_AUTHORIZATION}\n\n` +
+    'During a graceful shutdown, a member drains itself within a second.',
+  options: {
+    ...SERVER_OPTIONS,
+    seconds: {
+      value: 'count',
+      isCount: true,
+      describe: 'period over which clients are disconnected; default 10',
+    },
+    undo: { describe: 'accept clients again' },
   },
-  run,
-};
+  examples: [
+    ['drain --server zk2', 'move the clients of zk2 to the other members'],
+    ['drain --server zk2 --undo', 'let clients connect to zk2 again'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const drain = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context, { isOneServer: true });
-  const isJson = args.flag('json');
+  const isJson = args.json;
   const address = await addressedServer(ports);
-  if (args.flag('undo')) {
+  if (args.undo) {
     await runAction(ports, 'undrain', {}, address);
     if (isJson) ports.out.json({ isDrained: false });
     else ports.out.line('The server accepts clients again.');
     return Exit.FINE;
   }
-  const seconds = args.count('seconds') ?? undefined;
+  const seconds = args.seconds ?? undefined;
   await warnIfLast(address, ports);
   const reply = await runAction(ports, 'drain', { seconds }, address);
   const count = reply.clients;
@@ -77,7 +71,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line('The server has no clients. okapi drain --undo accepts them again.');
   if (isLeader) ports.out.line('It still leads; okapi handover changes that.');
   return Exit.FINE;
-}
+});
 
 /** Warns if the clients of a member may find no other one. */
 async function warnIfLast(address: Address, { servers, out }: TargetPorts): Promise<void> {

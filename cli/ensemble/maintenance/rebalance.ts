@@ -1,32 +1,27 @@
 import { toCountText } from '../../../lib/text/quantities.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { runAction } from '../../connect/server-command.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 
-export const rebalance: Command = {
-  text: {
-    name: 'rebalance',
-    description:
-      'Distributes clients evenly across the ensemble members, for example after restarts. ' +
-      'Members with more clients than average close some connections within 5 s, each when it ' +
-      'has no pending request. Imbalances of up to 10% are left alone. With ' +
-      'rebalanceClients=true in zoo.cfg, the leader does this whenever a member starts.\n\n' +
-      `${NEEDS_AUTHORIZATION}`,
-    operands: [],
-    options: SERVER_OPTIONS,
-    examples: [['rebalance --server zk1', 'distribute the clients evenly']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'rebalance',
+  description:
+    'Distributes clients evenly across the ensemble members, for example after restarts. ' +
+    'Members with more clients than average close some connections within 5 s, each when it ' +
+    'has no pending request. Imbalances of up to 10% are left alone. With ' +
+    'rebalanceClients=true in zoo.cfg, the leader does this whenever a member starts.\n\n' +
+    `${NEEDS_AUTHORIZATION}`,
+  options: SERVER_OPTIONS,
+  examples: [['rebalance --server zk1', 'distribute the clients evenly']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const rebalance = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const { servers, target, moving } = await runAction(ports, 'rebalance', {});
-  if (args.flag('json')) {
+  if (args.json) {
     ports.out.json({ servers, target, moving });
     return Exit.FINE;
   }
@@ -41,4 +36,4 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       : `${toCountText(moving)} clients move to other servers.`,
   );
   return Exit.FINE;
-}
+});

@@ -14,8 +14,7 @@ import { roleOf } from '../../../health/probe-result.ts';
 import { factsOf, lagOf } from '../../../health/status-rows.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { CommandOption } from '../../command/command.ts';
+import type { Options, Values } from '../../command/command.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -31,18 +30,17 @@ const POLL_MS = 500;
 /** A server that receives within this time what the leader has now is up to date. */
 const MAX_LAG_MS = 2000;
 
-export const WAIT_OPTION: CommandOption = {
-  name: 'wait',
-  value: 'seconds',
-  isCount: true,
-  describe: `how long to wait for the server; default ${DEFAULT_WAIT_SECONDS}`,
-};
+export const WAIT_OPTION = {
+  wait: {
+    value: 'seconds',
+    isCount: true,
+    describe: `how long to wait for the server; default ${DEFAULT_WAIT_SECONDS}`,
+  },
+} as const satisfies Options;
 
-export const FORCE_OPTION: CommandOption = {
-  name: 'force',
-  value: null,
-  describe: 'proceed even if a setting that must match the leader’s differs',
-};
+export const FORCE_OPTION = {
+  force: { describe: 'proceed even if a setting that must match the leader’s differs' },
+} as const satisfies Options;
 
 /** Printed before the wait, because the error would follow only after it. */
 const NO_AUTH = '--auth is missing or wrong; the last step needs --auth digest:super';
@@ -54,34 +52,25 @@ const ONLY_ADDRESS =
   'only the new server has a client address in its line, so Curator clients will use no other member; see "Published client addresses" in docs/reference/membership.md';
 
 /** Options of commands that add a server. */
-export const JOIN_OPTIONS: readonly CommandOption[] = [
-  {
-    name: 'admit',
-    value: null,
+export const JOIN_OPTIONS = {
+  admit: {
     describe:
       'register the server as an observer before it connects; required if members use Kerberos',
   },
-  {
-    name: 'id',
-    value: 'number',
-    isCount: true,
-    describe: 'ID of the new server; default: the next ID',
-  },
-  {
-    name: 'write',
+  id: { value: 'number', isCount: true, describe: 'ID of the new server; default: the next ID' },
+  write: {
     value: 'zoo.cfg',
     describe:
       'on the new machine: write zoo.cfg and myid, then exit. Start the server, and run the command again without this option',
   },
-  {
-    name: 'data-dir',
+  'data-dir': {
     value: 'directory',
     describe:
       'dataDir of the new server; default: the same as the other members’, or a sibling directory if it shares a member’s host',
   },
-  WAIT_OPTION,
-  FORCE_OPTION,
-];
+  ...WAIT_OPTION,
+  ...FORCE_OPTION,
+} as const satisfies Options;
 
 export type Joining = {
   readonly ensemble: RunningEnsemble;
@@ -95,7 +84,7 @@ export type Joining = {
 };
 
 export type JoiningPorts = {
-  readonly args: Arguments;
+  readonly args: Omit<Values<typeof JOIN_OPTIONS>, 'id' | 'admit'>;
   readonly ports: TargetPorts;
   readonly steps: Steps;
 };
@@ -118,7 +107,7 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   judge(joining, learned);
   // A leader counts no observer when it looks for a quorum of the new members.
   const role = after.verifier.containsQuorum(statesOf(learned).serving) ? 'observer' : own.role;
-  const target = args.text('write');
+  const target = args.write;
   // Without --auth, and with --write, the command can be used just for the files.
   if (target === null && ports.auth !== null && after.text !== config.text) {
     await ensemble.checkIsPermitted(config);
@@ -242,7 +231,7 @@ function checkSettings(
 ): void {
   const differences = learned.differences.filter((it) => it.id === id);
   const critical = differences.filter(({ key }) => isCriticalSetting(key));
-  if (critical.length > 0 && !args.flag('force')) {
+  if (critical.length > 0 && !args.force) {
     throw new CommandError(
       `cannot add server ${id}: ${critical.map(differenceText).join('; ')}. Correct its zoo.cfg, restart it, and run the command again; --force adds it nevertheless`,
     );
@@ -263,7 +252,7 @@ async function untilUpToDate(
 ): Promise<{ readonly zxid: Int64; readonly current: LearnedEnsemble }> {
   const { time } = ports;
   const startMs = time.nowMs();
-  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
+  const waitMs = (args.wait ?? DEFAULT_WAIT_SECONDS) * 1000;
   let wanted: { readonly zxid: Int64 | null; readonly sinceMs: number } | null = null;
   for (;;) {
     const current = await ensemble.learn(config, own);
@@ -329,7 +318,7 @@ async function untilItHasItsRole(
   const voting = ['follower', 'leader', 'witness'];
   const roles = own.role === 'participant' ? voting : ['observer'];
   const startMs = ports.time.nowMs();
-  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
+  const waitMs = (args.wait ?? DEFAULT_WAIT_SECONDS) * 1000;
   do {
     if (roles.includes(serverOf(await ensemble.learn(config), own.id)?.role ?? '')) return;
     await ports.pause(POLL_MS);

@@ -1,7 +1,6 @@
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { JOIN_OPTIONS, joinServer } from './join-server.ts';
@@ -9,46 +8,40 @@ import { ADDRESS_WORD, memberAt, newMember } from './new-member.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
-export const memberAdd: Command = {
-  text: {
-    name: 'member add',
-    description:
-      'Adds a server to a running Okapi or Apache ZooKeeper ensemble. If the server is not ' +
-      'running yet, the command prints what to run on its machine, and waits. The server joins ' +
-      'without a vote, and becomes a voter once it has caught up and the leader confirms that it ' +
-      'is following. It is rejected if a setting that must match the leader’s differs.\n\n' +
-      'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
-    operands: [ADDRESS_WORD],
-    options: [
-      { name: 'observer', value: null, describe: 'keep the server as a non-voting observer' },
-      ...JOIN_OPTIONS,
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      [
-        'member add zk4 --server zk1 --auth digest:super',
-        'use the same ports as the other members',
-      ],
-      ["member add 'zk4:2888:3888;2181' --id 7 --server zk1", 'with explicit ports and ID'],
-      ['member add zk4 --server zk1 --write /etc/okapi/zoo.cfg', 'prepare the new machine'],
-    ],
+const TEXT = {
+  name: 'member add',
+  description:
+    'Adds a server to a running Okapi or Apache ZooKeeper ensemble. If the server is not ' +
+    'running yet, the command prints what to run on its machine, and waits. The server joins ' +
+    'without a vote, and becomes a voter once it has caught up and the leader confirms that it ' +
+    'is following. It is rejected if a setting that must match the leader’s differs.\n\n' +
+    'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
+  operands: { address: ADDRESS_WORD },
+  options: {
+    observer: { describe: 'keep the server as a non-voting observer' },
+    ...JOIN_OPTIONS,
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [
+    ['member add zk4 --server zk1 --auth digest:super', 'use the same ports as the other members'],
+    ["member add 'zk4:2888:3888;2181' --id 7 --server zk1", 'with explicit ports and ID'],
+    ['member add zk4 --server zk1 --write /etc/okapi/zoo.cfg', 'prepare the new machine'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const memberAdd = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const ensemble = await RunningEnsemble.connect(ports);
   const config = await ensemble.config();
-  const named = newMember(args.operand(0), {
-    id: args.count('id'),
+  const named = newMember(args.address, {
+    id: args.id,
     config,
     usesTls: ports.servers.usesTls,
   });
-  const own = args.flag('observer') ? { ...named, role: 'observer' as const } : named;
+  const own = args.observer ? { ...named, role: 'observer' as const } : named;
   const steps = new Steps(args, ports.out);
   const joiningPorts = { args, ports, steps };
-  const admits = args.flag('admit');
+  const admits = args.admit;
   const present = memberAt(own, config);
   if (present !== undefined) {
     const { id, role } = present;
@@ -64,7 +57,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
   await ensemble.checkIsChangeable(config);
   return await joinServer({ ensemble, config, own, leaving: [], admits }, joiningPorts);
-}
+});
 
 /** @throws CommandError */
 export function checkIsFree(id: ServerId, taken: ReadonlySet<ServerId>): void {

@@ -4,10 +4,9 @@ import type { ServerLine } from '../../../election/server-line.ts';
 import type { Operand } from '../../command/command.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 
-export const ID_WORD: Operand = {
-  name: 'id',
+export const ID_WORD = {
   describe: 'member ID, as shown by okapi member list',
-};
+} as const satisfies Operand;
 
 /** Returns the id in an operand. @throws InvocationError */
 export function idIn(operand: string): ServerId {

@@ -4,9 +4,8 @@ import { judgeEnsemble } from '../../../health/ensemble-verdict.ts';
 import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensemble.ts';
 import { rowOfServer } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
@@ -22,21 +21,17 @@ const STATE_COLUMN = 4;
 /** A narrow terminal omits the address for the other members. */
 const OPTIONAL_COLUMNS = [1] as const;
 
-export const memberList: Command = {
-  text: {
-    name: 'member list',
-    description:
-      'Lists the ensemble members: ID, address with quorum and election ports, client address, ' +
-      'role and current state. The lag column shows how many transactions a member is behind the ' +
-      'leader.',
-    operands: [],
-    options: CLIENT_OPTIONS,
-    examples: [['member list --server zk1', 'the members of zk1’s ensemble']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'member list',
+  description:
+    'Lists the ensemble members: ID, address with quorum and election ports, client address, ' +
+    'role and current state. The lag column shows how many transactions a member is behind the ' +
+    'leader.',
+  options: CLIENT_OPTIONS,
+  examples: [['member list --server zk1', 'the members of zk1’s ensemble']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const memberList = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const ensemble = await RunningEnsemble.connect(ports);
   const config = await ensemble.config();
@@ -46,7 +41,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const verdict = judgeEnsemble({ ...learned, guests: [], others });
   const { text, toleratedFailureCount } = verdict;
   const members = learned.members.map((member) => factsOf(member, learned));
-  if (args.flag('json')) {
+  if (args.json) {
     for (const member of members) ports.out.json(member);
     ports.out.json({
       version: hexText(config.version),
@@ -69,7 +64,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line('');
   for (const line of [...differenceLines(learned), text]) ports.out.line(line);
   return Exit.FINE;
-}
+});
 
 /** Returns the lines of the table. Problems that do not fit a terminal follow below it. */
 function tableOf(

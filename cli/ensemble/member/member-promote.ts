@@ -1,6 +1,5 @@
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { FORCE_OPTION, joinServer, WAIT_OPTION } from './join-server.ts';
@@ -8,22 +7,19 @@ import { ID_WORD, memberWithId } from './member-id.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
-export const memberPromote: Command = {
-  text: {
-    name: 'member promote',
-    description: 'Promotes an observer to a voter once it has caught up.',
-    operands: [ID_WORD],
-    options: [WAIT_OPTION, FORCE_OPTION, ...CLIENT_OPTIONS],
-    examples: [['member promote 4 --server zk1 --auth digest:super', 'make server 4 a voter']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'member promote',
+  description: 'Promotes an observer to a voter once it has caught up.',
+  operands: { id: ID_WORD },
+  options: { ...WAIT_OPTION, ...FORCE_OPTION, ...CLIENT_OPTIONS },
+  examples: [['member promote 4 --server zk1 --auth digest:super', 'make server 4 a voter']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const memberPromote = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const ensemble = await RunningEnsemble.connect(ports);
   const config = await ensemble.config();
-  const line = memberWithId(args.operand(0), config);
+  const line = memberWithId(args.id, config);
   const steps = new Steps(args, ports.out);
   if (line.role === 'participant') {
     steps.show('present', { id: line.id }, `server ${line.id} is a voter already`);
@@ -31,5 +27,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   await ensemble.checkIsChangeable(config);
   const own = { ...line, role: 'participant' as const };
-  return await joinServer({ ensemble, config, own, leaving: [] }, { args, ports, steps });
-}
+  // The server runs already, so none of its files is written.
+  const given = { ...args, write: null, 'data-dir': null };
+  return await joinServer({ ensemble, config, own, leaving: [] }, { args: given, ports, steps });
+});

@@ -1,7 +1,6 @@
 import { toServerId } from '../../../election/server-id.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { judgeChange, statesOf, summaryOf, summaryText } from './judge-change.ts';
@@ -9,50 +8,41 @@ import { ID_WORD, idIn, memberWithId } from './member-id.ts';
 import { changed, RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
-export const memberRemove: Command = {
-  text: {
-    name: 'member remove',
-    description:
-      'Removes one or more members from a running ensemble in a single step. The command is ' +
-      'rejected if the remaining voters would have no quorum, or would no longer tolerate a ' +
-      'failure.\n\n' +
-      'A removed server keeps following the leader, without a vote, until you stop it. If the ' +
-      'command is interrupted, run it again.',
-    operands: [{ ...ID_WORD, isRepeated: true }],
-    options: [
-      {
-        name: 'force',
-        value: null,
-        describe: 'proceed even if the remaining members cannot tolerate a failure',
-      },
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['member remove 4 5 --server zk1 --auth digest:super', 'from five members to three'],
-    ],
+const TEXT = {
+  name: 'member remove',
+  description:
+    'Removes one or more members from a running ensemble in a single step. The command is ' +
+    'rejected if the remaining voters would have no quorum, or would no longer tolerate a ' +
+    'failure.\n\n' +
+    'A removed server keeps following the leader, without a vote, until you stop it. If the ' +
+    'command is interrupted, run it again.',
+  operands: { id: { ...ID_WORD, isRepeated: true } },
+  options: {
+    force: { describe: 'proceed even if the remaining members cannot tolerate a failure' },
+    ...CLIENT_OPTIONS,
   },
-  run,
-};
+  examples: [['member remove 4 5 --server zk1 --auth digest:super', 'from five members to three']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const memberRemove = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const ensemble = await RunningEnsemble.connect(ports);
   const config = await ensemble.config();
   const steps = new Steps(args, ports.out);
-  const ids = args.operands.map(idIn);
+  const ids = args.id.map(idIn);
   // One change removes all of them, so an interrupted command has removed all or none.
   if (!ids.some((id) => config.servers.has(id))) {
     const text = `server ${ids.join(' and ')}: not a member, so nothing is changed; the members are ${[...config.servers.keys()].join()}`;
     steps.show('absent', { ids }, text);
     return Exit.FINE;
   }
-  const lines = args.operands.map((word) => memberWithId(word, config));
+  const lines = args.id.map((word) => memberWithId(word, config));
   const leaving = lines.map(({ id }) => toServerId(id));
   await ensemble.checkIsChangeable(config);
   const after = changed(config, { leaving });
   const states = statesOf(await ensemble.learnSettled(config));
   const { refusal, canBeForced, remarks } = judgeChange(config, after, states);
-  if (refusal !== null && !(canBeForced && args.flag('force'))) {
+  if (refusal !== null && !(canBeForced && args.force)) {
     throw new CommandError(canBeForced ? `${refusal}; --force removes it nevertheless` : refusal);
   }
   await ensemble.change(config, { leaving });
@@ -66,4 +56,4 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   );
   steps.remarks(remarks);
   return Exit.FINE;
-}
+});

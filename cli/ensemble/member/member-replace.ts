@@ -4,9 +4,8 @@ import type { ServerLine } from '../../../election/server-line.ts';
 import { addressText } from '../../../health/address.ts';
 import { serverOf } from '../../../health/learned-ensemble.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, openTargetPorts } from '../../command/context.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
+import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
@@ -19,43 +18,39 @@ import { Steps } from './steps.ts';
 
 const POLL_MS = 500;
 
-export const memberReplace: Command = {
-  text: {
-    name: 'member replace',
-    description:
-      'Replaces a member with a new server, which joins as with okapi member add. Once the new ' +
-      'server has caught up, a single reconfiguration gives it the old server’s role and removes ' +
-      'the old server, which need not be running.\n\n' +
-      'To reuse the old server’s ID, pass it with --id. The old server is then removed first, ' +
-      'and the command waits until you have stopped it. Until the new server is a voter, the ' +
-      'ensemble has one voter fewer.\n\n' +
-      'If the command is interrupted, run it again.',
-    operands: [ID_WORD, ADDRESS_WORD],
-    options: [...JOIN_OPTIONS, ...CLIENT_OPTIONS],
-    examples: [
-      ['member replace 3 zk4 --server zk1 --auth digest:super', 'a new machine'],
-      ['member replace 3 zk4 --id 3 --server zk1', 'the same ID at another address'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'member replace',
+  description:
+    'Replaces a member with a new server, which joins as with okapi member add. Once the new ' +
+    'server has caught up, a single reconfiguration gives it the old server’s role and removes ' +
+    'the old server, which need not be running.\n\n' +
+    'To reuse the old server’s ID, pass it with --id. The old server is then removed first, ' +
+    'and the command waits until you have stopped it. Until the new server is a voter, the ' +
+    'ensemble has one voter fewer.\n\n' +
+    'If the command is interrupted, run it again.',
+  operands: { 'old-id': ID_WORD, address: ADDRESS_WORD },
+  options: { ...JOIN_OPTIONS, ...CLIENT_OPTIONS },
+  examples: [
+    ['member replace 3 zk4 --server zk1 --auth digest:super', 'a new machine'],
+    ['member replace 3 zk4 --id 3 --server zk1', 'the same ID at another address'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const memberReplace = defineCommand(TEXT, async (args, context) => {
   const ports = await openTargetPorts(args, context);
   const ensemble = await RunningEnsemble.connect(ports);
   const config = await ensemble.config();
-  const oldId = idIn(args.operand(0));
-  const named = newMember(args.operand(1), {
-    id: args.count('id'),
+  const oldId = idIn(args['old-id']);
+  const named = newMember(args.address, {
+    id: args.id,
     config,
     usesTls: ports.servers.usesTls,
   });
   const steps = new Steps(args, ports.out);
   const joiningPorts = { args, ports, steps };
-  const admits = args.flag('admit');
+  const admits = args.admit;
   const present = memberAt(named, config);
-  const keepsId =
-    named.id === oldId && (args.count('id') !== null || args.operand(1).startsWith('server.'));
+  const keepsId = named.id === oldId && (args.id !== null || args.address.startsWith('server.'));
   if (present !== undefined && (keepsId ? present.id === oldId : !config.servers.has(oldId))) {
     // An interrupted command has made the change.
     if (keepsId && present.role === 'observer') {
@@ -84,7 +79,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   await ensemble.checkIsChangeable(config);
   if (keepsId) return await takeOverId({ ensemble, config, named }, joiningPorts);
-  const old = memberWithId(args.operand(0), config);
+  const old = memberWithId(args['old-id'], config);
   // An interrupted command has admitted it.
   const isAdmitted = admits && present?.role === 'observer' && present.id !== oldId;
   const own = { ...(isAdmitted ? present : named), role: old.role };
@@ -93,12 +88,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     { ensemble, config, own, leaving: [oldId], admits },
     joiningPorts,
   );
-  if (args.text('write') === null) {
+  if (args.write === null) {
     const text = `Stop server ${old.id} on ${old.addresses[0]?.host} now, if it runs.`;
     steps.show('stopOld', { id: old.id }, text);
   }
   return status;
-}
+});
 
 type TakeOver = {
   readonly ensemble: RunningEnsemble;
@@ -114,14 +109,14 @@ type TakeOver = {
  */
 async function takeOverId(
   { ensemble, config, named }: TakeOver,
-  context: JoiningPorts,
+  context: JoiningPorts & { readonly args: Arguments<typeof TEXT> },
 ): Promise<Exit> {
   const { args, steps } = context;
-  const admits = args.flag('admit');
+  const admits = args.admit;
   const id = toServerId(named.id);
   const old = config.servers.get(id);
   const own = { ...named, role: old?.role ?? named.role };
-  if (old !== undefined && args.text('write') !== null) {
+  if (old !== undefined && args.write !== null) {
     throw new InvocationError(
       'a server that takes over an id may be prepared only after the old one is stopped; run this command without --write until it waits for the new server, and then with it',
     );
@@ -134,7 +129,7 @@ async function takeOverId(
   } else if (old !== undefined) {
     await removeVoter({ ensemble, config, own }, id);
     const servers = context.ports.connectString;
-    const again = `okapi member add ${shellWord(args.operand(1))} --id ${id}${admits ? ' --admit' : ''}${servers === null ? '' : ` --server ${shellWord(servers)}`}`;
+    const again = `okapi member add ${shellWord(args.address)} --id ${id}${admits ? ' --admit' : ''}${servers === null ? '' : ` --server ${shellWord(servers)}`}`;
     steps.show(
       'removed',
       { id, continue: again },

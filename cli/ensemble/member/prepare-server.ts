@@ -8,7 +8,6 @@ import { referenceOf } from '../../../health/assess-health.ts';
 import type { LearnedEnsemble } from '../../../health/learned-ensemble.ts';
 import { type MemberSettings, parseMemberSettings } from '../../../health/member-report.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type NewServerFiles, newServerFiles } from './new-server-files.ts';
@@ -26,7 +25,10 @@ export type Preparation = {
 /** Returns the files of a new server, with the settings that the members tell. */
 export async function prepareFiles(
   { ensemble, learned, config, own }: Preparation,
-  { args, ports }: { readonly args: Arguments; readonly ports: TargetPorts },
+  {
+    args,
+    ports,
+  }: { readonly args: { readonly 'data-dir': string | null }; readonly ports: TargetPorts },
 ): Promise<NewServerFiles> {
   const answering = learned.members.flatMap(({ probeResult }) => probeResult ?? []);
   const replies = await Promise.all(answering.map(({ address }) => askSettings(address, ports)));
@@ -42,7 +44,7 @@ export async function prepareFiles(
     witnesses,
     settings,
     memberDirs,
-    dataDir: args.text('data-dir'),
+    dataDir: args['data-dir'],
   });
 }
 

@@ -1,4 +1,4 @@
-import type { Arguments } from '../../command/arguments.ts';
+import type { JsonArguments } from '../../command/command.ts';
 import type { Output } from '../../output/output.ts';
 
 /** Prints the steps of a command while it runs: lines for people, or an object for each step. */
@@ -7,9 +7,9 @@ export class Steps {
   readonly #isJson: boolean;
   #last = '';
 
-  constructor(args: Arguments, out: Output) {
+  constructor(args: JsonArguments, out: Output) {
     this.#out = out;
-    this.#isJson = args.flag('json');
+    this.#isJson = args.json;
   }
 
   /** Prints a step, unless it is the last one again. */

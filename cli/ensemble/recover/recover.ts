@@ -14,9 +14,12 @@ import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import { namesOf } from '../../../server/role/joining/reason.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
@@ -37,48 +40,42 @@ import {
 } from './new-ensemble.ts';
 import { MISSING_REASONS, probeSurvivors, type Survivor, type SurvivorProbe } from './survivors.ts';
 
-export const recover: Command = {
-  text: {
-    name: 'recover',
-    description:
-      'Forms a new ensemble after permanent quorum loss, when so many servers have lost their ' +
-      'data that the rest cannot elect a leader. First start all servers that still have their ' +
-      'data.\n\n' +
-      'Run the command on the machine of a stopped survivor. It queries the other members on ' +
-      'their election ports, and refuses to continue if any has a leader. It shows which has the ' +
-      'newest data and what may be lost, and asks for confirmation. This server then becomes the ' +
-      'only member of a new ensemble. Add others with okapi member add; with declaredSize, they ' +
-      'join automatically. All previous files are kept in before-recovery-<time> directories. If ' +
-      'the command is interrupted, run it again.',
-    operands: [
-      { name: 'zoo.cfg', describe: 'the configuration of the survivor on this machine' },
-      {
-        name: 'survivor',
-        describe:
-          'another survivor: a data directory or zoo.cfg, or the client address of a running server that is not in <zoo.cfg>',
-        required: false,
-        isRepeated: true,
-      },
-    ],
-    options: [
-      { name: 'yes', value: null, describe: 'do not ask for confirmation' },
-      {
-        name: 'lost',
-        value: 'ids',
-        isRepeatable: true,
-        describe:
-          'do not query these servers: they are gone, and another program uses their address',
-      },
-      CLIENTS_STOPPED,
-      JSON_OPTION,
-    ],
-    examples: [
-      ['recover /etc/zookeeper/conf/zoo.cfg', 'query the other members and compare their data'],
-      ['recover zoo.cfg /mnt/zk3/data', 'also consider the disk of a failed machine'],
-    ],
+const TEXT = {
+  name: 'recover',
+  description:
+    'Forms a new ensemble after permanent quorum loss, when so many servers have lost their ' +
+    'data that the rest cannot elect a leader. First start all servers that still have their ' +
+    'data.\n\n' +
+    'Run the command on the machine of a stopped survivor. It queries the other members on ' +
+    'their election ports, and refuses to continue if any has a leader. It shows which has the ' +
+    'newest data and what may be lost, and asks for confirmation. This server then becomes the ' +
+    'only member of a new ensemble. Add others with okapi member add; with declaredSize, they ' +
+    'join automatically. All previous files are kept in before-recovery-<time> directories. If ' +
+    'the command is interrupted, run it again.',
+  operands: {
+    'zoo.cfg': { describe: 'the configuration of the survivor on this machine' },
+    survivor: {
+      describe:
+        'another survivor: a data directory or zoo.cfg, or the client address of a running server that is not in <zoo.cfg>',
+      required: false,
+      isRepeated: true,
+    },
   },
-  run,
-};
+  options: {
+    yes: { describe: 'do not ask for confirmation' },
+    lost: {
+      value: 'ids',
+      isRepeatable: true,
+      describe: 'do not query these servers: they are gone, and another program uses their address',
+    },
+    ...CLIENTS_STOPPED,
+    ...JSON_OPTION,
+  },
+  examples: [
+    ['recover /etc/zookeeper/conf/zoo.cfg', 'query the other members and compare their data'],
+    ['recover zoo.cfg /mnt/zk3/data', 'also consider the disk of a failed machine'],
+  ],
+} as const satisfies Declaration;
 
 /** The server that begins the new ensemble. */
 type FirstMember = Omit<Question, 'configs'> & {
@@ -86,7 +83,9 @@ type FirstMember = Omit<Question, 'configs'> & {
   readonly source: DataSource;
 };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+type Args = Arguments<typeof TEXT>;
+
+export const recover = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const first = await firstMember(args, ports);
   const pending = await pendingRecovery(first.source.dataDir, ports);
@@ -111,21 +110,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   const { expiresSessions: sessionsExpired } = recovery;
-  if (args.flag('json'))
-    ports.out.json({ formed: true, firstMember: first.own.id, kept, sessionsExpired });
+  if (args.json) ports.out.json({ formed: true, firstMember: first.own.id, kept, sessionsExpired });
   else for (const line of nextSteps(first, recovery, kept)) ports.out.line(line);
   return Exit.FINE;
-}
+});
 
 /** Shows the survivors, and prepares the new ensemble. Returns null if that is not confirmed. */
-async function prepare(
-  first: FirstMember,
-  args: Arguments,
-  ports: DiskPorts,
-): Promise<Recovery | null> {
-  const found = await probeSurvivors(first, args.operands.slice(1), ports);
+async function prepare(first: FirstMember, args: Args, ports: DiskPorts): Promise<Recovery | null> {
+  const found = await probeSurvivors(first, args.survivor, ports);
   const loss = lossOf(found, { hasOracle: first.ensemble.oraclePath !== null });
-  if (args.flag('json')) ports.out.json(jsonOf(found, loss, ports));
+  if (args.json) ports.out.json(jsonOf(found, loss, ports));
   else for (const line of textOf(found, loss, ports)) ports.out.line(line);
   ports.out.flush();
   const { source, place } = found.survivors[0]!;
@@ -136,7 +130,7 @@ async function prepare(
   }
   await checkIsStopped(first, ports);
   const question = 'Form a new ensemble from the newest data?';
-  if (!args.flag('yes') && !(await ports.confirm(question))) return null;
+  if (!args.yes && !(await ports.confirm(question))) return null;
   const ensemble = {
     target: first.source,
     own: first.own,
@@ -144,7 +138,7 @@ async function prepare(
     epoch: found.highestEpoch,
     previous: loss.members,
     expiresSessions: loss.isPossible,
-    areClientsStopped: args.flag('clients-stopped'),
+    areClientsStopped: args['clients-stopped'],
   };
   // Servers can have been started while the question was open, or the data was written.
   const check = async (): Promise<void> => {
@@ -158,7 +152,7 @@ async function prepare(
 async function resume(
   pending: Recovery,
   first: FirstMember,
-  args: Arguments,
+  args: Args,
   ports: DiskPorts,
 ): Promise<Recovery | null> {
   const { dataDir } = first.source;
@@ -172,12 +166,12 @@ async function resume(
   );
   await checkIsStopped(first, ports);
   const question = 'A recovery was interrupted. Complete it?';
-  return args.flag('yes') || (await ports.confirm(question)) ? pending : null;
+  return args.yes || (await ports.confirm(question)) ? pending : null;
 }
 
 /** @throws CommandError if the server is no member of an ensemble, or a witness; ConfigError */
-async function firstMember(args: Arguments, ports: DiskPorts): Promise<FirstMember> {
-  const place = args.operand(0);
+async function firstMember(args: Args, ports: DiskPorts): Promise<FirstMember> {
+  const place = args['zoo.cfg'];
   const lost = lostOf(args);
   const source = await findDataSource(place, args, ports);
   if (source.startProblems.length > 0) throw new ConfigError(source.startProblems);
@@ -202,8 +196,8 @@ async function firstMember(args: Arguments, ports: DiskPorts): Promise<FirstMemb
 }
 
 /** @throws InvocationError */
-function lostOf(args: Arguments): ReadonlySet<ServerId> {
-  const text = args.text('lost');
+function lostOf(args: Args): ReadonlySet<ServerId> {
+  const text = args.lost;
   const ids = text?.split(',').map((it) => it.trim()) ?? [];
   if (ids.every((it) => /^\d{1,15}$/.test(it))) return new Set(ids.map(Number).map(toServerId));
   throw new InvocationError(`--lost ${text}: write the ids of servers, as in --lost 2,3`);

@@ -2,8 +2,9 @@ import { parseConnectString } from '../../../client/connect-string.ts';
 import type { SystemProperties } from '../../../config/config.ts';
 import type { Address } from '../../../health/address.ts';
 import { withSlashes } from '../../../lib/file-path.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { Arguments } from '../../command/command.ts';
 import { InvocationError } from '../../command/exit.ts';
+import type { statusText } from './status-text.ts';
 
 const DEFAULT_HOST = 'localhost';
 const DEFAULT_PORT = 2181;
@@ -30,9 +31,12 @@ export type StatusOptions = {
  * @param preset the servers of a line that names none
  * @throws InvocationError
  */
-export function statusOptions(args: Arguments, preset: string | null = null): StatusOptions {
+export function statusOptions(
+  args: Omit<Arguments<typeof statusText>, 'servers' | 'own'>,
+  preset: string | null = null,
+): StatusOptions {
   const [text, ...more] = args.operands;
-  const option = args.text('server');
+  const option = args.server;
   if (text !== undefined && option !== null) {
     throw new InvocationError(`both ${text} and --server ${option} name servers; omit one`);
   }
@@ -42,15 +46,15 @@ export function statusOptions(args: Arguments, preset: string | null = null): St
       `too many arguments: ${more.join(' ')}; to ask several servers, write ${args.operands.join()}`,
     );
   }
-  const watch = args.text('watch') ?? (args.flag('watch') ? DEFAULT_WATCH_SECONDS : null);
+  const watch = args.watch === '' ? DEFAULT_WATCH_SECONDS : args.watch;
   if (watch !== null && !(Number(watch) > 0 && Number(watch) <= MAX_WATCH_SECONDS)) {
     throw new InvocationError(`--watch ${watch}: expected seconds, as in --watch 5`);
   }
   return {
     servers: named === null ? operandServers(text) : addressesOf(named),
-    showsAll: args.flag('all'),
+    showsAll: args.all,
     systemProperties: args.systemProperties,
-    isJson: args.flag('json'),
+    isJson: args.json,
     watchMs: watch === null ? null : Number(watch) * 1000,
   };
 }

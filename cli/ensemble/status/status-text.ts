@@ -1,7 +1,7 @@
-import { type CommandText, JSON_OPTION } from '../../command/command.ts';
+import { type Declaration, JSON_OPTION } from '../../command/command.ts';
 import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
 
-export const statusText: CommandText = {
+export const statusText = {
   name: 'status',
   description:
     'Shows whether Okapi or Apache ZooKeeper servers are serving clients. For one server, it ' +
@@ -22,39 +22,28 @@ export const statusText: CommandText = {
     'The table is also followed by the reason of each member that is not serving, and by the ' +
     'repairs of the last 24 hours, which do not change the exit code. With --json, a server has ' +
     'these in reason, waitsFor and repairs.',
-  operands: [
-    {
-      name: 'servers',
+  operands: {
+    servers: {
       describe:
         'host:port, a comma-separated list, or a zoo.cfg whose servers are queried; default: ' +
         '$OKAPI_SERVER, the server whose zoo.cfg okapi start finds, or localhost:2181. Put IPv6 ' +
         'addresses in brackets, as in [::1]:2181',
       required: false,
     },
-  ],
+  },
   acceptsMoreOperands: true,
-  options: [
-    {
-      name: 'server',
-      short: 's',
-      value: 'host:port',
-      describe: 'alternative to the servers argument',
-    },
-    { name: 'all', value: null, describe: 'show the whole ensemble that a server belongs to' },
-    {
-      name: 'own',
-      value: null,
-      describe: 'query only the local server of this zoo.cfg, like zkServer.sh',
-    },
-    {
-      name: 'watch',
+  options: {
+    server: { short: 's', value: 'host:port', describe: 'alternative to the servers argument' },
+    all: { describe: 'show the whole ensemble that a server belongs to' },
+    own: { describe: 'query only the local server of this zoo.cfg, like zkServer.sh' },
+    watch: {
       value: 'seconds',
       isValueOptional: true,
       describe: 'repeat until Ctrl-C, every 2 seconds by default; in a pipe, append lines',
     },
-    CLIENT_CONFIGURATION,
-    JSON_OPTION,
-  ],
+    ...CLIENT_CONFIGURATION,
+    ...JSON_OPTION,
+  },
   examples: [
     ['status', 'the server on this machine'],
     ['status zk1 --all', 'all members of zk1’s ensemble'],
@@ -62,4 +51,5 @@ export const statusText: CommandText = {
     ['status /etc/zookeeper/conf/zoo.cfg', 'all members of an ensemble'],
     ['status zoo.cfg --watch', 'follow a rolling restart'],
   ],
-};
+  endsProcess: true,
+} as const satisfies Declaration;

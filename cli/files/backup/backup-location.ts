@@ -3,10 +3,14 @@ import { FolderStore } from '../../../backup/store/folder-store.ts';
 import { MANIFEST_NAME } from '../../../backup/store/manifest.ts';
 import type { BackupStore } from '../../../backup/store/store.ts';
 import { withoutSlash } from '../../../lib/file-path.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { InvocationError } from '../../command/exit.ts';
-import { type DataSource, findDataSource, namesIn } from '../data-source.ts';
+import {
+  type DataSource,
+  type DataSourceOptions,
+  findDataSource,
+  namesIn,
+} from '../data-source.ts';
 
 /** Where a command reads the past. */
 export type HistoryLocation =
@@ -35,11 +39,11 @@ export async function openStore(place: string, ports: DiskPorts): Promise<Backup
 /** Finds a backup, or the data of a server. @throws CommandError, ConfigError */
 export async function findHistoryLocation(
   place: string,
-  args: Arguments,
+  args: DataSourceOptions & { readonly 'log-dir': string | null },
   ports: DiskPorts,
 ): Promise<HistoryLocation> {
   if (await isBackup(place, ports)) return { kind: 'backup', store: await openStore(place, ports) };
-  const options = { systemProperties: args.systemProperties, dataLogDir: args.text('log-dir') };
+  const options = { systemProperties: args.systemProperties, dataLogDir: args['log-dir'] };
   const source = await findDataSource(place, options, ports);
   if (source.config !== null || !(await isBackup(source.dataDir, ports)))
     return { kind: 'data', source };

@@ -1,13 +1,14 @@
 import type { JobOptions } from '../../../backup/backup-job.ts';
 import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import { isGiven } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { InvocationError } from '../../command/exit.ts';
-import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { SESSION_OPTIONS } from '../../connect/client-options.ts';
 import { type DataSource, findDataSource } from '../data-source.ts';
 import { claimFrom } from './backup-claim.ts';
 import { isUrl, openStore } from './backup-location.ts';
+import type { BackupArguments } from './backup-text.ts';
 import { localServer } from './local-server.ts';
 import { networkServers } from './network-servers.ts';
 
@@ -24,9 +25,15 @@ const MAX_EVERY_SECONDS = 2_000_000;
 /** A continuous backup is stale after three intervals, but not within a failover or a restart. */
 const STALE = { intervals: 3, minMs: 60_000 } as const;
 
+const NETWORK_OPTIONS = [
+  ...(Object.keys(SESSION_OPTIONS) as (keyof typeof SESSION_OPTIONS)[]),
+  'token-file',
+  'snapshots-only',
+] as const;
+
 /** @throws InvocationError, CommandError, ConfigError */
 export async function planFrom(
-  args: Arguments,
+  args: BackupArguments,
   context: Context,
   ports: DiskPorts,
 ): Promise<BackupPlan> {
@@ -37,9 +44,9 @@ export async function planFrom(
     keepMs: days === null ? null : days * DAY_MS,
   };
   const source = await sourceFrom(args, ports);
-  const store = await openStore(args.optionalOperand(1) ?? args.operand(0), ports);
+  const store = await openStore(args.directory ?? args.data, ports);
   if (source !== null) checkIsOutside(source, store.name);
-  const maxAge = args.count('max-age');
+  const maxAge = args['max-age'];
   const staleMs = everyMs === null ? null : Math.max(STALE.intervals * everyMs, STALE.minMs);
   const from = source ?? (await context.openTarget(args));
   return {
@@ -51,7 +58,7 @@ export async function planFrom(
     writer: { id: ports.hashSeed.toString(16), host: ports.hostName },
     retention,
     everyMs,
-    isSnapshotsOnly: args.flag('snapshots-only'),
+    isSnapshotsOnly: args['snapshots-only'],
     report: {
       destination: store.isFolder ? ports.machine.absolutePath(store.name) : store.name,
       maxAgeMs: maxAge === null ? staleMs : maxAge * 1000,
@@ -59,13 +66,11 @@ export async function planFrom(
   };
 }
 
-async function sourceFrom(args: Arguments, ports: DiskPorts): Promise<DataSource | null> {
-  const place = args.operand(0);
-  const ofNetwork = [...SERVER_OPTIONS.map(({ name }) => name), 'snapshots-only'].find(
-    (name) => name !== 'json' && (args.text(name) !== null || args.flag(name)),
-  );
-  const dataLogDir = args.text('log-dir');
-  if (args.optionalOperand(1) === null) {
+async function sourceFrom(args: BackupArguments, ports: DiskPorts): Promise<DataSource | null> {
+  const place = args.data;
+  const ofNetwork = NETWORK_OPTIONS.find((name) => isGiven(args[name]));
+  const dataLogDir = args['log-dir'];
+  if (args.directory === null) {
     if (dataLogDir === null && (ofNetwork !== undefined || isUrl(place))) return null;
     throw new InvocationError(
       '<directory> is missing; name a source and a destination, as in okapi backup zoo.cfg /backup/zk1, or okapi backup --server zk1 /backup/zk1',
@@ -95,15 +100,15 @@ function checkIsOutside(source: DataSource, folder: string): void {
   }
 }
 
-function everyMsFrom(args: Arguments): number | null {
+function everyMsFrom(args: BackupArguments): number | null {
   const seconds = atLeastOne(args, 'every');
   if (seconds === null || seconds <= MAX_EVERY_SECONDS)
     return seconds === null ? null : seconds * 1000;
   throw new InvocationError(`--every ${seconds}: the maximum is ${MAX_EVERY_SECONDS}`);
 }
 
-function atLeastOne(args: Arguments, name: string): number | null {
-  const count = args.count(name);
+function atLeastOne(args: BackupArguments, name: 'keep' | 'keep-days' | 'every'): number | null {
+  const count = args[name];
   if (count === 0) throw new InvocationError(`--${name} 0: the minimum is 1`);
   return count;
 }

@@ -12,123 +12,18 @@ import {
   writeBytes,
 } from '../../../storage/disk/disk-promises.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { defineCommand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
-import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
-import { OWNER_VARIABLE } from './backup-claim.ts';
 import { openStore } from './backup-location.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
+import { type BackupArguments, backupText } from './backup-text.ts';
 
-export const backup: Command = {
-  text: {
-    name: 'backup',
-    description:
-      'Makes an incremental backup to a directory or S3: snapshots, and all transactions since ' +
-      'the last run. Run it on a schedule, or with --every. okapi restore can restore the state ' +
-      'after any of these transactions (point-in-time recovery). If the server is empty, behind, ' +
-      'or in another ensemble, the backup is left unchanged.\n\n' +
-      'The source is the data directory of an Okapi or Apache ZooKeeper server ' +
-      'or, with --server, a running Okapi ensemble. ' +
-      `${NEEDS_AUTHORIZATION.replace('It', 'That')} ` +
-      'A run fails if it cannot confirm that the source has all committed transactions, as when ' +
-      'a member is stopped or cut off.\n\n' +
-      'A backup belongs to the deployment that it was made from: the addresses of its servers, or ' +
-      `the host and path of its data, unless $${OWNER_VARIABLE} names it. A restored copy in ` +
-      'another place is refused without --take-over.\n\n' +
-      'For S3, the credentials, region and endpoint come from the standard AWS environment ' +
-      'variables and profiles.',
-    operands: [
-      {
-        name: 'data',
-        describe: `${DATA_SOURCE_WORD}; with --server or --verify, the backup directory or URL`,
-      },
-      {
-        name: 'directory',
-        describe:
-          'the backup directory, which is created if it does not exist, or s3://bucket/prefix',
-        required: false,
-      },
-    ],
-    options: [
-      {
-        name: 'keep',
-        value: 'count',
-        isCount: true,
-        describe:
-          'keep only this many of the newest snapshots, and all transactions after the oldest of ' +
-          'them',
-      },
-      {
-        name: 'keep-days',
-        value: 'days',
-        isCount: true,
-        describe: 'keep only the files needed to restore to any point within this many days',
-      },
-      {
-        name: 'every',
-        value: 'seconds',
-        isCount: true,
-        describe: 'repeat the backup at this interval, until SIGTERM or Ctrl-C',
-      },
-      {
-        name: 'log-dir',
-        value: 'directory',
-        describe: 'the dataLogDir, if <data> is a data directory with its logs elsewhere',
-      },
-      {
-        name: 'allow-stale',
-        value: null,
-        describe:
-          "succeed even if <data> may lack committed transactions, as that of a stopped server; such a run does not renew the backup's age",
-      },
-      {
-        name: 'verify',
-        value: null,
-        describe: 'check all files of a backup and restore it in memory, without copying anything',
-      },
-      {
-        name: 'snapshots-only',
-        value: null,
-        describe: 'with --server: store one snapshot per run, and no transactions',
-      },
-      {
-        name: 'max-age',
-        value: 'seconds',
-        isCount: true,
-        describe:
-          'age at which metrics report the backup as stale, or 0 for never; default: unchanged, or with --every, three intervals and at least 60',
-      },
-      {
-        name: 'metrics-file',
-        value: 'file',
-        describe: 'also write these metrics to a file, for the node_exporter textfile collector',
-      },
-      {
-        name: 'take-over',
-        value: 'zxid',
-        describe:
-          'take the backup from another deployment, or take it back, if it still ends at this zxid; the refusal prints the zxid',
-      },
-      ...SERVER_OPTIONS,
-    ],
-    examples: [
-      ['backup /etc/zookeeper/conf/zoo.cfg /backup/zk1 --keep-days 14', 'for cron'],
-      ['backup -s zk1,zk2,zk3 s3://bucket/prod --every 5', 'as a service, off-site'],
-      ['backup --verify /backup/zk1', 'check a backup'],
-    ],
-  },
-  run,
-};
-
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const backup = defineCommand(backupText, async (args, context) => {
   const ports = await context.openDisk();
-  if (args.flag('verify')) return verify(args, ports);
+  if (args.verify) return verify(args, ports);
   const plan = await planFrom(args, context, ports);
   const job = new BackupJob(plan, ports);
   const runOnce = async (): Promise<Exit> => {
@@ -144,20 +39,20 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   } finally {
     await job.close();
   }
-}
+});
 
-async function verify(args: Arguments, ports: DiskPorts): Promise<Exit> {
-  if (args.optionalOperand(1) !== null) {
+async function verify(args: BackupArguments, ports: DiskPorts): Promise<Exit> {
+  if (args.directory !== null) {
     throw new InvocationError(
       '--verify takes only the backup directory or URL, as in okapi backup --verify /backup/zk1',
     );
   }
-  const store = await openStore(args.operand(0), ports);
+  const store = await openStore(args.data, ports);
   const ofData = await verifyBackup(store, treeOptionsOf({ config: null }, ports), ports);
   const ofAuthors =
     store instanceof FolderStore ? await verifyAuthors(store.version, ports.disk) : [];
   const found = { ...ofData, problems: [...ofData.problems, ...ofAuthors] };
-  if (args.flag('json')) ports.out.json(verificationJson(found));
+  if (args.json) ports.out.json(verificationJson(found));
   else for (const line of verificationLines(found)) ports.out.line(line);
   return found.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
 }
@@ -165,7 +60,7 @@ async function verify(args: Arguments, ports: DiskPorts): Promise<Exit> {
 async function once(
   job: BackupJob,
   plan: BackupPlan,
-  args: Arguments,
+  args: BackupArguments,
   ports: DiskPorts,
 ): Promise<Exit> {
   const { source, store, report } = plan;
@@ -174,17 +69,17 @@ async function once(
   if (source !== null && store instanceof FolderStore) {
     await backUpAuthors(dataDirectoriesOf(source), store, done.manifest, ports);
   }
-  if (args.flag('json')) ports.out.json(runJson(done));
+  if (args.json) ports.out.json(runJson(done));
   else for (const line of runLines(done)) ports.out.line(line);
   for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
   for (const problem of done.problems) ports.out.error(problem);
-  const isStale = doubt !== null && !args.flag('allow-stale');
+  const isStale = doubt !== null && !args['allow-stale'];
   if (isStale) {
     ports.out.error(
-      `cannot confirm that ${args.operand(0)} is current: ${doubt}. Its data was copied, but the backup's age is not renewed; to copy a stopped server, add --allow-stale`,
+      `cannot confirm that ${args.data} is current: ${doubt}. Its data was copied, but the backup's age is not renewed; to copy a stopped server, add --allow-stale`,
     );
   }
-  const metricsFile = args.text('metrics-file');
+  const metricsFile = args['metrics-file'];
   if (metricsFile !== null && done.isComplete && doubt === null) {
     await writeMetrics(
       metricsFile,

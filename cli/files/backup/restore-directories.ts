@@ -1,4 +1,4 @@
-import type { Arguments } from '../../command/arguments.ts';
+import type { CommonArguments } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { findDataSource, namesIn } from '../data-source.ts';
@@ -9,11 +9,11 @@ export type RestoreDirectories = { readonly directory: string; readonly dataLogD
 
 /** @throws CommandError, InvocationError, ConfigError */
 export async function directoriesFrom(
-  args: Arguments,
+  args: CommonArguments & { readonly directory: string; readonly 'data-log-dir': string | null },
   ports: DiskPorts,
 ): Promise<RestoreDirectories> {
-  const place = args.operand(1);
-  const dataLogDir = args.text('data-log-dir');
+  const place = args.directory;
+  const dataLogDir = args['data-log-dir'];
   if (await isBackup(place, ports)) {
     throw new CommandError(
       `cannot restore into ${place}: it is the place of a backup; name the backup first, and then the data directory`,

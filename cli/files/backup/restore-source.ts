@@ -22,7 +22,7 @@ import type { Epochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { CommonArguments } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -61,16 +61,22 @@ export type RestoreSource = {
   readonly myid: string | null;
 };
 
+type SourceArguments = CommonArguments & {
+  readonly backup: string;
+  readonly exact: boolean;
+  readonly 'log-dir': string | null;
+};
+
 type Wish = { readonly target: RestoreTarget; readonly isExact: boolean };
 
 /** Loads a state from the first operand of `okapi restore`. */
 export async function loadRestoreSource(
   target: RestoreTarget,
-  args: Arguments,
+  args: SourceArguments,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
-  const place = await findHistoryLocation(args.operand(0), args, ports);
-  const wish = { target, isExact: args.flag('exact') };
+  const place = await findHistoryLocation(args.backup, args, ports);
+  const wish = { target, isExact: args.exact };
   if (place.kind === 'data') return fromDirectory(place.source, wish, ports);
   return readBackup(
     place.store,

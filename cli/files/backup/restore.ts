@@ -10,9 +10,13 @@ import type { Database } from '../../../storage/database.ts';
 import { partOfDatabase } from '../../../storage/recovery/part-of-database.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
+import { NO_TARGET } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
@@ -25,133 +29,110 @@ import { directoriesFrom } from './restore-directories.ts';
 import { targetFrom } from './restore-point.ts';
 import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 
-export const restore: Command = {
-  text: {
-    name: 'restore',
-    description:
-      'Writes a new data directory with the state after a given transaction, from a backup or ' +
-      'another data directory (point-in-time recovery). The state is verified against the digest ' +
-      'in the log. The result is a single snapshot file that both Okapi and Apache ZooKeeper can ' +
-      'start from. No existing file is changed.\n\n' +
-      'A restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
-      'and zxids and sequence numbers jump ahead. Data versions are those of the restored state.\n\n' +
-      'In an ensemble, stop all servers, restore the same state on each, and only then start ' +
-      'them. Okapi then opens no session for one session timeout, because a client may still ' +
-      'believe that it holds a lock. Before starting Apache ZooKeeper, wait that long yourself.',
-    operands: [
-      {
-        name: 'backup',
-        describe: `the backup directory or s3://bucket/prefix; a version-2/replaced-<time> directory; or ${DATA_SOURCE_WORD}`,
-      },
-      {
-        name: 'directory',
-        describe:
-          'the dataDir to write, or the zoo.cfg that names it; it must have no data, and keeps its myid',
-      },
-    ],
-    options: [
-      {
-        name: 'to',
-        value: 'zxid|time',
-        describe:
-          'restore the state after this transaction, or at this time, as in 1h, "2d ago", 14:05 or ISO 8601 (2d alone is a zxid here); default: the newest state',
-      },
-      {
-        name: 'path',
-        value: 'path',
-        describe: 'restore only this znode with its descendants, ancestors and quotas',
-      },
-      {
-        name: 'myid',
-        value: 'id',
-        isCount: true,
-        describe:
-          'write this server ID; default: the one in <directory>, or else the one in the backup',
-      },
-      {
-        name: 'once',
-        value: null,
-        describe:
-          'succeed without a change if <directory> was already restored from this backup with these options',
-      },
-      {
-        name: 'server',
-        value: 'host:port',
-        describe:
-          'with --once: the members of the new ensemble; if they already have a quorum, leave <directory> empty to synchronize from them. No myid is written',
-      },
-      {
-        name: 'join',
-        value: null,
-        describe:
-          'with --once: leave an empty <directory> to synchronize from the member that restores; with --server, exit with 3 while those members have no quorum',
-      },
-      CLIENT_CONFIGURATION,
-      {
-        name: 'after-epoch',
-        value: 'epoch',
-        isCount: true,
-        describe:
-          'also jump past this epoch, from an earlier restore or recovery that the backup does not contain',
-      },
-      CLIENTS_STOPPED,
-      {
-        name: 'exact',
-        value: null,
-        describe:
-          'keep sessions, zxid and epochs, for inspection; clients would not notice that writes are lost',
-      },
-      {
-        name: 'without-ephemerals',
-        value: null,
-        describe: 'omit sessions and ephemeral znodes even with --exact',
-      },
-      {
-        name: 'data-log-dir',
-        value: 'directory',
-        describe: 'the new dataLogDir, if it is separate; it must have no data',
-      },
-      {
-        name: 'log-dir',
-        value: 'directory',
-        describe: 'the dataLogDir of <backup>, if that is a data directory with its logs elsewhere',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['restore /backup/zk1 /var/lib/zookeeper-new', 'newest state of a backup'],
-      ['restore /backup/zk1 /var/lib/zookeeper --myid 2', 'the same, for member 2'],
-      ['restore /backup/zk1 ./then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
-      [
-        'restore /backup/zk1 ./app --to 0x10000a3b --path /app',
-        'a subtree, after this transaction',
-      ],
-      [
-        'restore data/version-2/replaced-20261218T041530Z ./before',
-        'files that a leader has replaced',
-      ],
-    ],
+const TEXT = {
+  name: 'restore',
+  description:
+    'Writes a new data directory with the state after a given transaction, from a backup or ' +
+    'another data directory (point-in-time recovery). The state is verified against the digest ' +
+    'in the log. The result is a single snapshot file that both Okapi and Apache ZooKeeper can ' +
+    'start from. No existing file is changed.\n\n' +
+    'A restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
+    'and zxids and sequence numbers jump ahead. Data versions are those of the restored state.\n\n' +
+    'In an ensemble, stop all servers, restore the same state on each, and only then start ' +
+    'them. Okapi then opens no session for one session timeout, because a client may still ' +
+    'believe that it holds a lock. Before starting Apache ZooKeeper, wait that long yourself.',
+  operands: {
+    backup: {
+      describe: `the backup directory or s3://bucket/prefix; a version-2/replaced-<time> directory; or ${DATA_SOURCE_WORD}`,
+    },
+    directory: {
+      describe:
+        'the dataDir to write, or the zoo.cfg that names it; it must have no data, and keeps its myid',
+    },
   },
-  run,
-};
+  options: {
+    to: {
+      value: 'zxid|time',
+      describe:
+        'restore the state after this transaction, or at this time, as in 1h, "2d ago", 14:05 or ISO 8601 (2d alone is a zxid here); default: the newest state',
+    },
+    path: {
+      value: 'path',
+      describe: 'restore only this znode with its descendants, ancestors and quotas',
+    },
+    myid: {
+      value: 'id',
+      isCount: true,
+      describe:
+        'write this server ID; default: the one in <directory>, or else the one in the backup',
+    },
+    once: {
+      describe:
+        'succeed without a change if <directory> was already restored from this backup with these options',
+    },
+    server: {
+      value: 'host:port',
+      describe:
+        'with --once: the members of the new ensemble; if they already have a quorum, leave <directory> empty to synchronize from them. No myid is written',
+    },
+    join: {
+      describe:
+        'with --once: leave an empty <directory> to synchronize from the member that restores; with --server, exit with 3 while those members have no quorum',
+    },
+    ...CLIENT_CONFIGURATION,
+    'after-epoch': {
+      value: 'epoch',
+      isCount: true,
+      describe:
+        'also jump past this epoch, from an earlier restore or recovery that the backup does not contain',
+    },
+    ...CLIENTS_STOPPED,
+    exact: {
+      describe:
+        'keep sessions, zxid and epochs, for inspection; clients would not notice that writes are lost',
+    },
+    'without-ephemerals': { describe: 'omit sessions and ephemeral znodes even with --exact' },
+    'data-log-dir': {
+      value: 'directory',
+      describe: 'the new dataLogDir, if it is separate; it must have no data',
+    },
+    'log-dir': {
+      value: 'directory',
+      describe: 'the dataLogDir of <backup>, if that is a data directory with its logs elsewhere',
+    },
+    ...JSON_OPTION,
+  },
+  examples: [
+    ['restore /backup/zk1 /var/lib/zookeeper-new', 'newest state of a backup'],
+    ['restore /backup/zk1 /var/lib/zookeeper --myid 2', 'the same, for member 2'],
+    ['restore /backup/zk1 ./then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
+    ['restore /backup/zk1 ./app --to 0x10000a3b --path /app', 'a subtree, after this transaction'],
+    [
+      'restore data/version-2/replaced-20261218T041530Z ./before',
+      'files that a leader has replaced',
+    ],
+  ],
+} as const satisfies Declaration;
 
 /** Exit code of `--join`, after which a script can try again. */
 const NO_QUORUM = 3;
 
-async function run(args: Arguments, context: Context): Promise<number> {
+type Args = Arguments<typeof TEXT>;
+
+export const restore = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args);
-  const to = targetFrom(args.text('to'), ports);
-  const isExact = args.flag('exact');
-  const afterEpoch = args.count('after-epoch');
+  const to = targetFrom(args.to, ports);
+  const isExact = args.exact;
+  const afterEpoch = args['after-epoch'];
   if (isExact && afterEpoch !== null) {
     throw new InvocationError(
       '--after-epoch cannot be used with --exact, which keeps the epochs; omit one of them',
     );
   }
-  const hasMembers = args.text('server') !== null;
-  const joins = args.flag('join');
-  if ((hasMembers || joins) && (!args.flag('once') || args.count('myid') !== null)) {
+  const hasMembers = args.server !== null;
+  const joins = args.join;
+  if ((hasMembers || joins) && (!args.once || args.myid !== null)) {
     throw new InvocationError(
       `${joins ? '--join' : '--server'} is for a command that all members run before each start; use it with --once and without --myid, or omit it`,
     );
@@ -160,52 +141,52 @@ async function run(args: Arguments, context: Context): Promise<number> {
   const target = {
     dataDir: directory,
     dataLogDir: dataLogDir ?? directory,
-    myid: args.count('myid'),
+    myid: args.myid,
   };
   const request = requestOf(args);
-  if (args.flag('once') && (await wasRestored(directory, request, ports.disk))) {
-    if (args.flag('json')) ports.out.json({ directory, alreadyRestored: true });
+  if (args.once && (await wasRestored(directory, request, ports.disk))) {
+    if (args.json) ports.out.json({ directory, alreadyRestored: true });
     else ports.out.line(`${directory} was already restored; nothing has changed`);
     return Exit.FINE;
   }
   await checkTarget(target, ports.disk);
   // A member that has lost its disk must not bring another history to the running ensemble.
   const running = hasMembers
-    ? (await firstWithQuorum(await context.openTarget(args))).server
+    ? (await firstWithQuorum(await context.openTarget({ ...NO_TARGET, ...args }))).server
     : null;
   if (running !== null || joins) {
     const mustWait = hasMembers && running === null;
     if (!mustWait) await recordJoin(directory, request, ports.disk);
     const sender = running === null ? 'the ensemble' : `${running} has a quorum, which`;
     const why = mustWait ? 'no member has a quorum yet' : `${sender} will send its data`;
-    if (args.flag('json')) ports.out.json({ directory, joins: running });
+    if (args.json) ports.out.json({ directory, joins: running });
     else ports.out.line(`nothing was restored: ${why}`);
     return mustWait ? NO_QUORUM : Exit.FINE;
   }
   const loaded = await loadRestoreSource(to, args, ports);
   // A new history removes them itself, with the same result on members with and without the option.
-  const withEphemerals = !(isExact && args.flag('without-ephemerals'));
+  const withEphemerals = !(isExact && args['without-ephemerals']);
   const part = takePart(loaded.database, { path, withEphemerals, tree: loaded.tree });
   const zxid = part.lastTxnZxid;
   const { highestEpoch, newestMs, later } = loaded;
   const known = { highestEpoch, newestMs, later, lostEpoch: afterEpoch ?? 0 };
   const history = isExact
     ? ({ kind: 'exact', epochs: loaded.epochs } as const)
-    : ({ kind: 'new', ...known, areClientsStopped: args.flag('clients-stopped') } as const);
+    : ({ kind: 'new', ...known, areClientsStopped: args['clients-stopped'] } as const);
   const options = { ...target, request, originalMyid: hasMembers ? null : loaded.myid, history };
   const written = await writeRestore(part, options, ports);
   report({ ...written, directory, dataLogDir, loaded, part, zxid }, args, ports);
   return Exit.FINE;
-}
+});
 
 /** Returns the arguments that select a state as they were typed, so that no backup is needed. */
-function requestOf(args: Arguments): string {
-  const options = ['to', 'path', 'after-epoch'].flatMap((name) => {
-    const value = args.text(name);
+function requestOf(args: Args): string {
+  const options = (['to', 'path', 'after-epoch'] as const).flatMap((name) => {
+    const value = args[name];
     return value === null ? [] : [`--${name}`, value];
   });
-  if (args.flag('exact')) options.push('--exact');
-  return [withoutSlash(args.operand(0)), ...options].join(' ');
+  if (args.exact) options.push('--exact');
+  return [withoutSlash(args.backup), ...options].join(' ');
 }
 
 type PartWanted = {
@@ -271,7 +252,7 @@ const REPEAT_WARNING = 'data versions that were issued after this state of the b
 const EXACT_WARNING =
   'this exact copy is for inspection: sessions continue, and zxids, versions and sequential numbers can repeat';
 
-function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): void {
+function report(restored: Restored, args: Args, { out, time }: DiskPorts): void {
   const { directory, dataLogDir, loaded, part, file, copied, zxid, history, myid } = restored;
   const notes = loaded.notes.concat(
     loaded.later.damaged.map(
@@ -283,7 +264,7 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
   const sessionCount = history === null ? part.sessions.size : 0;
   const txnTime = loaded.txnMs === null ? null : time.format(loaded.txnMs);
   const warning = history === null ? EXACT_WARNING : REPEAT_WARNING;
-  if (args.flag('json')) {
+  if (args.json) {
     out.json({
       directory,
       file: file.path,
@@ -327,13 +308,13 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
   out.line(`to start a server on it, set dataDir=${withSlashes(directory)}${logDir}`);
 }
 
-function historyLines(history: NewHistory, args: Arguments): readonly string[] {
+function historyLines(history: NewHistory, args: Args): readonly string[] {
   const sessions = toPlural(history.expiredSessionCount, 'session');
   const ephemerals = toPlural(history.removedEphemeralCount, 'ephemeral znode');
   return [
     `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
     'in an ensemble, every member must show this zxid; restore all of them before you start one',
-    ...(args.flag('clients-stopped')
+    ...(args['clients-stopped']
       ? []
       : [
           'an earlier client may still trust its lock, so Okapi opens no session for one session timeout after its start; start Apache ZooKeeper no earlier than maxSessionTimeout after the last old server has stopped',

@@ -1,8 +1,7 @@
 import { type Config, ConfigError, warningsOfMember, withMyid } from '../../../config/config.ts';
 import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { type DataSource, findDataSource } from '../data-source.ts';
+import { type DataSource, type DataSourceOptions, findDataSource } from '../data-source.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { examineKeeperSettings } from './doctor-keeper.ts';
 import { examineKeytab } from './doctor-keytab.ts';
@@ -24,11 +23,11 @@ const TOPIC = 'configuration';
  * @throws CommandError if the argument names no data of a server
  */
 export async function examineConfig(
-  args: Arguments,
+  args: DataSourceOptions & { readonly data: string | null },
   ports: DiskPorts,
   diagnosis: Diagnosis,
 ): Promise<ExaminedConfig | null> {
-  let place = args.optionalOperand(0);
+  let place = args.data;
   if (place === null) {
     place = await ports.defaultConfigFile();
     ports.out.error(`Using config: ${place}`);

@@ -3,9 +3,7 @@ import type { Finding } from '../../../server/startup/finding.ts';
 import { openAccessText } from '../../../server/startup/open-access.ts';
 import { checkStart } from '../../../server/startup/start-checks.ts';
 import { planThreads, type ThreadPlan } from '../../../server/startup/thread-plan.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
@@ -23,35 +21,31 @@ import { examinePeers } from './doctor-peers.ts';
 import { examineReplaced } from './doctor-replaced.ts';
 import { type ExaminedState, examineState } from './doctor-state.ts';
 
-export const doctor: Command = {
-  text: {
-    name: 'doctor',
-    description:
-      'Checks whether a server can start with a configuration and its data. Prints what the ' +
-      'server would load, skip, truncate or delete, and how much memory and disk space it needs. ' +
-      'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.10, and its server can be running. ' +
-      'The command does not change the data. For an ensemble member, it also checks the settings ' +
-      'that must match against the running members, and tests TLS connections to them. It lists ' +
-      'what is open to everyone.\n\n' +
-      'Run it as the server’s user. The exit code is 1 if the start would fail, or if there is ' +
-      'an error to fix first.',
-    operands: [
-      {
-        name: 'data',
-        describe: `${DATA_SOURCE_WORD}; default: the zoo.cfg that okapi start finds`,
-        required: false,
-      },
-    ],
-    options: [JSON_OPTION],
-    examples: [
-      ['doctor /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],
-      ['doctor /var/lib/zookeeper', 'a data directory, with default settings'],
-    ],
+const TEXT = {
+  name: 'doctor',
+  description:
+    'Checks whether a server can start with a configuration and its data. Prints what the ' +
+    'server would load, skip, truncate or delete, and how much memory and disk space it needs. ' +
+    'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.10, and its server can be running. ' +
+    'The command does not change the data. For an ensemble member, it also checks the settings ' +
+    'that must match against the running members, and tests TLS connections to them. It lists ' +
+    'what is open to everyone.\n\n' +
+    'Run it as the server’s user. The exit code is 1 if the start would fail, or if there is ' +
+    'an error to fix first.',
+  operands: {
+    data: {
+      describe: `${DATA_SOURCE_WORD}; default: the zoo.cfg that okapi start finds`,
+      required: false,
+    },
   },
-  run,
-};
+  options: { ...JSON_OPTION },
+  examples: [
+    ['doctor /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],
+    ['doctor /var/lib/zookeeper', 'a data directory, with default settings'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const doctor = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const diagnosis = new Diagnosis();
   const config = await examineConfig(args, ports, diagnosis);
@@ -67,7 +61,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     state = await examineState(config.source, ports, diagnosis);
   }
   const { out } = ports;
-  if (args.flag('json')) {
+  if (args.json) {
     for (const { severity, topic, what, remedy, preventsStart } of diagnosis.findings) {
       out.json({ severity, topic, what, remedy, preventsStart });
     }
@@ -81,7 +75,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     out.line(verdictText(diagnosis));
   }
   return diagnosis.count('error') > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
-}
+});
 
 /** It is no finding, because it holds for most healthy servers. */
 function closedAdminText({ config }: ExaminedConfig['source']): string | null {

@@ -1,8 +1,11 @@
 import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { hexText, pathText, sizeText } from '../../output/value-text.ts';
@@ -17,73 +20,66 @@ import { loadTree, scanSnapshot } from './snapshot-place.ts';
 import { findSnapshotSource, SNAPSHOT_WORD } from './snapshot-source.ts';
 import { digestText } from './snapshot-text.ts';
 
-export const snapshotCompare: Command = {
-  text: {
-    name: 'snapshot compare',
-    description:
-      'Compares two snapshots, or the data of two servers. Prints the znodes and sessions that ' +
-      'only one of them has, and for the others the differences in data, ACL, owner, versions, ' +
-      'zxids and times. The order of znodes, ACL list numbering and compression are ignored. The ' +
-      'exit code is 0 if there are no differences, otherwise 1.\n\n' +
-      'When comparing two files, only A is kept in memory.',
-    operands: [
-      { ...SNAPSHOT_WORD, name: 'A' },
-      { ...SNAPSHOT_WORD, name: 'B' },
-    ],
-    options: [
-      {
-        name: 'path',
-        value: 'path',
-        describe: 'compare only this znode and its descendants, without sessions',
-      },
-      {
-        name: 'ignore',
-        value: 'what',
-        describe: `ignore these kinds of differences, as in times,zxids: ${COMPARED_FIELDS.join(', ')} (everything below /zookeeper)`,
-      },
-      {
-        name: 'limit',
-        value: 'n',
-        isCount: true,
-        describe: 'number of differences to print, default 100; all are counted',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['snapshot compare snapshot.5 snapshot.9', 'print what has changed'],
-      [
-        'snapshot compare zk1/zoo.cfg zk2/zoo.cfg --ignore sessions',
-        'check that two servers have the same data',
-      ],
-      ['snapshot compare A B --ignore times,zxids,versions', 'compare only the content'],
-    ],
+const TEXT = {
+  name: 'snapshot compare',
+  description:
+    'Compares two snapshots, or the data of two servers. Prints the znodes and sessions that ' +
+    'only one of them has, and for the others the differences in data, ACL, owner, versions, ' +
+    'zxids and times. The order of znodes, ACL list numbering and compression are ignored. The ' +
+    'exit code is 0 if there are no differences, otherwise 1.\n\n' +
+    'When comparing two files, only A is kept in memory.',
+  operands: { A: { ...SNAPSHOT_WORD }, B: { ...SNAPSHOT_WORD } },
+  options: {
+    path: {
+      value: 'path',
+      describe: 'compare only this znode and its descendants, without sessions',
+    },
+    ignore: {
+      value: 'what',
+      describe: `ignore these kinds of differences, as in times,zxids: ${COMPARED_FIELDS.join(', ')} (everything below /zookeeper)`,
+    },
+    limit: {
+      value: 'n',
+      isCount: true,
+      describe: 'number of differences to print, default 100; all are counted',
+    },
+    ...JSON_OPTION,
   },
-  run,
-};
+  examples: [
+    ['snapshot compare snapshot.5 snapshot.9', 'print what has changed'],
+    [
+      'snapshot compare zk1/zoo.cfg zk2/zoo.cfg --ignore sessions',
+      'check that two servers have the same data',
+    ],
+    ['snapshot compare A B --ignore times,zxids,versions', 'compare only the content'],
+  ],
+} as const satisfies Declaration;
 
 const DEFAULT_LIMIT = 100;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+type Args = Arguments<typeof TEXT>;
+
+export const snapshotCompare = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args);
   const ignored = ignoredFrom(args);
   if (path !== null && path !== '/') ignored.add('sessions');
   const printer = new DifferencePrinter(args, ports);
-  const sourceA = await findSnapshotSource(args.operand(0), args, ports);
-  const sourceB = await findSnapshotSource(args.operand(1), args, ports);
+  const sourceA = await findSnapshotSource(args.A, args, ports);
+  const sourceB = await findSnapshotSource(args.B, args, ports);
   const a = await loadTree(sourceA, ports);
-  const options = { ignored, path: path ?? '/', time: ports.time, file: args.operand(1) };
+  const options = { ignored, path: path ?? '/', time: ports.time, file: args.B };
   const differences = new SnapshotDifferences(a.database, options, (it) => printer.print(it));
   const b = await scanSnapshot(sourceB, ports, differences);
   differences.finish();
   printer.total();
   const isSound = [checkDigest('A', a.scan, ports), checkDigest('B', b, ports)].every(Boolean);
   return isSound && printer.count === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
-}
+});
 
-function ignoredFrom(args: Arguments): Set<ComparedField> {
+function ignoredFrom(args: Args): Set<ComparedField> {
   const ignored = new Set<ComparedField>();
-  for (const word of (args.text('ignore') ?? '').split(',')) {
+  for (const word of (args.ignore ?? '').split(',')) {
     const name = word.trim();
     if (name === '') continue;
     const field = COMPARED_FIELDS.find((it) => it === name);
@@ -111,9 +107,9 @@ class DifferencePrinter {
   readonly #limit: number;
   readonly #ports: DiskPorts;
 
-  constructor(args: Arguments, ports: DiskPorts) {
-    this.#isJson = args.flag('json');
-    this.#limit = args.count('limit') ?? DEFAULT_LIMIT;
+  constructor(args: Args, ports: DiskPorts) {
+    this.#isJson = args.json;
+    this.#limit = args.limit ?? DEFAULT_LIMIT;
     this.#ports = ports;
   }
 

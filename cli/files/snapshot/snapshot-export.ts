@@ -2,9 +2,12 @@ import { withSlashes } from '../../../lib/file-path.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -15,61 +18,53 @@ import { checkIsFree, writeDataDirectory } from './new-data-directory.ts';
 
 const COMPRESSIONS: readonly SnapshotCompression[] = ['none', 'gz', 'snappy'];
 
-export const snapshotExport: Command = {
-  text: {
-    name: 'snapshot export',
-    description:
-      'Writes the state of a server, with its sessions, to a new data directory: one snapshot ' +
-      'file, and copies of myid, acceptedEpoch and currentEpoch. Okapi and Apache ZooKeeper 3.4 ' +
-      'or later can start from it. The original data does not change.\n\n' +
-      'If the server is running, the result is its state at one zxid, which is printed. To roll ' +
-      'back to Apache ZooKeeper without losing changes, stop the server first.',
-    operands: [
-      { name: 'data', describe: DATA_SOURCE_WORD },
-      { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
-    ],
-    options: [
-      {
-        name: 'compression',
-        value: 'kind',
-        choices: COMPRESSIONS,
-        describe:
-          'compress the snapshot (Apache ZooKeeper before 3.6 reads only uncompressed ones)',
-      },
-      {
-        name: 'without-digest',
-        value: null,
-        describe: 'omit the digest, for Apache ZooKeeper 3.9 with digest.enabled=false',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      [
-        'snapshot export zoo.cfg /var/lib/zookeeper-new',
-        'then start a server with dataDir=/var/lib/zookeeper-new',
-      ],
-      ['snapshot export /var/lib/okapi ./copy --compression gz', 'a compressed copy'],
-    ],
+const TEXT = {
+  name: 'snapshot export',
+  description:
+    'Writes the state of a server, with its sessions, to a new data directory: one snapshot ' +
+    'file, and copies of myid, acceptedEpoch and currentEpoch. Okapi and Apache ZooKeeper 3.4 ' +
+    'or later can start from it. The original data does not change.\n\n' +
+    'If the server is running, the result is its state at one zxid, which is printed. To roll ' +
+    'back to Apache ZooKeeper without losing changes, stop the server first.',
+  operands: {
+    data: { describe: DATA_SOURCE_WORD },
+    directory: { describe: 'the new data directory; it must be empty or not exist' },
   },
-  run,
-};
+  options: {
+    compression: {
+      value: 'kind',
+      choices: COMPRESSIONS,
+      describe: 'compress the snapshot (Apache ZooKeeper before 3.6 reads only uncompressed ones)',
+    },
+    'without-digest': {
+      describe: 'omit the digest, for Apache ZooKeeper 3.9 with digest.enabled=false',
+    },
+    ...JSON_OPTION,
+  },
+  examples: [
+    [
+      'snapshot export zoo.cfg /var/lib/zookeeper-new',
+      'then start a server with dataDir=/var/lib/zookeeper-new',
+    ],
+    ['snapshot export /var/lib/okapi ./copy --compression gz', 'a compressed copy'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const snapshotExport = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
-  const source = await findDataSource(args.operand(0), args, ports);
-  const target = args.operand(1);
+  const source = await findDataSource(args.data, args, ports);
+  const target = args.directory;
   await checkIsFree(target, ports);
   const loaded = await loadData(source, ports, {
     placesHold: true,
-    withoutDigest: args.flag('without-digest'),
+    withoutDigest: args['without-digest'],
   });
-  const compression =
-    COMPRESSIONS.find((it) => it === args.text('compression')) ?? ('none' as const);
+  const compression = COMPRESSIONS.find((it) => it === args.compression) ?? ('none' as const);
   const options = { target, source, compression };
   const { file, copied } = await writeDataDirectory(loaded.database, options, ports);
   report({ source, target, loaded, file, copied }, args, ports);
   return loaded.digestMismatchCount > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
-}
+});
 
 type Exported = {
   readonly source: DataSource;
@@ -79,10 +74,10 @@ type Exported = {
   readonly copied: readonly string[];
 };
 
-function report(exported: Exported, args: Arguments, { out }: DiskPorts): void {
+function report(exported: Exported, args: Arguments<typeof TEXT>, { out }: DiskPorts): void {
   const { source, target, loaded, file, copied } = exported;
   const { database, user, orphans, digestMismatchCount } = loaded;
-  if (args.flag('json')) {
+  if (args.json) {
     out.json({
       directory: target,
       file: file.path,

@@ -8,9 +8,8 @@ import { writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import { snapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import { type SnapshotScan, scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import { type Context, type Download, openTargetPorts } from '../../command/context.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
+import { type Download, openTargetPorts } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
@@ -20,29 +19,24 @@ import { hexText } from '../../output/value-text.ts';
 import { checkIsFree } from './new-data-directory.ts';
 import { compressionOf } from './snapshot-source.ts';
 
-export const snapshotSave: Command = {
-  text: {
-    name: 'snapshot save',
-    description:
-      'Copies the current state of a running Okapi server over the network into a new data ' +
-      'directory. It reads the copy back to verify its checksums and digest. Given several ' +
-      'servers, it uses the first that has a quorum. okapi restore accepts the directory as a ' +
-      'backup.\n\n' +
-      `${NEEDS_AUTHORIZATION}`,
-    operands: [
-      { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
-    ],
-    options: SERVER_OPTIONS,
-    examples: [
-      ['snapshot save /backup/monday -s zk1,zk2 --token-file token', 'without access to the disk'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'snapshot save',
+  description:
+    'Copies the current state of a running Okapi server over the network into a new data ' +
+    'directory. It reads the copy back to verify its checksums and digest. Given several ' +
+    'servers, it uses the first that has a quorum. okapi restore accepts the directory as a ' +
+    'backup.\n\n' +
+    `${NEEDS_AUTHORIZATION}`,
+  operands: { directory: { describe: 'the new data directory; it must be empty or not exist' } },
+  options: SERVER_OPTIONS,
+  examples: [
+    ['snapshot save /backup/monday -s zk1,zk2 --token-file token', 'without access to the disk'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const snapshotSave = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
-  const directory = args.operand(0);
+  const directory = args.directory;
   await checkIsFree(directory, ports);
   const target = await openTargetPorts(args, context);
   const { server, reasons } = await firstWithQuorum(target);
@@ -69,7 +63,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   );
   const { nodeCount: znodes, sessionCount: sessions, fileBytes: bytes } = scan;
   const hasDigest = scan.verdict === 'equal';
-  if (args.flag('json')) {
+  if (args.json) {
     const digest = hasDigest ? hexText(scan.digest) : null;
     ports.out.json({ server, file, bytes, zxid: hexText(zxid), znodes, sessions, digest });
     return Exit.FINE;
@@ -78,7 +72,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line(`saved zxid ${hexText(zxid)} of ${server}: ${content}, ${toBytesText(bytes!)}`);
   ports.out.line(`verified: checksums${hasDigest ? ' and digest' : '; it has no digest'}`);
   return Exit.FINE;
-}
+});
 
 /** Writes a snapshot, which gets its name when it is verified. Leaves no file after an error. */
 async function store(

@@ -7,18 +7,21 @@ import {
   type SnapshotCompression,
 } from '../../../storage/snapshot/snapshot-format.ts';
 import type { SnapshotFileSource } from '../../../storage/snapshot/snapshot-scan.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { type DataSource, findDataSource, namesIn } from '../data-source.ts';
+import {
+  type DataSource,
+  type DataSourceOptions,
+  findDataSource,
+  namesIn,
+} from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
 
-export const SNAPSHOT_WORD: Operand = {
-  name: 'snapshot',
+export const SNAPSHOT_WORD = {
   describe:
     'a snapshot file; or, for the state that a server would load, its data directory or zoo.cfg',
-};
+} as const satisfies Operand;
 
 /** A snapshot to read: one file, or the state that a server with these directories would load. */
 export type SnapshotSource =
@@ -32,7 +35,7 @@ export type SnapshotSource =
  */
 export async function findSnapshotSource(
   place: string,
-  args: Arguments,
+  args: DataSourceOptions,
   ports: DiskPorts,
 ): Promise<SnapshotSource> {
   if ((await namesIn(place, ports)) !== null) return dataSource(place, args, ports);
@@ -53,7 +56,7 @@ export async function findSnapshotSource(
 
 async function dataSource(
   place: string,
-  args: Arguments,
+  args: DataSourceOptions,
   ports: DiskPorts,
 ): Promise<SnapshotSource> {
   return { kind: 'data', path: place, data: await findDataSource(place, args, ports) };

@@ -1,8 +1,6 @@
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText, pathText } from '../../output/value-text.ts';
@@ -12,62 +10,49 @@ import { findSnapshotSource, SNAPSHOT_WORD } from './snapshot-source.ts';
 import { SnapshotStatistics, type SubtreeSize } from './snapshot-statistics.ts';
 import { digestText, totalJson } from './snapshot-text.ts';
 
-export const snapshotSummary: Command = {
-  text: {
-    name: 'snapshot summary',
-    description:
-      'Counts the znodes, sessions and ACL lists of a snapshot, and checks its digest. Lists the ' +
-      'largest znodes, the znodes with the most children, and the size of each subtree. The exit ' +
-      'code is 1 if the snapshot is corrupt or its digest does not match its znodes.',
-    operands: [SNAPSHOT_WORD],
-    options: [
-      { name: 'path', value: 'path', describe: 'count only this znode and its descendants' },
-      {
-        name: 'depth',
-        value: 'n',
-        isCount: true,
-        describe: 'depth of the subtree table; default 1',
-      },
-      {
-        name: 'limit',
-        value: 'n',
-        isCount: true,
-        describe: 'maximum rows per table; default 10',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['snapshot summary zoo.cfg', 'the state that a server would load'],
-      ['snapshot summary snapshot.5 --depth 3 --limit 50', 'find the largest subtrees'],
-      ['snapshot summary snapshot.5 --path /kafka', 'only a subtree'],
-    ],
+const TEXT = {
+  name: 'snapshot summary',
+  description:
+    'Counts the znodes, sessions and ACL lists of a snapshot, and checks its digest. Lists the ' +
+    'largest znodes, the znodes with the most children, and the size of each subtree. The exit ' +
+    'code is 1 if the snapshot is corrupt or its digest does not match its znodes.',
+  operands: { snapshot: SNAPSHOT_WORD },
+  options: {
+    path: { value: 'path', describe: 'count only this znode and its descendants' },
+    depth: { value: 'n', isCount: true, describe: 'depth of the subtree table; default 1' },
+    limit: { value: 'n', isCount: true, describe: 'maximum rows per table; default 10' },
+    ...JSON_OPTION,
   },
-  run,
-};
+  examples: [
+    ['snapshot summary zoo.cfg', 'the state that a server would load'],
+    ['snapshot summary snapshot.5 --depth 3 --limit 50', 'find the largest subtrees'],
+    ['snapshot summary snapshot.5 --path /kafka', 'only a subtree'],
+  ],
+} as const satisfies Declaration;
 
 const DEFAULT_DEPTH = 1;
 const DEFAULT_LIMIT = 10;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const snapshotSummary = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args) ?? '/';
-  const limit = args.count('limit') ?? DEFAULT_LIMIT;
+  const limit = args.limit ?? DEFAULT_LIMIT;
   const statistics = new SnapshotStatistics({
     path,
-    depth: args.count('depth') ?? DEFAULT_DEPTH,
+    depth: args.depth ?? DEFAULT_DEPTH,
     limit,
   });
-  const source = await findSnapshotSource(args.operand(0), args, ports);
+  const source = await findSnapshotSource(args.snapshot, args, ports);
   const scan = await scanSnapshot(source, ports, statistics);
-  if (args.flag('json')) {
+  if (args.json) {
     for (const object of jsonOf(statistics, scan, limit)) ports.out.json(object);
   } else {
-    for (const line of report(statistics, scan, { place: args.operand(0), path, limit })) {
+    for (const line of report(statistics, scan, { place: args.snapshot, path, limit })) {
       ports.out.line(line);
     }
   }
   return scan.verdict === 'different' ? Exit.FOUND_PROBLEM : Exit.FINE;
-}
+});
 
 type ReportFacts = { readonly place: string; readonly path: string; readonly limit: number };
 

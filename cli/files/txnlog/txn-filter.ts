@@ -3,8 +3,8 @@ import { isBelow } from '../../../lib/text/znode-path.ts';
 import { compareInt64, equalInt64, int64ToNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
-import { type Arguments, parseId } from '../../command/arguments.ts';
-import type { CommandOption } from '../../command/command.ts';
+import { parseId } from '../../command/arguments.ts';
+import type { Options, Values } from '../../command/command.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { MOMENT_FORM, type Moment, parseMoment } from '../../command/moment.ts';
 import type { WallClock } from '../../output/output.ts';
@@ -22,28 +22,28 @@ export type TxnFilter = {
   readonly types: ReadonlySet<string> | null;
 };
 
-export const FILTER_OPTIONS: readonly CommandOption[] = [
-  { name: 'from', value: 'zxid', describe: 'only transactions from this zxid on' },
-  { name: 'to', value: 'zxid', describe: 'only transactions up to this zxid' },
-  { name: 'since', value: 'time', describe: `only transactions from this time on, ${MOMENT_FORM}` },
-  { name: 'until', value: 'time', describe: 'only transactions up to this time' },
-  { name: 'path', value: 'path', describe: 'only transactions on this znode or its descendants' },
-  { name: 'session', value: 'id', describe: 'only transactions of this session' },
-  { name: 'type', value: 'names', describe: 'only these types, as in create,multi,error' },
-];
+export const FILTER_OPTIONS = {
+  from: { value: 'zxid', parse: parseId, describe: 'only transactions from this zxid on' },
+  to: { value: 'zxid', parse: parseId, describe: 'only transactions up to this zxid' },
+  since: { value: 'time', describe: `only transactions from this time on, ${MOMENT_FORM}` },
+  until: { value: 'time', describe: 'only transactions up to this time' },
+  path: { value: 'path', describe: 'only transactions on this znode or its descendants' },
+  session: { value: 'id', describe: 'only transactions of this session' },
+  type: { value: 'names', describe: 'only these types, as in create,multi,error' },
+} as const satisfies Options;
 
 /** @throws InvocationError */
-export function filterFrom(args: Arguments, time: WallClock): TxnFilter {
-  const [since, until] = [args.text('since'), args.text('until')];
-  const session = args.text('session');
+export function filterFrom(args: Values<typeof FILTER_OPTIONS>, time: WallClock): TxnFilter {
+  const [since, until] = [args.since, args.until];
+  const session = args.session;
   return {
-    from: args.zxid('from'),
-    to: args.zxid('to'),
+    from: args.from,
+    to: args.to,
     since: since === null ? null : parseMoment(since, '--since', time),
     until: until === null ? null : parseMoment(until, '--until', time, { allowsFuture: true }),
     path: pathFrom(args),
     session: session === null ? null : parseId(session, `--session ${session}`, 'session id'),
-    types: typesFrom(args.text('type')),
+    types: typesFrom(args.type),
   };
 }
 

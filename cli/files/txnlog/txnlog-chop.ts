@@ -12,9 +12,13 @@ import { readCommitRecord } from '../../../storage/metadata/replica-metadata.ts'
 import { validValue } from '../../../storage/metadata/stored.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { parseId } from '../../command/arguments.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -22,57 +26,49 @@ import { namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
 import { type ScanEnd, scanLog } from './txnlog-scan.ts';
 
-export const txnlogChop: Command = {
-  text: {
-    name: 'txnlog chop',
-    description:
-      'Writes a copy of a transaction log, truncated after a given zxid, which the log must ' +
-      'contain. The original is unchanged unless you use --in-place, which keeps a backup ' +
-      'copy.\n\n' +
-      'Servers ignore the new file under its default name. To use it, replace the log with it, ' +
-      'and remove later logs, later snapshots and the checkpoint. --in-place fails while an ' +
-      'Okapi server is running. Apache ZooKeeper does not lock its directory, so make sure that ' +
-      'it is stopped.',
-    operands: [{ name: 'log', describe: 'a log file' }],
-    options: [
-      {
-        name: 'after',
-        value: 'zxid',
-        required: true,
-        describe: 'the last transaction to keep, as in 0x100000001; required',
-      },
-      {
-        name: 'out',
-        value: 'file',
-        conflicts: 'in-place',
-        describe: 'the new file; default: chopped.<name> beside the log',
-      },
-      {
-        name: 'in-place',
-        value: null,
-        describe: 'truncate the log itself, and keep a copy as before-chop.<name>',
-      },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['txnlog chop log.1 --after 0x3e8', 'writes chopped.log.1'],
-      [
-        'txnlog chop log.1 --after 0x3e8 --out /restore/version-2/log.1',
-        'writes log.1 in another directory',
-      ],
-      ['txnlog chop log.1 --after 0x3e8 --in-place', 'only while the server is stopped'],
-    ],
+const TEXT = {
+  name: 'txnlog chop',
+  description:
+    'Writes a copy of a transaction log, truncated after a given zxid, which the log must ' +
+    'contain. The original is unchanged unless you use --in-place, which keeps a backup ' +
+    'copy.\n\n' +
+    'Servers ignore the new file under its default name. To use it, replace the log with it, ' +
+    'and remove later logs, later snapshots and the checkpoint. --in-place fails while an ' +
+    'Okapi server is running. Apache ZooKeeper does not lock its directory, so make sure that ' +
+    'it is stopped.',
+  operands: { log: { describe: 'a log file' } },
+  options: {
+    after: {
+      value: 'zxid',
+      parse: parseId,
+      required: true,
+      describe: 'the last transaction to keep, as in 0x100000001; required',
+    },
+    out: {
+      value: 'file',
+      conflicts: 'in-place',
+      describe: 'the new file; default: chopped.<name> beside the log',
+    },
+    'in-place': { describe: 'truncate the log itself, and keep a copy as before-chop.<name>' },
+    ...JSON_OPTION,
   },
-  run,
-};
+  examples: [
+    ['txnlog chop log.1 --after 0x3e8', 'writes chopped.log.1'],
+    [
+      'txnlog chop log.1 --after 0x3e8 --out /restore/version-2/log.1',
+      'writes log.1 in another directory',
+    ],
+    ['txnlog chop log.1 --after 0x3e8 --in-place', 'only while the server is stopped'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const txnlogChop = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
-  const path = args.operand(0);
-  const after = args.zxid('after')!;
+  const path = args.log;
+  const after = args.after;
   await checkIsLog(path, ports.disk);
-  if (!args.flag('in-place')) {
-    const target = args.text('out') ?? beside(path, 'chopped');
+  if (!args['in-place']) {
+    const target = args.out ?? beside(path, 'chopped');
     return report(
       await chop(path, after, target, ports),
       { path, target, kept: null },
@@ -91,7 +87,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   } finally {
     await new Promise<void>((resolve) => ports.disk.unlockDirectory(directory, () => resolve()));
   }
-}
+});
 
 type Cut = {
   /** Size in bytes of the kept part. */
@@ -172,12 +168,12 @@ async function lock(directory: string, disk: Disk): Promise<void> {
 async function report(
   cut: Cut,
   files: { readonly path: string; readonly target: string; readonly kept: string | null },
-  args: Arguments,
+  args: Arguments<typeof TEXT>,
   ports: DiskPorts,
 ): Promise<Exit> {
   const { path, target, kept } = files;
-  const later = await filesAfter(path, args.zxid('after')!, ports);
-  if (args.flag('json')) {
+  const later = await filesAfter(path, args.after, ports);
+  if (args.json) {
     ports.out.json({
       file: target,
       keptTxns: cut.keptCount,
@@ -188,7 +184,7 @@ async function report(
     return Exit.FINE;
   }
   ports.out.line(
-    `${target} ends with zxid ${hexText(args.zxid('after')!)}: ${toPlural(cut.keptCount, 'txn')} kept, ${cut.droppedCount} dropped`,
+    `${target} ends with zxid ${hexText(args.after)}: ${toPlural(cut.keptCount, 'txn')} kept, ${cut.droppedCount} dropped`,
   );
   if (kept !== null) ports.out.line(`${kept} is a copy of the original log`);
   if (later.length > 0) {

@@ -2,9 +2,12 @@ import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_MINUS_ONE, int64ToNumber } from '../../../protocol/int64.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import {
+  type Arguments,
+  type Declaration,
+  defineCommand,
+  JSON_OPTION,
+} from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -14,36 +17,33 @@ import { decodeEntry, headerJson, opJson } from './txn-view.ts';
 import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
 import { type ScanEnd, type ScannedEntry, scanLog } from './txnlog-scan.ts';
 
-export const txnlogDump: Command = {
-  text: {
-    name: 'txnlog dump',
-    description:
-      'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.10 transaction logs ' +
-      '(write-ahead logs), one per line: time, zxid, session, cxid, type and changes. It is safe ' +
-      'to run while a server is writing to the log. The exit code is 1 if a log is corrupt.',
-    operands: [LOG_WORD],
-    options: [
-      ...FILTER_OPTIONS,
-      { name: 'data', value: null, describe: 'also print the data of znodes, as text or base64' },
-      JSON_OPTION,
-    ],
-    examples: [
-      ['txnlog dump /var/lib/zookeeper', 'all logs of a data directory'],
-      [
-        'txnlog dump log.100000001 --path /app --type delete,multi',
-        'who deleted something below /app',
-      ],
-      ['txnlog dump zoo.cfg --from 0x2000003e8 --data --json', 'for jq'],
-    ],
+const TEXT = {
+  name: 'txnlog dump',
+  description:
+    'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.10 transaction logs ' +
+    '(write-ahead logs), one per line: time, zxid, session, cxid, type and changes. It is safe ' +
+    'to run while a server is writing to the log. The exit code is 1 if a log is corrupt.',
+  operands: { log: LOG_WORD },
+  options: {
+    ...FILTER_OPTIONS,
+    data: { describe: 'also print the data of znodes, as text or base64' },
+    ...JSON_OPTION,
   },
-  run,
-};
+  examples: [
+    ['txnlog dump /var/lib/zookeeper', 'all logs of a data directory'],
+    [
+      'txnlog dump log.100000001 --path /app --type delete,multi',
+      'who deleted something below /app',
+    ],
+    ['txnlog dump zoo.cfg --from 0x2000003e8 --data --json', 'for jq'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const txnlogDump = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const filter = filterFrom(args, ports.time);
   const printer = new TxnPrinter(filter, args, ports);
-  const { logs } = await findLogFiles(args.operand(0), args, ports);
+  const { logs } = await findLogFiles(args.log, args, ports);
   let exit: Exit = Exit.FINE;
   let afterZxid: Int64 = INT64_MINUS_ONE;
   for (const [index, { path }] of logs.entries()) {
@@ -57,7 +57,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   printer.total();
   return printer.unreadableCount > 0 ? Exit.FOUND_PROBLEM : exit;
-}
+});
 
 /**
  * Whether a file can be skipped because the next one begins at or before the first selected zxid.
@@ -80,11 +80,11 @@ class TxnPrinter {
   #printedCount = 0;
   #fileCount = 0;
 
-  constructor(filter: TxnFilter, args: Arguments, ports: DiskPorts) {
+  constructor(filter: TxnFilter, args: Arguments<typeof TEXT>, ports: DiskPorts) {
     this.#filter = filter;
     this.#ports = ports;
-    this.#isJson = args.flag('json');
-    this.#withData = args.flag('data');
+    this.#isJson = args.json;
+    this.#withData = args.data;
   }
 
   entry(path: string, { zxid, bytes, offset }: ScannedEntry): void {

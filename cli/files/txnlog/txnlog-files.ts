@@ -3,17 +3,15 @@ import { withoutSlash } from '../../../lib/file-path.ts';
 import type { DataFiles, ZxidFile } from '../../../storage/files/data-directories.ts';
 import { dataFilesIn } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { findDataSource, namesIn } from '../data-source.ts';
+import { type DataSourceOptions, findDataSource, namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
 
-export const LOG_WORD: Operand = {
-  name: 'log',
+export const LOG_WORD = {
   describe: 'a log file, a directory with log files, a data directory, or zoo.cfg',
-};
+} as const satisfies Operand;
 
 /** The log files to read. */
 export type LogFiles = {
@@ -30,7 +28,7 @@ export type LogFiles = {
  */
 export async function findLogFiles(
   place: string,
-  args: Arguments,
+  args: DataSourceOptions,
   ports: DiskPorts,
 ): Promise<LogFiles> {
   const names = await namesIn(place, ports);
@@ -55,7 +53,11 @@ export async function findLogFiles(
   return fromSource(place, args, ports);
 }
 
-async function fromSource(place: string, args: Arguments, ports: DiskPorts): Promise<LogFiles> {
+async function fromSource(
+  place: string,
+  args: DataSourceOptions,
+  ports: DiskPorts,
+): Promise<LogFiles> {
   const source = await findDataSource(place, args, ports);
   const logDir = `${source.dataLogDir}/version-2`;
   const snapDir = `${source.dataDir}/version-2`;

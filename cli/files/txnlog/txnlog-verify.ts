@@ -1,8 +1,6 @@
 import { basename } from 'node:path';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
@@ -10,41 +8,38 @@ import { type LogFinding, LogInspector } from './log-findings.ts';
 import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
 import { scanLog } from './txnlog-scan.ts';
 
-export const txnlogVerify: Command = {
-  text: {
-    name: 'txnlog verify',
-    description:
-      'Checks the header of each log file, the checksum of each transaction, that each ' +
-      'transaction can be decoded, and that no zxid is missing. An incomplete write at the end ' +
-      'of a log is normal after a crash. The exit code is 1 if there are problems, each of which ' +
-      'is printed with a suggested fix.',
-    operands: [LOG_WORD],
-    options: [JSON_OPTION],
-    examples: [
-      ['txnlog verify zoo.cfg', 'all logs of a server'],
-      ['txnlog verify log.100000001', 'one file'],
-      ['txnlog verify /backup/log --json', 'machine-readable output'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'txnlog verify',
+  description:
+    'Checks the header of each log file, the checksum of each transaction, that each ' +
+    'transaction can be decoded, and that no zxid is missing. An incomplete write at the end ' +
+    'of a log is normal after a crash. The exit code is 1 if there are problems, each of which ' +
+    'is printed with a suggested fix.',
+  operands: { log: LOG_WORD },
+  options: { ...JSON_OPTION },
+  examples: [
+    ['txnlog verify zoo.cfg', 'all logs of a server'],
+    ['txnlog verify log.100000001', 'one file'],
+    ['txnlog verify /backup/log --json', 'machine-readable output'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const txnlogVerify = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
-  const { logs, snapshots } = await findLogFiles(args.operand(0), args, ports);
+  const { logs, snapshots } = await findLogFiles(args.log, args, ports);
   const inspector = new LogInspector(snapshots);
   for (const [index, { path, zxid }] of logs.entries()) {
     inspector.begin(path);
     const options = { afterZxid: inspector.lastZxid };
     const end = await scanLog(path, options, ports, (entry) => inspector.entry(entry));
     inspector.end(end, { isLast: index === logs.length - 1, nameZxid: zxid });
-    if (args.flag('json')) ports.out.json(fileJson(inspector.files.at(-1)!));
+    if (args.json) ports.out.json(fileJson(inspector.files.at(-1)!));
   }
   const { files } = inspector;
-  if (args.flag('json')) ports.out.json(totalJson(files));
+  if (args.json) ports.out.json(totalJson(files));
   else for (const line of report(files)) ports.out.line(line);
   return problemsOf(files).length > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
-}
+});
 
 function report(files: readonly LogFinding[]): string[] {
   const head = ['file', 'txns', 'first', 'last', 'digests', 'used', 'end'];

@@ -1,52 +1,35 @@
-import type { Arguments } from '../../command/arguments.ts';
-import type { CommandText } from '../../command/command.ts';
+import type { Arguments, Declaration } from '../../command/command.ts';
 
-export const containerStartText: CommandText = {
+export const containerStartText = {
   name: 'container-start',
   description:
     'Starts a server in a container, configured by the environment variables of the official ' +
     'zookeeper image or the Bitnami or Confluent image. It writes zoo.cfg and myid unless they ' +
     'exist, and runs the server as an unprivileged user. The image calls this command; ' +
     'docs/reference/image.md lists the variables.',
-  operands: [
-    {
-      name: 'zoo.cfg',
+  operands: {
+    'zoo.cfg': {
       describe: 'path of the configuration file, or its name in $ZOOCFGDIR; default: the image’s',
       required: false,
     },
-  ],
+  },
   acceptsMoreOperands: true,
-  options: [
-    { name: 'prepare', value: null, describe: 'only check the variables, and write the files' },
-    {
-      name: 'draft',
-      value: null,
+  options: {
+    prepare: { describe: 'only check the variables, and write the files' },
+    draft: {
       describe: 'only write the official image’s zoo.cfg; it is replaced at startup unless edited',
     },
-    {
-      name: 'node-options',
-      value: null,
-      describe: 'only print the Node.js options for this container’s memory',
-    },
-    {
-      name: 'status',
-      value: null,
-      describe: 'only print the server’s mode; exit with 0 if it is serving clients',
-    },
-    {
-      name: 'live',
-      value: null,
-      describe: 'like --status, but exit with 0 if the server responds at all',
-    },
-    {
-      name: 'health',
-      value: null,
+    'node-options': { describe: 'only print the Node.js options for this container’s memory' },
+    status: { describe: 'only print the server’s mode; exit with 0 if it is serving clients' },
+    live: { describe: 'like --status, but exit with 0 if the server responds at all' },
+    health: {
       describe:
         'like --status, but exit with 0 if the server has loaded its data, even without a quorum',
     },
-  ],
+  },
   examples: [],
-};
+  endsProcess: true,
+} as const satisfies Declaration;
 
 const OTHER_ACTIONS = ['prepare', 'draft', 'node-options', 'status', 'live', 'health'] as const;
 
@@ -54,6 +37,6 @@ const OTHER_ACTIONS = ['prepare', 'draft', 'node-options', 'status', 'live', 'he
 export type ContainerAction = 'start' | (typeof OTHER_ACTIONS)[number];
 
 /** Returns what the options ask for. */
-export function containerAction(args: Arguments): ContainerAction {
-  return OTHER_ACTIONS.find((name) => args.flag(name)) ?? 'start';
+export function containerAction(args: Arguments<typeof containerStartText>): ContainerAction {
+  return OTHER_ACTIONS.find((name) => args[name]) ?? 'start';
 }

@@ -1,21 +1,18 @@
-import type { CommandOption, CommandText, Operand } from '../../command/command.ts';
+import type { Declaration, Operand, Options } from '../../command/command.ts';
 import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
 
-const CONFIG_OPERAND: Operand = {
-  name: 'zoo.cfg',
+const CONFIG_OPERAND = {
   describe:
     'path of the configuration file, or its name in $ZOOCFGDIR, else in the current directory, ' +
     'the archive’s conf/, /etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
   required: false,
-};
+} as const satisfies Operand;
 
-const KEY_OPTION: CommandOption = {
-  name: 'D',
-  value: 'key=value',
-  describe: 'set a key that the file does not set; can be repeated',
-};
+const KEY_OPTION = {
+  D: { value: 'key=value', describe: 'set a key that the file does not set; can be repeated' },
+} as const satisfies Options;
 
-export const startText: CommandText = {
+export const startText = {
   name: 'start',
   description:
     'Starts a server in the background, like zkServer.sh start. The command returns when the ' +
@@ -25,25 +22,24 @@ export const startText: CommandText = {
     'appended to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
     '$ZOO_LOG_DIR or in the archive’s logs/. These variables can also be set in zookeeper-env.sh ' +
     'or java.env.',
-  operands: [CONFIG_OPERAND],
-  options: [KEY_OPTION],
+  operands: { 'zoo.cfg': CONFIG_OPERAND },
+  options: { ...KEY_OPTION },
   examples: [
     ['start', 'with the default zoo.cfg'],
     ['start /etc/zookeeper/conf/zoo.cfg', 'with a specific file'],
   ],
-};
+} as const satisfies Declaration;
 
-export const stopText: CommandText = {
+export const stopText = {
   name: 'stop',
   description:
     'Stops the server that was started with this configuration by okapi start or zkServer.sh ' +
     'start, and waits for its process to exit. The exit code is also 0 if no server is running.',
-  operands: [CONFIG_OPERAND],
-  options: [],
+  operands: { 'zoo.cfg': CONFIG_OPERAND },
   examples: [['stop', 'the server with the default zoo.cfg']],
-};
+} as const satisfies Declaration;
 
-export const restartText: CommandText = {
+export const restartText = {
   name: 'restart',
   description:
     'Stops the server if it is running, and starts it again. See okapi start.\n\n' +
@@ -58,20 +54,19 @@ export const restartText: CommandText = {
     'restart [zoo.cfg] [-D <key=value>]',
     'restart --rolling <servers> --with <command> [options]',
   ],
-  operands: [CONFIG_OPERAND],
-  options: [
-    KEY_OPTION,
-    { name: 'rolling', value: null, describe: 'restart ensemble members one at a time' },
-    { name: 'all', value: null, describe: 'with --rolling: include members that are not listed' },
-    { name: 'with', value: 'command', describe: 'command that restarts one member' },
-    {
-      name: 'timeout',
+  operands: { 'zoo.cfg': CONFIG_OPERAND },
+  options: {
+    ...KEY_OPTION,
+    rolling: { describe: 'restart ensemble members one at a time' },
+    all: { describe: 'with --rolling: include members that are not listed' },
+    with: { value: 'command', describe: 'command that restarts one member' },
+    timeout: {
       value: 'seconds',
       isCount: true,
       describe: 'how long to wait for each member to resume serving; default 300',
     },
-    CLIENT_CONFIGURATION,
-  ],
+    ...CLIENT_CONFIGURATION,
+  },
   examples: [
     ['restart', 'the server with the default zoo.cfg'],
     [
@@ -84,13 +79,14 @@ export const restartText: CommandText = {
       'servers started with okapi start',
     ],
   ],
-};
+} as const satisfies Declaration;
 
-export const startForegroundText: CommandText = {
+export const startForegroundText = {
   name: 'start-foreground',
   description:
     'Runs a server in the foreground, like okapi server, and finds zoo.cfg like okapi start.',
-  operands: [CONFIG_OPERAND],
-  options: [KEY_OPTION],
+  operands: { 'zoo.cfg': CONFIG_OPERAND },
+  options: { ...KEY_OPTION },
   examples: [['start-foreground', 'with the default zoo.cfg']],
-};
+  endsProcess: true,
+} as const satisfies Declaration;

@@ -1,15 +1,11 @@
-import type { Command } from '../../command/command.ts';
+import { defineCommand } from '../../command/command.ts';
 import { serverOptions } from '../server/server-arguments.ts';
 import { serverText } from '../server/server-text.ts';
 
-export const server: Command = {
-  text: serverText,
-  endsProcess: true,
-  run: async (args, context) => {
-    if (args.flag('temporary')) {
-      return (await import('../temporary/io/run-temporary.ts')).runTemporary(args, context);
-    }
-    const options = serverOptions(args);
-    return (await import('../server/io/run-server.ts')).runServer(options);
-  },
-};
+export const server = defineCommand(serverText, async (args, context) => {
+  if (args.temporary) {
+    return (await import('../temporary/io/run-temporary.ts')).runTemporary(args, context);
+  }
+  const options = serverOptions(args);
+  return (await import('../server/io/run-server.ts')).runServer(options);
+});

@@ -1,6 +1,7 @@
 import type { ConfigArguments, SystemProperties } from '../../../config/config.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { Arguments } from '../../command/command.ts';
 import { InvocationError } from '../../command/exit.ts';
+import type { serverText } from './server-text.ts';
 
 /** Source of a server's configuration. */
 export type ConfigSource =
@@ -17,10 +18,9 @@ export type ServerOptions = {
 };
 
 /** Reads the arguments of `okapi server`. @throws InvocationError */
-export function serverOptions(args: Arguments): ServerOptions {
+export function serverOptions(args: Arguments<typeof serverText>): ServerOptions {
   const options = { source: sourceOf(args.operands), systemProperties: args.systemProperties };
-  const logFormat = args.text('log');
-  return logFormat === 'json' || logFormat === 'text' ? { ...options, logFormat } : options;
+  return args.log === null ? options : { ...options, logFormat: args.log };
 }
 
 function sourceOf(operands: readonly string[]): ConfigSource {

@@ -1,6 +1,6 @@
-import type { CommandText } from '../../command/command.ts';
+import type { Declaration } from '../../command/command.ts';
 
-export const serverText: CommandText = {
+export const serverText = {
   name: 'server',
   description:
     'Runs a server in the foreground until it receives SIGTERM or SIGINT. Without arguments, the ' +
@@ -16,36 +16,28 @@ export const serverText: CommandText = {
     'server <port> <dataDir> [tickTime [maxClientCnxns]] [options]',
     'server --temporary [--members <count>] [options]',
   ],
-  operands: [],
   acceptsMoreOperands: true,
-  options: [
-    {
-      name: 'D',
-      value: 'key=value',
-      describe: 'set a key that the file does not set; can be repeated',
-    },
-    {
-      name: 'log',
+  options: {
+    D: { value: 'key=value', describe: 'set a key that the file does not set; can be repeated' },
+    log: {
       value: 'format',
       describe: 'log format; default: text on a terminal and for npm start, otherwise json',
       choices: ['json', 'text'],
     },
-    { name: 'temporary', value: null, describe: 'run throwaway servers, and remove them on exit' },
-    {
-      name: 'members',
+    temporary: { describe: 'run throwaway servers, and remove them on exit' },
+    members: {
       value: 'count',
       isCount: true,
       implies: 'temporary',
       describe: 'with --temporary: an ensemble of 1 to 9 members instead of a standalone server',
     },
-    {
-      name: 'first-port',
+    'first-port': {
       value: 'number',
       isCount: true,
       implies: 'temporary',
       describe: 'with --temporary: the first client port, if it is free; default 2181; 0: any',
     },
-  ],
+  },
   examples: [
     ['server', 'test server; connect with zkCli.sh -server localhost:2181'],
     ['server --temporary --members 3', 'a throwaway ensemble'],
@@ -53,4 +45,5 @@ export const serverText: CommandText = {
     ['server -Djute.maxbuffer=4194304 zoo.cfg', 'allow znodes of up to 4 MiB'],
     ['server 2182 /var/lib/okapi 2000', 'port, dataDir and tickTime instead of a file'],
   ],
-};
+  endsProcess: true,
+} as const satisfies Declaration;

@@ -1,12 +1,13 @@
-import type { CommandOption, CommandText } from '../../command/command.ts';
+import type { Declaration, Options } from '../../command/command.ts';
 
-const NAME_OPTION: CommandOption = {
-  name: 'name',
-  value: 'unit',
-  describe: 'unit name, if several servers run on this machine; default okapi',
-};
+const NAME_OPTION = {
+  name: {
+    value: 'unit',
+    describe: 'unit name, if several servers run on this machine; default okapi',
+  },
+} as const satisfies Options;
 
-export const serviceInstallText: CommandText = {
+export const serviceInstallText = {
   name: 'service install',
   description:
     'Installs a server as a systemd service, and starts it. The server starts at boot and ' +
@@ -14,46 +15,36 @@ export const serviceInstallText: CommandText = {
     'okapi doctor as the service user, and installs nothing if that finds an error.\n\n' +
     'systemctl start returns when the server is serving clients. An ensemble member that finds ' +
     'no leader for 30 seconds also counts as started.',
-  operands: [
-    {
-      name: 'zoo.cfg',
-      describe: 'the configuration file, located as for okapi start',
-      required: false,
-    },
-  ],
-  options: [
-    {
-      name: 'user',
-      value: 'name',
-      describe: 'user that runs the server; default: the owner of dataDir',
-    },
-    NAME_OPTION,
-    { name: 'print', value: null, describe: 'print the unit without changing anything' },
-  ],
+  operands: {
+    'zoo.cfg': { describe: 'the configuration file, located as for okapi start', required: false },
+  },
+  options: {
+    user: { value: 'name', describe: 'user that runs the server; default: the owner of dataDir' },
+    ...NAME_OPTION,
+    print: { describe: 'print the unit without changing anything' },
+  },
   examples: [
     ['service install /etc/zookeeper/conf/zoo.cfg', 'install and start the okapi service'],
     ['service install zoo.cfg --user zookeeper --print', 'preview the unit'],
   ],
-};
+} as const satisfies Declaration;
 
-export const serviceUninstallText: CommandText = {
+export const serviceUninstallText = {
   name: 'service uninstall',
   description:
     'Stops a service installed by okapi service install, and removes its unit. Data and ' +
     'configuration are kept. If the service replaced keepalived (okapi vip install), keepalived ' +
     'is started again.',
-  operands: [],
-  options: [NAME_OPTION],
+  options: { ...NAME_OPTION },
   examples: [['service uninstall', 'remove the okapi service']],
-};
+} as const satisfies Declaration;
 
-export const serviceCheckText: CommandText = {
+export const serviceCheckText = {
   name: 'service check',
   description:
     'Prints a message and exits with 1 if a process is listening on a configured client port, or ' +
     'if a server is known to be using the data. Otherwise it prints nothing. The Debian ' +
     'package’s unit runs this before each start.',
   operands: serviceInstallText.operands,
-  options: [],
   examples: [['service check /etc/okapi/zoo.cfg', 'check for a conflicting server']],
-};
+} as const satisfies Declaration;

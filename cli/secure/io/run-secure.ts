@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command, CommandText } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { SYSTEM_SHELL } from '../../output/io/system-shell.ts';
 import type { Output } from '../../output/output.ts';
@@ -29,35 +28,40 @@ import {
 } from '../secure-text.ts';
 import { readAuthority, updateFolder } from './secure-folder.ts';
 
-/** Computes what a command changes in the folder. */
-type Planner = (roster: Roster, args: Arguments, nowMs: number) => Change;
+export const secure = defineCommand(secureText, (args, { out }) =>
+  run(secureText, setUp, args, out),
+);
+export const secureAddMember = defineCommand(secureAddMemberText, (args, { out }) =>
+  run(secureAddMemberText, addMember, args, out),
+);
+export const secureAddClient = defineCommand(secureAddClientText, (args, { out }) =>
+  run(secureAddClientText, addClient, args, out),
+);
+export const secureRenew = defineCommand(secureRenewText, (args, { out }) =>
+  run(secureRenewText, renew, args, out),
+);
+export const secureRevoke = defineCommand(secureRevokeText, (args, { out }) =>
+  run(secureRevokeText, revoke, args, out),
+);
 
-export const secure: Command = changing(secureText, setUp);
-export const secureAddMember: Command = changing(secureAddMemberText, addMember);
-export const secureAddClient: Command = changing(secureAddClientText, addClient);
-export const secureRenew: Command = changing(secureRenewText, renew);
-export const secureRevoke: Command = changing(secureRevokeText, revoke);
-
-function changing(text: CommandText, plan: Planner): Command {
-  return { text, run: (args, { out }) => run({ name: text.name, plan }, args, out) };
-}
-
-async function run(
-  { name, plan }: { readonly name: string; readonly plan: Planner },
-  args: Arguments,
+/** @param plan computes what the command changes in the folder */
+async function run<Args extends { readonly dir: string | null }>(
+  { name }: Declaration,
+  plan: (roster: Roster, args: Args, nowMs: number) => Change,
+  args: Args,
   out: Output,
 ): Promise<Exit> {
-  const shown = args.text('dir') ?? DEFAULT_DIRECTORY;
+  const shown = args.dir ?? DEFAULT_DIRECTORY;
   const directory = path.resolve(shown);
   if (!existsSync(path.join(directory, AUTHORITY_FILE))) {
-    if (plan !== setUp) {
+    if (name !== secureText.name) {
       const remedy = existsSync(AUTHORITY_FILE)
         ? 'add --dir . for this directory'
         : 'name the directory that okapi secure created with --dir';
       throw new InvocationError(`there is no ${path.join(shown, AUTHORITY_FILE)}; ${remedy}`);
     }
     // A command line with a mistake leaves nothing behind.
-    setUp(EMPTY_ROSTER, args);
+    plan(EMPTY_ROSTER, args, Date.now());
     await mkdir(directory, { recursive: true, mode: 0o700 });
   }
   const lock = await DirectoryLock.acquire(directory).catch((error: NodeJS.ErrnoException) => {

@@ -1,9 +1,9 @@
 import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { type Diagnostic, diagnosticText } from '../../../vip/config/diagnostic.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import { InvocationError } from '../../command/exit.ts';
 import type { Output } from '../../output/output.ts';
 import { diagnosticLines } from '../lint-text.ts';
+import type { AgentArguments } from '../vip-text.ts';
 import { facilityOf, Syslog } from './syslog.ts';
 
 /**
@@ -16,14 +16,14 @@ export class AgentLog {
   #usesOutput: boolean;
 
   /** @throws InvocationError if the facility is unknown */
-  constructor(args: Arguments, out: Output) {
+  constructor(args: AgentArguments, out: Output) {
     this.#out = out;
-    const option = args.text('S');
+    const option = args.S;
     const facility = option === null ? null : facilityOf(option);
     if (option !== null && facility === null) {
       throw new InvocationError(`-S ${option}: write 0 to 7, local0 to local7, user or daemon`);
     }
-    this.#usesOutput = facility === null || args.flag('l');
+    this.#usesOutput = facility === null || args.l;
     this.#syslog =
       facility === null ? null : new Syslog(facility, (reason) => this.#onFailure(reason));
   }

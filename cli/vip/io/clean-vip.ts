@@ -16,17 +16,13 @@ import {
   removeLeasedAddress,
 } from '../../../vip/kernel/left-fences.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Arguments, defineCommand } from '../../command/command.ts';
 import { CommandError } from '../../command/exit.ts';
 import { vipCleanText } from '../clean-text.ts';
 import { DEFAULT_FILE } from '../site.ts';
 import { mayKeepalivedRun } from './keepalived-process.ts';
 
-export const vipClean: Command = { text: vipCleanText, run };
-
-async function run(args: Arguments, { out }: Context): Promise<number> {
+export const vipClean = defineCommand(vipCleanText, async (args, { out }) => {
   const nft = new CommandChild(NFT_PATIENT);
   const ip = new CommandChild(IP);
   let lineCount = 0;
@@ -42,7 +38,7 @@ async function run(args: Arguments, { out }: Context): Promise<number> {
     nft.close();
     ip.close();
   }
-}
+});
 
 type CleanPorts = {
   readonly nft: CommandChild;
@@ -105,11 +101,11 @@ async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise
   await removeIpvsServices(config, print);
 }
 
-async function readConfig(args: Arguments): Promise<VipConfig> {
-  const file = args.text('f');
+async function readConfig(args: Arguments<typeof vipCleanText>): Promise<VipConfig> {
+  const file = args.f;
   const { config, files } = await loadConfig(file ?? DEFAULT_FILE, {
     hostName: hostname(),
-    configId: args.text('i') ?? undefined,
+    configId: args.i ?? undefined,
     files: SYSTEM_CONFIG_FILES,
     environmentVariable: (name) => process.env[name],
   });

@@ -2,7 +2,7 @@ import type { ClientOptions } from '../../../client/index.ts';
 import { refusalText } from '../../../vip/kernel/fence-refusal.ts';
 import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
 import { probeEnsemble } from '../../../vip/lease/io/probe-ensemble.ts';
-import type { Arguments } from '../../command/arguments.ts';
+import type { AgentArguments } from '../vip-text.ts';
 import type { AgentLog } from './agent-log.ts';
 import { loadForAgent } from './load-for-agent.ts';
 
@@ -13,7 +13,7 @@ const EXIT = { couldStart: 0, cannotStart: 2 } as const;
  * Resolves with the exit code; findings are logged.
  */
 export async function dryRun(
-  args: Arguments,
+  args: AgentArguments,
   log: AgentLog,
   access: Pick<ClientOptions, 'sasl' | 'tls'>,
 ): Promise<number> {

@@ -3,9 +3,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Arguments, defineCommand } from '../../command/command.ts';
 import { CommandError } from '../../command/exit.ts';
 import { findClientConfiguration } from '../../connect/tls/io/find-server-access.ts';
 import { parseEnvironmentFile, splitWords } from '../../run/service/environment-file.ts';
@@ -33,13 +31,11 @@ type Launch = {
   readonly user: string | null;
 };
 
-export const vipInstall: Command = { text: vipInstallText, run };
-
-async function run(args: Arguments, { out }: Context): Promise<number> {
-  const name = readUnitName(args.text('name') ?? 'okapi-vip');
+export const vipInstall = defineCommand(vipInstallText, async (args, { out }) => {
+  const name = readUnitName(args.name ?? 'okapi-vip');
   const command = commandOf(args);
-  const user = args.text('user');
-  if (args.flag('print')) {
+  const user = args.user;
+  if (args.print) {
     out.line(vipUnit(command, user).trimEnd());
     return 0;
   }
@@ -63,12 +59,12 @@ async function run(args: Arguments, { out }: Context): Promise<number> {
   for (const line of lines) out.line(line);
   out.line(`Log: journalctl -u ${name}. State: okapi vip status`);
   return 0;
-}
+});
 
-function commandOf(args: Arguments): readonly string[] {
-  const file = args.text('f');
+function commandOf(args: Arguments<typeof vipInstallText>): readonly string[] {
+  const file = args.f;
   const ensemble = ensembleOption(args);
-  const configuration = findClientConfiguration(args.text('client-configuration'));
+  const configuration = findClientConfiguration(args['client-configuration']);
   return [
     process.execPath,
     path.resolve(process.argv[1] ?? ''),

@@ -6,9 +6,9 @@ import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
 import { SYSTEM_MACHINE_FACTS } from '../../../vip/io/system-machine-facts.ts';
 import { checkMachine, needsProcessName } from '../../../vip/machine/check-machine.ts';
 import { usableConfig } from '../../../vip/machine/usable-config.ts';
-import type { Arguments } from '../../command/arguments.ts';
 import { ensembleOption } from '../ensemble-option.ts';
 import { DEFAULT_FILE } from '../site.ts';
+import type { AgentArguments } from '../vip-text.ts';
 import type { AgentLog } from './agent-log.ts';
 
 export type AgentConfig = {
@@ -20,10 +20,13 @@ export type AgentConfig = {
 };
 
 /** Loads the configuration, and prints its mistakes. Returns null if it cannot be used. */
-export async function loadForAgent(args: Arguments, log: AgentLog): Promise<AgentConfig | null> {
-  const loaded = await loadConfig(args.text('f') ?? DEFAULT_FILE, {
+export async function loadForAgent(
+  args: AgentArguments,
+  log: AgentLog,
+): Promise<AgentConfig | null> {
+  const loaded = await loadConfig(args.f ?? DEFAULT_FILE, {
     hostName: hostname(),
-    configId: args.text('i') ?? undefined,
+    configId: args.i ?? undefined,
     files: SYSTEM_CONFIG_FILES,
     environmentVariable: (name) => process.env[name],
   });
@@ -37,9 +40,9 @@ export async function loadForAgent(args: Arguments, log: AgentLog): Promise<Agen
   const usable = await usableConfig(loaded.config, machine);
   const config: VipConfig = {
     ...usable,
-    instances: args.flag('C') ? [] : usable.instances,
-    static: args.flag('C') ? { addresses: [], routing: [] } : usable.static,
-    virtualServers: args.flag('P') ? [] : usable.virtualServers,
+    instances: args.C ? [] : usable.instances,
+    static: args.C ? { addresses: [], routing: [] } : usable.static,
+    virtualServers: args.P ? [] : usable.virtualServers,
   };
   const ensemble = ensembleOption(args) ?? config.okapi.ensemble;
   // Virtual servers alone have nothing to agree about.

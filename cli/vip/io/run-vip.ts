@@ -14,9 +14,8 @@ import { missingAddresses } from '../../../vip/report/missing-addresses.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import { removeLeftRouting } from '../../../vip/routing/left-routing.ts';
 import { VipAgent } from '../../../vip/vip-agent.ts';
-import type { Arguments } from '../../command/arguments.ts';
-import type { Command } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import { type Arguments, defineCommand } from '../../command/command.ts';
+import { NO_TARGET } from '../../command/context.ts';
 import { findLogin } from '../../connect/login/io/find-login.ts';
 import { AUTH_VARIABLE, TOKEN_VARIABLE } from '../../connect/login/login.ts';
 import { closeUnaskedDebugger } from '../../io/close-debugger.ts';
@@ -37,18 +36,17 @@ import { serveStartReports } from './start-socket.ts';
 const EXIT = { stopped: 0, cannotStart: 2 } as const;
 
 /** Requests that still wait for a reply must not keep the process running. */
-export const vip: Command = { text: vipText, endsProcess: true, run };
 
-async function run(args: Arguments, context: Context): Promise<number> {
-  if (args.flag('t')) return vipLint.run(args, context);
+export const vip = defineCommand(vipText, async (args, context) => {
+  if (args.t) return vipLint.run({ ...args, file: [], json: false }, context);
   const { out } = context;
   closeUnaskedDebugger();
   const log = new AgentLog(args, out);
   const write = (line: string): void => log.line(line);
   for (const line of missingOptionLines(args)) write(line);
-  const access = await AgentAccess.open(args.text('client-configuration'), write);
+  const access = await AgentAccess.open(args['client-configuration'], write);
   // The nodes belong to auth_pass, so the agent adds no other identity of addAuth.
-  const { sasl } = await findLogin(args, access);
+  const { sasl } = await findLogin({ ...NO_TARGET, ...args }, access);
   const login = sasl === null ? {} : { sasl };
   // Scripts inherit the environment, and can run as other users.
   for (const name of [AUTH_VARIABLE, TOKEN_VARIABLE]) delete process.env[name];
@@ -58,10 +56,10 @@ async function run(args: Arguments, context: Context): Promise<number> {
   await ports.close();
   await log.close();
   return exitCode;
-}
+});
 
 async function runAgent(
-  args: Arguments,
+  args: Arguments<typeof vipText>,
   {
     ports,
     log,
@@ -74,7 +72,7 @@ async function runAgent(
     readonly login: Pick<ClientOptions, 'sasl'>;
   },
 ): Promise<number> {
-  if (args.flag('dry-run')) return dryRun(args, log, { tls: access.tls, ...login });
+  if (args['dry-run']) return dryRun(args, log, { tls: access.tls, ...login });
   const locks = new InstanceLocks();
   const load = async (): ReturnType<typeof loadForAgent> => {
     const loaded = await loadForAgent(args, log);
@@ -93,14 +91,14 @@ async function runAgent(
   }
   await cleanUp(first.config, locks, ports);
   // The configuration id, as in lines such as `@ka1 priority 100`.
-  const name = args.text('i') ?? hostname().split('.')[0]!;
+  const name = args.i ?? hostname().split('.')[0]!;
   const agent = new VipAgent({ machine: await identifyMachine(), name }, ports);
   const ensemble = new EnsembleWatch(ports, (problem) => agent.setEnsembleProblem(problem));
   const metrics = new MetricsPort(() => {
     const { serverCounts, spareCount } = ensemble;
     return vipFamilies(agent.facts, { ...serverCounts, spareCount });
   }, ports.log);
-  const pidFile = new KeepalivedPidFile(args.text('p') ?? DEFAULT_PID_FILE);
+  const pidFile = new KeepalivedPidFile(args.p ?? DEFAULT_PID_FILE);
   const standIn = ({ needsName }: AgentConfig): void => {
     // Beside a running keepalived, its pid file and its name mean that process alone.
     const problem = pidFile.take() ?? (needsName ? takeKeepalivedName() : null);

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../../../lib/decode-text.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { TargetOptions } from '../../../command/context.ts';
+import type { TargetArguments, TargetOptions } from '../../../command/context.ts';
 import { NO_DEFAULTS } from '../../login-defaults.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 import { AUTH_VARIABLE, type Login, resolveLogin } from '../login.ts';
@@ -13,13 +12,13 @@ import { AUTH_VARIABLE, type Login, resolveLogin } from '../login.ts';
  * @throws InvocationError
  */
 export function findLogin(
-  args: Arguments,
+  args: TargetArguments,
   { defaults = NO_DEFAULTS }: Pick<ServerAccess, 'defaults'>,
   ignored: TargetOptions['ignoredAuth'] = [],
 ): Promise<Login> {
   return resolveLogin(
     {
-      option: (name) => args.text(name),
+      option: (name) => args[name] ?? null,
       systemProperties: args.systemProperties,
       variable: (name) =>
         name === AUTH_VARIABLE && ignored.includes('variable') ? undefined : process.env[name],

@@ -11,11 +11,10 @@ import { CONSOLE_PATH } from '../../../../server/http/static.ts';
 import { consoleFiles } from '../../../../server/io/http/console-files.ts';
 import { HttpPort } from '../../../../server/io/http/http-port.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, type Target } from '../../../command/context.ts';
 import { CommandError, Exit, hasFailed, InvocationError } from '../../../command/exit.ts';
-import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
+import { SERVER_OPTIONS, SESSION_OPTIONS } from '../../../connect/client-options.ts';
 import { openTarget, type SystemTarget } from '../../../connect/io/open-target.ts';
 import { visibleLine } from '../../../output/visible-text.ts';
 import { FROM_OPTIONS } from '../../history-source/history-options.ts';
@@ -26,38 +25,33 @@ import { KeptSession } from '../kept-session.ts';
 import { openInBrowser } from './browser.ts';
 import { openRoutes } from './open-routes.ts';
 
-export const consoleCommand: Command = {
-  text: {
-    name: 'console',
-    description:
-      'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It connects ' +
-      'as a client with this command’s credentials, so it works with TLS, SASL, a single ' +
-      'forwarded port, and Apache ZooKeeper. With Apache ZooKeeper, history requires --from.\n\n' +
-      `The printed link can be used once, within ${CODE_MINUTES} minutes; press Enter for a new ` +
-      'one. Other users of this machine have no access without a link. $BROWSER selects the ' +
-      'browser.',
-    operands: [],
-    options: [
-      {
-        name: 'port',
-        value: 'number',
-        isCount: true,
-        describe: 'port to listen on at 127.0.0.1; default: any free port',
-      },
-      { name: 'read-only', value: null, describe: 'reject all changes' },
-      { name: 'no-open', value: null, describe: 'print the link without opening a browser' },
-      ...FROM_OPTIONS,
-      ...SERVER_OPTIONS.filter((option) => option !== JSON_OPTION),
-    ],
-    examples: [
-      ['console -s zk1 --auth digest:bob', 'browse and edit with bob’s permissions'],
-      ['console --read-only --from /var/lib/zookeeper', 'Apache ZooKeeper, with its history'],
-    ],
+const TEXT = {
+  name: 'console',
+  description:
+    'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It connects ' +
+    'as a client with this command’s credentials, so it works with TLS, SASL, a single ' +
+    'forwarded port, and Apache ZooKeeper. With Apache ZooKeeper, history requires --from.\n\n' +
+    `The printed link can be used once, within ${CODE_MINUTES} minutes; press Enter for a new ` +
+    'one. Other users of this machine have no access without a link. $BROWSER selects the ' +
+    'browser.',
+  options: {
+    port: {
+      value: 'number',
+      isCount: true,
+      describe: 'port to listen on at 127.0.0.1; default: any free port',
+    },
+    'read-only': { describe: 'reject all changes' },
+    'no-open': { describe: 'print the link without opening a browser' },
+    ...FROM_OPTIONS,
+    ...SESSION_OPTIONS,
+    'token-file': SERVER_OPTIONS['token-file'],
   },
-  // A question to a member that hangs must not delay the end.
+  examples: [
+    ['console -s zk1 --auth digest:bob', 'browse and edit with bob’s permissions'],
+    ['console --read-only --from /var/lib/zookeeper', 'Apache ZooKeeper, with its history'],
+  ],
   endsProcess: true,
-  run,
-};
+} as const satisfies Declaration;
 
 const HOST = '127.0.0.1';
 const PROCESS_STAT = '/proc/self/stat';
@@ -65,8 +59,8 @@ const IDLE_MS = 60_000;
 /** Time for closing the sessions. A server that does not answer lets them expire. */
 const CLOSE_MS = 2000;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const port = args.count('port') ?? 0;
+export const consoleCommand = defineCommand(TEXT, async (args, context) => {
+  const port = args.port ?? 0;
   if (port > 65_535) throw new InvocationError(`--port ${port}: expected at most 65535`);
   const sessions = new Set<OkapiClient>();
   const target = await openTarget(args, {}, (client) => {
@@ -83,10 +77,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     await Promise.race([closed, context.pause(CLOSE_MS)]);
   }
   return Exit.FINE;
-}
+});
 
 type Served = {
-  readonly args: Arguments;
+  readonly args: Arguments<typeof TEXT>;
   readonly context: Context;
   readonly target: SystemTarget;
   readonly port: number;
@@ -108,7 +102,7 @@ async function serve({ args, context, target, port }: Served, signal: AbortSigna
   });
   atEnd(() => session.close());
   const routes = await openRoutes({ args, context, target, session, clock });
-  session.start(await firstSession(target, { hasFiles: args.text('from') !== null, note }));
+  session.start(await firstSession(target, { hasFiles: args.from !== null, note }));
   hasStarted = true;
 
   const log = logOf(note);
@@ -116,7 +110,7 @@ async function serve({ args, context, target, port }: Served, signal: AbortSigna
     clock,
     newSecret: () => randomBytes(24).toString('base64url'),
   });
-  const isReadOnly = args.flag('read-only');
+  const isReadOnly = args['read-only'];
   const files = consoleFiles();
   const router = new ConsoleRouter({ ...routes, isReadOnly, access, files, clock, log });
   const http = new HttpPort({
@@ -138,7 +132,7 @@ async function serve({ args, context, target, port }: Served, signal: AbortSigna
   out.line(`The ${isReadOnly ? 'read-only ' : ''}console of ${name} is at\n\n  ${newLink()}\n`);
   out.line(`The link works once, within ${CODE_MINUTES} minutes. Enter: a new link. Ctrl-C: quit.`);
   out.flush();
-  if (!args.flag('no-open')) {
+  if (!args['no-open']) {
     atEnd(openInBrowser(newLink(), (why) => note(`cannot open a browser: ${why}; use the link`)));
   }
   atEnd(

@@ -12,13 +12,13 @@ import type { Clock } from '../../../../server/ports.ts';
 import { toHex } from '../../../../znodes/api/api-json.ts';
 import { REQUEST_HEADER, TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
 import type { ApiMe } from '../../../../znodes/api/api-types.ts';
-import type { Arguments } from '../../../command/arguments.ts';
 import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';
 import type { SystemTarget } from '../../../connect/io/open-target.ts';
 import { tokenOfAny } from '../../../connect/login/io/local-token.ts';
 import { digestIdsOf } from '../../../connect/session-user.ts';
+import type { HistoryArguments } from '../../history-source/history-options.ts';
 import { explained, GIVE_CREDENTIALS } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
 import { ConsoleHistory } from '../console-history.ts';
@@ -28,7 +28,7 @@ import type { KeptSession } from '../kept-session.ts';
 import { ServerConsole } from '../server-console.ts';
 
 export type RouteParts = {
-  readonly args: Arguments;
+  readonly args: HistoryArguments & { readonly 'read-only': boolean };
   readonly context: Context;
   readonly target: SystemTarget;
   readonly session: KeptSession;
@@ -47,7 +47,7 @@ export async function openRoutes(
   const isExplicit =
     (await login.token()) !== null || /^(digest:super|x509):/.test(target.auth ?? '');
   const hasProof = isExplicit || (await tokenOfAny(named)).token !== null;
-  const hasFiles = args.text('from') !== null;
+  const hasFiles = args.from !== null;
   const treeOf = (): ClientTree =>
     new ClientTree({
       reader: () => session.client(),
@@ -118,7 +118,7 @@ export async function openRoutes(
   );
   const user = new ConsoleUser({
     name,
-    isReadOnly: args.flag('read-only'),
+    isReadOnly: args['read-only'],
     hasProof,
     digestIds: digestIdsOf(target),
     hasFiles,

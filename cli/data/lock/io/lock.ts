@@ -16,14 +16,19 @@ import { abortable, Wakeup } from '../../../../client/recipes/waiting.ts';
 import { parseDuration } from '../../../../lib/text/moment.ts';
 import { childPath } from '../../../../lib/text/znode-path.ts';
 import { nearestAcl } from '../../../../znodes/write/inherited-acl.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import { type Command, type CommandOption, JSON_OPTION } from '../../../command/command.ts';
+import {
+  type Arguments,
+  type CommandText,
+  type Declaration,
+  defineCommand,
+  type Options,
+  optionOf,
+} from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { InvocationError } from '../../../command/exit.ts';
-import { expandShortOptions } from '../../../command/short-options.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
-import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { SESSION_OPTIONS } from '../../../connect/client-options.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { lineText } from '../../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../../node/acl-operand.ts';
@@ -40,126 +45,108 @@ const CLOSE_WAIT_MS = 2000;
 const MOST_NAMED_PROCESSES = 5;
 const LIBRARIES = ['curator', 'kazoo'] as const;
 
-const OPTIONS: readonly CommandOption[] = [
-  {
-    name: 'nonblock',
+const OPTIONS = {
+  nonblock: {
     short: 'n',
-    value: null,
     conflicts: 'timeout',
     describe: 'fail instead of waiting if the lock is held',
   },
-  {
-    name: 'timeout',
+  timeout: {
     short: 'w',
     value: 'duration',
     describe:
       'fail if the lock is not acquired within this time after connecting, as in 10, 0.5 or 5m',
   },
-  {
-    name: 'conflict-exit-code',
+  'conflict-exit-code': {
     short: 'E',
     value: 'number',
     isCount: true,
     describe: 'exit code for these two failures; default 1. With 0, nothing is printed',
   },
-  { name: 'shared', value: null, describe: 'take a shared (read) lock' },
-  {
-    name: 'exclusive',
-    short: 'x',
-    value: null,
-    conflicts: 'shared',
-    describe: 'take an exclusive lock (default)',
-  },
-  {
-    name: 'close',
+  shared: { describe: 'take a shared (read) lock' },
+  exclusive: { short: 'x', conflicts: 'shared', describe: 'take an exclusive lock (default)' },
+  close: {
     short: 'o',
-    value: null,
     describe: 'release the lock when the command exits, even if it leaves a daemon running',
   },
-  {
-    name: 'compatible-with',
+  'compatible-with': {
     value: 'library',
     choices: LIBRARIES,
     describe: 'share the lock with this library (by default curator), by using its znode names',
   },
-  {
-    name: 'lock-delay',
+  'lock-delay': {
     value: 'duration',
     describe:
       'if the lock is lost rather than released, keep others from acquiring it for this long',
   },
-  {
-    name: 'session-timeout',
+  'session-timeout': {
     value: 'duration',
     describe: 'how long the lock stays held after this machine fails; default 30s',
   },
-  {
-    name: 'acl',
+  acl: {
     value: 'acl',
     describe: `the ACL of the znodes that it creates, instead of their parent’s, ${ACL_FORM}`,
   },
-  ...CLIENT_OPTIONS.filter((it) => it !== JSON_OPTION),
-];
+  ...SESSION_OPTIONS,
+} as const satisfies Options;
 
-export const lock: Command = {
-  text: {
-    name: 'lock',
-    usage: ['lock <path> [options] -- <command> [arguments…]'],
-    description:
-      'Acquires a distributed lock, runs a command, and releases the lock when the command and ' +
-      'all processes it started have exited, like flock on a single machine. The command ' +
-      'receives standard input, the terminal, signals sent to this process, and two environment ' +
-      'variables: OKAPI_FENCING_TOKEN, a number that increases with each holder, and ' +
-      'OKAPI_LOCK_SEQUENCER, this holder’s znode.\n\n' +
-      'If the servers stop confirming the session, the command and its descendants receive ' +
-      'SIGTERM, then SIGKILL an eighth of the session timeout later, before the session can ' +
-      'expire. They also receive SIGKILL if this process is killed, or is stopped for that long. ' +
-      'If the machine is suspended, or an operator deletes the znode or ends the session, ' +
-      'another process can acquire the lock before they exit; only the fencing token protects ' +
-      'against that.\n\n' +
-      'The exit code is the command’s, or 128 plus the number of the signal that terminated it; ' +
-      '1 if the lock was not acquired; 75 if it was lost; 126 if the command cannot be run; and ' +
-      '127 if it is not found.',
-    operands: [
-      { ...PATH_OPERAND, describe: 'lock path, such as /locks/report; created if missing' },
-      { name: 'command', describe: 'the program and its arguments', isRepeated: true },
-    ],
-    options: OPTIONS,
-    separateOperands,
-    examples: [
-      ['lock /locks/migrate -- ./migrate.sh --all', 'one machine at a time'],
-      ['lock -n -E 0 /locks/report -- make report', 'in a crontab: skip if already running'],
-      ['lock --shared -w 1m /locks/data -- ./read.sh', 'many readers, but no writer'],
-    ],
+const TEXT = {
+  name: 'lock',
+  usage: ['lock <path> [options] -- <command> [arguments…]'],
+  description:
+    'Acquires a distributed lock, runs a command, and releases the lock when the command and ' +
+    'all processes it started have exited, like flock on a single machine. The command ' +
+    'receives standard input, the terminal, signals sent to this process, and two environment ' +
+    'variables: OKAPI_FENCING_TOKEN, a number that increases with each holder, and ' +
+    'OKAPI_LOCK_SEQUENCER, this holder’s znode.\n\n' +
+    'If the servers stop confirming the session, the command and its descendants receive ' +
+    'SIGTERM, then SIGKILL an eighth of the session timeout later, before the session can ' +
+    'expire. They also receive SIGKILL if this process is killed, or is stopped for that long. ' +
+    'If the machine is suspended, or an operator deletes the znode or ends the session, ' +
+    'another process can acquire the lock before they exit; only the fencing token protects ' +
+    'against that.\n\n' +
+    'The exit code is the command’s, or 128 plus the number of the signal that terminated it; ' +
+    '1 if the lock was not acquired; 75 if it was lost; 126 if the command cannot be run; and ' +
+    '127 if it is not found.',
+  operands: {
+    path: { ...PATH_OPERAND, describe: 'lock path, such as /locks/report; created if missing' },
+    command: { describe: 'the program and its arguments', isRepeated: true },
   },
+  options: OPTIONS,
+  separateOperands,
+  examples: [
+    ['lock /locks/migrate -- ./migrate.sh --all', 'one machine at a time'],
+    ['lock -n -E 0 /locks/report -- make report', 'in a crontab: skip if already running'],
+    ['lock --shared -w 1m /locks/data -- ./read.sh', 'many readers, but no writer'],
+  ],
   endsProcess: true,
-  run,
-};
+} as const satisfies Declaration;
 
 /** Puts `--` before the command if it is missing, so that the command keeps its options. */
-function separateOperands(line: readonly string[]): readonly string[] {
+function separateOperands(line: readonly string[], text: CommandText): readonly string[] {
   let hasPath = false;
   for (let at = 0; at < line.length && line[at] !== '--'; at++) {
     const arg = line[at]!;
     if (arg.startsWith('-')) {
-      const name = expandShortOptions([arg], lock.text).at(-1)!.replace(/^--?/, '');
-      if (arg === '-D' || OPTIONS.some((it) => it.name === name && it.value !== null)) at++;
+      if (arg === '-D' || optionOf(arg, text)?.value !== undefined) at++;
     } else if (hasPath) return [...line.slice(0, at), '--', ...line.slice(at)];
     else hasPath = true;
   }
   return line;
 }
 
-async function run(args: Arguments, context: Context): Promise<number> {
+type Args = Arguments<typeof TEXT>;
+
+export const lock = defineCommand(TEXT, async (args, context) => {
   const path = lockPath(args, context);
-  const command = args.operands.slice(1);
+  const command = args.command;
   if (command[0] === '') throw new InvocationError('the command is empty; name a program after --');
-  const timeoutMs = args.flag('nonblock') ? 0 : timeoutOption(args);
-  const conflictCode = args.count('conflict-exit-code') ?? LockExit.NOT_ACQUIRED;
+  const timeoutMs = args.nonblock ? 0 : timeoutOption(args);
+  const conflictCode = args['conflict-exit-code'] ?? LockExit.NOT_ACQUIRED;
   if (conflictCode > 255) {
     throw new InvocationError(`--conflict-exit-code ${conflictCode}: expected 0 to 255`);
   }
-  const aclOption = args.text('acl');
+  const aclOption = args.acl;
   const stated = aclOption === null ? null : parseAcl(aclOption);
   const lockDelayMs = durationOption(args, 'lock-delay', 0);
   const sessionTimeoutMs = durationOption(args, 'session-timeout', 1);
@@ -168,7 +155,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   const report = (text: string): void => context.out.error(`okapi lock: ${text}`);
 
   const notAcquired = (): number => {
-    const when = timeoutMs ? `within ${args.text('timeout')}` : 'at once';
+    const when = timeoutMs ? `within ${args.timeout}` : 'at once';
     // cron would send a mail for a conflict that the user has declared a success.
     if (conflictCode !== 0) {
       report(`cannot acquire ${lineText(path)} ${when}; okapi blame shows who holds it`);
@@ -182,7 +169,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   for (const name of ENDING_SIGNALS) {
     process.on(name, () => giveUp.abort(128 + constants.signals[name]));
   }
-  const compatibleWith = LIBRARIES.find((it) => it === args.text('compatible-with'));
+  const compatibleWith = LIBRARIES.find((it) => it === args['compatible-with']);
   let held: Held | null = null;
   let program: GuardedProgram | null = null;
   try {
@@ -190,7 +177,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     const inherit = () => nearestAcl(ClientTree.of(client), childPath(path, 'lock-'));
     const acl = stated ?? (await repeat(client, inherit, signal));
     const options = { data: `${hostname()} ${process.pid}`, lockDelayMs, compatibleWith, acl };
-    const side = args.flag('shared')
+    const side = args.shared
       ? new ReadWriteLock(client, path, options).read
       : new Lock(client, path, options);
     held = await (timeoutMs === 0 ? side.tryAcquire({ signal }) : side.acquire({ signal }));
@@ -209,7 +196,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
       },
       lease: { signal: held.signal, remainingMs: () => lease.remainingMs },
       graceMs,
-      awaitsDescendants: !args.flag('close'),
+      awaitsDescendants: !args.close,
       onWaiting: (processes, failure) => report(waitingText(path, processes, failure)),
       onLost: (reason) => report(`${lineText(path)} is lost: ${reason}; ending the command`),
     });
@@ -245,7 +232,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     if (held !== null) await release(held, client, report);
     await client.close({ signal: AbortSignal.timeout(CLOSE_WAIT_MS) });
   }
-}
+});
 
 function waitingText(path: string, processes: readonly string[], failure: Error | null): string {
   if (failure !== null) {
@@ -291,8 +278,8 @@ async function release(
   return null;
 }
 
-function lockPath(args: Arguments, context: Context): string {
-  const path = resolvePath(args.operand(0), context);
+function lockPath(args: Args, context: Context): string {
+  const path = resolvePath(args.path, context);
   try {
     PATH(path, 'the lock');
     return path;
@@ -302,8 +289,12 @@ function lockPath(args: Arguments, context: Context): string {
 }
 
 /** Returns an option in ms, up to a day. A number alone means seconds. */
-function durationOption(args: Arguments, name: string, minSeconds: number): number | undefined {
-  const text = args.text(name);
+function durationOption(
+  args: Args,
+  name: 'lock-delay' | 'session-timeout',
+  minSeconds: number,
+): number | undefined {
+  const text = args[name];
   if (text === null) return undefined;
   const ms = parseDuration(/^[\d.]+$/.test(text) ? `${text}s` : text);
   if (ms !== null && ms >= minSeconds * 1000 && ms <= MAX_LOCK_DELAY_MS) return ms;

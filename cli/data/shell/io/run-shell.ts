@@ -1,8 +1,12 @@
 import { openClient } from '../../../../client/io/connect.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { decodeLines, NOT_UTF8 } from '../../../../lib/decode-text.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command, CommandTable } from '../../../command/command.ts';
+import {
+  type Arguments,
+  type Command,
+  type CommandTable,
+  defineCommand,
+} from '../../../command/command.ts';
 import type { SystemContext } from '../../../command/context.ts';
 import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
@@ -22,16 +26,14 @@ import { SHELL_TEXT } from '../shell-text.ts';
 import { ZkCli } from '../zkcli/zkcli.ts';
 import { javaDateFormat } from './java-date.ts';
 
+type Args = Arguments<typeof SHELL_TEXT>;
+
 /** Returns the context for one command of the shell. */
 type NewContext = (shell: Context) => SystemContext;
 
 /** Returns `okapi shell`, which also runs the commands on data of a table. */
 export function shellCommand(table: CommandTable, newContext: NewContext): Command {
-  return {
-    text: SHELL_TEXT,
-    endsProcess: true,
-    run: (args, context) => run(args, context, table, newContext),
-  };
+  return defineCommand(SHELL_TEXT, (args, context) => run(args, context, table, newContext));
 }
 
 /** Only the server limits requests, and a reply can have the names of millions of children. */
@@ -50,18 +52,18 @@ const NEWS: Readonly<Record<string, string>> = {
 };
 
 async function run(
-  args: Arguments,
+  args: Args,
   context: Context,
   table: CommandTable,
   newContext: NewContext,
 ): Promise<number> {
   const { out } = context;
   const { stdin, stdout } = process;
-  const timeoutMs = args.count('timeout') ?? 30_000;
+  const timeoutMs = args.timeout ?? 30_000;
   if (timeoutMs < 1 || timeoutMs >= 2 ** 31) {
     throw new InvocationError(`-timeout ${timeoutMs}: out of range; write milliseconds, as 30000`);
   }
-  const isPrompt = args.operands.length === 0 && stdin.isTTY === true && stdout.isTTY === true;
+  const isPrompt = args.command.length === 0 && stdin.isTTY === true && stdout.isTTY === true;
   const extraSessions: OkapiClient[] = [];
   const target = await openTarget(
     args,
@@ -100,12 +102,12 @@ async function run(
     ...{ session, zkCli, entries, target },
     parse: (words) => parseCommandLine(words, table),
     newContext: () => newContext(context),
-    ownsInput: args.operands.length === 0,
+    ownsInput: args.command.length === 0,
     askPassword: context.askPassword,
     confirm: context.confirm,
   });
   try {
-    if (args.flag('waitforconnection') && !(await connectsWithin(session, timeoutMs, context))) {
+    if (args.waitforconnection && !(await connectsWithin(session, timeoutMs, context))) {
       print.error(
         'Exception in thread "main" java.io.IOException: org.apache.zookeeper.KeeperException$ConnectionLossException: KeeperErrorCode = ConnectionLoss',
       );
@@ -123,7 +125,7 @@ async function run(
       });
       return Exit.FINE;
     }
-    await runScript(shell, args.operands, context);
+    await runScript(shell, args.command, context);
     return shell.exitCode;
   } finally {
     // zkCli leaves its session to expire, so the ephemeral znodes of a script outlast the script.
@@ -152,8 +154,8 @@ async function runScript(shell: Shell, words: readonly string[], { out }: Contex
 }
 
 /** Returns TLS as CLIENT_JVMFLAGS sets it for zkCli.sh, unless there is a client configuration. */
-async function accessByFlags(args: Arguments): Promise<ServerAccess | undefined> {
-  if (findClientConfiguration(args.text('client-configuration')) !== null) return undefined;
+async function accessByFlags(args: Args): Promise<ServerAccess | undefined> {
+  if (findClientConfiguration(args['client-configuration']) !== null) return undefined;
   const flags = (process.env['CLIENT_JVMFLAGS'] ?? '').split(/\s+/);
   if (!flags.some((it) => /^-Dzookeeper\.client\.secure=true$/i.test(it))) return undefined;
   const lines = flags
@@ -169,13 +171,13 @@ async function accessByFlags(args: Arguments): Promise<ServerAccess | undefined>
 function startClient(
   servers: string,
   sessionTimeoutMs: number,
-  args: Arguments,
+  args: Args,
   { access, login: { sasl, identity } }: SystemTarget,
 ): OkapiClient {
   return openClient({
     servers,
     sessionTimeoutMs,
-    readOnly: args.flag('read-only'),
+    readOnly: args['read-only'],
     maxFrameBytes: MAX_FRAME_BYTES,
     reconnectMaxMs: RECONNECT_MAX_MS,
     maxRefusals: MAX_REFUSALS,

@@ -12,8 +12,7 @@ import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { nameOf } from '../../../../protocol/path.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Declaration, defineCommand } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../../command/exit.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
@@ -25,24 +24,21 @@ import { editedData } from '../edited-data.ts';
 import { repeatedCommand } from '../repeated-command.ts';
 import { BROKEN_JSON, breaksJson } from '../warnings.ts';
 
-export const edit: Command = {
-  text: {
-    name: 'edit',
-    description:
-      'Opens the data of a znode in $VISUAL or $EDITOR, which can include arguments, and stores ' +
-      'what you save. If the data had no final newline, one that the editor adds is removed. ' +
-      'Gzip data is decompressed for the editor, and compressed again.\n\n' +
-      'If another client has changed or replaced the znode in the meantime, edit stores nothing, ' +
-      'and prints the path of a file containing your text. Only you can read that file.',
-    operands: [PATH_OPERAND],
-    options: CLIENT_OPTIONS,
-    examples: [['edit /app/config', 'edit without overwriting a concurrent change']],
-  },
-  run,
-};
+const TEXT = {
+  name: 'edit',
+  description:
+    'Opens the data of a znode in $VISUAL or $EDITOR, which can include arguments, and stores ' +
+    'what you save. If the data had no final newline, one that the editor adds is removed. ' +
+    'Gzip data is decompressed for the editor, and compressed again.\n\n' +
+    'If another client has changed or replaced the znode in the meantime, edit stores nothing, ' +
+    'and prints the path of a file containing your text. Only you can read that file.',
+  operands: { path: PATH_OPERAND },
+  options: CLIENT_OPTIONS,
+  examples: [['edit /app/config', 'edit without overwriting a concurrent change']],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.operand(0), context);
+export const edit = defineCommand(TEXT, async (args, context) => {
+  const path = resolvePath(args.path, context);
   const editor = chosenEditor(context);
   const target = await context.openTarget(args);
   let client = await target.connect();
@@ -93,7 +89,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   await rm(directory, { recursive: true, force: true });
-  if (args.flag('json')) {
+  if (args.json) {
     context.out.json({ path, changed: data !== null, ...statJson(stat, context.time) });
   } else {
     context.out.line(
@@ -101,7 +97,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   return Exit.FINE;
-}
+});
 
 function chosenEditor(context: Context): string {
   const named = ['VISUAL', 'EDITOR'].map((name) => context.environmentVariable(name)?.trim());

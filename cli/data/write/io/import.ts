@@ -2,9 +2,7 @@ import { validatePath } from '../../../../protocol/path.ts';
 import { checkExport, deniedText } from '../../../../znodes/transfer/export-check.ts';
 import { readLines } from '../../../../znodes/transfer/export-lines.ts';
 import { readExport } from '../../../../znodes/transfer/export-reader.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
-import type { Context } from '../../../command/context.ts';
+import { type Declaration, defineCommand } from '../../../command/command.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { partialExit } from '../../../command/question.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
@@ -18,42 +16,38 @@ import { openInput } from './repeatable-input.ts';
 /** Memory in which about 100,000 small znodes are kept, so that their file is parsed only once. */
 const HELD_BYTES = 64 << 20;
 
-export const importNodes: Command = {
-  text: {
-    name: 'import',
-    description:
-      'Creates znodes from an okapi export file, with their data, ACLs, counters and any missing ' +
-      'parents. It first validates the whole file and compares it with the server, and writes ' +
-      'nothing if the file is corrupt or an existing znode differs. Identical znodes are left ' +
-      'untouched, so an interrupted import can be run again. Nothing is deleted. Ephemeral ' +
-      'znodes are reported and skipped.\n\n' +
-      'The file can be UTF-8, or UTF-16 with a BOM, with any line endings.',
-    operands: [
-      { name: 'file', describe: 'the export file; default - (standard input)', required: false },
-      {
-        name: 'path',
-        describe: 'destination of the exported znode; default: its original path',
-        required: false,
-        isZnode: true,
-      },
-    ],
-    options: [...COPY_OPTIONS, ...CLIENT_OPTIONS],
-    examples: [
-      ['import app.jsonl', 'create the znodes at their original paths'],
-      ['import app.jsonl /staging/app', 'create them at another path'],
-      ['import app.jsonl --overwrite --dry-run', 'print what would be created or replaced'],
-    ],
+const TEXT = {
+  name: 'import',
+  description:
+    'Creates znodes from an okapi export file, with their data, ACLs, counters and any missing ' +
+    'parents. It first validates the whole file and compares it with the server, and writes ' +
+    'nothing if the file is corrupt or an existing znode differs. Identical znodes are left ' +
+    'untouched, so an interrupted import can be run again. Nothing is deleted. Ephemeral ' +
+    'znodes are reported and skipped.\n\n' +
+    'The file can be UTF-8, or UTF-16 with a BOM, with any line endings.',
+  operands: {
+    file: { describe: 'the export file; default - (standard input)', required: false },
+    path: {
+      describe: 'destination of the exported znode; default: its original path',
+      required: false,
+      isZnode: true,
+    },
   },
-  run,
-};
+  options: { ...COPY_OPTIONS, ...CLIENT_OPTIONS },
+  examples: [
+    ['import app.jsonl', 'create the znodes at their original paths'],
+    ['import app.jsonl /staging/app', 'create them at another path'],
+    ['import app.jsonl --overwrite --dry-run', 'print what would be created or replaced'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const importNodes = defineCommand(TEXT, async (args, context) => {
   const rules = copyRules(args);
-  const file = args.optionalOperand(0);
+  const file = args.file;
   if (file === null && context.canAsk()) {
     throw new InvocationError('the file is missing; name it, or pipe an export into this command');
   }
-  const word = args.optionalOperand(1);
+  const word = args.path;
   const place = word === null ? null : resolvePath(word, context);
   const problem = validatePath(place ?? '/');
   if (problem !== null) throw new InvocationError(`${lineText(place!)} is not a path: ${problem}`);
@@ -87,4 +81,4 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   } finally {
     await input.close();
   }
-}
+});

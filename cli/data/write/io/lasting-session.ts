@@ -3,7 +3,6 @@ import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { parseDuration } from '../../../../lib/text/moment.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import type { Arguments } from '../../../command/arguments.ts';
 import type { Target } from '../../../command/context.ts';
 import { hasFailed, InvocationError } from '../../../command/exit.ts';
 
@@ -12,8 +11,8 @@ const RETRY_MS = 500;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** Returns `--timeout` in ms; null if it is absent. A number alone means seconds. */
-export function timeoutOption(args: Arguments): number | null {
-  const text = args.text('timeout');
+export function timeoutOption(args: { readonly timeout: string | null }): number | null {
+  const text = args.timeout;
   if (text === null) return null;
   const ms = parseDuration(/^[\d.]+$/.test(text) ? `${text}s` : text);
   if (ms !== null && ms <= MAX_TIMEOUT_MS) return ms;

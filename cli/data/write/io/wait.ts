@@ -4,9 +4,7 @@ import type { WatchEvent } from '../../../../client/watch.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
-import type { Context } from '../../../command/context.ts';
+import { type Declaration, defineCommand } from '../../../command/command.ts';
 import { CommandError, Exit, InvocationError } from '../../../command/exit.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
@@ -20,38 +18,30 @@ import {
   Wakeup,
 } from './lasting-session.ts';
 
-export const wait: Command = {
-  text: {
-    name: 'wait',
-    description:
-      'Waits until a znode exists, is deleted or changes, even across server restarts. The exit ' +
-      'code is 0 if the condition is met, and 1 on timeout. With --timeout, it also waits for a ' +
-      'server that is not running yet.',
-    operands: [PATH_OPERAND],
-    options: [
-      { name: 'exists', value: null, describe: 'until the znode exists (default)' },
-      { name: 'gone', value: null, describe: 'until it does not exist' },
-      {
-        name: 'changed',
-        value: null,
-        describe: 'until its data is set, or it is created or deleted',
-      },
-      {
-        name: 'timeout',
-        short: 't',
-        value: 'duration',
-        describe: 'fail after this time, as in 30s or 5m; 0 checks once',
-      },
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['wait /app/ready --timeout 1m', 'in a script, before a program starts'],
-      ['wait /app/leader --gone', 'until the holder releases it'],
-    ],
+const TEXT = {
+  name: 'wait',
+  description:
+    'Waits until a znode exists, is deleted or changes, even across server restarts. The exit ' +
+    'code is 0 if the condition is met, and 1 on timeout. With --timeout, it also waits for a ' +
+    'server that is not running yet.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    exists: { describe: 'until the znode exists (default)' },
+    gone: { describe: 'until it does not exist' },
+    changed: { describe: 'until its data is set, or it is created or deleted' },
+    timeout: {
+      short: 't',
+      value: 'duration',
+      describe: 'fail after this time, as in 30s or 5m; 0 checks once',
+    },
+    ...CLIENT_OPTIONS,
   },
+  examples: [
+    ['wait /app/ready --timeout 1m', 'in a script, before a program starts'],
+    ['wait /app/leader --gone', 'until the holder releases it'],
+  ],
   endsProcess: true,
-  run,
-};
+} as const satisfies Declaration;
 
 const UNMET = {
   exists: 'does not exist',
@@ -60,10 +50,10 @@ const UNMET = {
 } as const;
 type Condition = keyof typeof UNMET;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.operand(0), context);
-  const [condition = 'exists', other] = (Object.keys(UNMET) as Condition[]).filter((it) =>
-    args.flag(it),
+export const wait = defineCommand(TEXT, async (args, context) => {
+  const path = resolvePath(args.path, context);
+  const [condition = 'exists', other] = (Object.keys(UNMET) as Condition[]).filter(
+    (it) => args[it],
   );
   if (other !== undefined) {
     throw new InvocationError(
@@ -86,11 +76,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     });
   }
   if (end === 'stopped') throw new CommandError(`interrupted: ${waiter.state}`);
-  if (end === 'timeout')
-    throw new CommandError(`timeout after ${args.text('timeout')}: ${waiter.state}`);
-  if (args.flag('json')) context.out.json({ path, condition });
+  if (end === 'timeout') throw new CommandError(`timeout after ${args.timeout}: ${waiter.state}`);
+  if (args.json) context.out.json({ path, condition });
   return Exit.FINE;
-}
+});
 
 class Waiter {
   /** Why the wait goes on. */

@@ -4,8 +4,7 @@ import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { WatcherType } from '../../../../protocol/watch-event.ts';
 import { IN_FLIGHT } from '../../../../znodes/write/multis.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
@@ -20,48 +19,32 @@ import {
   Wakeup,
 } from './lasting-session.ts';
 
-export const watch: Command = {
-  text: {
-    name: 'watch',
-    description:
-      'Prints a line for each change to a znode until Ctrl-C: created, changed, deleted, or ' +
-      'children if a child was created or deleted. The znode need not exist. The server must be ' +
-      'Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
-      'Servers do not report ACL changes, or changes to znodes that you cannot read. Events are ' +
-      'also lost while the connection is down. A "gap" line then shows the interval in which ' +
-      'events may be missing.',
-    operands: [PATH_OPERAND],
-    options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'also watch all descendants' },
-      {
-        name: 'data',
-        short: 'd',
-        value: null,
-        describe: 'print the data, which is read after the event and may be newer',
-      },
-      {
-        name: 'count',
-        short: 'n',
-        value: 'number',
-        isCount: true,
-        describe: 'exit after this many events',
-      },
-      {
-        name: 'timeout',
-        short: 't',
-        value: 'duration',
-        describe: 'exit after this time, as in 30s or 5m',
-      },
-      ...CLIENT_OPTIONS,
-    ],
-    examples: [
-      ['watch /app/config --data', 'each change, with the data'],
-      ['watch -r /app --json', 'a subtree, in machine-readable form'],
-    ],
+const TEXT = {
+  name: 'watch',
+  description:
+    'Prints a line for each change to a znode until Ctrl-C: created, changed, deleted, or ' +
+    'children if a child was created or deleted. The znode need not exist. The server must be ' +
+    'Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
+    'Servers do not report ACL changes, or changes to znodes that you cannot read. Events are ' +
+    'also lost while the connection is down. A "gap" line then shows the interval in which ' +
+    'events may be missing.',
+  operands: { path: PATH_OPERAND },
+  options: {
+    recursive: { short: 'rR', describe: 'also watch all descendants' },
+    data: {
+      short: 'd',
+      describe: 'print the data, which is read after the event and may be newer',
+    },
+    count: { short: 'n', value: 'number', isCount: true, describe: 'exit after this many events' },
+    timeout: { short: 't', value: 'duration', describe: 'exit after this time, as in 30s or 5m' },
+    ...CLIENT_OPTIONS,
   },
+  examples: [
+    ['watch /app/config --data', 'each change, with the data'],
+    ['watch -r /app --json', 'a subtree, in machine-readable form'],
+  ],
   endsProcess: true,
-  run,
-};
+} as const satisfies Declaration;
 
 const EVENT_NAMES: Partial<Record<WatchEventType, string>> = {
   NodeCreated: 'created',
@@ -78,8 +61,10 @@ type Item =
   | Gap
   | (WatchEvent & { readonly kind: 'event'; readonly name: string; readonly ms: number });
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  const path = resolvePath(args.operand(0), context);
+type Args = Arguments<typeof TEXT>;
+
+export const watch = defineCommand(TEXT, async (args, context) => {
+  const path = resolvePath(args.path, context);
   const timeoutMs = timeoutOption(args);
   const target = await context.openTarget(args);
   let client: OkapiClient | null = await target.connect();
@@ -91,11 +76,11 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     }
   });
   return Exit.FINE;
-}
+});
 
 class Watcher {
   readonly #path: string;
-  readonly #args: Arguments;
+  readonly #args: Args;
   readonly #context: Context;
   readonly #wakeup = new Wakeup();
   readonly #queue: Item[] = [];
@@ -105,12 +90,12 @@ class Watcher {
   /** Since when events can be lost; null while the watch is set. */
   #lostMs: number | null = null;
 
-  constructor(path: string, args: Arguments, context: Context, remark: string) {
+  constructor(path: string, args: Args, context: Context, remark: string) {
     this.#path = path;
     this.#args = args;
     this.#context = context;
     this.#remark = remark;
-    this.#leftCount = args.count('count') ?? Number.POSITIVE_INFINITY;
+    this.#leftCount = args.count ?? Number.POSITIVE_INFINITY;
   }
 
   /** Prints the events of one session. Resolves with false if another session has to follow. */
@@ -158,7 +143,7 @@ class Watcher {
 
   async #setWatch(client: OkapiClient): Promise<boolean> {
     try {
-      await client.addWatch(this.#path, this.#onEvent, { recursive: this.#args.flag('recursive') });
+      await client.addWatch(this.#path, this.#onEvent, { recursive: this.#args.recursive });
     } catch (error) {
       if (isConnectionError(error)) return false;
       if (!isZkError(error, ErrorCode.UNIMPLEMENTED)) throw error;
@@ -194,7 +179,7 @@ class Watcher {
 
   async #print(items: readonly Item[], client: OkapiClient): Promise<void> {
     const { out, time } = this.#context;
-    const isJson = this.#args.flag('json');
+    const isJson = this.#args.json;
     const reads = await Promise.all(items.map((item) => this.#readData(item, client)));
     for (const [index, item] of items.entries()) {
       if (this.#leftCount === 0) break;
@@ -232,7 +217,7 @@ class Watcher {
 
   /** Resolves with null if no data is wanted, or if it can no longer be read. */
   async #readData(item: Item, client: OkapiClient): Promise<{ data: Uint8Array | null } | null> {
-    if (!this.#args.flag('data') || item.kind === 'gap') return null;
+    if (!this.#args.data || item.kind === 'gap') return null;
     if (item.name !== 'created' && item.name !== 'changed') return null;
     return await client.getData(item.path).catch(() => null);
   }

@@ -1,5 +1,4 @@
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Declaration, defineCommand } from '../../../command/command.ts';
 import { type Context, openTargetPorts } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
@@ -15,45 +14,38 @@ const FIRST_SECONDS = 1;
 /** Servers keep their counters for at least 50 s. */
 const MAX_SECONDS = 30;
 
-export const top: Command = {
-  text: {
-    name: 'top',
-    description:
-      'Shows requests per second for all members, and their busiest paths and clients. On a ' +
-      'terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
-      '--json, it samples for one second and prints one report. The "last min" column counts ' +
-      'requests in the last minute. The command’s own requests are excluded.\n\n' +
-      `${NEEDS_ADMIN}`,
-    operands: [],
-    options: [
-      { name: 'once', value: null, describe: 'print one report, even on a terminal' },
-      {
-        name: 'interval',
-        value: 'seconds',
-        isCount: true,
-        describe: `sampling interval; default ${DEFAULT_SECONDS} in full-screen mode, otherwise ${FIRST_SECONDS}`,
-      },
-      {
-        name: 'limit',
-        value: 'count',
-        isCount: true,
-        describe: `maximum number of paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
-      },
-      ...SERVER_OPTIONS,
-    ],
-    examples: [
-      ['top -s zk1', 'monitor zk1’s ensemble'],
-      ['top --interval 10 --json', 'sample for ten seconds'],
-    ],
+const TEXT = {
+  name: 'top',
+  description:
+    'Shows requests per second for all members, and their busiest paths and clients. On a ' +
+    'terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
+    '--json, it samples for one second and prints one report. The "last min" column counts ' +
+    'requests in the last minute. The command’s own requests are excluded.\n\n' +
+    `${NEEDS_ADMIN}`,
+  options: {
+    once: { describe: 'print one report, even on a terminal' },
+    interval: {
+      value: 'seconds',
+      isCount: true,
+      describe: `sampling interval; default ${DEFAULT_SECONDS} in full-screen mode, otherwise ${FIRST_SECONDS}`,
+    },
+    limit: {
+      value: 'count',
+      isCount: true,
+      describe: `maximum number of paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
+    },
+    ...SERVER_OPTIONS,
   },
-  // A question to a member that hangs must not delay the end.
+  examples: [
+    ['top -s zk1', 'monitor zk1’s ensemble'],
+    ['top --interval 10 --json', 'sample for ten seconds'],
+  ],
   endsProcess: true,
-  run,
-};
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+export const top = defineCommand(TEXT, async (args, context) => {
   const { out, style, time } = context;
-  const seconds = args.count('interval');
+  const seconds = args.interval;
   if (seconds !== null && (seconds < 1 || seconds > MAX_SECONDS)) {
     throw new InvocationError(`--interval ${seconds}: expected 1 to ${MAX_SECONDS} seconds`);
   }
@@ -62,15 +54,15 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     time,
   );
   const isScreen = style.isTerminal === true && context.environmentVariable('TERM') !== 'dumb';
-  if (isScreen && !args.flag('once') && !args.flag('json')) {
-    const limit = args.count('limit') ?? Infinity;
+  if (isScreen && !args.once && !args.json) {
+    const limit = args.limit ?? Infinity;
     return await showScreen(sampler, { seconds: seconds ?? DEFAULT_SECONDS, limit }, context);
   }
   await context.pause((seconds ?? FIRST_SECONDS) * 1000);
   await sampler.sample();
   const { view, missingLine, atMs } = sampler;
-  const limit = args.count('limit') ?? DEFAULT_LIMIT;
-  if (args.flag('json')) {
+  const limit = args.limit ?? DEFAULT_LIMIT;
+  if (args.json) {
     const paths = view.paths?.slice(0, limit) ?? null;
     const clients = view.clients?.slice(0, limit) ?? null;
     out.json({ time: time.format(atMs), ...view, paths, clients, note: missingLine });
@@ -79,7 +71,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     for (const line of topLines(view, layout)) out.line(line);
   }
   return view.members.length > 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
-}
+});
 
 async function showScreen(
   sampler: TopSampler,

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import type { EnsembleHints } from '../../../../health/learned-ensemble.ts';
-import type { Arguments } from '../../../command/arguments.ts';
+import type { CommonArguments } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { findHints } from '../../../connect/members/io/find-hints.ts';
@@ -12,21 +12,29 @@ import type { ServerAccess } from '../../../connect/tls/io/server-access.ts';
 import { statusOptions } from '../../status/status-arguments.ts';
 import { rollingRestart } from '../rolling-restart.ts';
 
+/** The options of `okapi restart` that --rolling reads. */
+type Args = CommonArguments & {
+  readonly with: string | null;
+  readonly timeout: number | null;
+  readonly all: boolean;
+  readonly 'client-configuration': string | null;
+};
+
 const DEFAULT_LIMIT_SECONDS = 300;
 
 /** Runs `okapi restart --rolling`. */
-export async function runRollingRestart(args: Arguments, { out, pause }: Context): Promise<Exit> {
-  const command = args.text('with');
+export async function runRollingRestart(args: Args, { out, pause }: Context): Promise<Exit> {
+  const command = args.with;
   if (command === null) {
     throw new InvocationError(
       "--rolling needs the command that restarts one member, as in --with 'ssh {host} sudo systemctl restart okapi'",
     );
   }
-  const limitMs = 1000 * (args.count('timeout') ?? DEFAULT_LIMIT_SECONDS);
-  const file = args.text('client-configuration');
+  const limitMs = 1000 * (args.timeout ?? DEFAULT_LIMIT_SECONDS);
+  const file = args['client-configuration'];
   const access = await findServerAccess(file);
   const hints = await hintsOf(args, access);
-  const restartsAll = args.flag('all');
+  const restartsAll = args.all;
   await rollingRestart(
     {
       hints,
@@ -46,8 +54,13 @@ export async function runRollingRestart(args: Arguments, { out, pause }: Context
   return Exit.FINE;
 }
 
-async function hintsOf(args: Arguments, access: ServerAccess): Promise<EnsembleHints> {
-  const { servers, systemProperties } = statusOptions(args);
+async function hintsOf(args: Args, access: ServerAccess): Promise<EnsembleHints> {
+  const { servers, systemProperties } = statusOptions({
+    ...args,
+    server: null,
+    watch: null,
+    json: false,
+  });
   if (servers !== null) return findHints({ servers, systemProperties }, access);
   throw new InvocationError(
     '--rolling needs the members, as in zk1,zk2,zk3 or zk1 --all, or the path of a zoo.cfg with server lines',

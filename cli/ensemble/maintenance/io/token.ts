@@ -1,47 +1,39 @@
 import { parseConnectString } from '../../../../client/connect-string.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../../command/context.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
 import { localServers, tokenOfAny } from '../../../connect/login/io/local-token.ts';
 import { runAction } from '../../../connect/server-command.ts';
 
-export const token: Command = {
-  text: {
-    name: 'token',
-    description:
-      'Prints the admin token of the server that runs on this machine, for curl, the console, or ' +
-      'commands on other machines. Run it as the server’s user or as root. Commands on this ' +
-      'machine find the token themselves.\n\n' +
-      'With --rotate, the leader replaces the generated token on all members, and logins with ' +
-      'the old one end. The command exits with 1 if a member may still accept the old token.',
-    operands: [],
-    options: [
-      { name: 'rotate', value: null, describe: 'replace the token instead of printing it' },
-      ...SERVER_OPTIONS,
-    ],
-    examples: [
-      ['token', 'print the token'],
-      ['token -s localhost:2182', 'choose among several servers on this machine'],
-      ['token --rotate', 'replace a token that has leaked'],
-    ],
-  },
-  run,
-};
+const TEXT = {
+  name: 'token',
+  description:
+    'Prints the admin token of the server that runs on this machine, for curl, the console, or ' +
+    'commands on other machines. Run it as the server’s user or as root. Commands on this ' +
+    'machine find the token themselves.\n\n' +
+    'With --rotate, the leader replaces the generated token on all members, and logins with ' +
+    'the old one end. The command exits with 1 if a member may still accept the old token.',
+  options: { rotate: { describe: 'replace the token instead of printing it' }, ...SERVER_OPTIONS },
+  examples: [
+    ['token', 'print the token'],
+    ['token -s localhost:2182', 'choose among several servers on this machine'],
+    ['token --rotate', 'replace a token that has leaked'],
+  ],
+} as const satisfies Declaration;
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
-  if (args.flag('rotate')) return await rotate(args, context);
+export const token = defineCommand(TEXT, async (args, context) => {
+  if (args.rotate) return await rotate(args, context);
   const found = await findToken((await context.openTarget(args)).connectString);
-  if (args.flag('json')) context.out.json({ token: found });
+  if (args.json) context.out.json({ token: found });
   else context.out.line(found);
   return Exit.FINE;
-}
+});
 
-async function rotate(args: Arguments, context: Context): Promise<Exit> {
+async function rotate(args: Arguments<typeof TEXT>, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context);
   const { pending, local } = await runAction(ports, 'rotate_token', {});
-  if (args.flag('json')) context.out.json({ pending, local });
+  if (args.json) context.out.json({ pending, local });
   if (pending.length > 0) {
     throw new CommandError(
       `the token is replaced, but these servers have not stored the new one, and may still accept the old one: ${pending.join(', ')}; they get it when they are connected to the leader and can write to their dataDir`,
@@ -52,8 +44,7 @@ async function rotate(args: Arguments, context: Context): Promise<Exit> {
       'only the token of this member is replaced: no leader has shared one with it; run the command on each other member, too',
     );
   }
-  if (!args.flag('json'))
-    context.out.line('The token is replaced; okapi token prints the new one.');
+  if (!args.json) context.out.line('The token is replaced; okapi token prints the new one.');
   return Exit.FINE;
 }
 

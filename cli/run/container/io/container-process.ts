@@ -8,8 +8,7 @@ import { ProcessMemory } from '../../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Arguments, defineCommand } from '../../../command/command.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { type LocalQuestion, printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
 import type { Output } from '../../../output/output.ts';
@@ -33,18 +32,15 @@ const SCRIPTS = '/opt/okapi/cli/container/bin';
 /** Has the path of the zoo.cfg that the command has named. The health check does not see that. */
 const NAMED_CONFIG = '/run/okapi/config-path';
 
-export const containerStart: Command = {
-  text: containerStartText,
-  endsProcess: true,
-  run: (args, { out }) =>
-    run(args, out).catch((error: Error) => {
-      // Also an invalid zoo.cfg has exit code 1 here, and no error shows its stack.
-      throw error instanceof VariableError ? error : new CommandError(error.message);
-    }),
-};
+export const containerStart = defineCommand(containerStartText, (args, { out }) =>
+  run(args, out).catch((error: Error) => {
+    // Also an invalid zoo.cfg has exit code 1 here, and no error shows its stack.
+    throw error instanceof VariableError ? error : new CommandError(error.message);
+  }),
+);
 
 /** Starts the server of this container, or tells about it. */
-async function run(args: Arguments, out: Output): Promise<number> {
+async function run(args: Arguments<typeof containerStartText>, out: Output): Promise<number> {
   const action = containerAction(args);
   const variables = await readVariables(process.env, readTextFile);
   if (action === 'node-options') {
@@ -58,7 +54,7 @@ async function run(args: Arguments, out: Output): Promise<number> {
   }
   // For tests, which keep their user: the directory that stands for `/`.
   const root = variables.get('OKAPI_ROOT') ?? '';
-  const operand = args.optionalOperand(0);
+  const operand = args['zoo.cfg'];
   if (action === 'status' || action === 'live' || action === 'health') {
     const named = operand ?? (action === 'health' ? await readTextFile(root + NAMED_CONFIG) : null);
     return printStatus(await findContainer(variables, { root, operand: named }), action, out);

@@ -1,5 +1,4 @@
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
+import { type Arguments, type CommonArguments, defineCommand } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { Exit } from '../../../command/exit.ts';
 import { findConfigFile } from '../../../connect/config/io/config-file.ts';
@@ -12,51 +11,38 @@ import type { ServerPaths } from './pid-file.ts';
 import { startServer } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
-export const start: Command = {
-  text: startText,
-  run: async (args, { out }) => {
-    const file = await useConfigFile(args, out);
-    const variables = await ScriptVariables.of(file);
-    return startIn(file, args, { variables, out });
-  },
-};
+export const start = defineCommand(startText, async (args, { out }) => {
+  const file = await useConfigFile(args, out);
+  const variables = await ScriptVariables.of(file);
+  return startIn(file, args, { variables, out });
+});
 
-export const stop: Command = {
-  text: stopText,
-  run: async (args, context) => {
-    const file = await useConfigFile(args, context.out);
-    return stopIn(file, args, { variables: await ScriptVariables.of(file), context });
-  },
-};
+export const stop = defineCommand(stopText, async (args, context) => {
+  const file = await useConfigFile(args, context.out);
+  return stopIn(file, args, { variables: await ScriptVariables.of(file), context });
+});
 
-export const restart: Command = {
-  text: restartText,
-  run: async (args, context) => {
-    if (args.flag('rolling')) {
-      const { runRollingRestart } = await import(
-        '../../../ensemble/maintenance/io/run-rolling-restart.ts'
-      );
-      return runRollingRestart(args, context);
-    }
-    const file = await useConfigFile(args, context.out);
-    const variables = await ScriptVariables.of(file);
-    const exitCode = await stopIn(file, args, { variables, context });
-    return exitCode === Exit.FINE ? startIn(file, args, { variables }) : exitCode;
-  },
-};
+export const restart = defineCommand(restartText, async (args, context) => {
+  if (args.rolling) {
+    const { runRollingRestart } = await import(
+      '../../../ensemble/maintenance/io/run-rolling-restart.ts'
+    );
+    return runRollingRestart(args, context);
+  }
+  const file = await useConfigFile(args, context.out);
+  const variables = await ScriptVariables.of(file);
+  const exitCode = await stopIn(file, args, { variables, context });
+  return exitCode === Exit.FINE ? startIn(file, args, { variables }) : exitCode;
+});
 
-export const startForeground: Command = {
-  text: startForegroundText,
-  endsProcess: true,
-  run: async (args, { out }) => {
-    const path = await useConfigFile(args, out);
-    const { runServer } = await import('../../server/io/run-server.ts');
-    return runServer({ source: { kind: 'file', path }, systemProperties: args.systemProperties });
-  },
-};
+export const startForeground = defineCommand(startForegroundText, async (args, { out }) => {
+  const path = await useConfigFile(args, out);
+  const { runServer } = await import('../../server/io/run-server.ts');
+  return runServer({ source: { kind: 'file', path }, systemProperties: args.systemProperties });
+});
 
-async function useConfigFile(args: Arguments, out: Output): Promise<string> {
-  const file = await findConfigFile(args.optionalOperand(0));
+async function useConfigFile(args: Arguments<typeof stopText>, out: Output): Promise<string> {
+  const file = await findConfigFile(args['zoo.cfg']);
   out.error(`Using config: ${file}`);
   return file;
 }
@@ -64,7 +50,7 @@ async function useConfigFile(args: Arguments, out: Output): Promise<string> {
 /** @param out receives the remarks about the variables; absent if they are printed already */
 async function startIn(
   file: string,
-  { systemProperties }: Arguments,
+  { systemProperties }: CommonArguments,
   { variables, out }: { readonly variables: ScriptVariables; readonly out?: Output },
 ): Promise<number> {
   const { config } = await readServerConfig({ kind: 'file', path: file }, systemProperties);
@@ -74,7 +60,7 @@ async function startIn(
 
 async function stopIn(
   file: string,
-  { systemProperties }: Arguments,
+  { systemProperties }: CommonArguments,
   { variables, context }: { readonly variables: ScriptVariables; readonly context: Context },
 ): Promise<number> {
   // A server can be stopped even if its configuration has become invalid.

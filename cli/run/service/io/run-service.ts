@@ -5,9 +5,7 @@ import {
   dataDirectories,
 } from '../../../../storage/files/data-directories.ts';
 import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
-import type { Arguments } from '../../../command/arguments.ts';
-import type { Command } from '../../../command/command.ts';
-import type { Context } from '../../../command/context.ts';
+import { defineCommand } from '../../../command/command.ts';
 import type { DiskPorts } from '../../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { findConfigFile } from '../../../connect/config/io/config-file.ts';
@@ -34,21 +32,17 @@ import { catchingSignals, VIP_SERVICES } from './vip-services.ts';
 const DEFAULT_NAME = 'okapi';
 const APACHE_NAME = 'zookeeper';
 
-export const serviceInstall: Command = { text: serviceInstallText, run: install };
-export const serviceUninstall: Command = { text: serviceUninstallText, run: uninstall };
-export const serviceCheck: Command = { text: serviceCheckText, run: check };
-
-async function check(args: Arguments, context: Context): Promise<Exit> {
+export const serviceCheck = defineCommand(serviceCheckText, async (args, context) => {
   const ports = await context.openDisk();
-  const configFile = await findConfigFile(args.optionalOperand(0));
+  const configFile = await findConfigFile(args['zoo.cfg']);
   const other = await findOther(configFile, ports);
   if (other === null) return Exit.FINE;
   context.out.line(other);
   return Exit.FOUND_PROBLEM;
-}
+});
 
-async function uninstall(args: Arguments, { out }: Context): Promise<Exit> {
-  const name = readUnitName(args.text('name') ?? DEFAULT_NAME);
+export const serviceUninstall = defineCommand(serviceUninstallText, async (args, { out }) => {
+  const name = readUnitName(args.name ?? DEFAULT_NAME);
   const isVip = (await findLinkedUnit(SYSTEM_SERVICES)) === name;
   // The signals are only caught: after the first step, the remaining ones must follow.
   const notes = isVip ? await catchingSignals(() => uninstallVip(name, VIP_SERVICES)) : [];
@@ -56,18 +50,18 @@ async function uninstall(args: Arguments, { out }: Context): Promise<Exit> {
   out.line(`The service ${name} is stopped, and ${SYSTEM_SERVICES.unitPath(name)} is removed.`);
   for (const note of notes) out.line(note);
   return Exit.FINE;
-}
+});
 
-async function install(args: Arguments, context: Context): Promise<Exit> {
-  const name = readUnitName(args.text('name') ?? DEFAULT_NAME);
+export const serviceInstall = defineCommand(serviceInstallText, async (args, context) => {
+  const name = readUnitName(args.name ?? DEFAULT_NAME);
   const ports = await context.openDisk();
   const { out } = context;
-  const configFile = await findConfigFile(args.optionalOperand(0));
+  const configFile = await findConfigFile(args['zoo.cfg']);
   const source = await findDataSource(configFile, { systemProperties: new Map() }, ports);
   await checkFlagsOfShell(configFile, source.config?.given ?? [], ports);
   const written = writtenDirectories(configFile, source);
   const places = [...written.data, ...written.audit];
-  const user = args.text('user') ?? (await ownerOf(source.dataDir));
+  const user = args.user ?? (await ownerOf(source.dataDir));
   const main = path.resolve(process.argv[1] ?? '');
   const unitOf = async (): Promise<string> =>
     systemdUnit({
@@ -76,7 +70,7 @@ async function install(args: Arguments, context: Context): Promise<Exit> {
       dataDirectories: await realDirectories(written),
       workingDirectory: places.every((it) => path.isAbsolute(it)) ? null : process.cwd(),
     });
-  if (args.flag('print')) {
+  if (args.print) {
     out.line((await unitOf()).trimEnd());
     return Exit.FINE;
   }
@@ -101,7 +95,7 @@ async function install(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   return Exit.FINE;
-}
+});
 
 /**
  * Returns the real paths of the directories that the server writes to. `version-2`, and the

@@ -1,9 +1,10 @@
 import path from 'node:path';
-import type { Arguments } from '../../../command/arguments.ts';
+import type { Arguments } from '../../../command/command.ts';
 import type { Environment } from '../../../command/environment.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { SYSTEM_SHELL } from '../../../output/io/system-shell.ts';
 import { loginLink } from '../../server/io/login-link.ts';
+import type { serverText } from '../../server/server-text.ts';
 import { MAX_MEMBERS } from '../temporary-layout.ts';
 import { welcomeLines } from '../temporary-text.ts';
 import { type MemberState, TemporaryEnsemble } from './temporary-ensemble.ts';
@@ -15,7 +16,10 @@ const OVERRIDING_VARIABLES = ['OKAPI_SERVER', 'OKAPI_AUTH', 'OKAPI_TOKEN'];
 const IDLE_MS = 3_600_000;
 
 /** Runs `okapi server --temporary` until a signal, and reports what the members do. */
-export async function runTemporary(args: Arguments, environment: Environment): Promise<Exit> {
+export async function runTemporary(
+  args: Arguments<typeof serverText>,
+  environment: Environment,
+): Promise<Exit> {
   const { memberCount, firstPort } = readOptions(args);
   const { out, time } = environment;
   const stop = new AbortController();
@@ -42,7 +46,7 @@ export async function runTemporary(args: Arguments, environment: Environment): P
       firstPort,
       program: [...process.execArgv, main],
       serverOptions: [
-        `--log=${args.text('log') ?? 'text'}`,
+        `--log=${args.log ?? 'text'}`,
         ...properties.filter(([key]) => !isThreads(key)).map(([key, value]) => `-D${key}=${value}`),
       ],
       settings: new Map(
@@ -91,19 +95,22 @@ export async function runTemporary(args: Arguments, environment: Environment): P
 }
 
 /** @throws InvocationError */
-function readOptions(args: Arguments): { memberCount: number | null; firstPort: number | null } {
+function readOptions(args: Arguments<typeof serverText>): {
+  memberCount: number | null;
+  firstPort: number | null;
+} {
   if (args.operands.length > 0) {
     throw new InvocationError(
       `--temporary makes its own configuration and directory; remove ${args.operands.join(' ')}, and use --first-port or -Dkey=value`,
     );
   }
-  const memberCount = args.count('members');
+  const memberCount = args.members;
   if (memberCount !== null && (memberCount < 1 || memberCount > MAX_MEMBERS)) {
     throw new InvocationError(
       `--members ${memberCount}: a temporary ensemble has 1 to ${MAX_MEMBERS} members; try --members 3`,
     );
   }
-  const port = args.count('first-port') ?? DEFAULT_PORT;
+  const port = args['first-port'] ?? DEFAULT_PORT;
   if (port > MAX_FIRST_PORT) {
     throw new InvocationError(
       `--first-port ${port} is too high; name a port up to ${MAX_FIRST_PORT}, or 0 for any`,

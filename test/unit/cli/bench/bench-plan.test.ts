@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { benchPlan, maxZnodeCount, planText, windowOf } from '../../../../cli/bench/bench-plan.ts';
 import { CASES } from '../../../../cli/bench/cases.ts';
-import { parseOkapi } from '../../../support/tool-run.ts';
+import { bench } from '../../../../cli/bench/io/run-bench.ts';
+import { parseArguments } from '../../../../cli/command/io/yargs-parser.ts';
 
 async function planOf(line: string) {
-  return benchPlan((await parseOkapi(['bench', ...line.split(' ')])).args);
+  return benchPlan(parseArguments(line.split(' '), bench));
 }
 
 test('benchPlan has defaults for everything but the server', async () => {
@@ -15,12 +16,9 @@ test('benchPlan has defaults for everything but the server', async () => {
   ]);
   assert.deepEqual([plan.cases, plan.roundCount, plan.rate], [CASES, 1, null]);
   assert.equal((await planOf('a --against b')).roundCount, 3);
-  const { args: bare } = await parseOkapi(['bench']);
-  assert.throws(() => benchPlan(bare), /<server> is missing/);
-  assert.deepEqual(
-    benchPlan(bare, 'zk:1'),
-    benchPlan((await parseOkapi(['bench', '-s', 'zk:1'])).args),
-  );
+  const bare = parseArguments([], bench);
+  assert.throws(() => benchPlan(bare), /<address> is missing/);
+  assert.deepEqual(benchPlan(bare, 'zk:1'), benchPlan(parseArguments(['-s', 'zk:1'], bench)));
 });
 
 test('--case selects cases by name or group, and can be repeated', async () => {

@@ -46,7 +46,11 @@ test('each command of the last release accepts its operands and each of its opti
         assert.deepEqual([command.text.name, args.operands], [name.join(' '), given]);
         const [key = '', value] = own[0]!.replace(/^-+/, '').split('=');
         if (own[0] === '-D=1') assert.equal(args.systemProperties.size, 1, line.join(' '));
-        else if (key !== '') assert.equal(args.text(key) ?? args.flag(key), value ?? true, form);
+        else if (key !== '') {
+          const option = command.text.options.find((it) => it.name === key)!;
+          const parsed = option.isCount ? Number(value) : (option.parse?.(value!, '') ?? value);
+          assert.deepEqual(args[key], parsed ?? (option.isValueOptional ? '' : true), form);
+        }
       }
     }
   }

@@ -37,7 +37,7 @@ test('each command that a file of cli/ exports has a row in the table', async ()
   for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.ts')) continue;
     const text = readFileSync(path.join(folder, file), 'utf8');
-    for (const [, name = ''] of text.matchAll(/^export const (\w+): Command =/gm)) {
+    for (const [, name = ''] of text.matchAll(/^export const (\w+) = defineCommand\(/gm)) {
       const exported = await import(moduleUrl(`cli/${file.replace(/\.ts$/, '')}`).href);
       if (!listed.includes(exported[name])) unlisted.push(`${name} of cli/${file}`);
       count += 1;

@@ -1,21 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Arguments } from '../../../../cli/command/command.ts';
 import { parseCommandLine } from '../../../../cli/command/io/parse-command-line.ts';
 import { runCommand } from '../../../../cli/command/run-command.ts';
 import { COMMAND_TABLE } from '../../../../cli/command-table.ts';
 import { statusOptions } from '../../../../cli/ensemble/status/status-arguments.ts';
-import { containerAction } from '../../../../cli/run/container/container-start.ts';
+import type { statusText } from '../../../../cli/ensemble/status/status-text.ts';
+import {
+  containerAction,
+  type containerStartText,
+} from '../../../../cli/run/container/container-start.ts';
 import type { ConfigSource } from '../../../../cli/run/server/server-arguments.ts';
 import { serverOptions } from '../../../../cli/run/server/server-arguments.ts';
+import type { serverText } from '../../../../cli/run/server/server-text.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
 
 /** Returns what a command makes of its line, or its name and arguments. */
 async function meaningOf(line: readonly string[]): Promise<object> {
   const { command, args } = await parseOkapi(line);
   const { name } = command.text;
-  if (name === 'server') return serverOptions(args);
-  if (name === 'status') return statusOptions(args);
-  return name === 'container-start' ? { action: containerAction(args) } : { name };
+  if (name === 'server') return serverOptions(args as Arguments<typeof serverText>);
+  if (name === 'status') return statusOptions(args as Arguments<typeof statusText>);
+  if (name !== 'container-start') return { name };
+  return { action: containerAction(args as Arguments<typeof containerStartText>) };
 }
 
 /** Runs a line in this process. */
@@ -246,7 +253,7 @@ test('parseCommandLine separates operands and options of a command', async () =>
   ];
   for (const [args, words, json] of cases) {
     const command = await parseOkapi(args);
-    assert.deepEqual([command.args.operand(0), command.args.operand(1)], words);
-    assert.equal(command.args.flag('json'), json, args.join(' '));
+    assert.deepEqual([command.args['path'], command.args['data']], words);
+    assert.equal(command.args['json'], json, args.join(' '));
   }
 });

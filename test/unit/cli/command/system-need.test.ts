@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Arguments } from '../../../../cli/command/arguments.ts';
 import { entriesOf } from '../../../../cli/command/command.ts';
 import { refusalOn } from '../../../../cli/command/system-need.ts';
 import { COMMAND_TABLE } from '../../../../cli/command-table.ts';
@@ -9,7 +8,7 @@ import { parseOkapi } from '../../../support/tool-run.ts';
 const ENTRIES = entriesOf(COMMAND_TABLE);
 
 function refusedOn(platform: string): ReadonlySet<string> {
-  const args = new Arguments([], new Map());
+  const args = { operands: [], systemProperties: new Map() };
   const refused = ENTRIES.filter(({ needs }) => needs && refusalOn(platform, needs, args));
   return new Set(refused.map(({ name }) => name));
 }

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Arguments } from '../../../../cli/command/arguments.ts';
 import { InvocationError } from '../../../../cli/command/exit.ts';
+import { parseArguments } from '../../../../cli/command/io/yargs-parser.ts';
 import { EMPTY_ROSTER, setUp } from '../../../../cli/secure/changes.ts';
 import { secureAddress, serverLine } from '../../../../cli/secure/config-texts.ts';
+import { secure } from '../../../../cli/secure/io/run-secure.ts';
 import { parseServerLine } from '../../../../election/server-line.ts';
 import { Random } from '../../../support/random.ts';
 
 function membersOf(line: string, options: Readonly<Record<string, string>> = {}) {
-  const args = new Arguments(line.split(' '), new Map(Object.entries(options)));
+  const given = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+  const args = parseArguments([...given, '--', ...line.split(' ')], secure);
   return setUp(EMPTY_ROSTER, args).roster.members;
 }
 

@@ -10,13 +10,23 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Arguments } from '../../../../cli/command/arguments.ts';
+import type { Command } from '../../../../cli/command/command.ts';
+import { parseArguments } from '../../../../cli/command/io/yargs-parser.ts';
 import * as changes from '../../../../cli/secure/changes.ts';
+import * as commands from '../../../../cli/secure/io/run-secure.ts';
 import { readAuthority, updateFolder } from '../../../../cli/secure/io/secure-folder.ts';
 import { blockedFiles } from '../../../../cli/secure/secure-report.ts';
 import { withDynamicFile } from '../../../../config/dynamic-config.ts';
 import { IS_WINDOWS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+
+const COMMANDS = new Map<unknown, Command>([
+  [changes.setUp, commands.secure],
+  [changes.addMember, commands.secureAddMember],
+  [changes.addClient, commands.secureAddClient],
+  [changes.renew, commands.secureRenew],
+  [changes.revoke, commands.secureRevoke],
+]);
 
 const NOW_MS = Date.UTC(2040, 0, 1);
 
@@ -25,8 +35,14 @@ async function folderOf(t: TestContext) {
   const temp = await makeTempDir('secure-folder');
   t.after(() => temp.remove());
   const at = (file: string): string => path.join(temp.path, file);
-  const run = async (command: typeof changes.revoke, words: string, options = {}) => {
-    const args = new Arguments(words ? words.split(' ') : [], new Map(Object.entries(options)));
+  const run = async <Args>(
+    command: (roster: changes.Roster, args: Args, nowMs: number) => changes.Change,
+    words: string,
+    options: Readonly<Record<string, string>> = {},
+  ) => {
+    const given = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+    const line = [...(words ? words.split(' ') : []), ...given];
+    const args = parseArguments(line, COMMANDS.get(command)!) as Args;
     const before = await readAuthority(temp.path);
     const change = command(before ?? changes.EMPTY_ROSTER, args, NOW_MS);
     return await updateFolder(temp.path, { before, change, nowMs: NOW_MS });

@@ -51,7 +51,7 @@ class Site {
       servers: network,
       http: async () => ({ status: 401, headers: {}, text: 'this request needs authorization' }),
       connectString: servers,
-      auth: args.text('auth'),
+      auth: args['auth'] as string | null,
       out: this.out,
       time: { nowMs: () => network.nowMs, format: String, formatLocal: String, parse: () => null },
       pause: async (ms) => {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Target } from '../../../../../cli/command/context.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { claimFrom } from '../../../../../cli/files/backup/backup-claim.ts';
+import type { BackupArguments } from '../../../../../cli/files/backup/backup-text.ts';
 import type { DataSource } from '../../../../../cli/files/data-source.ts';
 import { parseOkapi } from '../../../../support/tool-run.ts';
 
@@ -13,7 +14,7 @@ async function claimOf(line: string, from: object, variable?: string) {
     machine: { absolutePath: (path: string) => path.replace(/^(?!\/)/, '/cwd/') },
     environmentVariable: (name: string) => (name === 'OKAPI_BACKUP_OWNER' ? variable : undefined),
   };
-  return claimFrom(args, from as DataSource | Target, ports as DiskPorts);
+  return claimFrom(args as BackupArguments, from as DataSource | Target, ports as DiskPorts);
 }
 
 test('the names of a source mean the same on every machine', async () => {

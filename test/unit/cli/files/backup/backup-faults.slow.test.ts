@@ -2,12 +2,14 @@
  * Backups that a power cut, a kill or an error of the disk interrupts at each step: the folder
  * keeps every txn of the last complete run, and the next run completes it.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Int64 } from 'jute-ts';
 import { newestZxid } from '../../../../../backup/store/manifest.ts';
-import { Arguments } from '../../../../../cli/command/arguments.ts';
+import { parseArguments } from '../../../../../cli/command/io/yargs-parser.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
+import type { BackupArguments } from '../../../../../cli/files/backup/backup-text.ts';
 import { diskError, type SimDisk } from '../../../../sim/disk.ts';
 import { Random } from '../../../../support/random.ts';
 import { KeptOutput, runTool } from '../../../../support/tool-run.ts';
@@ -27,14 +29,14 @@ type Scene = {
   readonly what: string;
   /** Changes the server between the last complete backup and the interrupted one. */
   readonly goOn: (server: SourceServer) => Promise<void>;
-  readonly args: Arguments;
+  readonly args: BackupArguments;
   /** Whether the interrupted backup is the first one. */
   readonly isFirst?: boolean;
 };
 
-const KEEP_ALL = new Arguments([SOURCE, FOLDER], new Map());
-const KEEP_ONE = new Arguments([SOURCE, FOLDER], new Map([['keep', '1']]));
-const VERIFY = new Arguments([FOLDER], new Map([['verify', true]]));
+const KEEP_ALL = parseArguments([SOURCE, FOLDER], backup);
+const KEEP_ONE = parseArguments([SOURCE, FOLDER, '--keep', '1'], backup);
+const VERIFY = parseArguments([FOLDER, '--verify'], backup);
 
 const SCENES: readonly Scene[] = [
   {

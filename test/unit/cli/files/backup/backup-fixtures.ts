@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { type Int64, JuteWriter } from 'jute-ts';
 import { type BackupManifest, MANIFEST_NAME } from '../../../../../backup/store/manifest.ts';
 import { parseManifest } from '../../../../../backup/store/manifest-codec.ts';
-import type { Arguments } from '../../../../../cli/command/arguments.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { parseCommandLine } from '../../../../../cli/command/io/parse-command-line.ts';
 import { COMMAND_TABLE } from '../../../../../cli/command-table.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
+import type { BackupArguments } from '../../../../../cli/files/backup/backup-text.ts';
 import { systemDiskPorts } from '../../../../../cli/files/io/system-disk-ports.ts';
 import { decodeText } from '../../../../../lib/decode-text.ts';
 import { compareInt64, int64FromNumber, int64ToHex } from '../../../../../protocol/int64.ts';
@@ -225,7 +225,7 @@ export async function runOnSim(
 }
 
 /** Runs the tool without a command line, which would take longer to parse than the run itself. */
-export async function runBackupTool(disk: SimDisk, args: Arguments): Promise<ToolRun> {
+export async function runBackupTool(disk: SimDisk, args: BackupArguments): Promise<ToolRun> {
   const out = new KeptOutput();
   const exitCode = await drive(disk, runTool(backup, args, simPorts(disk, out)));
   return { exitCode, out: out.lines, errors: out.errors };

@@ -1,11 +1,12 @@
 /**
  * Backups of a running server, which writes, rolls its log, takes snapshots and purges at any step.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newestZxid } from '../../../../../backup/store/manifest.ts';
-import { Arguments } from '../../../../../cli/command/arguments.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
+import { parseArguments } from '../../../../../cli/command/io/yargs-parser.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
 import { compareInt64, int64ToHex } from '../../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../../storage/checkpoint/checkpoint-writer.ts';
@@ -27,8 +28,8 @@ import {
   simPorts,
 } from './backup-fixtures.ts';
 
-const ARGS = new Arguments([SOURCE, FOLDER], new Map());
-const VERIFY = new Arguments([FOLDER], new Map([['verify', true]]));
+const ARGS = parseArguments([SOURCE, FOLDER], backup);
+const VERIFY = parseArguments([FOLDER, '--verify'], backup);
 
 /** Runs a backup, and calls `between` before each step of the disk. */
 async function backUpBeside(
@@ -143,7 +144,7 @@ test('okapi backup --every continues after an error of the disk until a signal a
       return { cancel: () => void waits.pop() };
     },
   };
-  const args = new Arguments([SOURCE, FOLDER], new Map([['every', '60']]));
+  const args = parseArguments([SOURCE, FOLDER, '--every', '60'], backup);
   const ports = simPorts(disk, out, { clock, stopSignal: () => stop.signal });
   const running = runTool(backup, args, ports);
   const untilWaiting = async (): Promise<void> => {
@@ -188,7 +189,7 @@ for (const [runMs, pauseMs] of [
         return { cancel: () => {} };
       },
     };
-    const args = new Arguments([SOURCE, FOLDER], new Map([['every', '60']]));
+    const args = parseArguments([SOURCE, FOLDER, '--every', '60'], backup);
     const ports = simPorts(disk, out, { clock, stopSignal: () => stop.signal });
     assert.equal(await drive(disk, runTool(backup, args, ports)), 0);
     assert.deepEqual(pauses, [pauseMs]);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Arguments } from '../../../../../cli/command/arguments.ts';
+import { parseArguments } from '../../../../../cli/command/io/yargs-parser.ts';
+import { backup } from '../../../../../cli/files/backup/backup.ts';
 import { compareInt64, int64ToHex } from '../../../../../protocol/int64.ts';
 import { Random } from '../../../../support/random.ts';
 import {
@@ -22,8 +23,8 @@ test('okapi restore restores every zxid of a backup after random changes of the 
     const random = new Random(seed);
     const disk = newDisk(seed);
     const server = new SourceServer(disk, seed);
-    const keep = random.chance(30) ? [['keep', String(random.between(1, 3))] as const] : [];
-    const args = new Arguments([SOURCE, FOLDER], new Map(keep));
+    const keep = random.chance(30) ? ['--keep', String(random.between(1, 3))] : [];
+    const args = parseArguments([SOURCE, FOLDER, ...keep], backup);
     server.write(random.between(1, 5));
     for (let action = 0; action < 25; action++) {
       const what = random.weighted([
@@ -61,7 +62,7 @@ test('okapi restore restores every zxid of a backup after random changes of the 
         throw new Error(`seed ${seed}, zxid ${int64ToHex(zxid)}`, { cause });
       });
     }
-    const verified = new Arguments([FOLDER], new Map([['verify', true as const]]));
+    const verified = parseArguments([FOLDER, '--verify'], backup);
     const { exitCode, out } = await runBackupTool(disk, verified);
     assert.equal(exitCode, 0, `seed ${seed}: ${out.join('\n')}`);
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Arguments } from '../../../../../cli/command/arguments.ts';
+import { parseArguments } from '../../../../../cli/command/io/yargs-parser.ts';
+import { backup } from '../../../../../cli/files/backup/backup.ts';
 import { int64ToHex } from '../../../../../protocol/int64.ts';
 import { zxidOfLogFile } from '../../../../../storage/files/log-file-name.ts';
 import type { SimDisk } from '../../../../sim/disk.ts';
@@ -19,7 +20,7 @@ import {
   SourceServer,
 } from './backup-fixtures.ts';
 
-const VERIFY = new Arguments([FOLDER], new Map([['verify', true]]));
+const VERIFY = parseArguments([FOLDER, '--verify'], backup);
 
 function serverWith(seed: number): { disk: SimDisk; server: SourceServer } {
   const disk = newDisk(seed);

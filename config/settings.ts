@@ -149,11 +149,12 @@ export class Settings {
 
   /** Returns the fields that keys name in `Config` (`''`), or in a part of it (as in `'http.'`). */
   fields<Prefix extends string>(prefix: Prefix): Fields<Prefix> {
-    const entries = KEYS.flatMap(({ name, field }) => {
-      const isHere = field?.startsWith(prefix) && !field.includes('.', prefix.length);
-      return isHere ? [[field!.slice(prefix.length), this.value(name)]] : [];
-    });
-    return Object.fromEntries(entries);
+    const entries: [string, unknown][] = [];
+    for (const { name, field } of KEYS) {
+      if (!field?.startsWith(prefix) || field.includes('.', prefix.length)) continue;
+      entries.push([field.slice(prefix.length), this.value(name)]);
+    }
+    return Object.fromEntries(entries) as Fields<Prefix>;
   }
 
   /** Converts a setting only once, so that an error is reported once. */

@@ -5,6 +5,7 @@ import {
   writeNewEpochs,
 } from '../../backup/restore/new-history.ts';
 import type { Config } from '../../config/config-type.ts';
+import type { KeyName } from '../../config/keys/keys.ts';
 import { newEpochId } from '../../election/lineage.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -176,7 +177,7 @@ export class ServerTransfers implements DatabaseTransfers {
     );
   }
 
-  #refusal(key: string, isEnabled = false): TransferRefusal | null {
+  #refusal(key: KeyName, isEnabled = false): TransferRefusal | null {
     if (!isEnabled) return { status: 503, reason: `${key} is false` };
     if (this.#parts.config.serializeLastProcessedZxid) return null;
     return { status: 500, reason: 'zookeeper.serializeLastProcessedZxid.enabled is false' };

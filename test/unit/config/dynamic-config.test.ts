@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { writeDynamicConfig } from '../../../config/config-files.ts';
 import {
   committedText,
   dynamicFileOf,
@@ -7,6 +8,8 @@ import {
   withDynamicFile,
 } from '../../../config/dynamic-config.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { SimDisk } from '../../sim/disk.ts';
+import { Random } from '../../support/random.ts';
 
 const MEMBERS = QuorumConfig.parse(
   'server.2=b:2888:3888\nserver.10=c:2888:3888:observer\nserver.1=a:2888:3888;2181\nversion=10000001f',
@@ -59,4 +62,19 @@ for (const [what, before, after, hasClientAddress = false] of [
 test('withDynamicFile writes a path that Java reads in the same way', () => {
   const text = withDynamicFile('', '/zürich/zoo.cfg.dynamic.5', undefined);
   assert.equal(text, 'dynamicConfigFile=/z\\u00fcrich/zoo.cfg.dynamic.5\n');
+});
+
+test('zoo.cfg keeps the accents of its comments when its server lines move', async () => {
+  const [text, kept] = ['# für\r\nserver.1=a:1:2\r\n', '# für\r\n'];
+  for (const [before, after] of [
+    [Buffer.from(text, 'latin1'), Buffer.from(kept, 'latin1')],
+    [Buffer.from(`\ufeff${text}`), Buffer.from(kept)],
+    [Buffer.from(`\ufeff${text}`, 'utf16le'), Buffer.from(kept)],
+  ] as const) {
+    const disk = new SimDisk({ random: new Random(1) }, ['', '/etc']);
+    disk.putFile('/etc/zoo.cfg', before);
+    await disk.run(writeDynamicConfig('/etc/zoo.cfg', MEMBERS, { own: undefined }, disk));
+    const added = Buffer.from('dynamicConfigFile=/etc/zoo.cfg.dynamic.10000001f\n');
+    assert.deepEqual(disk.contentOf('/etc/zoo.cfg'), Buffer.concat([after, added]));
+  }
 });

@@ -2,9 +2,8 @@
  * The manifest and its index pages, as JSON.
  *
  * Format 1 lists all files, each a log or snapshot under its own name. Format 2 adds index pages,
- * keys and dropped txns. Format 1 is written while it suffices, so that earlier releases can read
- * and continue the backup. They omit the fields that they do not know, which are therefore
- * optional.
+ * keys and dropped txns. Only format 2 is written. The fields that earlier releases did not write
+ * are optional.
  */
 
 import type { Int64 } from 'jute-ts';
@@ -20,9 +19,8 @@ import { type BackupFile, type BackupManifest, newestZxid, type StoredObject } f
 export const KEY: RegExp = /^(\d+-[0-9a-f]+-\d+\/)?(log|snapshot|dropped|index)\.[0-9a-zA-F.-]+$/;
 
 export function formatManifest(manifest: BackupManifest): Buffer {
-  const isPlain = ({ key, name, kind }: BackupFile): boolean => key === name && kind !== 'dropped';
   const value = {
-    format: manifest.pages.length === 0 && manifest.files.every(isPlain) ? 1 : 2,
+    format: 2,
     sequence: manifest.sequence,
     owners: manifest.owners.map(({ names, afterZxid }) => ({ names, after: hexOrNull(afterZxid) })),
     dataDir: manifest.dataDir,

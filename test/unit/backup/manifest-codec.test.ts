@@ -4,7 +4,6 @@ import { BackupError } from '../../../backup/backup-error.ts';
 import { MANIFEST_NAME } from '../../../backup/store/manifest.ts';
 import { formatManifest, parseManifest } from '../../../backup/store/manifest-codec.ts';
 import { Random } from '../../support/random.ts';
-import { backUp, FOLDER, newDisk, SourceServer } from '../cli/files/backup/backup-fixtures.ts';
 import { Member, Site } from './job-fixtures.ts';
 
 async function storedManifest(): Promise<Buffer> {
@@ -20,11 +19,7 @@ test('a manifest is read as it was written, also after an editor has saved it', 
   for (const it of [bytes, saved]) assert.deepEqual(formatManifest(parseManifest(it, 'm')), bytes);
 });
 
-test('a manifest has format 1 while earlier releases can read it', async () => {
-  const disk = newDisk();
-  new SourceServer(disk, 1).write(3);
-  await backUp(disk);
-  assert.equal(JSON.parse(String(disk.contentOf(`${FOLDER}/${MANIFEST_NAME}`))).format, 1);
+test('a manifest has format 2, and a later format is refused', async () => {
   assert.equal(JSON.parse(String(await storedManifest())).format, 2);
   assert.throws(() => parseManifest(Buffer.from('{"format":3}'), 'm'), /it has format 3/);
 });

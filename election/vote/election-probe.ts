@@ -14,7 +14,7 @@ import { MAX_ELECTION_FRAME_BYTES } from './connection-manager.ts';
 /** Smallest sid of a probe. The sid of a server has at most 15 digits. */
 export const FIRST_PROBE_ID = 1e15;
 
-/** Interval at which the question is repeated: earlier releases do not reply between elections. */
+/** Interval at which the question is repeated: Apache's server drops it if its queue is full. */
 const REPEAT_MS = 500;
 /** Length of the form of a notification that has no configuration. */
 const SHORT_FORM_BYTES = 40;

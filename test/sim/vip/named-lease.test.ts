@@ -1,4 +1,4 @@
-/** Sequences of releases, router ids and passwords under one instance name. */
+/** Sequences of router ids and passwords under one instance name. */
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseObject } from '../../../vip/lease/lease-record.ts';
@@ -19,7 +19,7 @@ class World {
   readonly states: string[] = [];
 
   /** Starts or restarts the agent of a machine. Returns the holders after that. */
-  start(name: string, routerId: number, password: string, release?: 'earlier'): string {
+  start(name: string, routerId: number, password: string, form?: 'without id'): string {
     this.#machines.get(name)?.kill();
     const machine = new SimMachine(
       {
@@ -48,7 +48,7 @@ class World {
         onState: (_, { state, epoch }) => this.states.push(`${name} ${state} ${epoch}`),
       },
     );
-    machine.isEarlierRelease = release === 'earlier';
+    machine.lacksRouterId = form === 'without id';
     this.#machines.set(name, machine);
     machine.start();
     return this.#settle();
@@ -88,15 +88,15 @@ class World {
   }
 }
 
-test('another password gets no lease while an earlier release holds the common node', () => {
+test('another password gets no lease while an agent without a router id holds the common node', () => {
   const world = new World();
-  world.start('c', 52, 'one', 'earlier');
+  world.start('c', 52, 'one', 'without id');
   world.start('a', 51, 'one');
   equal(world.start('d', 52, 'two'), 'c');
   equal(world.kill('c'), 'a,d');
 });
 
-test('an earlier release gets no lease beside a separated pair, whatever its password', () => {
+test('an agent without a router id gets no lease beside a separated pair, whatever its password', () => {
   const world = new World();
   world.start('a', 51, 'one');
   equal(world.start('c', 52, 'two'), 'a,c');
@@ -104,13 +104,13 @@ test('an earlier release gets no lease beside a separated pair, whatever its pas
   world.kill('a');
   world.setPassword('VI_1@52', 'one');
   world.start('c', 52, 'one');
-  equal(world.start('d', 52, 'one', 'earlier'), 'c');
+  equal(world.start('d', 52, 'one', 'without id'), 'c');
 });
 
-test('a wrong password does not keep an earlier release from taking over', () => {
+test('a wrong password does not keep an agent without a router id from taking over', () => {
   const world = new World();
   world.start('a', 51, 'one');
-  world.start('b', 51, 'one', 'earlier');
+  world.start('b', 51, 'one', 'without id');
   equal(world.start('c', 51, 'typo'), 'a');
   equal(world.kill('a'), 'b');
 });
@@ -124,28 +124,28 @@ test('a pair keeps the common node if another password has its own node', () => 
   equal(world.start('c', 52, 'one'), 'a');
 });
 
-test('an earlier release can change the password between a rollback and an upgrade', () => {
+test('an agent without a router id can change the password', () => {
   const world = new World();
   world.start('a', 51, 'one');
   world.start('b', 51, 'one');
-  world.start('a', 51, 'one', 'earlier');
+  world.start('a', 51, 'one', 'without id');
   world.setPassword('VI_1', 'two');
-  world.start('a', 51, 'two', 'earlier');
+  world.start('a', 51, 'two', 'without id');
   world.start('b', 51, 'two');
   equal(world.start('a', 51, 'two'), 'a');
   equal(world.kill('a'), 'b');
 });
 
-test('a pair that changes its router id can still be rolled back', () => {
+test('a pair that changes its router id can still drop it', () => {
   const world = new World();
   world.start('a', 51, 'one');
   equal(world.start('a', 52, 'one'), 'a');
   world.kill('a');
   equal(world.start('b', 53, 'one'), 'b');
-  equal(world.start('b', 53, 'one', 'earlier'), 'b');
+  equal(world.start('b', 53, 'one', 'without id'), 'b');
 });
 
-test('the epoch of an earlier release continues, in nodes that name their version', () => {
+test('the stored epoch of release 0.3.0 continues, in nodes that name their version', () => {
   const world = new World();
   world.ensemble.create('/vip/VI_1', Buffer.from(EARLIER_RECORD));
   world.start('b', 51, 'one');

@@ -43,7 +43,10 @@ const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile>>> = {
     freezePercent: 0,
   },
   'close a connection after 500 ms': { faultyMs: 5000 },
-  'leave the common node to earlier releases': drawNamedProfile(new Random(1), [51, 52]),
+  'leave the common node to an agent without a router id': drawNamedProfile(
+    new Random(1),
+    [51, 52],
+  ),
 };
 
 for (const sabotage of SABOTAGES) {

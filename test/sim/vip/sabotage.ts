@@ -6,7 +6,7 @@ export const SABOTAGES = [
   'free the record before silence',
   'break a grant',
   'close a connection after 500 ms',
-  'leave the common node to earlier releases',
+  'leave the common node to an agent without a router id',
 ] as const;
 
 export type Sabotage = (typeof SABOTAGES)[number];

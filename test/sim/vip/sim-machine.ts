@@ -55,8 +55,8 @@ export class SimMachine {
   /** Time of the last successful write. */
   lastWrittenMs = 0;
   freezePercent = 0;
-  /** Whether the next agent is of a release that ignores the router id. */
-  isEarlierRelease = false;
+  /** Whether the next agent has no router id in its configuration. */
+  lacksRouterId = false;
   /** The `auth_pass` of the next agent. */
   password: string | null;
   /** Time at which the last probation has ended, after which the agent may preempt. */
@@ -239,13 +239,15 @@ export class SimMachine {
       },
     };
     const { routerId, paths, leaseMs } = this.settings;
-    if (routerId === undefined || this.isEarlierRelease) return direct;
+    if (routerId === undefined || this.lacksRouterId) return direct;
     // The second change of a write retires the common node.
     const unretired = (it: NodeChange, index: number): NodeChange =>
       index === 1 ? { ...it, data: encodeRecord(newRecord(leaseMs)) } : it;
     const write: Ensemble['write'] = (changes, onResult) =>
       direct.write(
-        sabotage === 'leave the common node to earlier releases' ? changes.map(unretired) : changes,
+        sabotage === 'leave the common node to an agent without a router id'
+          ? changes.map(unretired)
+          : changes,
         onResult,
       );
     const options = {

@@ -40,7 +40,7 @@ export class VipFaults {
     check: () => this.#changeHealth(),
     leave: () => this.#leave(),
     move: () => this.#move(),
-    'other release': () => this.#changeRelease(),
+    'router id on or off': () => this.#toggleRouterId(),
     'other password': () => this.#changePassword(),
   };
   #isOver = false;
@@ -75,8 +75,8 @@ export class VipFaults {
     ensemble.silentUntilMs.fill(0);
     if (silentServer !== null) ensemble.silentUntilMs[silentServer] = FOREVER_MS;
     peers.heal();
-    // Earlier releases cannot serve two pairs. A single pair stays as mixed as it is.
-    const mustUpgrade = new Set(machines.map(({ settings }) => settings.routerId)).size > 1;
+    // Agents without a router id cannot serve two pairs. A single pair stays as mixed as it is.
+    const needsRouterId = new Set(machines.map(({ settings }) => settings.routerId)).size > 1;
     machines.forEach((machine, index) => {
       machine.cutUntilMs = 0;
       machine.latencyMs = [Math.ceil(slowness.wayMs / 3), slowness.wayMs];
@@ -84,8 +84,8 @@ export class VipFaults {
       machine.kernel.refuse('hangs', 0);
       this.#setFreezing(machine, 0);
       this.#correctPassword(machine);
-      if (mustUpgrade) {
-        machine.isEarlierRelease = false;
+      if (needsRouterId) {
+        machine.lacksRouterId = false;
         machine.kill();
       }
       machine.start();
@@ -175,10 +175,10 @@ export class VipFaults {
     machine.process?.freeze(ms);
   }
 
-  #changeRelease(): void {
+  #toggleRouterId(): void {
     const machine = this.#pick();
-    machine.isEarlierRelease = !machine.isEarlierRelease;
-    this.#tell(`${machine.name} is ${machine.isEarlierRelease ? 'rolled back' : 'upgraded'}`);
+    machine.lacksRouterId = !machine.lacksRouterId;
+    this.#tell(`${machine.name} ${machine.lacksRouterId ? 'loses' : 'gets'} its router id`);
     if (this.#world.random.chance(50)) this.#kill(machine);
     else this.#leave(machine);
   }

@@ -23,7 +23,7 @@ export const FAULTS = [
   'leave',
   'move',
 ] as const;
-export type FaultKind = (typeof FAULTS)[number] | 'other release' | 'other password';
+export type FaultKind = (typeof FAULTS)[number] | 'router id on or off' | 'other password';
 
 export const PASSWORDS = ['one', 'two'] as const;
 
@@ -103,7 +103,7 @@ export function drawProfile(random: Random): VipProfile {
 
 /**
  * Returns a run with a pair of machines for each router id. Their instances have one name and no
- * address, and the machines are upgraded and rolled back in any order, with any password.
+ * address, and the machines lose and get their router ids in any order, with any password.
  */
 export function drawNamedProfile(random: Random, routerIds: readonly number[]): VipProfile {
   const base = drawProfile(random);
@@ -127,7 +127,7 @@ export function drawNamedProfile(random: Random, routerIds: readonly number[]): 
     machines,
     faults: [
       ...FAULTS,
-      ...Array<FaultKind>(6).fill('other release'),
+      ...Array<FaultKind>(6).fill('router id on or off'),
       'other password',
       'other password',
     ],

@@ -77,7 +77,7 @@ export class VipRun {
     });
     this.#machines.forEach((machine, index) => {
       machine.latencyMs = this.#profile.latenciesMs[index] ?? machine.latencyMs;
-      machine.isEarlierRelease = machine.settings.routerId !== undefined && random.chance(70);
+      machine.lacksRouterId = machine.settings.routerId !== undefined && random.chance(70);
     });
     const world = { clock, random: random.fork(), ensemble, peers, machines: this.#machines };
     this.#faults = new VipFaults(world, this.#profile, tell);
@@ -121,7 +121,7 @@ export class VipRun {
     if (silentMs > this.#profile.leaseMs) this.#count('refresh by grants');
     const open = this.#machines.filter((each) => each !== machine && each.kernel.isOpen);
     if (open.length > 0) this.#count('refresh beside another pair');
-    if (machine.isEarlierRelease) this.#count('refresh by an earlier release');
+    if (machine.lacksRouterId) this.#count('refresh without a router id');
     const other = open.find(({ settings }) => settings.routerId === machine.settings.routerId);
     if (other === undefined) return;
     throw new Violation('OneHolder', `${machine.name} answers, and so does ${other.name}`);

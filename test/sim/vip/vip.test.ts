@@ -39,11 +39,11 @@ test('both pairs recover if a write with a wrong password commits after its corr
   ok(counts.has('password corrected after a late write'));
 });
 
-test(`pairs of one name have one holder each, through upgrades and rollbacks (${SEEDS} seeds)`, () => {
+test(`pairs of one name have one holder each, while agents lose and get their router ids (${SEEDS} seeds)`, () => {
   const runs = Array.from({ length: SEEDS }, (_, at) =>
     new VipRun({ seed: at + 1, isNamed: true }).run(),
   );
-  for (const what of ['refresh beside another pair', 'refresh by an earlier release']) {
+  for (const what of ['refresh beside another pair', 'refresh without a router id']) {
     ok(runs.filter((counts) => counts.has(what)).length >= SEEDS / 3, `'${what}' is too rare`);
   }
 });

@@ -157,7 +157,7 @@ test('a write that waits on the leader happens once if its follower reconnects',
   assert.equal((await replies(client, 1))[0]?.err, ErrorCode.OK);
 });
 
-test('a client with a pending write is disconnected if its leader was of an earlier release', async (t) => {
+test('a client with a pending write is disconnected if its leader did not fence sessions', async (t) => {
   const capabilities = { canRaise: true, fencesSessions: false, ...NO_KEEPER };
   t.mock.getter(Learner.prototype, 'leaderCapabilities', () => capabilities);
   const { script, network, leader, first, session } = await start();

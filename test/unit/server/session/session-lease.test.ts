@@ -111,7 +111,7 @@ test('a late handshake with a shorter timeout does not undercut the lease on ano
 });
 
 test('a session lives for the timeout that an observer reports, which has not heard of its move', async (t) => {
-  // Followers of Apache ZooKeeper and of earlier releases do not pass the notice on.
+  // Followers of Apache ZooKeeper do not pass the notice on.
   t.mock.method(ObserverMaster.prototype, 'onMoved', () => {});
   // Nor do the observers of those releases know fences.
   t.mock.method(LearnerSessions.prototype, 'onFenced', () => {});

@@ -38,7 +38,7 @@ test('a report is read as it was written, and a cut or damaged one throws nothin
   }
 });
 
-test('damage is reported without its text, and as unknown members to earlier releases', () => {
+test('damage is reported without its text, and as unknown members', () => {
   for (const hasDeclaredSize of [true, false]) {
     for (const committed of [null, { hi: 3, lo: 7 }]) {
       const damage = { needsQuorum: committed === null, committed, text: '/data/log.1' };

@@ -15,7 +15,7 @@ function masterOf(script: EnsembleScript, sid: number): number | null {
   return script.ensemble.member(sid).peer?.member?.status?.observerMasterId ?? null;
 }
 
-/** Lets observers keep an abandoned connection, as those of Apache and of earlier releases do. */
+/** Lets observers keep an abandoned connection, as those of Apache ZooKeeper do. */
 function ignoreFences(t: TestContext): void {
   t.mock.method(LearnerSessions.prototype, 'onFenced', () => {});
 }

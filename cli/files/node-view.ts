@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64Key, int64ToNumber } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import type { Lifetime } from '../../storage/history/history-types.ts';
 import {
   dataOf,
   OPEN_ACL_KEY,
@@ -21,14 +22,8 @@ import {
   sizeText,
 } from '../output/value-text.ts';
 
-/** Kind of a znode, which its owner determines. */
-export type NodeKind =
-  | { readonly kind: 'persistent' | 'container' }
-  | { readonly kind: 'ephemeral'; readonly session: Int64 }
-  | { readonly kind: 'ttl'; readonly ttlMs: number };
-
-const PERSISTENT: NodeKind = { kind: 'persistent' };
-const CONTAINER: NodeKind = { kind: 'container' };
+const PERSISTENT: Lifetime = { kind: 'persistent' };
+const CONTAINER: Lifetime = { kind: 'container' };
 const RULES = { extendedTypesEnabled: true, emulate353TtlNodes: false } as const;
 
 /** The sessions and ACL lists of a snapshot, which precede the nodes that refer to them. */
@@ -58,7 +53,7 @@ export class SnapshotTables {
    * the server (`extendedTypesEnabled`), which no file contains; the id of an existing session is
    * always a session.
    */
-  kindOf(owner: Int64): NodeKind {
+  kindOf(owner: Int64): Lifetime {
     const { hi, lo } = owner;
     if (hi === 0 && lo === 0) return PERSISTENT;
     if (this.sessions.has(int64Key(owner))) return { kind: 'ephemeral', session: owner };
@@ -108,7 +103,7 @@ export function nodeText(node: SnapshotNode, { tables, time, withData }: NodeVie
   return parts.join('  ');
 }
 
-function kindParts(kind: NodeKind, { sessions }: SnapshotTables): string[] {
+function kindParts(kind: Lifetime, { sessions }: SnapshotTables): string[] {
   switch (kind.kind) {
     case 'persistent':
       return [];

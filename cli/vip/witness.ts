@@ -1,5 +1,6 @@
 import { ConfigError } from '../../config/config-error.ts';
 import { asAscii } from '../../config/properties.ts';
+import { bracketed } from '../../election/server-line.ts';
 import { scriptWord, shellWord } from '../../lib/text/shell-word.ts';
 import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { VIP_ROOT } from '../../vip/lease/lease-paths.ts';
@@ -278,8 +279,4 @@ function agentCommands(
 
 function file(path: string, text: string): string {
   return `cat > ${path} <<'END'\n${text}END`;
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') ? `[${host}]` : host;
 }

@@ -3,8 +3,9 @@ import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { namesOf } from '../../../server/role/joining/reason.ts';
+import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import { CommandError } from '../../command/exit.ts';
-import { comparePositions, type SurvivorProbe } from './survivors.ts';
+import type { SurvivorProbe } from './survivors.ts';
 
 /** What the ensemble may have acknowledged and no survivor has. */
 export type Loss = {

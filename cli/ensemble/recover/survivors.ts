@@ -13,6 +13,7 @@ import { configIn } from '../../../server/role/membership.ts';
 import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
+import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { clientEndpointOf } from '../../connect/tls/client-endpoint.ts';
 import { loggedFacts } from '../../files/backup/restore-point.ts';
@@ -259,11 +260,6 @@ function addressOf(place: string): { readonly host: string; readonly port: numbe
     host: place.slice(0, colon).replace(/^\[(.*)\]$/, '$1'),
     port: Number(place.slice(colon + 1)),
   };
-}
-
-/** Compares two histories as an election does: the later epoch, then the larger zxid. */
-export function comparePositions(a: Position, b: Position): number {
-  return a.epoch - b.epoch || compareInt64(a.zxid, b.zxid);
 }
 
 /** Orders survivors, the newest first. Of equal ones, those come first whose data is here. */

@@ -59,7 +59,7 @@ export const snapshotExport = defineCommand(TEXT, async (args, context) => {
     placesHold: true,
     withoutDigest: args['without-digest'],
   });
-  const compression = COMPRESSIONS.find((it) => it === args.compression) ?? ('none' as const);
+  const compression = args.compression ?? 'none';
   const options = { target, source, compression };
   const { file, copied } = await writeDataDirectory(loaded.database, options, ports);
   report({ source, target, loaded, file, copied }, args, ports);

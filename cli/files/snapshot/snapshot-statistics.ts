@@ -2,11 +2,12 @@ import type { Int64 } from 'jute-ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { int64Key } from '../../../protocol/int64.ts';
+import type { Lifetime } from '../../../storage/history/history-types.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import { longAt } from '../../../storage/txn/long-view.ts';
 import { isOpenAcl } from '../../output/value-text.ts';
-import { type NodeKind, SnapshotTables, treePathOf } from '../node-view.ts';
+import { SnapshotTables, treePathOf } from '../node-view.ts';
 import { TopList } from './top-list.ts';
 
 /** Size of a subtree, including its top. */
@@ -46,7 +47,7 @@ export class SnapshotStatistics implements SnapshotSink {
   aclCount = 0;
   /** Number of levels below the root, in the whole tree. */
   depth = 0;
-  readonly kindCounts: Record<NodeKind['kind'], number> = {
+  readonly kindCounts: Record<Lifetime['kind'], number> = {
     persistent: 0,
     ephemeral: 0,
     container: 0,

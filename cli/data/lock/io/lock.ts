@@ -169,7 +169,7 @@ export const lock = defineCommand(TEXT, async (args, context) => {
   for (const name of ENDING_SIGNALS) {
     process.on(name, () => giveUp.abort(128 + constants.signals[name]));
   }
-  const compatibleWith = LIBRARIES.find((it) => it === args['compatible-with']);
+  const compatibleWith = args['compatible-with'] ?? undefined;
   let held: Held | null = null;
   let program: GuardedProgram | null = null;
   try {

@@ -13,9 +13,9 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Chdb, skipWithoutChdb } from '../apps/chdb.ts';
-import { requestFrame } from '../sim/network-client.ts';
+import { requestFrame } from '../support/frames.ts';
+import { WireSession } from '../support/wire-client.ts';
 import { create, multi } from '../vectors/requests.ts';
-import { RawConnection } from './at-size/raw-connection.ts';
 import { table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { enterOwnNetwork } from './own-network.ts';
@@ -124,10 +124,10 @@ async function measure(chdb: Chdb, port: number, name: string): Promise<Times> {
 
 /** chdb cannot insert into a replicated table. Each insert would leave such a znode. */
 async function addBlocks(port: number, parent: string): Promise<void> {
-  const connection = await RawConnection.open(port);
+  const connection = await WireSession.open({ port });
   const creates = Array.from({ length: DROPPED_ROWS }, (_, i) => create(`${parent}/all_${i}`));
   assert.equal(await connection.request(requestFrame(multi(OpCode.multi, creates), 1)), 0);
-  await connection.close();
+  connection.disconnect();
 }
 
 function say(text: string): void {

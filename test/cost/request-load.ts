@@ -7,7 +7,7 @@ import { OpCode } from '../../protocol/op-code.ts';
 import type { CreateFileDone, CreateFileOptions, WritableFile } from '../../storage/ports.ts';
 import { SimDisk } from '../sim/disk.ts';
 import { InProcessServer } from '../sim/in-process-server.ts';
-import { requestFrame } from '../sim/network-client.ts';
+import { requestFrame } from '../support/frames.ts';
 import { Random } from '../support/random.ts';
 import { create, multi, type Operation, read, remove, setData } from '../vectors/requests.ts';
 import { COUNTED_ROUNDS, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts';

@@ -1,5 +1,5 @@
 /** Steps to bytes. */
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64, JuteWriter } from 'jute-ts';
 import { writeConnectRequest } from '../../protocol/client-codec.ts';
 import {
   writeAddWatchRequest,
@@ -16,6 +16,7 @@ import {
   writeSetACLRequest,
   writeSetDataRequest,
 } from '../../protocol/generated/proto.ts';
+import { bytesOf, frame } from '../support/frames.ts';
 import type { Body, Damage, Handshake, Request, SymbolicZxid } from './step.ts';
 
 /** What the symbolic parts of a step stand for on one of the two servers. */
@@ -28,7 +29,7 @@ const MULTI_ERR_PLACE = -1;
 /** The frame of a request: int length, RequestHeader, body. */
 export function encodeRequest(request: Request, xid: number, symbols: Symbols): Buffer {
   const body = damaged(encodeBody(request.body, symbols), request.damage);
-  return framed((w) => {
+  return frame((w) => {
     writeRequestHeader(w, { xid, type: request.op });
     w.writeBytes(body);
   });
@@ -40,7 +41,7 @@ export function encodeHandshake(
   session: { readonly id: Int64; readonly password: Uint8Array | null },
   symbols: Symbols,
 ): Buffer {
-  return framed((w) => {
+  return frame((w) => {
     writeConnectRequest(w, {
       protocolVersion: handshake.protocolVersion,
       lastZxidSeen: symbols.zxid(handshake.lastZxidSeen),
@@ -54,7 +55,7 @@ export function encodeHandshake(
 }
 
 function encodeBody(body: Body, symbols: Symbols): Buffer {
-  return written((w) => writeBody(w, body, symbols));
+  return bytesOf((w) => writeBody(w, body, symbols));
 }
 
 function writeBody(w: JuteWriter, body: Body, symbols: Symbols): void {
@@ -150,24 +151,4 @@ function damaged(body: Buffer, damage: Damage | undefined): Buffer {
       return out;
     }
   }
-}
-
-function framed(write: (w: JuteWriter) => void): Buffer {
-  const payload = written(write);
-  const length = Buffer.alloc(4);
-  length.writeInt32BE(payload.length);
-  return Buffer.concat([length, payload]);
-}
-
-function written(write: (w: JuteWriter) => void): Buffer {
-  const writer = new JuteWriter({
-    grow: (current, used, needed) => {
-      const grown = Buffer.alloc(Math.max(256, 2 * needed));
-      current.copy(grown, 0, 0, used);
-      return grown;
-    },
-  });
-  writer.reset(Buffer.alloc(256));
-  write(writer);
-  return writer.buffer.subarray(0, writer.offset);
 }

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { FrameSplitter, frame } from '../support/frames.ts';
 import { isEvent } from './decode.ts';
 import type { Address } from './server-pair.ts';
 
@@ -105,8 +106,8 @@ export class MutatorProxy {
 class MutatedConnection {
   readonly #judge: Mutation;
   readonly #ops: number[] = [];
-  #clientBytes: Buffer = Buffer.alloc(0);
-  #serverBytes: Buffer = Buffer.alloc(0);
+  readonly #fromClient = new FrameSplitter();
+  readonly #fromServer = new FrameSplitter();
   #clientFrameCount = 0;
   #serverFrameCount = 0;
   /** A four-letter word has no frames, in neither direction. */
@@ -117,27 +118,23 @@ class MutatedConnection {
   }
 
   fromClient(chunk: Buffer): void {
-    if (this.#clientFrameCount === 0 && this.#clientBytes.length === 0) {
+    if (this.#clientFrameCount === 0 && this.#fromClient.rest.length === 0) {
       this.#isCommand = /^[a-z]{4}/.test(chunk.toString('latin1'));
     }
     if (this.#isCommand) return;
-    const { frames, rest } = cut(Buffer.concat([this.#clientBytes, chunk]));
-    this.#clientBytes = rest;
-    for (const frame of frames) {
-      if (this.#clientFrameCount > 0 && frame.length >= 8) this.#ops.push(frame.readInt32BE(4));
+    for (const payload of this.#fromClient.push(chunk)) {
+      if (this.#clientFrameCount > 0 && payload.length >= 8) this.#ops.push(payload.readInt32BE(4));
       this.#clientFrameCount += 1;
     }
   }
 
   fromServer(chunk: Buffer): Buffer | 'close' {
     if (this.#isCommand) return chunk;
-    const { frames, rest } = cut(Buffer.concat([this.#serverBytes, chunk]));
-    this.#serverBytes = rest;
     const out: Buffer[] = [];
-    for (const payload of frames) {
+    for (const payload of this.#fromServer.push(chunk)) {
       const verdict = this.#judge(this.#identify(payload));
       if (verdict === 'close') return 'close';
-      for (const one of verdict ?? [payload]) out.push(framed(one));
+      for (const one of verdict ?? [payload]) out.push(frame(one));
     }
     return Buffer.concat(out);
   }
@@ -148,22 +145,4 @@ class MutatedConnection {
     if (isEvent(payload)) return { kind: 'event', op: undefined, payload };
     return { kind: 'reply', op: this.#ops.shift(), payload };
   }
-}
-
-function cut(bytes: Buffer): { readonly frames: Buffer[]; readonly rest: Buffer } {
-  const frames: Buffer[] = [];
-  let at = 0;
-  while (bytes.length - at >= 4) {
-    const length = bytes.readInt32BE(at);
-    if (length < 0 || bytes.length - at - 4 < length) break;
-    frames.push(bytes.subarray(at + 4, at + 4 + length));
-    at += 4 + length;
-  }
-  return { frames, rest: bytes.subarray(at) };
-}
-
-function framed(payload: Buffer): Buffer {
-  const length = Buffer.alloc(4);
-  length.writeInt32BE(payload.length);
-  return Buffer.concat([length, payload]);
 }

@@ -8,7 +8,7 @@ import { runCommand } from '../../cli/command/run-command.ts';
 import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
+import { requestOf } from '../support/frames.ts';
 import { sendLargeMulti } from '../support/large-multi.ts';
 import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -16,6 +16,7 @@ import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { contextOf, KeptOutput, parseOkapi, runOkapiTool } from '../support/tool-run.ts';
+import { WireSession } from '../support/wire-client.ts';
 
 const KEY = { 'clickhouse.enabled': 'true' };
 
@@ -193,10 +194,10 @@ test('the doctor says what the way back needs, also after the key was removed', 
 test('history shows a recursive remove, and undo restores its subtree', async (t) => {
   for (const path of ['/gone/a/b', '/gone/c']) await client.create(path, 'x', { parents: true });
   const before = hexText(client.lastZxidSeen);
-  const raw = new RawConnection({ port: server.port }, newSession(30_000));
-  t.after(() => raw.destroy());
+  const raw = await WireSession.open({ port: server.port });
+  t.after(() => raw.disconnect());
   // The second one finds nothing, and is logged as a check.
-  for (const _ of [1, 2]) assert.equal(await raw.codeOf(requestOf(503, '/gone', 100)), 0);
+  for (const _ of [1, 2]) assert.equal(await raw.request(requestOf(503, '/gone', 100)), 0);
   const { out } = await run(['history', '-r', '/gone', '--since', before, '-s', okapi]);
   assert.equal(out.match(/ 0x\w+ {2}deleted /g)?.length, 1, out);
   await run(['undo', '/gone', '--to', before, '--yes', '-s', okapi]);

@@ -5,11 +5,11 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { connect as openSession } from '../../client/index.ts';
-import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
 import { adminToken } from '../support/admin-token.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import { WireSession } from '../support/wire-client.ts';
 
 const skip = skipWithoutOkapi();
 const READ = new RequestEncoder().getData(1, '/zookeeper');
@@ -30,8 +30,8 @@ test('statistics include each read that was answered before', { skip }, async (t
   const token = await adminToken(server.port);
   const asAdmin = get('/commands/cons').replace('\r\n', `\r\nAuthorization: Bearer ${token}\r\n`);
   t.after(() => server.stop());
-  const client = await RawConnection.open(server.port);
-  t.after(() => client.close());
+  const client = await WireSession.open({ port: server.port });
+  t.after(() => client.disconnect());
   const ways = [
     ['cons', server.port, 'cons', /recved=(\d+)/g],
     ['HTTP on the client port', server.port, asAdmin, /"packets_received" : (\d+)/g],
@@ -79,9 +79,9 @@ test('statistics keep the order of reads and other requests, and the last reads 
   await client.close();
   assert.equal(await readCount(), 10);
 
-  const leaving = await RawConnection.open(server.port);
+  const leaving = await WireSession.open({ port: server.port });
   for (let i = 0; i < 5; i++) await leaving.request(READ);
-  await leaving.close();
+  leaving.disconnect();
   assert.equal(await readCount(), 15);
 });
 
@@ -91,9 +91,9 @@ test('a client at maxClientCnxns can connect as soon as it has closed a connecti
   const server = await startOkapi({ config: { maxClientCnxns: '1', forceSync: 'no' } });
   t.after(() => server.stop());
   for (let round = 0; round < 200; round++) {
-    const client = await RawConnection.open(server.port);
+    const client = await WireSession.open({ port: server.port });
     await client.request(READ);
-    await client.close();
+    client.disconnect();
   }
   assert.doesNotMatch(server.log(), /connection rejected/);
 });

@@ -11,7 +11,6 @@ import {
   type OkapiClient,
   Permission,
 } from '../../client/index.ts';
-import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
@@ -20,6 +19,7 @@ import { issue, keyStoreOf } from '../support/pki.ts';
 import { saslProperties, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { WireSession } from '../support/wire-client.ts';
 
 const HOST = '127.0.0.1';
 const NO_AUTH = { code: ErrorCode.NOAUTH };
@@ -109,8 +109,8 @@ test('a read above jute.maxbuffer closes the connection, although a thread could
     properties: { 'jute.maxbuffer': String(maxBytes) },
   });
   t.after(() => server.stop());
-  const client = await RawConnection.open(server.port);
-  t.after(() => client.close());
+  const client = await WireSession.open({ port: server.port });
+  t.after(() => client.disconnect());
   // The header, the length of the path and the watch flag take 13 bytes.
   const read = (bytes: number): Promise<number> =>
     client.request(new RequestEncoder().getData(1, '/'.padEnd(bytes - 13, 'x')));

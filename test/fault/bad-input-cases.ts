@@ -1,5 +1,5 @@
 import { OpCode } from '../../protocol/op-code.ts';
-import { bytesOf, connectRequest, frame, request } from './raw-frames.ts';
+import { bytesOf, connectRequest, frame, handshakeFrame, request } from '../support/frames.ts';
 
 /** Invalid bytes of a client, and the reaction of Apache ZooKeeper. */
 export type BadInput = {
@@ -54,7 +54,7 @@ export const BEFORE_THE_HANDSHAKE: readonly BadInput[] = [
   bad('a password of negative length', frame(connectWithPasswordLength(-2)), 'closed'),
   bad(
     'a client that has seen the future',
-    frame(connectRequest({ lastZxidSeen: { hi: 1, lo: 0 } })),
+    handshakeFrame({ lastZxidSeen: { hi: 1, lo: 0 } }),
     'closed',
   ),
   bad('a request in place of the handshake', frame(request(1, OpCode.ping)), 'closed'),
@@ -100,7 +100,7 @@ export const WITH_A_SESSION: readonly BadInput[] = [
   bad('half a request header', frame(int(XID)), 'closed'),
   bad('a command', Buffer.from('ruok'), 'closed'),
   bad('garbage of a valid length', frame(Buffer.alloc(100, 0xee)), '-286331154:-6 closed'),
-  bad('a second handshake', frame(connectRequest()), '0:-6 closed'),
+  bad('a second handshake', handshakeFrame(), '0:-6 closed'),
   bad('an unknown operation', op(9999, NO_DATA), UNIMPLEMENTED),
   bad('a negative operation', op(-5, NO_DATA), UNIMPLEMENTED),
   {

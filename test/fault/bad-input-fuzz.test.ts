@@ -7,12 +7,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OpCode } from '../../protocol/op-code.ts';
+import { bytesOf, connectRequest, frame, request } from '../support/frames.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
-import { bytesOf, connectRequest, frame, request } from './raw-frames.ts';
 
 const SEED = Number(process.env['OKAPI_FUZZ_SEED'] ?? 1);
 const CONNECTIONS = Number(process.env['OKAPI_FUZZ_CONNECTIONS'] ?? 600);

@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { OpCode } from '../../protocol/op-code.ts';
+import { connectRequest, frame, handshakeFrame, request } from '../support/frames.ts';
 import { TARGETS } from '../support/targets.ts';
 import { WireClient } from '../support/wire-client.ts';
 import { type BadInput, BEFORE_THE_HANDSHAKE, WITH_A_SESSION } from './bad-input-cases.ts';
 import { Witness } from './bad-input-witness.ts';
-import { connectRequest, frame, openSession, request } from './raw-frames.ts';
 
 const PING_XID = -2;
 
@@ -62,7 +62,7 @@ for (const target of TARGETS) {
   }, async (t) => {
     const { port } = await target.start(t);
     const witness = await Witness.start(port, '/node');
-    await eachInputIsAnswered(t, WITH_A_SESSION, () => openSession(port));
+    await eachInputIsAnswered(t, WITH_A_SESSION, () => WireClient.withSession({ port }));
     await witness.stop();
   });
 
@@ -73,7 +73,7 @@ for (const target of TARGETS) {
       properties: { 'zookeeper.nio.sessionlessCnxnTimeout': '1000' },
     });
     const witness = await Witness.start(port);
-    const whole = frame(connectRequest());
+    const whole = handshakeFrame();
     const halves = [0, 1, 3, 4, 5, 20, whole.length - 1].map((length) => whole.subarray(0, length));
     const clients = await Promise.all(halves.map(() => WireClient.open({ port })));
     clients.forEach((client, i) => {
@@ -90,12 +90,12 @@ for (const target of TARGETS) {
   test(`${target.name} accepts unusual but valid handshakes`, { skip: target.skip }, async (t) => {
     const { port } = await target.start(t);
     const inPieces = await WireClient.open({ port });
-    for (const byte of frame(connectRequest({ timeoutMs: 5_000 }))) inPieces.send(Buffer.of(byte));
+    for (const byte of handshakeFrame({ timeOutMs: 5_000 })) inPieces.send(Buffer.of(byte));
     const odd = [
       // Any version is accepted, and the timeout is limited to the range of the server (1 to 10 s
       // here).
-      { bytes: connectRequest({ timeoutMs: -5 }), timeoutMs: 1_000, closes: false },
-      { bytes: connectRequest({ timeoutMs: 0x7fffffff }), timeoutMs: 10_000, closes: false },
+      { bytes: connectRequest({ timeOutMs: -5 }), timeoutMs: 1_000, closes: false },
+      { bytes: connectRequest({ timeOutMs: 0x7fffffff }), timeoutMs: 10_000, closes: false },
       {
         bytes: Buffer.concat([connectRequest(), Buffer.alloc(100)]),
         timeoutMs: 10_000,

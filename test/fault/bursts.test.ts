@@ -13,9 +13,9 @@ import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { failingFiles } from './failing-files.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
-import { openSession } from './raw-frames.ts';
 
 const skip = MemoryCgroup.skip || enterLoopbackOnly();
 
@@ -103,7 +103,7 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
     const port = leader.ports.client;
     const request = new RequestEncoder().setData(1, BURST_PATH, Buffer.alloc(1_000_000));
     const stalled = await Promise.all(
-      Array.from({ length: 100 }, () => openSession(port, 120_000)),
+      Array.from({ length: 100 }, () => WireClient.withSession({ port }, 120_000)),
     );
     t.after(() => {
       for (const client of stalled) client.disconnect('fin');

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { WireSession } from '../support/wire-client.ts';
 
 const CLIENTS = 3000;
 const READS = 150_000;
@@ -34,18 +34,20 @@ test('a leader keeps its followers and clients when 3,000 clients read without a
   t.after(() => ensemble.remove());
   await ensemble.startAll();
   const leader = await ensemble.leader();
-  const crowd: RawConnection[] = [];
-  t.after(() => Promise.all(crowd.map((client) => client.close())));
+  const crowd: WireSession[] = [];
+  t.after(() => {
+    for (const client of crowd) client.disconnect();
+  });
   while (crowd.length < CLIENTS) {
-    const more = Array.from({ length: 100 }, () => RawConnection.open(leader.ports.client));
+    const more = Array.from({ length: 100 }, () => WireSession.open({ port: leader.ports.client }));
     crowd.push(...(await Promise.all(more)));
   }
 
   let readCount = 0;
   let servedCount = 0;
-  const readOn = (client: RawConnection): Promise<void> =>
+  const readOn = (client: WireSession): Promise<void> =>
     new Promise((resolve, reject) => {
-      client.closed.catch(reject);
+      client.lost.catch(reject);
       const onReply = (err: number): void => {
         if (err !== 0) reject(new Error(`a read failed with ${err}`));
         else if (++readCount < READS || servedCount < NEWCOMERS) client.send(READ, onReply);

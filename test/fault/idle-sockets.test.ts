@@ -11,7 +11,6 @@ import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
-import { openSession } from './raw-frames.ts';
 
 const SOCKETS = 10_000;
 /** With fewer sockets the test has no meaning. */
@@ -72,7 +71,9 @@ test('okapi server serves other clients when ten thousand connections are idle',
   const witness = await Witness.start(server.port);
   const before = await residentBytes(server.pid);
   const clients = await openMany(t, count, (i) =>
-    i % 2 === 0 ? WireClient.open({ port: server.port }) : openSession(server.port, 300_000),
+    i % 2 === 0
+      ? WireClient.open({ port: server.port })
+      : WireClient.withSession({ port: server.port }, 300_000),
   );
   // Plus the witness and the connection that sends the query.
   // A socket thread may not have accepted the last silent connections yet.

@@ -1,45 +1,20 @@
 import { equal, match } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
-import { connect } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { handshakeFrame } from '../support/frames.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { OkapiRun } from './okapi-run.ts';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
 const UNABLE_TO_START = 1;
-/**
- * A frame with a ConnectRequest of a new session: version, last zxid, timeout, session id,
- * password.
- */
-const CONNECT_REQUEST = Buffer.concat([
-  Buffer.from([0, 0, 0, 44]),
-  Buffer.alloc(12),
-  Buffer.from([0, 0, 0x75, 0x30]),
-  Buffer.alloc(8),
-  Buffer.from([0, 0, 0, 16]),
-  Buffer.alloc(16),
-]);
-
-/**
- * Sends a ConnectRequest. Resolves with the received bytes when the server closes the connection.
- */
-function openSession(port: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    const socket = connect({ host: '127.0.0.1', port });
-    socket.on('connect', () => socket.write(CONNECT_REQUEST));
-    socket.on('data', (chunk) => chunks.push(chunk));
-    socket.on('error', reject);
-    socket.on('close', () => resolve(Buffer.concat(chunks)));
-  });
-}
 
 async function untilAnswering(port: number): Promise<void> {
   await until(async () => (await fourLetterWord(port, 'ruok', 1000).catch(() => '')) !== '');
@@ -64,7 +39,10 @@ test('okapi server answers four-letter words, and reports a port in use, while i
   for (const word of ['srvr', 'stat', 'mntr']) equal(await fourLetterWord(port, word), NOT_SERVING);
   equal(await fourLetterWord(port, 'isro'), 'null');
   match(await fourLetterWord(port, 'conf'), /not in the whitelist/);
-  equal((await openSession(port)).length, 0, 'the connection is closed without an answer');
+  const wire = await WireClient.open({ port });
+  wire.send(handshakeFrame({ timeOutMs: 30_000, readOnly: undefined }));
+  await wire.expect(() => false);
+  equal(wire.totalBytes, 0, 'the connection is closed without an answer');
   const status = await runOkapi(['status', `127.0.0.1:${port}`]);
   match(status.stdout, /is loading its data/);
   equal(status.exitCode, 1);

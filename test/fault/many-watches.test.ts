@@ -4,17 +4,17 @@ import { type TestContext, test } from 'node:test';
 import { heapMib } from '../../cli/run/container/heap-size.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { bytesOf, frame, request } from '../support/frames.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import type { WireClient } from '../support/wire-client.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { create, type Operation, setWatches } from '../vectors/requests.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
 import { OkapiRun } from './okapi-run.ts';
-import { bytesOf, frame, openSession, request } from './raw-frames.ts';
 
 const MIB = 1 << 20;
 const LIMIT_MIB = 1024;
@@ -49,7 +49,7 @@ async function start(t: TestContext, socketThreads: number): Promise<Server> {
 }
 
 async function connect(t: TestContext, { port }: Server): Promise<WireClient> {
-  const client = await openSession(port, SESSION_TIMEOUT_MS);
+  const client = await WireClient.withSession({ port }, SESSION_TIMEOUT_MS);
   t.after(() => client.disconnect('rst'));
   return client;
 }

@@ -20,15 +20,15 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { bytesOf, frame, request } from '../support/frames.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
-import { ANSWER_TIMEOUT_MS, type WireClient } from '../support/wire-client.ts';
+import { ANSWER_TIMEOUT_MS, WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
 import { failingFiles } from './failing-files.ts';
-import { bytesOf, frame, openSession, request } from './raw-frames.ts';
 
 const BIG_BYTES = 900_000;
 /** Length, ReplyHeader, length of the data, data, Stat. */
@@ -112,7 +112,7 @@ class Scene {
   }
 
   openSession(timeoutMs: number): Promise<WireClient> {
-    return openSession(this.server.port, timeoutMs, this.#security);
+    return WireClient.withSession({ port: this.server.port, tls: this.#security }, timeoutMs);
   }
 
   /** Fails unless the healthy client was served. */

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
+import { WireSession } from '../support/wire-client.ts';
 
 const CLIENTS = 900;
 const TIMEOUT_MS = 3000;
@@ -17,15 +17,13 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
     const config = { tickTime: '500', maxSessionTimeout: `${TIMEOUT_MS}`, maxClientCnxns: '0' };
     const server = await startOkapi({ config: { ...config, socketThreads } });
     t.after(() => server.stop());
-    const clients: RawConnection[] = [];
+    const clients: WireSession[] = [];
     const readAll = async () => {
-      const results = await Promise.allSettled(
-        clients.map((client) => Promise.race([client.request(READ), client.closed])),
-      );
+      const results = await Promise.allSettled(clients.map((client) => client.request(READ)));
       return results.filter(({ status }) => status === 'fulfilled').length;
     };
     while (clients.length < CLIENTS) {
-      const more = Array.from({ length: 100 }, () => RawConnection.open(server.port));
+      const more = Array.from({ length: 100 }, () => WireSession.open({ port: server.port }));
       clients.push(...(await Promise.all(more)));
       await readAll();
     }
@@ -37,7 +35,7 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
     assert.deepEqual([await waiting, await readAll()], [CLIENTS, CLIENTS]);
     assert.doesNotMatch(server.log(), /session expired/);
     // Silent clients still lose their sessions.
-    await Promise.allSettled(clients.map(({ closed }) => closed));
+    await Promise.allSettled(clients.map(({ lost }) => lost));
     await server.kill('SIGTERM');
     assert.match(server.log(), /session expired/);
   });

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { JuteReader, JuteWriter } from 'jute-ts';
+import { JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { readStat } from '../../protocol/generated/data.ts';
 import { readWatcherEvent } from '../../protocol/generated/proto.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Xid } from '../../protocol/watch-event.ts';
-import { openSession } from '../fault/raw-frames.ts';
+import { requestFrame, type SentOperation } from '../support/frames.ts';
 import type { Random } from '../support/random.ts';
-import type { WireClient } from '../support/wire-client.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { create, type Operation, read, remove, setData } from '../vectors/requests.ts';
 
 const PATHS: readonly string[] = Array.from({ length: 6 }, (_, index) => `/node-${index}`);
@@ -39,7 +39,7 @@ export class CheckedClient {
   readonly #watched = new Map<string, number>();
 
   static async connect(port: number, random: Random, name: string): Promise<CheckedClient> {
-    return new CheckedClient(await openSession(port, 30_000), random, name);
+    return new CheckedClient(await WireClient.withSession({ port }, 30_000), random, name);
   }
 
   private constructor(wire: WireClient, random: Random, name: string) {
@@ -54,9 +54,8 @@ export class CheckedClient {
     for (let batch = 0; batch < batchCount; batch++) {
       const most = random.pick([0, 0, 0, 3]);
       await this.#until(() => this.#sent.length <= most);
-      const writer = new JuteWriter().reset(Buffer.alloc(4096));
-      for (let i = random.below(MAX_BATCH); i >= 0; i--) this.#request(writer);
-      const bytes = writer.buffer.subarray(0, writer.offset);
+      const length = random.below(MAX_BATCH) + 1;
+      const bytes = Buffer.concat(Array.from({ length }, () => this.#randomRequest()));
       const cut = random.chance(20) ? random.below(bytes.length) : bytes.length;
       this.#wire.send(bytes.subarray(0, cut));
       if (cut === bytes.length) continue;
@@ -67,14 +66,11 @@ export class CheckedClient {
   }
 
   async close(): Promise<void> {
-    this.#send(new JuteWriter().reset(Buffer.alloc(64)), '', {
-      op: OpCode.closeSession,
-      write() {},
-    });
+    this.#wire.send(this.#encode('', { op: OpCode.closeSession }));
     await this.#wire.expect(() => false);
   }
 
-  #request(writer: JuteWriter): void {
+  #randomRequest(): Buffer {
     const random = this.#random;
     const path = random.pick(PATHS);
     const watch = random.chance(15);
@@ -87,24 +83,14 @@ export class CheckedClient {
       [3, remove(path)],
     ]);
     const isWatching = watch && (operation.op === OpCode.getData || operation.op === OpCode.exists);
-    this.#append(writer, path, operation, isWatching);
+    return this.#encode(path, operation, isWatching);
   }
 
-  /** Writes a request at the end of `writer`. */
-  #append(writer: JuteWriter, path: string, { op, write }: Operation, watch = false): void {
-    const start = writer.offset;
+  /** Returns the frame of the next request, and expects its reply. */
+  #encode(path: string, operation: SentOperation, watch = false): Buffer {
     this.#lastXid += 1;
-    writer.writeInt(0);
-    writer.writeInt(this.#lastXid);
-    writer.writeInt(op);
-    write(writer);
-    writer.buffer.writeInt32BE(writer.offset - start - 4, start);
-    this.#sent.push({ xid: this.#lastXid, op, path, watch });
-  }
-
-  #send(writer: JuteWriter, path: string, operation: Operation): void {
-    this.#append(writer, path, operation);
-    this.#wire.send(writer.buffer.subarray(0, writer.offset));
+    this.#sent.push({ xid: this.#lastXid, op: operation.op, path, watch });
+    return requestFrame(operation, this.#lastXid);
   }
 
   /** Checks the frames that arrive, until a condition holds. */

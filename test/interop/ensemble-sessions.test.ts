@@ -3,23 +3,20 @@
  * Okapi's servers receive the same requests.
  */
 import assert from 'node:assert/strict';
-import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import type { Int64 } from 'jute-ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { noteOf, type Received, ReceivedFrames } from '../sim/network-client.ts';
+import { skipWithoutApache } from '../support/apache-server.ts';
+import { Ensemble, type MemberKind } from '../support/ensemble.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
 import {
   type HandshakeOptions,
   handshakeFrame,
-  noteOf,
-  type Received,
-  ReceivedFrames,
   requestFrame,
   type SentOperation,
-} from '../sim/network-client.ts';
-import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberKind } from '../support/ensemble.ts';
-import { EventQueue } from '../support/event-queue.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
+} from '../support/frames.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { create, multi, onPath, read, setData } from '../vectors/requests.ts';
 
 type Credentials = { readonly sessionId: Int64; readonly passwd: Buffer };
@@ -28,24 +25,17 @@ const EPHEMERAL = { flags: 1 };
 
 /** One connection. Records received packets in short form, and the end as `closed`. */
 class Conversation {
-  readonly #socket: Socket;
+  readonly #wire: Promise<WireClient>;
   readonly #frames = new ReceivedFrames();
-  readonly #received = new EventQueue<Received | 'closed'>();
   #xid = 0;
   credentials: Credentials | null = null;
 
   constructor(port: number) {
-    this.#socket = connect({ host: '127.0.0.1', port });
-    this.#socket.on('data', (chunk) => {
-      for (const frame of this.#frames.push(chunk)) this.#received.push(frame);
-    });
-    this.#socket.on('error', () => undefined);
-    this.#socket.on('close', () => this.#received.push('closed'));
+    this.#wire = WireClient.open({ port });
   }
 
   async hello(options: HandshakeOptions = {}): Promise<string> {
-    this.#socket.write(handshakeFrame({ timeOutMs: 10_000, ...options }));
-    const frame = await this.#received.next();
+    const frame = await this.#exchange(handshakeFrame({ timeOutMs: 10_000, ...options }));
     if (frame === 'closed') return frame;
     if (frame.kind === 'connected' && frame.response.timeOut > 0) {
       const { sessionId, passwd } = frame.response;
@@ -56,13 +46,19 @@ class Conversation {
 
   async ask(operation: SentOperation): Promise<string> {
     this.#xid += 1;
-    this.#socket.write(requestFrame(operation, this.#xid));
-    const frame = await this.#received.next();
+    const frame = await this.#exchange(requestFrame(operation, this.#xid));
     return frame === 'closed' ? frame : noteOf(frame);
   }
 
-  end(): void {
-    this.#socket.destroy();
+  async end(): Promise<void> {
+    (await this.#wire).disconnect('fin');
+  }
+
+  async #exchange(bytes: Buffer): Promise<Received | 'closed'> {
+    const wire = await this.#wire;
+    wire.send(bytes);
+    const payload = await wire.next();
+    return payload === undefined ? 'closed' : this.#frames.decode(payload);
   }
 }
 
@@ -130,7 +126,7 @@ async function talk(t: TestContext, kind: MemberKind): Promise<readonly string[]
   await note('nor in a multi', reader.ask(multi(OpCode.multi, [create('/x')])));
   await note('nor syncs', reader.ask(onPath(OpCode.sync, '/')));
   await note('and goes', reader.ask({ op: OpCode.closeSession }));
-  for (const conversation of conversations) conversation.end();
+  for (const conversation of conversations) await conversation.end();
   return lines;
 }
 

@@ -15,9 +15,9 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OWN_METRICS, UNMEASURED_NAMES } from '../support/own-metrics.ts';
+import { LONG_SESSION, WireSession } from '../support/wire-client.ts';
 import { create, read } from '../vectors/requests.ts';
 import { withName } from './comparable-reply.ts';
-import { WireSession } from './takeover/wire-session.ts';
 
 const ROLES = { 1: 'follower', 3: 'leader', 4: 'observer' } as const;
 type Sid = keyof typeof ROLES;
@@ -76,7 +76,10 @@ class Seen {
   async #ask(): Promise<void> {
     const sessions: WireSession[] = [];
     for (const sid of SIDS) {
-      const session = await WireSession.open({ host: '127.0.0.1', port: this.#portOf(sid) });
+      const session = await WireSession.open(
+        { host: '127.0.0.1', port: this.#portOf(sid) },
+        LONG_SESSION,
+      );
       sessions.push(session);
       const { op, write } = create(`/of-${sid}`, { flags: 1 });
       await session.get({ op, what: 'create', write });
@@ -117,7 +120,6 @@ class Seen {
     const members = { joiningServers: null, leavingServers: '2', newMembers: null };
     const { err } = await session.ask({
       op: OpCode.reconfig,
-      what: 'reconfig',
       write: (w) => writeReconfigRequest(w, { ...members, curConfigId: INT64_MINUS_ONE }),
     });
     return { text, stat: { ...stat, mtime: null }, reconfig: err };

@@ -4,16 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ErrorCode } from '../../protocol/error-code.ts';
-import { INT64_ZERO } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { create, type Operation, onPath, read, setData } from '../vectors/requests.ts';
-import { forEachInFlight, WireSession } from './takeover/wire-session.ts';
+import { LONG_SESSION, WireSession } from '../support/wire-client.ts';
+import { create, onPath, read, setData } from '../vectors/requests.ts';
+import { forEachInFlight } from './takeover/requests.ts';
 
 /** Apache's servers accept 2 MiB. So many paths take 50 MB and 10 MB. */
 const [MANY, FEWER] = [100_000, 20_000];
@@ -22,20 +21,14 @@ const SHORT_TIMEOUT_MS = 10_000;
 
 type Address = { readonly host: string; readonly port: number };
 
-async function ask(session: WireSession, { op, write }: Operation): Promise<void> {
-  const { err } = await session.ask({ op, what: String(op), write });
-  assert.equal(err, ErrorCode.OK);
-}
-
 async function makeEphemerals(session: WireSession, count: number): Promise<void> {
   const numbers = Array.from({ length: count }, (_, i) => i);
-  await forEachInFlight(numbers, 500, (i) => ask(session, create(`${PARENT}/${i}`, { flags: 1 })));
+  await forEachInFlight(numbers, 500, (i) => session.get(create(`${PARENT}/${i}`, { flags: 1 })));
 }
 
 async function childCount(session: WireSession): Promise<number> {
-  await ask(session, onPath(OpCode.sync, '/'));
-  const { op, write } = onPath(OpCode.getAllChildrenNumber, PARENT);
-  return (await session.get({ op, what: 'getAllChildrenNumber', write })).readInt32BE(0);
+  await session.get(onPath(OpCode.sync, '/'));
+  return (await session.get(onPath(OpCode.getAllChildrenNumber, PARENT))).readInt32BE(0);
 }
 
 /** Writes repeatedly until `isOver` returns true. Returns the duration of the slowest write. */
@@ -43,7 +36,7 @@ async function writeUntil(session: WireSession, isOver: () => boolean): Promise<
   let [slowestMs, count] = [0, 0];
   while (!isOver()) {
     const startMs = performance.now();
-    await ask(session, setData('/other', `${count}`));
+    await session.get(setData('/other', `${count}`));
     slowestMs = Math.max(slowestMs, performance.now() - startMs);
     count += 1;
   }
@@ -74,17 +67,17 @@ describe('a session with more ephemerals than one txn can list', {
     t.after(() => temp.remove());
     const okapi = await startOkapi({ dataDir: temp.path, config: { snapCount: '1000000' } });
     t.after(() => okapi.stop());
-    const other = await WireSession.open(okapi);
-    await ask(other, create(PARENT));
-    await ask(other, create('/other'));
-    const owner = await WireSession.open(okapi);
+    const other = await WireSession.open(okapi, LONG_SESSION);
+    await other.get(create(PARENT));
+    await other.get(create('/other'));
+    const owner = await WireSession.open(okapi, LONG_SESSION);
     await makeEphemerals(owner, MANY);
     await close(t, owner, [other]);
     assert.equal(await childCount(other), 0);
     await okapi.kill('SIGKILL');
     const apache = await startApache({ dataDir: temp.path, heapMb: 1024, readyTimeoutMs: 60_000 });
     t.after(() => apache.stop());
-    assert.equal(await childCount(await WireSession.open(apache)), 0);
+    assert.equal(await childCount(await WireSession.open(apache, LONG_SESSION)), 0);
   });
 
   it('is closed, and expires, in an ensemble with Apache’s servers', async (t) => {
@@ -100,20 +93,20 @@ describe('a session with more ephemerals than one txn can list', {
     const addresses: Address[] = [1, 2, 3].map((sid) => {
       return { host: '127.0.0.1', port: ensemble.member(sid).ports.client };
     });
-    const others = await Promise.all(addresses.map((address) => WireSession.open(address)));
+    const others = await Promise.all(
+      addresses.map((address) => WireSession.open(address, LONG_SESSION)),
+    );
     const [first] = others;
     assert.ok(first !== undefined);
-    await ask(first, create(PARENT));
-    await ask(first, create('/other'));
+    await first.get(create(PARENT));
+    await first.get(create('/other'));
     for (const address of addresses) {
-      const owner = await WireSession.open(address);
+      const owner = await WireSession.open(address, LONG_SESSION);
       await makeEphemerals(owner, FEWER);
       await close(t, owner, others);
       for (const other of others) assert.equal(await childCount(other), 0);
     }
     const lost = await WireSession.open(addresses[0] ?? assert.fail(), {
-      id: INT64_ZERO,
-      password: Buffer.alloc(16),
       timeoutMs: SHORT_TIMEOUT_MS,
     });
     await makeEphemerals(lost, FEWER);
@@ -126,6 +119,6 @@ describe('a session with more ephemerals than one txn can list', {
     for (const member of ensemble.running) {
       assert.equal(await member.figure('zk_digest_mismatches_count'), '0', `${member.sid}`);
     }
-    await ask(first, read(OpCode.exists, '/other'));
+    await first.get(read(OpCode.exists, '/other'));
   });
 });

@@ -14,6 +14,7 @@ import { findApache39 } from '../support/apache-releases.ts';
 import { findDebianApache, skipWithout, skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberPlan } from '../support/ensemble.ts';
 import { EventQueue } from '../support/event-queue.ts';
+import { ConnectionLostError, LONG_SESSION, WireSession } from '../support/wire-client.ts';
 import {
   addressOf,
   assertMembersAgree,
@@ -25,7 +26,6 @@ import { Writers } from './ensemble/writers.ts';
 import { lastZxidOf, untilCaughtUp } from './ensemble/zxids.ts';
 import { assertContinues, assertFeatures, writeRaised } from './raised-numbers.ts';
 import { create } from './takeover/requests.ts';
-import { ConnectionLostError, WireSession } from './takeover/wire-session.ts';
 import { writeAllKinds } from './write-all-kinds.ts';
 
 type Mix = {
@@ -151,7 +151,7 @@ for (const { name, plans, absent } of MIXES) {
 
     test('a session keeps its ephemerals when it moves from member to member', async () => {
       const [first = assert.fail(), ...others] = ensemble.running;
-      let session = await WireSession.open(addressOf(first));
+      let session = await WireSession.open(addressOf(first), LONG_SESSION);
       const { identity } = session;
       const ephemeral = (sid: number) =>
         create({ path: `/moving-${sid}`, data: null, mode: CreateMode.EPHEMERAL });

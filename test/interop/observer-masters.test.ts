@@ -8,9 +8,9 @@ import { OpCode } from '../../protocol/op-code.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
+import { LONG_SESSION, WireSession } from '../support/wire-client.ts';
 import { create, type Operation, onPath, read, setData } from '../vectors/requests.ts';
 import { assertFeatures } from './raised-numbers.ts';
-import { WireSession } from './takeover/wire-session.ts';
 
 const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = [
   ['okapi', 'apache'],
@@ -18,8 +18,8 @@ const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = 
   ['okapi', 'okapi'],
 ];
 
-function errorOf(session: WireSession, { op, write }: Operation): Promise<number> {
-  return session.ask({ op, what: String(op), write }).then(({ err }) => err);
+function errorOf(session: WireSession, operation: Operation): Promise<number> {
+  return session.ask(operation).then(({ err }) => err);
 }
 
 describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
@@ -35,7 +35,7 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       const config = { observerMasterPort: String(await freePort()) };
       await ensemble.startAll([2, 3]);
       await ensemble.start(1, { config });
-      const before = await WireSession.open(at(3));
+      const before = await WireSession.open(at(3), LONG_SESSION);
       for (let i = 0; i < 20; i++) {
         assert.equal(await errorOf(before, create(`/before-${i}`)), ErrorCode.OK);
       }
@@ -49,7 +49,7 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
         master === 'okapi' && observer === 'okapi',
       );
 
-      const there = await WireSession.open(at(4));
+      const there = await WireSession.open(at(4), LONG_SESSION);
       assert.equal(await errorOf(there, read(OpCode.exists, '/before-19')), ErrorCode.OK);
       assert.equal(await errorOf(there, create('/mine', { flags: 1 })), ErrorCode.OK);
       for (let i = 0; i < 20; i++) {
@@ -69,7 +69,7 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       const left = session;
       session = await WireSession.open(at(1), left.identity);
       await errorOf(left, setData('/mine', 'late')).catch(() => undefined);
-      const beside = await WireSession.open(at(4));
+      const beside = await WireSession.open(at(4), LONG_SESSION);
       assert.equal(await errorOf(beside, create('/beside')), ErrorCode.OK);
       beside.disconnect();
       left.disconnect();

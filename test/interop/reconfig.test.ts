@@ -19,10 +19,10 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { runChecks, skipUnless } from '../support/program.ts';
 import { until } from '../support/until.ts';
+import { ConnectionLostError, LONG_SESSION, WireSession } from '../support/wire-client.ts';
 import { read } from '../vectors/requests.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { REJECTED, requestOf } from './reconfig-cases.ts';
-import { ConnectionLostError, WireSession } from './takeover/wire-session.ts';
 import { typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
 
 const RECONFIG_PY = path.resolve(import.meta.dirname, '../../../test/interop/python/reconfig.py');
@@ -44,12 +44,11 @@ async function rejections(kind: MemberKind, standaloneEnabled: string): Promise<
       [...ensemble.members.values()].map(({ sid, line }) => [sid, `server.${sid}=${line}`]),
     );
     const { client: port } = (await ensemble.leader()).ports;
-    const session = await WireSession.open({ host: '127.0.0.1', port });
+    const session = await WireSession.open({ host: '127.0.0.1', port }, LONG_SESSION);
     const codes: string[] = [];
     for (const [what, , request] of REJECTED) {
       const { err } = await session.ask({
         op: OpCode.reconfig,
-        what: 'reconfig',
         write: (w) => writeReconfigRequest(w, requestOf(request, lines)),
       });
       codes.push(`${what}: ${errorCodeName(err)}`);
@@ -130,7 +129,6 @@ class Changes {
     try {
       const { err } = await session.ask({
         op: OpCode.reconfig,
-        what: 'reconfig',
         write: (w) => writeReconfigRequest(w, request),
       });
       assert.equal(errorCodeName(err), 'OK');
@@ -183,7 +181,7 @@ class Changes {
     const session = await this.#sessionOn(sid).catch(() => null);
     if (session === null) return 'nobody';
     try {
-      const body = await session.get({ ...read(OpCode.getData, CONFIG_PATH), what: 'getData' });
+      const body = await session.get(read(OpCode.getData, CONFIG_PATH));
       const text = String(readGetDataResponse(new JuteReader().reset(body)).data);
       const { voters } = QuorumConfig.parse(text);
       return `${[...voters]}`;
@@ -196,7 +194,7 @@ class Changes {
 
   #sessionOn(sid: number): Promise<WireSession> {
     const { client: port } = this.#ensemble.member(sid).ports;
-    return WireSession.open({ host: '127.0.0.1', port });
+    return WireSession.open({ host: '127.0.0.1', port }, LONG_SESSION);
   }
 }
 

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type DigestFacts, digestResponse } from '../../lib/sasl/digest-md5/digest-response.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { handshakeFrame, ReceivedFrames, requestFrame } from '../sim/network-client.ts';
+import { ReceivedFrames } from '../sim/network-client.ts';
+import { handshakeFrame, requestFrame } from '../support/frames.ts';
 import { SASL_TARGETS, startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { WireClient } from '../support/wire-client.ts';
@@ -125,12 +126,8 @@ async function resultOf(server: TestServer, { first = '', answer = {}, more = []
   let xid = 0;
   const ask = async (bytes: Buffer) => {
     await client.write(bytes);
-    await client.until(() => client.peek().length > 0);
-    const [frame] = client.take().frames;
-    if (frame === undefined) return undefined;
-    const length = Buffer.alloc(4);
-    length.writeInt32BE(frame.length);
-    return frames.push(Buffer.concat([length, frame]))[0];
+    const payload = await client.next();
+    return payload && frames.decode(payload);
   };
   const say = async (token: string): Promise<string> => {
     xid += 1;

@@ -10,6 +10,8 @@ import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import * as tls from 'node:tls';
+import { OpCode } from '../../protocol/op-code.ts';
+import { Xid } from '../../protocol/watch-event.ts';
 import { skipWithoutAdminServer } from '../support/apache-server.ts';
 import {
   type Certificates,
@@ -17,22 +19,18 @@ import {
   type StoreFiles,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { requestFrame } from '../support/frames.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
 import { runProgram } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { WireClient, WireSession } from '../support/wire-client.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
 import { javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
-/** ConnectRequest with a session timeout of 30 s and an empty password. */
-const CONNECT = Buffer.alloc(4 + 45);
-CONNECT.writeInt32BE(45, 0);
-CONNECT.writeInt32BE(30_000, 16);
-CONNECT.writeInt32BE(16, 28);
-const PING = Buffer.from([0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11]);
 
 type Tls = Pick<tls.ConnectionOptions, 'ca' | 'cert' | 'key' | 'maxVersion'>;
 
@@ -54,12 +52,6 @@ async function ask(socket: Socket, word: string, isLast = false): Promise<string
   else socket.write(word);
   await new Promise((resolve) => socket.on('close', resolve));
   return Buffer.concat(chunks).toString();
-}
-
-async function openSession(socket: Socket): Promise<Socket> {
-  socket.write(CONNECT);
-  await once(socket, 'data');
-  return socket;
 }
 
 // Each test starts a server. All at once would starve each other on two cores.
@@ -111,7 +103,9 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
       }
 
       const sessions = await Promise.all(
-        [connectTls(securePort, own), connect(server.port, '127.0.0.1')].map(openSession),
+        [{ port: securePort, tls: own }, { port: server.port }].map(
+          async (target) => (await WireSession.open(target)).socket,
+        ),
       );
       const ports = sessions.map(({ localPort }) => localPort);
       const cons = await ask(connectTls(securePort, own), 'cons');
@@ -180,7 +174,7 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
         },
       });
       const [before, after] = [clientOf(certificates), clientOf(next)];
-      const session = await openSession(connectTls(securePort, before));
+      const session = await WireClient.withSession({ port: securePort, tls: before }, 30_000);
       assert.equal(await ask(connectTls(securePort, after), 'ruok'), '');
       replace(next.server, 'jks', 'key.jks');
       replace(next.ca, 'pkcs12', 'trust.p12');
@@ -189,10 +183,9 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
         () => 'the server still uses the old certificates',
       );
       assert.equal(await ask(connectTls(securePort, before), 'ruok'), '');
-      session.write(PING);
-      const [reply] = await once(session, 'data');
-      assert.deepEqual(reply.subarray(4, 8), PING.subarray(4, 8));
-      session.destroy();
+      session.send(requestFrame({ op: OpCode.ping }, Xid.PING));
+      assert.equal((await session.next())?.readInt32BE(0), Xid.PING);
+      session.disconnect('fin');
     });
   }
 });

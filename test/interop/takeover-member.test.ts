@@ -13,6 +13,7 @@ import { layOut, serverLines } from '../support/ensemble-base.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { Random } from '../support/random.ts';
 import { until } from '../support/until.ts';
+import type { WireSession } from '../support/wire-client.ts';
 import { Churn } from './takeover/churn.ts';
 import { fillServer } from './takeover/fill-server.ts';
 import {
@@ -24,7 +25,6 @@ import {
 } from './takeover/server-state.ts';
 import { resumeAll } from './takeover/sessions.ts';
 import { apacheOn, okapiOn, type Site, Sites, type Station } from './takeover/stations.ts';
-import type { WireSession } from './takeover/wire-session.ts';
 
 const MEMBER_COUNT = 3;
 /** A follower receives a snapshot if it has missed more txns than this. */

@@ -8,6 +8,7 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Random } from '../support/random.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
+import { SessionGoneError, type SessionIdentity, WireSession } from '../support/wire-client.ts';
 import { Churn } from './takeover/churn.ts';
 import { type FillOptions, fillServer } from './takeover/fill-server.ts';
 import {
@@ -20,7 +21,6 @@ import {
 } from './takeover/server-state.ts';
 import { ephemeralsIn, resumeAll } from './takeover/sessions.ts';
 import { apacheOn, exportSnapshot, okapiOn, Sites } from './takeover/stations.ts';
-import { SessionGoneError, type SessionIdentity, WireSession } from './takeover/wire-session.ts';
 
 const LARGE: FillOptions = { nodeCount: 100_000, churnWrites: 20_000, seed: 1 };
 const SMALL: FillOptions = { nodeCount: 10_000, churnWrites: 4000, seed: 2 };

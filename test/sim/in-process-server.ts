@@ -12,13 +12,14 @@ import { SecretStore, type Secrets } from '../../server/secrets/secret-store.ts'
 import { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { type Recovery, recover } from '../../storage/recovery/recovery.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
+import type { HandshakeOptions } from '../support/frames.ts';
 import { Random } from '../support/random.ts';
 import type { SimCheckpointStore } from './checkpoint-store.ts';
 import { SimClock } from './clock.ts';
 import { ConstantCompaction } from './constant-compaction.ts';
 import { SimDisk } from './disk.ts';
 import { type SimConnection, type SimConnectionOptions, SimNetwork } from './network.ts';
-import { type HandshakeOptions, NetworkClient } from './network-client.ts';
+import { NetworkClient } from './network-client.ts';
 import { SIM_GZIP } from './sim-gzip.ts';
 
 export type InProcessServerOptions = {

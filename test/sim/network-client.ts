@@ -1,31 +1,17 @@
 import assert from 'node:assert';
-import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
-import {
-  type ConnectRequest,
-  type ConnectResponse,
-  readConnectResponse,
-  writeConnectRequest,
-} from '../../protocol/client-codec.ts';
+import { type Int64, JuteReader } from 'jute-ts';
+import { type ConnectResponse, readConnectResponse } from '../../protocol/client-codec.ts';
 import { readReplyHeader, readWatcherEvent } from '../../protocol/generated/proto.ts';
-import { INT64_ZERO } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Xid } from '../../protocol/watch-event.ts';
+import {
+  FrameSplitter,
+  type HandshakeOptions,
+  handshakeFrame,
+  requestFrame,
+  type SentOperation,
+} from '../support/frames.ts';
 import type { SimConnection, SimConnectionEnd } from './network.ts';
-
-/**
- * Content of the ConnectRequest. Missing fields are those of a client that requests a new session.
- */
-export type HandshakeOptions = {
-  readonly timeOutMs?: number;
-  readonly lastZxidSeen?: Int64;
-  readonly sessionId?: Int64;
-  readonly passwd?: Buffer;
-  /** Undefined omits the byte. */
-  readonly readOnly?: boolean | undefined;
-};
-
-/** An operation and its encoded body, as returned by the request builders. */
-export type SentOperation = { readonly op: number; readonly write?: (w: JuteWriter) => void };
 
 /** A frame from the server. `body` is positioned after the parts that were already read. */
 export type Received =
@@ -129,23 +115,18 @@ export class NetworkClient {
 
 /** Splits the data from a server on one connection into frames, and decodes them. */
 export class ReceivedFrames {
-  #received: Buffer = Buffer.alloc(0);
+  readonly #splitter = new FrameSplitter();
   #isConnected = false;
 
   /** Adds received bytes, and returns the frames that are complete. */
   push(bytes: Buffer): Received[] {
-    this.#received = Buffer.concat([this.#received, bytes]);
-    const frames: Received[] = [];
-    while (this.#received.length >= 4) {
-      const end = 4 + this.#received.readInt32BE(0);
-      if (this.#received.length < end) break;
-      frames.push(this.#decode(new JuteReader().reset(this.#received, 4, end)));
-      this.#received = this.#received.subarray(end);
-    }
-    return frames;
+    // The copy keeps the frames valid if the sender reuses its buffer.
+    return this.#splitter.push(Buffer.from(bytes)).map((payload) => this.decode(payload));
   }
 
-  #decode(body: JuteReader): Received {
+  /** Decodes the next frame, which has been split off elsewhere. */
+  decode(payload: Buffer): Received {
+    const body = new JuteReader().reset(payload);
     if (!this.#isConnected) {
       this.#isConnected = true;
       return { kind: 'connected', response: readConnectResponse(body) };
@@ -166,38 +147,4 @@ export function noteOf(frame: Received): string {
     case 'event':
       return `event ${frame.type} ${frame.path}`;
   }
-}
-
-export function handshakeFrame(options: HandshakeOptions = {}): Buffer {
-  const request: ConnectRequest = {
-    protocolVersion: 0,
-    lastZxidSeen: options.lastZxidSeen ?? INT64_ZERO,
-    timeOut: options.timeOutMs ?? 10_000,
-    sessionId: options.sessionId ?? INT64_ZERO,
-    passwd: options.passwd ?? Buffer.alloc(16),
-    readOnly: 'readOnly' in options ? options.readOnly : false,
-  };
-  return frame((writer) => writeConnectRequest(writer, request));
-}
-
-export function requestFrame({ op, write }: SentOperation, xid: number): Buffer {
-  return frame((writer) => {
-    writer.writeInt(xid);
-    writer.writeInt(op);
-    write?.(writer);
-  });
-}
-
-/** Returns a frame: the length, followed by the output of `write`. */
-export function frame(write: (writer: JuteWriter) => void): Buffer {
-  const writer = new JuteWriter({ grow }).reset(Buffer.alloc(256), 4);
-  write(writer);
-  writer.buffer.writeInt32BE(writer.offset - 4, 0);
-  return writer.buffer.subarray(0, writer.offset);
-}
-
-function grow(current: Buffer, usedBytes: number, neededBytes: number): Buffer {
-  const grown = Buffer.alloc(2 * neededBytes);
-  current.copy(grown, 0, 0, usedBytes);
-  return grown;
 }

@@ -1,7 +1,9 @@
-/** A connection without a client library: cheap enough for volume, and free to misbehave. */
-import { connect, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+/** Sessions of the soak, whose connections check each byte that a server sends. */
+import type { Socket } from 'node:net';
+import { int64FromNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { handshakeFrame, requestOf } from '../support/frames.ts';
+import { openSocket } from '../support/wire-client.ts';
 import type { Reply } from './checks/read-reply.ts';
 import { ReplyStream } from './checks/reply-stream.ts';
 import { Violation, violationAt } from './checks/violation.ts';
@@ -44,37 +46,10 @@ export function newSession(timeoutMs: number, lastZxid = 0): RawSession {
   return { timeoutMs, id: Buffer.alloc(8), password: Buffer.alloc(16), lastZxid };
 }
 
-/** ConnectRequest = length, version, lastZxidSeen, timeOut, sessionId, passwd, readOnly */
-export function handshakeOf(session: RawSession): Buffer {
-  const frame = Buffer.alloc(49);
-  frame.writeInt32BE(45);
-  frame.writeBigInt64BE(BigInt(session.lastZxid), 8);
-  frame.writeInt32BE(session.timeoutMs, 16);
-  session.id.copy(frame, 20);
-  frame.writeInt32BE(16, 28);
-  session.password.copy(frame, 32);
-  return frame;
-}
-
-/** Encodes a request with the xid 0. Numbers become ints, and texts get their length. */
-export function requestOf(op: number, ...fields: readonly (number | string | boolean)[]): Buffer {
-  const int = (value: number): Buffer => {
-    const bytes = Buffer.alloc(4);
-    bytes.writeInt32BE(value);
-    return bytes;
-  };
-  const parts = [0, 0, op, ...fields].flatMap((field) => {
-    if (typeof field === 'string') return [int(Buffer.byteLength(field)), Buffer.from(field)];
-    return [typeof field === 'number' ? int(field) : Buffer.of(Number(field))];
-  });
-  const frame = Buffer.concat(parts);
-  frame.writeInt32BE(frame.length - 4);
-  return frame;
-}
-
-export function openSocket({ port, tls, from = HOST }: Target): Socket {
-  const options = { host: HOST, port, localAddress: from };
-  return (tls === undefined ? connect(options) : connectTls({ ...options, ...tls })).setNoDelay();
+export function handshakeOf({ id, password, lastZxid, timeoutMs }: RawSession): Buffer {
+  const sessionId = { hi: id.readInt32BE(0), lo: id.readInt32BE(4) };
+  const lastZxidSeen = int64FromNumber(lastZxid);
+  return handshakeFrame({ timeOutMs: timeoutMs, lastZxidSeen, sessionId, passwd: password });
 }
 
 const NUDGE = requestOf(OpCode.exists, '/', false);

@@ -1,9 +1,9 @@
 import { OpCode } from '../../protocol/op-code.ts';
-import { requestFrame } from '../sim/network-client.ts';
-import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
+import { read } from '../vectors/requests.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { encodeRequest, FLAGS_PATH } from './keeper-requests.ts';
 import { until } from './until.ts';
+import { WireSession } from './wire-client.ts';
 
 /** Children that `sendLargeMulti` creates. Together they exceed 16 MiB. */
 export const LARGE_MULTI_CHILDREN = 4200;
@@ -15,11 +15,11 @@ export async function sendLargeMulti(port: number, path: string): Promise<number
   const ops = [path, ...children].map(
     (each) => ({ kind: 'create', path: each, data: each.padEnd(4000, '.') }) as const,
   );
-  const raw = new RawConnection({ port }, newSession(120_000));
+  const raw = await WireSession.open({ port }, { timeoutMs: 120_000 });
   try {
-    await raw.codeOf(requestOf(OpCode.getData, FLAGS_PATH, false));
-    return await raw.codeOf(requestFrame(encodeRequest({ kind: 'multi', ops }), 0));
+    await raw.ask(read(OpCode.getData, FLAGS_PATH));
+    return (await raw.ask(encodeRequest({ kind: 'multi', ops }))).err;
   } finally {
-    raw.destroy();
+    raw.disconnect();
   }
 }

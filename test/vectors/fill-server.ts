@@ -1,10 +1,18 @@
 import { digestId } from '../../client/digest-id.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
-import { create, deleteNode, multi, setAcl, setData } from '../interop/takeover/requests.ts';
+import {
+  type Address,
+  create,
+  deleteNode,
+  multi,
+  openAsSuper,
+  setAcl,
+  setData,
+} from '../interop/takeover/requests.ts';
 import type { ServerState } from '../interop/takeover/server-state.ts';
 import { ephemeralsIn } from '../interop/takeover/sessions.ts';
-import { type Address, openAsSuper, WireSession } from '../interop/takeover/wire-session.ts';
+import { LONG_SESSION, WireSession } from '../support/wire-client.ts';
 import type { ReleaseState } from './release-directories.ts';
 
 const ANN = [{ perms: 31, id: { scheme: 'digest', id: digestId('ann', 'secret') } }];
@@ -20,8 +28,11 @@ export async function fillServer(
   { isNew }: { readonly isNew: boolean },
 ): Promise<readonly WireSession[]> {
   const superuser = await openAsSuper(server);
-  const owners = [await WireSession.open(server), await WireSession.open(server)];
-  const passing = await WireSession.open(server);
+  const owners = [
+    await WireSession.open(server, LONG_SESSION),
+    await WireSession.open(server, LONG_SESSION),
+  ];
+  const passing = await WireSession.open(server, LONG_SESSION);
   const quota = '/zookeeper/quota/a';
   const bodies = [
     create({ path: '/a', data: null }),

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64, JuteWriter } from 'jute-ts';
+import { handshakeFrame, requestFrame } from '../support/frames.ts';
 import { WireClient } from '../support/wire-client.ts';
 import type { ClientExchange } from './client-vectors.ts';
 
@@ -26,15 +27,11 @@ export type Handshake = {
   readonly isAnswered?: boolean;
 };
 
-const ZERO: Int64 = { hi: 0, lo: 0 };
-
 /** A connection to a server that writes down every frame of both directions. */
 export class RecordingConnection {
   readonly #name: string;
   readonly #exchanges: ClientExchange[];
   readonly #wire: Promise<WireClient>;
-  /** Frames that belong to no exchange yet. */
-  readonly #frames: Buffer[] = [];
   #xid = 0;
 
   /** Frames go to `exchanges`, in the order in which they are answered. */
@@ -49,14 +46,9 @@ export class RecordingConnection {
    * closed.
    */
   async handshake(options: Handshake): Promise<Buffer | null> {
-    const frame = written((w) => {
-      w.writeInt(0);
-      w.writeLong(options.lastZxidSeen ?? ZERO);
-      w.writeInt(options.timeoutMs);
-      w.writeLong(options.session?.id ?? ZERO);
-      w.writeBuffer(options.session?.passwd ?? Buffer.alloc(16));
-      if (options.readOnly !== undefined) w.writeBool(options.readOnly);
-    });
+    const { timeoutMs: timeOutMs, lastZxidSeen, session, readOnly } = options;
+    const [sessionId, passwd] = [session?.id, session && Buffer.from(session.passwd)];
+    const frame = handshakeFrame({ timeOutMs, lastZxidSeen, sessionId, passwd, readOnly });
     const { name, closes = false, isAnswered = true } = options;
     const received = await this.#exchange(
       { name, op: null, malformed: false, closes, isAnswered },
@@ -69,11 +61,7 @@ export class RecordingConnection {
   /** Sends a request and answers the frames that came up to its reply. */
   request(request: RecordedRequest): Promise<Buffer[]> {
     const xid = request.xid ?? ++this.#xid;
-    const frame = written((w) => {
-      w.writeInt(xid);
-      w.writeInt(request.op);
-      request.write?.(w);
-    });
+    const frame = requestFrame(request, xid);
     const { name, op, malformed = false, closes = false, isAnswered = true } = request;
     return this.#exchange(
       { name, op, malformed, closes, isAnswered },
@@ -103,16 +91,12 @@ export class RecordingConnection {
     isReply: (frame: Buffer) => boolean,
   ): Promise<Buffer[]> {
     const { name, op, malformed, closes, isAnswered } = facts;
-    const prefix = Buffer.alloc(4);
-    prefix.writeInt32BE(frame.length);
     const wire = await this.#wire;
-    wire.send(Buffer.concat([prefix, frame]));
+    wire.send(frame);
     const received: Buffer[] = [];
     if (isAnswered) {
       for (;;) {
-        await wire.until(() => this.#frames.length + wire.peek().length > 0);
-        this.#frames.push(...wire.take().frames);
-        const next = this.#frames.shift();
+        const next = await wire.next();
         if (next === undefined) throw new Error(`${name}: the server has not answered`);
         received.push(next);
         if (isReply(next)) break;
@@ -120,24 +104,17 @@ export class RecordingConnection {
     }
     if (closes) {
       if (!(await wire.until(() => false))) throw new Error(`${name}: the connection stays open`);
-      received.push(...this.#frames.splice(0), ...wire.take().frames);
+      received.push(...wire.takeFrames());
     }
     this.#exchanges.push({
       name,
       connection: this.#name,
       op,
       malformed,
-      sent: frame.toString('hex'),
+      sent: frame.toString('hex', 4),
       received: received.map((bytes) => bytes.toString('hex')),
       closed: closes,
     });
     return received;
   }
-}
-
-/** The bytes that `write` writes. */
-export function written(write: (w: JuteWriter) => void): Buffer {
-  const w = new JuteWriter().reset(Buffer.alloc(1 << 16));
-  write(w);
-  return w.buffer.subarray(0, w.offset);
 }

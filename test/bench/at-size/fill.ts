@@ -1,5 +1,5 @@
 import { OpCode } from '../../../protocol/op-code.ts';
-import { RawConnection } from './raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { type Acl, dataOf, nodePath, RequestEncoder, scatteredNode, upperPaths } from './tree.ts';
 
 const CREATES_PER_MULTI = 100;
@@ -51,7 +51,7 @@ async function pipeline(
   { count, outstanding }: { readonly count: number; readonly outstanding: number },
   frameOf: (index: number) => Buffer,
 ): Promise<void> {
-  const connection = await RawConnection.open(port);
+  const connection = await WireSession.open({ port });
   let sent = 0;
   let answered = 0;
   const done = new Promise<void>((resolve, reject) => {
@@ -65,8 +65,8 @@ async function pipeline(
     while (sent < Math.min(outstanding, count)) send();
   });
   try {
-    await Promise.race([done, connection.closed]);
+    await Promise.race([done, connection.lost]);
   } finally {
-    await connection.close();
+    connection.disconnect();
   }
 }

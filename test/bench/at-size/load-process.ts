@@ -6,8 +6,8 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { Load, type LoadOptions, type LoadResult } from './open-loop.ts';
-import { RawConnection } from './raw-connection.ts';
 import { dataOf, nodePath, RequestEncoder, scatteredNode } from './tree.ts';
 
 /**
@@ -37,7 +37,7 @@ export async function forkLoad(options: Options): Promise<LoadResult> {
 async function runLoad({ port, nodes, ...options }: Options): Promise<LoadResult> {
   const encoder = new RequestEncoder();
   const connections = await Promise.all(
-    Array.from({ length: 2 * CONNECTIONS_PER_KIND }, () => RawConnection.open(port)),
+    Array.from({ length: 2 * CONNECTIONS_PER_KIND }, () => WireSession.open({ port })),
   );
   const isMulti = (index: number): boolean => index % MULTI_EVERY === 0;
   const frameOf = (index: number): Buffer => {
@@ -48,12 +48,12 @@ async function runLoad({ port, nodes, ...options }: Options): Promise<LoadResult
     });
     return encoder.multi(index + 1, steps);
   };
-  const connectionOf = (index: number): RawConnection =>
+  const connectionOf = (index: number): WireSession =>
     connections[(isMulti(index) ? 0 : CONNECTIONS_PER_KIND) + (index % CONNECTIONS_PER_KIND)]!;
   try {
     return await Load.run(options, { connections, connectionOf, frameOf });
   } finally {
-    for (const connection of connections) await connection.close();
+    for (const connection of connections) connection.disconnect();
   }
 }
 

@@ -1,4 +1,4 @@
-import type { RawConnection } from './raw-connection.ts';
+import type { WireSession } from '../../support/wire-client.ts';
 
 /** Requests without an answer in a closed loop: enough for a server to be never idle. */
 const CLOSED_OUTSTANDING = 256;
@@ -14,8 +14,8 @@ export type LoadOptions = {
 
 /** The requests of a load, by their index from 0 on. */
 export type Requests = {
-  readonly connections: readonly RawConnection[];
-  connectionOf(index: number): RawConnection;
+  readonly connections: readonly WireSession[];
+  connectionOf(index: number): WireSession;
   frameOf(index: number): Buffer;
 };
 
@@ -43,7 +43,7 @@ export class Load {
   readonly #requests: Requests;
   readonly #dueMs: Float64Array;
   readonly #latencyMs: Float64Array;
-  readonly #corked: Set<RawConnection> = new Set();
+  readonly #corked: Set<WireSession> = new Set();
   readonly #never: Int32Array = new Int32Array(new SharedArrayBuffer(4));
   #sent = 0;
   #answered = 0;
@@ -59,7 +59,7 @@ export class Load {
 
   /** Rejects if the server closes a connection. */
   static run(options: LoadOptions, requests: Requests): Promise<LoadResult> {
-    const lost = requests.connections.map(({ closed }) => closed);
+    const lost = requests.connections.map((connection) => connection.lost);
     return Promise.race([new Load(options, requests).#run(), ...lost]);
   }
 
@@ -109,7 +109,7 @@ export class Load {
     const frame = this.#requests.frameOf(index);
     if (!this.#corked.has(connection)) {
       this.#corked.add(connection);
-      connection.cork();
+      connection.socket.cork();
     }
     connection.send(frame, (err) => {
       this.#latencyMs[index] = performance.now() - dueMs;
@@ -120,7 +120,7 @@ export class Load {
 
   /** What was sent since the last time leaves, in one write a connection. */
   #flush(): void {
-    for (const connection of this.#corked) connection.uncork();
+    for (const connection of this.#corked) connection.socket.uncork();
     this.#corked.clear();
   }
 

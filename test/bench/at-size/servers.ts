@@ -9,7 +9,7 @@ import { findApache } from '../../support/apache-server.ts';
 import { freePort } from '../../support/free-port.ts';
 import { OKAPI_MAIN } from '../../support/okapi-server.ts';
 import { zooCfgOf } from '../../support/test-server.ts';
-import { RawConnection } from './raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { nodePath, RequestEncoder } from './tree.ts';
 
 /** What the bench needs to know of a kind of server. */
@@ -207,15 +207,11 @@ class Output {
 
 /** Whether a new session can read a node now. */
 async function isRead(port: number, probe: string): Promise<boolean> {
-  let connection: RawConnection | null = null;
+  let connection: WireSession | null = null;
   try {
-    connection = await RawConnection.open(port, PROBE_TIMEOUT_MS);
-    const { closed } = connection;
+    connection = await WireSession.open({ port }, {}, PROBE_TIMEOUT_MS);
     const frame = new RequestEncoder().getData(1, probe);
-    const err = await Promise.race([
-      new Promise<number>((resolve) => connection?.send(frame, resolve)),
-      closed,
-    ]);
+    const err = await connection.request(frame);
     // A server that requires a login serves, too, if it refuses this session.
     if (err === ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH) return true;
     if (err !== 0) throw new WrongTreeError(`${probe} can't be read: error ${err}`);
@@ -224,7 +220,7 @@ async function isRead(port: number, probe: string): Promise<boolean> {
     if (error instanceof WrongTreeError) throw error;
     return false;
   } finally {
-    await connection?.close();
+    connection?.disconnect();
   }
 }
 

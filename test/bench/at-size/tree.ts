@@ -1,4 +1,4 @@
-import { JuteWriter } from 'jute-ts';
+import type { JuteWriter } from 'jute-ts';
 import {
   type CreateRequest,
   writeCreateRequest,
@@ -8,6 +8,7 @@ import {
   writeSetDataRequest,
 } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { growingWriter } from '../../support/frames.ts';
 
 /**
  * Parents of the nodes: few enough to be made in a moment, many enough for short lists of children.
@@ -62,13 +63,7 @@ export type MultiStep =
 
 /** Makes frames, length included; each is memory of its own. */
 export class RequestEncoder {
-  readonly #writer: JuteWriter = new JuteWriter({
-    grow: (current, used, needed) => {
-      const grown = Buffer.allocUnsafe(Math.max(needed, 2 * current.length));
-      current.copy(grown, 0, 0, used);
-      return grown;
-    },
-  }).reset(Buffer.allocUnsafe(1 << 16));
+  readonly #writer: JuteWriter = growingWriter(1 << 16);
 
   getData(xid: number, path: string): Buffer {
     return this.frame(xid, OpCode.getData, (writer) => {

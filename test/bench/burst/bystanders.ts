@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { RawConnection } from '../at-size/raw-connection.ts';
+import type { WireSession } from '../../support/wire-client.ts';
 import { dataOf, RequestEncoder } from '../at-size/tree.ts';
 import { closeSession, createZnode, openSession } from './send-burst.ts';
 
@@ -23,7 +23,7 @@ export async function withBystanders<T>(
     longestWriteMs: encoder.setData(1, PATH, dataOf(0, 0)),
   };
   let isOver = false;
-  const repeat = async (client: RawConnection, figure: keyof typeof frames): Promise<void> => {
+  const repeat = async (client: WireSession, figure: keyof typeof frames): Promise<void> => {
     let err: number | null;
     do {
       await delay(PAUSE_MS);

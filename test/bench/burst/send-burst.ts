@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { RequestEncoder } from '../at-size/tree.ts';
 
 export type Burst = {
@@ -18,7 +18,7 @@ export type Burst = {
 export async function sendBurst({ ports, writeCount, dataBytes, path }: Burst): Promise<number> {
   const frame = new RequestEncoder().setData(1, path, randomBytes(dataBytes));
   const clients = await Promise.all(ports.map(openSession));
-  const send = async (client: RawConnection, index: number) => {
+  const send = async (client: WireSession, index: number) => {
     const length = Math.ceil((writeCount - index) / clients.length);
     const own = await Promise.allSettled(Array.from({ length }, () => client.request(frame)));
     await closeSession(client);
@@ -37,12 +37,12 @@ export async function createZnode(port: number, path: string): Promise<void> {
 }
 
 /** Connects from an address of its own, so that other clients do not count for `maxClientCnxns`. */
-export function openSession(port: number): Promise<RawConnection> {
-  return RawConnection.open(port, 30_000, '127.0.9.1');
+export function openSession(port: number): Promise<WireSession> {
+  return WireSession.open({ port, from: '127.0.9.1' });
 }
 
 /** Ends a session, so that it does not expire. Does nothing if its connection is lost. */
-export async function closeSession(client: RawConnection): Promise<void> {
+export async function closeSession(client: WireSession): Promise<void> {
   await Promise.allSettled([client.request(new RequestEncoder().frame(2, OpCode.closeSession))]);
-  await client.close();
+  client.disconnect();
 }

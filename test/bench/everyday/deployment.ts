@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { connect, createSecureContext } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import { digestId } from '../../../client/digest-id.ts';
 import { writeAuthPacket } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
 import { freePort } from '../../support/free-port.ts';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { BenchServer, type ServerKind } from '../at-size/servers.ts';
 import { type Acl, RequestEncoder } from '../at-size/tree.ts';
 import { BenchEnsemble } from '../failover/bench-ensemble.ts';
@@ -18,7 +18,7 @@ type Config = Readonly<Record<string, string>>;
 export type Deployment = {
   servers(): readonly BenchServer[];
   /** Opens the session with this index, which may read and write the znodes. */
-  open(index: number): Promise<RawConnection>;
+  open(index: number): Promise<WireSession>;
   /** The ACL of the znodes, unless they are open to all. */
   readonly acl?: Acl;
   readonly ensemble?: BenchEnsemble;
@@ -37,7 +37,7 @@ export async function startStandalone(
   config: Config,
 ): Promise<Deployment> {
   const server = await BenchServer.start(kind, home, config);
-  return { servers: () => [server], open: () => RawConnection.open(server.port) };
+  return { servers: () => [server], open: () => WireSession.open({ port: server.port }) };
 }
 
 /** Starts three members with mTLS for clients and for each other. */
@@ -70,13 +70,9 @@ export async function startSecureEnsemble(
       auth: Buffer.from(`${USER}:${PASSWORD}`),
     }),
   );
-  const open = async (index: number): Promise<RawConnection> => {
-    const socket = connect({
-      host: '127.0.0.1',
-      port: ports[index % ports.length]!,
-      secureContext,
-    });
-    const connection = await RawConnection.over(socket.setNoDelay(true));
+  const open = async (index: number): Promise<WireSession> => {
+    const port = ports[index % ports.length]!;
+    const connection = await WireSession.open({ port, tls: { secureContext } });
     const err = await connection.request(login);
     if (err !== 0) throw new Error(`the login was answered with error ${err}`);
     return connection;

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readThreadTimes } from '../../../cli/bench/io/thread-times.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import type { WireSession } from '../../support/wire-client.ts';
 import { Load, type LoadOptions, type LoadResult } from '../at-size/open-loop.ts';
 import { deviceWrittenBytes } from '../at-size/process-facts.ts';
-import type { RawConnection } from '../at-size/raw-connection.ts';
 import { quantile } from '../at-size/report.ts';
 import { dataOf, nodePath, RequestEncoder } from '../at-size/tree.ts';
 import { levelOff } from '../levelling.ts';
@@ -80,9 +80,9 @@ export async function measureIdle(deployment: Deployment, seconds: number): Prom
 
 async function withSessions<T>(
   deployment: Deployment,
-  use: (sessions: readonly RawConnection[]) => Promise<T>,
+  use: (sessions: readonly WireSession[]) => Promise<T>,
 ): Promise<T> {
-  const sessions: RawConnection[] = [];
+  const sessions: WireSession[] = [];
   while (sessions.length < SESSIONS) {
     const some = Array.from({ length: 10 }, (_, i) => deployment.open(sessions.length + i));
     sessions.push(...(await Promise.all(some)));
@@ -96,7 +96,7 @@ async function withSessions<T>(
 }
 
 async function sendLoad(
-  connections: readonly RawConnection[],
+  connections: readonly WireSession[],
   options: LoadOptions & { readonly nodes: number },
 ): Promise<LoadResult> {
   const encoder = new RequestEncoder();

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cutLinks } from '../../support/loopback-links.ts';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import type { BenchEnsemble, LeaderFault } from './bench-ensemble.ts';
 import type { Figure } from './comparison.ts';
 import { firstWrite } from './first-write.ts';
@@ -58,9 +58,9 @@ export function cutOfAllLinks(cutMs: number): Fault {
       const { leader, others } = await ensemble.whenWhole();
       await Promise.all([leader, ...others].map((member) => ensemble.restart(member)));
       const epoch = await ensemble.epoch();
-      const idle = await Promise.all(ensemble.ports.map((port) => RawConnection.open(port)));
+      const idle = await Promise.all(ensemble.ports.map((port) => WireSession.open({ port })));
       let disconnected = 0;
-      for (const { closed } of idle) closed.catch(() => disconnected++);
+      for (const { lost } of idle) lost.catch(() => disconnected++);
       await delay(REST_MS);
       const heal = cutLinks(ensemble.peerPorts);
       const startMs = performance.now();
@@ -73,7 +73,7 @@ export function cutOfAllLinks(cutMs: number): Fault {
         { what: 'elections', unit: 'count', value: (await ensemble.epoch()) - epoch },
         { what: 'disconnected clients', unit: `of ${idle.length}`, value: disconnected },
       ];
-      await Promise.all(idle.map((connection) => connection.close()));
+      for (const connection of idle) connection.disconnect();
       return figures;
     },
   };

@@ -1,4 +1,4 @@
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { dataOf, RequestEncoder } from '../at-size/tree.ts';
 
 export type Attempts = {
@@ -43,17 +43,15 @@ export function firstWrite(
 }
 
 async function write(port: number, path: string, timeoutMs: number): Promise<boolean> {
-  let connection: RawConnection | null = null;
+  let connection: WireSession | null = null;
   try {
-    connection = await RawConnection.open(port, timeoutMs);
-    const { closed } = connection;
+    connection = await WireSession.open({ port }, {}, timeoutMs);
     const frame = new RequestEncoder().setData(1, path, dataOf(0, 0));
-    const reply = new Promise<number>((resolve) => connection?.send(frame, resolve));
-    return (await Promise.race([reply, closed])) === 0;
+    return (await connection.request(frame)) === 0;
   } catch {
     // It does not serve, or not any more.
     return false;
   } finally {
-    await connection?.close();
+    connection?.disconnect();
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { encodeRequest, type KeeperRequest } from '../../support/keeper-requests.ts';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { RequestEncoder } from '../at-size/tree.ts';
 import { openMany } from './many-connections.ts';
 
@@ -55,7 +55,7 @@ export const CASES: readonly Case[] = [
   {
     name: `end of a session with ${EPHEMERALS} ephemeral nodes`,
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const top = await createTop(connection);
       await createChildren(connection, top, EPHEMERALS, EPHEMERAL);
       return async () => {
@@ -74,12 +74,12 @@ export const CASES: readonly Case[] = [
   {
     name: `event for ${CONNECTIONS} watchers`,
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const cut = await openMany(port, CONNECTIONS, 'watch');
       return async () => {
         await expectOk(connection.request(multiOf(OpCode.setData, ['/'])));
         await delay(SETTLE_MS);
-        await connection.close();
+        connection.disconnect();
         await cut();
       };
     },
@@ -109,7 +109,7 @@ export const CASES: readonly Case[] = [
   {
     name: `list of ${CHILDREN} children read ${LIST_READS} times`,
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const top = await createTop(connection);
       await createChildren(connection, top, CHILDREN, 0);
       const frame = encoder.frame(1, OpCode.getChildren2, (writer) => {
@@ -117,7 +117,7 @@ export const CASES: readonly Case[] = [
       });
       return async () => {
         await Promise.all(Array.from({ length: LIST_READS }, () => connection.request(frame)));
-        await connection.close();
+        connection.disconnect();
       };
     },
   },
@@ -154,7 +154,7 @@ function ofClickHouse(
     name: `ClickHouse: ${name} of ${count} znodes`,
     config: { 'clickhouse.enabled': 'true' },
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const top = await createTop(connection);
       await createChildren(connection, top, count, 0);
       const { op, write } = encodeRequest(requestOf(top, count));
@@ -162,7 +162,7 @@ function ofClickHouse(
       await delay(SETTLE_MS);
       return async () => {
         await expectOk(connection.request(frame));
-        await connection.close();
+        connection.disconnect();
       };
     },
   };
@@ -177,7 +177,7 @@ function multi(
   return {
     name: `multi of ${name}`,
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const top = await createTop(connection);
       const paths = pathsBelow(top, 0, count);
       for (const earlier of before) await expectOk(connection.request(multiOf(earlier, paths)));
@@ -185,7 +185,7 @@ function multi(
       const frame = multiOf(type, paths);
       return async () => {
         await expectOk(connection.request(frame));
-        await connection.close();
+        connection.disconnect();
       };
     },
   };
@@ -195,18 +195,18 @@ function setWatches(name: string, relativeZxid: Int64, clientCount: number = 1):
   return {
     name: `setWatches with ${WATCHES} watches ${name}`,
     prepare: async (port) => {
-      const connection = await RawConnection.open(port);
+      const connection = await WireSession.open({ port });
       const top = await createTop(connection);
       const dataWatches = await createChildren(connection, top, WATCHES, 0);
       const frame = encoder.frame(1, OpCode.setWatches, (writer) => {
         writeSetWatches(writer, { relativeZxid, dataWatches, existWatches: [], childWatches: [] });
       });
-      await connection.close();
-      const opening = Array.from({ length: clientCount }, () => RawConnection.open(port));
+      connection.disconnect();
+      const opening = Array.from({ length: clientCount }, () => WireSession.open({ port }));
       const clients = await Promise.all(opening);
       return async () => {
         await Promise.all(clients.map((client) => expectOk(client.request(frame))));
-        await Promise.all(clients.map((client) => client.close()));
+        for (const client of clients) client.disconnect();
         await delay(SETTLE_MS);
       };
     },
@@ -214,7 +214,7 @@ function setWatches(name: string, relativeZxid: Int64, clientCount: number = 1):
 }
 
 /** Creates a node of its own for a step, and returns its path. */
-async function createTop(connection: RawConnection): Promise<string> {
+async function createTop(connection: WireSession): Promise<string> {
   const path = `/steps-${Math.random().toString(36).slice(2, 8)}`;
   await expectOk(connection.request(multiOf(OpCode.create, [path])));
   return path;
@@ -222,7 +222,7 @@ async function createTop(connection: RawConnection): Promise<string> {
 
 /** Creates children in small multis, and returns their paths. */
 async function createChildren(
-  connection: RawConnection,
+  connection: WireSession,
   top: string,
   count: number,
   flags: number,

@@ -5,7 +5,7 @@ import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { writeGetDataRequest } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { RequestEncoder } from '../at-size/tree.ts';
 
 /**
@@ -39,9 +39,9 @@ export async function openMany(
 }
 
 async function hold(port: number, count: number, holding: string): Promise<void> {
-  const connections: RawConnection[] = [];
+  const connections: WireSession[] = [];
   while (connections.length < count) {
-    const opening = Array.from({ length: BATCH }, () => RawConnection.open(port));
+    const opening = Array.from({ length: BATCH }, () => WireSession.open({ port }));
     connections.push(...(await Promise.all(opening)));
   }
   const encoder = new RequestEncoder();

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { dataOf, RequestEncoder } from '../at-size/tree.ts';
 
 /** Pause between a reply and the next request. */
@@ -49,7 +49,7 @@ async function probe(
   { port, written }: ProbeTask,
   report: (longestMs: number) => void,
 ): Promise<void> {
-  const connection = await RawConnection.open(port);
+  const connection = await WireSession.open({ port });
   const encoder = new RequestEncoder();
   const frame =
     written === null ? encoder.getData(1, SMALL_NODE) : encoder.setData(1, written, dataOf(0, 0));

@@ -1,4 +1,6 @@
 /** Random ConnectRequests, and bytes that are none. */
+
+import { frame } from '../../support/frames.ts';
 import type { Random } from '../../support/random.ts';
 import type {
   Handshake,
@@ -129,11 +131,11 @@ export function strangerBytes(random: Random): Buffer {
     () => lengthPrefix(-0x80000000),
     () => lengthPrefix(0x7fffffff),
     () => lengthPrefix(0x100000),
-    () => framed(connectRecord(16).subarray(0, random.below(44))),
-    () => framed(connectRecord(random.pick([-2, 18, 0x7fffffff, 0x1fffff]))),
+    () => frame(connectRecord(16).subarray(0, random.below(44))),
+    () => frame(connectRecord(random.pick([-2, 18, 0x7fffffff, 0x1fffff]))),
     () => Buffer.concat([lengthPrefix(45), connectRecord(16).subarray(0, random.below(44))]),
     () => Buffer.from([0, 0]),
-    () => framed(random.bytes(random.between(1, 43))),
+    () => frame(random.bytes(random.between(1, 43))),
     () => Buffer.alloc(0),
     () => Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'),
   ])();
@@ -147,10 +149,10 @@ export function garbageBytes(random: Random): { readonly bytes: Buffer; readonly
       bytes: lengthPrefix(random.pick([-1, -2, -0x80000000, 0x100000, 0x7fffffff])),
       end: false,
     }),
-    () => ({ bytes: framed(random.bytes(random.below(8))), end: false }),
+    () => ({ bytes: frame(random.bytes(random.below(8))), end: false }),
     // A second ConnectRequest: its first fields are taken for a header, of the type that no request
     // has.
-    () => ({ bytes: framed(connectRecord(16)), end: false }),
+    () => ({ bytes: frame(connectRecord(16)), end: false }),
     // "ruok" after the handshake is a length.
     () => ({ bytes: Buffer.from('ruok'), end: false }),
     () => cut(lengthPrefix(20)),
@@ -163,10 +165,6 @@ function lengthPrefix(length: number): Buffer {
   const out = Buffer.alloc(4);
   out.writeInt32BE(length);
   return out;
-}
-
-function framed(payload: Buffer): Buffer {
-  return Buffer.concat([lengthPrefix(payload.length), payload]);
 }
 
 /**

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../../client/io/connect.ts';
-import { handshakeFrame, requestFrame } from '../../sim/network-client.ts';
 import { Ensemble } from '../../support/ensemble.ts';
+import { requestFrame } from '../../support/frames.ts';
 import { WireClient } from '../../support/wire-client.ts';
 import { create, setData } from '../../vectors/requests.ts';
 
@@ -16,9 +16,7 @@ test('a write is dropped if its client closes the connection while there is no l
   const { leader, others } = await ensemble.whenWhole();
   const clients = [];
   for (const how of ['fin', 'rst'] as const) {
-    const wire = await WireClient.open({ port: leader.ports.client });
-    wire.send(handshakeFrame({ timeOutMs: 60_000 }));
-    await wire.expect(() => wire.totalFrames === 1);
+    const wire = await WireClient.withSession({ port: leader.ports.client }, 60_000);
     clients.push({ how, wire });
   }
   await Promise.all(others.map((it) => it.end('SIGKILL')));

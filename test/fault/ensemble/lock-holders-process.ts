@@ -9,7 +9,7 @@ import { connect } from '../../../client/io/connect.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { WireSession } from '../../interop/takeover/wire-session.ts';
+import { WireSession } from '../../support/wire-client.ts';
 import { create, read } from '../../vectors/requests.ts';
 
 const [host = '', servers = ''] = process.argv.slice(2);
@@ -25,7 +25,7 @@ let confirmedMs = 0;
 let isLost = false;
 const poll = (): void => {
   const sentMs = performance.now();
-  holder.ask({ what: 'exists', ...read(OpCode.exists, LOCK) }).then(
+  holder.ask(read(OpCode.exists, LOCK)).then(
     () => {
       confirmedMs = sentMs;
     },

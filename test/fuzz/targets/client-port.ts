@@ -2,7 +2,7 @@ import { FOUR_LETTER_WORDS } from '../../../config/four-letter-words.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { speaksHttp } from '../../../server/http/first-bytes.ts';
-import { handshakeFrame, requestFrame, type SentOperation } from '../../sim/network-client.ts';
+import { handshakeFrame, requestFrame, type SentOperation } from '../../support/frames.ts';
 import {
   ANY_STAT,
   encodeRequest,

@@ -4,13 +4,13 @@ import { connect } from '../../../client/io/connect.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
 import type { Ensemble, EnsembleMember } from '../../support/ensemble.ts';
 import { SUPER_DIGEST } from '../../support/targets.ts';
+import type { Address } from '../takeover/requests.ts';
 import {
   differencesOf,
   type NodeView,
   readServerState,
   type ServerState,
 } from '../takeover/server-state.ts';
-import type { Address } from '../takeover/wire-session.ts';
 
 /**
  * Settings that these tests need in every zoo.cfg: a superuser, who sees unmasked ACLs, and nodes

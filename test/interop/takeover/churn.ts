@@ -1,16 +1,20 @@
 /** A client that changes its own folder as fast as possible, and checks the data after a crash. */
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import type { Random } from '../../support/random.ts';
+import { ConnectionLostError, type WireSession } from '../../support/wire-client.ts';
 import { aclPool, COMMON_ACLS } from './node-kinds.ts';
-import { type Body, create, deleteNode, multi, setAcl, setData } from './requests.ts';
-import type { ServerState } from './server-state.ts';
 import {
   type Address,
-  ConnectionLostError,
+  type Body,
+  create,
+  deleteNode,
   forEachInFlight,
+  multi,
   openAsSuper,
-  type WireSession,
-} from './wire-session.ts';
+  setAcl,
+  setData,
+} from './requests.ts';
+import type { ServerState } from './server-state.ts';
 
 /** Result of a write: data by path. Null stands for a missing node. */
 type Outcome = readonly (readonly [path: string, data: string | null])[];

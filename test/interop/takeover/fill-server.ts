@@ -4,16 +4,16 @@
  */
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { Random } from '../../support/random.ts';
+import { LONG_SESSION, WireSession } from '../../support/wire-client.ts';
 import { Churn, type ChurnOptions } from './churn.ts';
 import { ALL_FEATURES, type Features, folders, nodes } from './node-kinds.ts';
-import { create, type NodeToCreate } from './requests.ts';
 import {
   type Address,
+  create,
   forEachInFlight,
-  LONG_TIMEOUT_MS,
+  type NodeToCreate,
   openAsSuper,
-  WireSession,
-} from './wire-session.ts';
+} from './requests.ts';
 
 export type FillOptions = {
   /** Approximate number of znodes. */
@@ -67,14 +67,11 @@ export async function fillServer(address: Address, options: FillOptions): Promis
 }
 
 function openOwner(address: Address, i: number): Promise<WireSession> {
-  const { id, password } = NO_SESSION;
-  return WireSession.open(address, { id, password, timeoutMs: LONG_TIMEOUT_MS - i * 20_000 });
+  return WireSession.open(address, { timeoutMs: LONG_SESSION.timeoutMs - i * 20_000 });
 }
 
-const NO_SESSION = { id: { hi: 0, lo: 0 }, password: Buffer.alloc(16) };
-
 async function createBySession(address: Address, all: Iterable<NodeToCreate>): Promise<void> {
-  const session = await WireSession.open(address);
+  const session = await WireSession.open(address, LONG_SESSION);
   await createAll(session, all, WRITER_IN_FLIGHT);
   // This end of a session has nothing to delete.
   await session.close();
@@ -125,7 +122,7 @@ async function createEphemerals(
 /** Opens sessions, creates ephemerals, and closes the sessions. */
 async function passBy(address: Address): Promise<void> {
   for (let i = 0; i < PASSING_SESSIONS; i++) {
-    const session = await WireSession.open(address);
+    const session = await WireSession.open(address, LONG_SESSION);
     const paths = Array.from({ length: 30 }, (_, n) => `/ephemeral/passing-${i}-${n}`);
     const own = paths.map((path) => ({ path, data: null, mode: CreateMode.EPHEMERAL }));
     await createAll(session, own, own.length);

@@ -1,5 +1,5 @@
-/** Requests as bytes. */
-import { JuteWriter } from 'jute-ts';
+/** Requests of the takeover tests, and ways to send them. */
+import type { JuteWriter } from 'jute-ts';
 import { CreateMode, isTtl } from '../../../protocol/create-mode.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import {
@@ -9,7 +9,6 @@ import {
   writeDeleteRequest,
   writeGetDataRequest,
   writeMultiHeader,
-  writeRequestHeader,
   writeSetACLRequest,
   writeSetDataRequest,
 } from '../../../protocol/generated/proto.ts';
@@ -17,6 +16,9 @@ import { int64FromNumber } from '../../../protocol/int64.ts';
 import { writeMultiEnd } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { LONG_SESSION, WireSession } from '../../support/wire-client.ts';
+
+export type Address = { readonly host: string; readonly port: number };
 
 /** A request without its xid. */
 export type Body = {
@@ -37,29 +39,6 @@ export type NodeToCreate = {
   /** Whether the reply contains a Stat. Such a create results in another type of txn. */
   readonly withStat?: boolean;
 };
-
-function grow(current: Buffer, usedBytes: number, neededBytes: number): Buffer {
-  const grown = Buffer.alloc(neededBytes * 2);
-  current.copy(grown, 0, 0, usedBytes);
-  return grown;
-}
-
-/** Returns a frame: the bytes with their length before them. */
-export function frame(write: (w: JuteWriter) => void): Buffer {
-  const writer = new JuteWriter({ grow }).reset(Buffer.allocUnsafe(256));
-  writer.writeInt(0);
-  write(writer);
-  const bytes = writer.buffer.subarray(0, writer.offset);
-  bytes.writeInt32BE(bytes.length - 4, 0);
-  return bytes;
-}
-
-export function requestFrame(xid: number, op: number, write: (w: JuteWriter) => void): Buffer {
-  return frame((w) => {
-    writeRequestHeader(w, { xid, type: op });
-    write(w);
-  });
-}
 
 export function create(node: NodeToCreate): Body {
   const { path, data, acl = OPEN_ACL_UNSAFE, mode: flags = CreateMode.PERSISTENT } = node;
@@ -122,4 +101,27 @@ export function read(
     else w.writeString(path);
   };
   return { op, what: `read ${op} of ${path}`, write };
+}
+
+/** Opens a session of the superuser, who may do everything and sees unmasked digests. */
+export async function openAsSuper(address: Address): Promise<WireSession> {
+  const session = await WireSession.open(address, LONG_SESSION);
+  await session.get(auth('digest', 'super:test'));
+  return session;
+}
+
+/**
+ * Calls a function for each item, with a limited number of calls in flight, in the order of the
+ * items.
+ */
+export async function forEachInFlight<T>(
+  items: Iterable<T>,
+  inFlight: number,
+  action: (item: T) => Promise<unknown>,
+): Promise<void> {
+  const iterator = items[Symbol.iterator]();
+  const work = async (): Promise<void> => {
+    for (let next = iterator.next(); !next.done; next = iterator.next()) await action(next.value);
+  };
+  await Promise.all(Array.from({ length: inFlight }, work));
 }

@@ -7,8 +7,8 @@ import { JuteReader } from 'jute-ts';
 import { readStat } from '../../../protocol/generated/data.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
-import { read } from './requests.ts';
-import { type Address, forEachInFlight, openAsSuper, type WireSession } from './wire-session.ts';
+import type { WireSession } from '../../support/wire-client.ts';
+import { type Address, forEachInFlight, openAsSuper, read } from './requests.ts';
 
 /** A znode as replies show it. */
 export type NodeView = {

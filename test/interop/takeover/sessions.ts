@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { type Int64, JuteReader } from 'jute-ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { type SessionIdentity, WireSession } from '../../support/wire-client.ts';
+import type { Address } from './requests.ts';
 import { read } from './requests.ts';
 import type { ServerState } from './server-state.ts';
-import { type Address, type SessionIdentity, WireSession } from './wire-session.ts';
 
 /** Resumes the sessions, and checks that timeouts, passwords and ephemerals are unchanged. */
 export async function resumeAll(

@@ -9,7 +9,7 @@ import { runOkapi } from '../../support/run-okapi.ts';
 import { SUPER_DIGEST } from '../../support/targets.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import type { TestServer } from '../../support/test-server.ts';
-import { LONG_TIMEOUT_MS } from './wire-session.ts';
+import { LONG_SESSION } from '../../support/wire-client.ts';
 
 /** Directories of a server: snapshots, and logs if these are separate. */
 export type Site = { readonly dataDir: string; readonly dataLogDir: string | null };
@@ -20,7 +20,7 @@ const SNAP_COUNT = 5000;
 function config(site: Site, snapCount: number = SNAP_COUNT): Record<string, string> {
   return {
     tickTime: '2000',
-    maxSessionTimeout: String(LONG_TIMEOUT_MS),
+    maxSessionTimeout: String(LONG_SESSION.timeoutMs),
     maxClientCnxns: '0',
     snapCount: String(snapCount),
     ...(site.dataLogDir === null ? {} : { dataLogDir: site.dataLogDir }),

@@ -19,10 +19,10 @@ import {
 import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import type { SentOperation } from '../../support/frames.ts';
 import { takesZxid } from '../../support/keeper-model.ts';
 import { encodeRequest, type KeeperRequest } from '../../support/keeper-requests.ts';
 import { Violation } from '../checkers/violation.ts';
-import type { SentOperation } from '../network-client.ts';
 
 export type WriteOperation =
   | {

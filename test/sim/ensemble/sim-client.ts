@@ -6,10 +6,11 @@ import { type SetWatches, writeSetWatches } from '../../../protocol/generated/pr
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { EventType, Xid } from '../../../protocol/watch-event.ts';
+import { handshakeFrame, requestFrame } from '../../support/frames.ts';
 import { watchesOf } from '../../support/keeper-model.ts';
 import { decodeOutcome, type Outcome } from '../../support/keeper-requests.ts';
 import type { Random } from '../../support/random.ts';
-import { handshakeFrame, type Received, ReceivedFrames, requestFrame } from '../network-client.ts';
+import { type Received, ReceivedFrames } from '../network-client.ts';
 import type { SimLink, SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import {
   type ClientOperation,

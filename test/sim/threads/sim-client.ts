@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
+import { handshakeFrame, requestFrame } from '../../support/frames.ts';
 import type { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
-import { handshakeFrame, requestFrame } from '../network-client.ts';
 import type { EventLoop, EventSource } from './event-loop.ts';
 import { type Call, type ClientHistory, fingerprint } from './history.ts';
 import type { Profile } from './profile.ts';

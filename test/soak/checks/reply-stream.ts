@@ -1,4 +1,5 @@
 import { Xid } from '../../../protocol/watch-event.ts';
+import { FrameSplitter } from '../../support/frames.ts';
 import { readLong } from './stat.ts';
 import { Violation } from './violation.ts';
 
@@ -25,10 +26,7 @@ export class ReplyStream {
   answeredCount = 0;
   readonly #handler: ReplyHandler;
   #hasHandshake = false;
-  /** The beginning of a frame, and the length that it needs to continue. */
-  #parts: Buffer[] = [];
-  #partBytes = 0;
-  #neededBytes = 0;
+  readonly #splitter = new FrameSplitter();
 
   constructor(lastZxid: number, handler: ReplyHandler) {
     this.lastZxid = lastZxid;
@@ -37,47 +35,38 @@ export class ReplyStream {
 
   /** @throws Violation */
   push(chunk: Buffer): void {
-    this.#parts.push(chunk);
-    this.#partBytes += chunk.length;
-    if (this.#partBytes < this.#neededBytes) return;
-    const bytes = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts);
-    let at = 0;
-    this.#neededBytes = 0;
-    while (bytes.length - at >= 4) {
-      const length = bytes.readInt32BE(at);
-      if (length < HEADER_BYTES || length > MAX_REPLY_BYTES) {
-        throw new Violation(
-          'Frame',
-          `the frame after xid ${this.answeredCount} has the length ${length}`,
-        );
-      }
-      if (bytes.length - at < 4 + length) {
-        this.#neededBytes = 4 + length;
-        break;
-      }
-      this.#onFrame(bytes, at + 4, at + 4 + length);
-      at += 4 + length;
+    for (const frame of this.#splitter.push(chunk)) {
+      this.#checkLength(frame.length);
+      this.#onFrame(frame);
     }
-    this.#parts = at === bytes.length ? [] : [bytes.subarray(at)];
-    this.#partBytes = bytes.length - at;
+    const { pendingLength } = this.#splitter;
+    if (pendingLength !== null) this.#checkLength(pendingLength);
   }
 
-  #onFrame(bytes: Buffer, start: number, end: number): void {
+  #checkLength(length: number): void {
+    if (length >= HEADER_BYTES && length <= MAX_REPLY_BYTES) return;
+    throw new Violation(
+      'Frame',
+      `the frame after xid ${this.answeredCount} has the length ${length}`,
+    );
+  }
+
+  #onFrame(bytes: Buffer): void {
     if (!this.#hasHandshake) {
       this.#hasHandshake = true;
-      this.#handler.onHandshake(bytes.subarray(start, end));
+      this.#handler.onHandshake(bytes);
       return;
     }
-    const xid = bytes.readInt32BE(start);
+    const xid = bytes.readInt32BE(0);
     if (xid === Xid.NOTIFICATION) {
-      this.#handler.onEvent(bytes.subarray(start + HEADER_BYTES, end));
+      this.#handler.onEvent(bytes.subarray(HEADER_BYTES));
       return;
     }
     if (xid !== this.answeredCount + 1 || xid > this.sentCount) {
       const state = `${this.answeredCount} of ${this.sentCount} requests have replies`;
       throw new Violation('ReplyOrder', `a reply has the xid ${xid}, but ${state}`);
     }
-    const zxid = readLong(bytes, start + 4);
+    const zxid = readLong(bytes, 4);
     if (zxid < this.lastZxid) {
       const [now, before] = [zxid, this.lastZxid].map((it) => `0x${it.toString(16)}`);
       throw new Violation(
@@ -87,6 +76,6 @@ export class ReplyStream {
     }
     this.lastZxid = zxid;
     this.answeredCount = xid;
-    this.#handler.onReply(bytes.readInt32BE(start + 12), bytes, start + HEADER_BYTES, end);
+    this.#handler.onReply(bytes.readInt32BE(12), bytes, HEADER_BYTES, bytes.length);
   }
 }

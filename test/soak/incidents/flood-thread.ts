@@ -1,6 +1,7 @@
 /** A thread of `flood`: it connects, sends a handshake and resets the connection, until it ends. */
 import { workerData } from 'node:worker_threads';
-import { handshakeOf, newSession, openSocket, type Target } from '../raw-connection.ts';
+import { openSocket } from '../../support/wire-client.ts';
+import { handshakeOf, newSession, type Target } from '../raw-connection.ts';
 
 export type FloodData = {
   readonly target: Target;

@@ -6,8 +6,9 @@ import { setTimeout as delay, setImmediate as endOfTurn } from 'node:timers/prom
 import { Worker } from 'node:worker_threads';
 import { ErrorCode, errorCodeName } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { requestOf } from '../../support/frames.ts';
 import { Violation } from '../checks/violation.ts';
-import { ConnectionLost, newSession, RawConnection, requestOf } from '../raw-connection.ts';
+import { ConnectionLost, newSession, RawConnection } from '../raw-connection.ts';
 import { createEphemeral, succeed } from '../workloads/reconnects.ts';
 import type { FloodData } from './flood-thread.ts';
 import type { Scene } from './scene.ts';

@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import { openSocket } from '../../support/wire-client.ts';
 import type { Member } from '../member.ts';
-import { handshakeOf, newSession, openSocket } from '../raw-connection.ts';
+import { handshakeOf, newSession } from '../raw-connection.ts';
 import type { Scene } from './scene.ts';
 
 /** More than the server keeps of refused connections, so that it must close the oldest. */

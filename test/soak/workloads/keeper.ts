@@ -8,7 +8,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Stat } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO, int64FromNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { requestFrame } from '../../sim/network-client.ts';
+import { requestFrame, requestOf } from '../../support/frames.ts';
 import { KeeperModel, ModelWatches, watchesOf } from '../../support/keeper-model.ts';
 import {
   decodeOutcome,
@@ -19,7 +19,7 @@ import {
 } from '../../support/keeper-requests.ts';
 import { drawSubtreePaths, RandomKeeperRequests } from '../../support/random-keeper-requests.ts';
 import { Violation } from '../checks/violation.ts';
-import { ConnectionLost, newSession, RawConnection, requestOf } from '../raw-connection.ts';
+import { ConnectionLost, newSession, RawConnection } from '../raw-connection.ts';
 import { actors, pause, repeat, type Stage, targetOf } from '../stage.ts';
 import { succeed } from './reconnects.ts';
 

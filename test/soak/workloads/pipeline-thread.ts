@@ -2,12 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { requestOf } from '../../support/frames.ts';
 import { Random } from '../../support/random.ts';
 import { drawCatalog, lastingBelow, type Znode } from '../catalog.ts';
 import { CatalogView } from '../checks/catalog-view.ts';
 import { checkReadReply, type Read, type ReadOp } from '../checks/read-reply.ts';
 import { Violation, violationAt } from '../checks/violation.ts';
-import { ConnectionLost, newSession, RawConnection, requestOf } from '../raw-connection.ts';
+import { ConnectionLost, newSession, RawConnection } from '../raw-connection.ts';
 import { actors, LONGEST_PAUSE_MS, targetOf } from '../stage.ts';
 import type { PipelineData, PipelineReport } from './pipelines.ts';
 

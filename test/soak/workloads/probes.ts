@@ -1,6 +1,8 @@
 /** What monitors and load balancers send: words, HTTP, and connections that say nothing. */
+
+import { openSocket } from '../../support/wire-client.ts';
 import { Violation } from '../checks/violation.ts';
-import { openSocket, type Target } from '../raw-connection.ts';
+import type { Target } from '../raw-connection.ts';
 import { actors, repeat, type Stage, targetOf } from '../stage.ts';
 
 const FROM = '127.0.3.1';

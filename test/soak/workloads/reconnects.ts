@@ -3,10 +3,11 @@ import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode, errorCodeName } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Permission } from '../../../protocol/permission.ts';
+import { requestOf } from '../../support/frames.ts';
 import { CatalogView } from '../checks/catalog-view.ts';
 import { checkReadReply } from '../checks/read-reply.ts';
 import { Violation } from '../checks/violation.ts';
-import { ConnectionLost, newSession, RawConnection, requestOf } from '../raw-connection.ts';
+import { ConnectionLost, newSession, RawConnection } from '../raw-connection.ts';
 import { actors, repeat, type Stage, targetOf } from '../stage.ts';
 
 const CLIENT_COUNT = 100;

@@ -17,7 +17,8 @@ import {
 } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { pathText } from '../../../protocol/path-bytes.ts';
-import { frame, readRequest } from './server-frames.ts';
+import { frame } from '../../support/frames.ts';
+import { readRequest } from './server-frames.ts';
 
 const CHROOT = new Chroot('/app');
 

@@ -1,27 +1,13 @@
 /** Frames that a server sends, byte by byte, for tests that act as the server. */
-import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
+import { type Int64, JuteReader, type JuteWriter } from 'jute-ts';
 import { writeConnectResponse } from '../../../protocol/client-codec.ts';
 import { writeReplyHeader, writeWatcherEvent } from '../../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE, int64FromNumber } from '../../../protocol/int64.ts';
 import { KEEPER_STATE_SYNC_CONNECTED, Xid } from '../../../protocol/watch-event.ts';
+import { frame } from '../../support/frames.ts';
 
 export const SESSION_ID: Int64 = { hi: 0x01000000, lo: 0x17 };
 export const PASSWORD: Buffer = Buffer.from('0123456789abcdef');
-
-/** Returns a frame: a length and the bytes that `write` writes. */
-export function frame(write: (writer: JuteWriter) => void): Buffer {
-  const writer = new JuteWriter({ grow: (current, used, needed) => grown(current, used, needed) });
-  writer.reset(Buffer.alloc(256), 4);
-  write(writer);
-  writer.buffer.writeInt32BE(writer.offset - 4, 0);
-  return writer.buffer.subarray(0, writer.offset);
-}
-
-function grown(current: Buffer, used: number, needed: number): Buffer {
-  const larger = Buffer.alloc(needed * 2);
-  current.copy(larger, 0, 0, used);
-  return larger;
-}
 
 export function connectResponse(
   facts: {

@@ -13,8 +13,9 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { readSetWatches2, writeGetChildrenResponse } from '../../../protocol/generated/proto.ts';
 import { opCodeName } from '../../../protocol/op-code.ts';
 import { EventType, Xid } from '../../../protocol/watch-event.ts';
+import { frame } from '../../support/frames.ts';
 import { continuations, ScriptedWorld } from './scripted-ports.ts';
-import { connectResponse, frame, notification, reply, SESSION_ID } from './server-frames.ts';
+import { connectResponse, notification, reply, SESSION_ID } from './server-frames.ts';
 
 const NEW_ID = { hi: 2, lo: 2 };
 const LOST = { name: 'CONNECTIONLOSS', mayHaveBeenExecuted: true };

@@ -22,7 +22,7 @@ import {
 import { QuorumPacketError } from '../../../protocol/quorum-packet-reader.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
 import { expectedStatOf, type WriteRequest } from '../../../protocol/write-request.ts';
-import { frame, handshakeFrame } from '../../sim/network-client.ts';
+import { frame, handshakeFrame } from '../../support/frames.ts';
 import { KeeperModel } from '../../support/keeper-model.ts';
 import {
   encodeRequest,

@@ -15,7 +15,8 @@ import { AddWatchMode, WatcherType } from '../../../protocol/watch-event.ts';
 import { auditText } from '../../../server/audit/audit-event.ts';
 import { checkQuota } from '../../../storage/tree/quota.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
-import type { NetworkClient, SentOperation } from '../../sim/network-client.ts';
+import type { NetworkClient } from '../../sim/network-client.ts';
+import type { SentOperation } from '../../support/frames.ts';
 import * as ask from '../../vectors/requests.ts';
 import { create, logged, newTree } from '../storage/tree-txns.ts';
 

@@ -6,15 +6,13 @@ import { Ensemble, type EnsembleOptions, QUIET_ENSEMBLE } from '../../sim/ensemb
 import { hostName, type MemberObserver } from '../../sim/ensemble/sim-member.ts';
 import { CLIENT_PORT } from '../../sim/ensemble/sim-process.ts';
 import { World } from '../../sim/ensemble/world.ts';
+import { type Received, ReceivedFrames, type Reply } from '../../sim/network-client.ts';
 import {
   type HandshakeOptions,
   handshakeFrame,
-  type Received,
-  ReceivedFrames,
-  type Reply,
   requestFrame,
   type SentOperation,
-} from '../../sim/network-client.ts';
+} from '../../support/frames.ts';
 import { Random } from '../../support/random.ts';
 
 /** Upper limit in ms of the time that an election or a reply takes without faults. */

@@ -6,7 +6,7 @@ import { compareInt64, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
-import type { HandshakeOptions, NetworkClient } from '../../sim/network-client.ts';
+import type { NetworkClient } from '../../sim/network-client.ts';
 import { Random } from '../../support/random.ts';
 import { seedCount } from '../../support/seed-count.ts';
 import {
@@ -21,7 +21,7 @@ import {
 } from '../../vectors/requests.ts';
 import { randomWrite } from './request/random-writes.ts';
 
-type Credentials = Required<Pick<HandshakeOptions, 'sessionId' | 'passwd'>>;
+type Credentials = { readonly sessionId: Int64; readonly passwd: Buffer };
 
 /** A client with a session, and the credentials to resume it. */
 function openSession(

@@ -19,9 +19,9 @@ import { readSetWatches, readSetWatches2 } from '../../../../protocol/generated/
 import { int64FromNumber, int64ToNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { EventType, WatcherType, Xid } from '../../../../protocol/watch-event.ts';
+import { frame } from '../../../support/frames.ts';
 import {
   connectResponse,
-  frame,
   notification,
   PASSWORD,
   type ReceivedRequest,

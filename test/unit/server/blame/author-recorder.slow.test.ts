@@ -5,7 +5,7 @@ import type { Int64 } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { AuthorReader } from '../../../../storage/history/authors.ts';
-import type { SentOperation } from '../../../sim/network-client.ts';
+import type { SentOperation } from '../../../support/frames.ts';
 import { auth, create } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
 

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { parseConfig } from '../../../../config/config.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { requestFrame } from '../../../support/frames.ts';
 import { Random } from '../../../support/random.ts';
 import { create, read, setData } from '../../../vectors/requests.ts';
 

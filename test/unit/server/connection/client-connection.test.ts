@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { handshakeFrame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { handshakeFrame, requestFrame } from '../../../support/frames.ts';
 import { addWatch, create, read, setData } from '../../../vectors/requests.ts';
 
 const MIB = 1 << 20;

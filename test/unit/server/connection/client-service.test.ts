@@ -6,7 +6,8 @@ import { parseConfig } from '../../../../config/config.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { frame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { frame, requestFrame } from '../../../support/frames.ts';
 import {
   addWatch,
   auth,

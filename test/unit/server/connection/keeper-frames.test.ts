@@ -8,7 +8,7 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import { Xid } from '../../../../protocol/watch-event.ts';
 import { assertUnharmed, startServer } from '../../../fuzz/targets/sim-server.ts';
 import type { InProcessServer } from '../../../sim/in-process-server.ts';
-import { frame, handshakeFrame, requestFrame } from '../../../sim/network-client.ts';
+import { frame, handshakeFrame, requestFrame } from '../../../support/frames.ts';
 import { KeeperModel } from '../../../support/keeper-model.ts';
 import {
   encodeRequest,

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import type { Config } from '../../../../config/config-type.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer, type LogLine } from '../../../sim/in-process-server.ts';
-import { frame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { frame, requestFrame } from '../../../support/frames.ts';
 import { auth, check, create, multi, read, setData } from '../../../vectors/requests.ts';
 
 const LIMIT_BYTES = 5000;

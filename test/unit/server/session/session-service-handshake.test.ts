@@ -6,7 +6,8 @@ import { int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { apachePassword } from '../../../../server/session/apache-password.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { handshakeFrame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { handshakeFrame, requestFrame } from '../../../support/frames.ts';
 import { create, onPath, read } from '../../../vectors/requests.ts';
 
 const ZEROS = Buffer.alloc(16);

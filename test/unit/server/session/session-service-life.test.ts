@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { requestFrame } from '../../../sim/network-client.ts';
+import { requestFrame } from '../../../support/frames.ts';
 import { create, onPath, read, setData } from '../../../vectors/requests.ts';
 
 const TICK_MS = 2000;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { MAX_WAITING_RESUMES } from '../../../../server/session/handshake.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
-import type { HandshakeOptions } from '../../../sim/network-client.ts';
+import type { HandshakeOptions } from '../../../support/frames.ts';
 import { create } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 

@@ -15,7 +15,7 @@ import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts
 import { ThreadReads } from '../../../../../server/io/threads/thread-reads.ts';
 import { createGarbagePolicy } from '../../../../../storage/io/garbage-collector.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
-import { handshakeFrame, requestFrame } from '../../../../sim/network-client.ts';
+import { handshakeFrame, requestFrame } from '../../../../support/frames.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
 import { auth, create, read, remove, setAcl, setWatches } from '../../../../vectors/requests.ts';

@@ -5,7 +5,7 @@ import { ReadExecutor } from '../../../../../server/io/threads/read-executor.ts'
 import { ViewRead } from '../../../../../server/request/read/view-read.ts';
 import { TreeView } from '../../../../../storage/tree/tree-view.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
-import { requestFrame } from '../../../../sim/network-client.ts';
+import { requestFrame } from '../../../../support/frames.ts';
 import { mutateBytes } from '../../../../support/mutate-bytes.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';

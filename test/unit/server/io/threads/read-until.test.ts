@@ -8,7 +8,7 @@ import { OpCode } from '../../../../../protocol/op-code.ts';
 import { ThreadReaders } from '../../../../../server/io/threads/thread-readers.ts';
 import type { Transport, TransportHandler } from '../../../../../server/ports.ts';
 import { Database } from '../../../../../storage/database.ts';
-import { handshakeFrame, requestFrame } from '../../../../sim/network-client.ts';
+import { handshakeFrame, requestFrame } from '../../../../support/frames.ts';
 import { read } from '../../../../vectors/requests.ts';
 import { HOST, startThreads } from './start-threads.ts';
 

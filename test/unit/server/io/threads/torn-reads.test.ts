@@ -14,7 +14,7 @@ import {
   TreeView,
 } from '../../../../../storage/tree/tree-view.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
-import { requestFrame } from '../../../../sim/network-client.ts';
+import { requestFrame } from '../../../../support/frames.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
 import { drawName, drawValueBytes } from '../../../../support/shapes.ts';

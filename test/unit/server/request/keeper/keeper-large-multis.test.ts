@@ -10,7 +10,8 @@ import type { MemoryLevel } from '../../../../../server/memory/memory-levels.ts'
 import type { Request } from '../../../../../server/request/request.ts';
 import { LargeMultis } from '../../../../../server/request/write/large-multis.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
-import { type NetworkClient, requestFrame } from '../../../../sim/network-client.ts';
+import type { NetworkClient } from '../../../../sim/network-client.ts';
+import { requestFrame } from '../../../../support/frames.ts';
 import { encodeRequest, FLAGS_PATH } from '../../../../support/keeper-requests.ts';
 import { create, multi } from '../../../../vectors/requests.ts';
 import {

@@ -1,6 +1,6 @@
 /** Environment for tests that prepare writes: a tree, pending changes, and a log. */
 
-import { type Int64, JuteError, JuteReader, JuteWriter } from 'jute-ts';
+import { type Int64, JuteError, JuteReader } from 'jute-ts';
 import { LogRateLimiter } from '../../../../../lib/log-rate-limiter.ts';
 import { ErrorCode, errorCodeName } from '../../../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../../../protocol/generated/data.ts';
@@ -27,6 +27,7 @@ import { decodeTxn, type Txn, type TxnOp } from '../../../../../storage/txn/txn-
 import { TxnWriter } from '../../../../../storage/txn/txn-writer.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
 import { encoded } from '../../../../support/encode-txn.ts';
+import { bytesOf as written } from '../../../../support/frames.ts';
 import type { Operation } from '../../../../vectors/requests.ts';
 import { create, txn } from '../../../storage/tree-txns.ts';
 
@@ -210,13 +211,5 @@ export function verdictOf(prepared: Txn): string {
 
 /** Returns the body of the request for an operation. */
 export function bytesOf({ write }: Operation): Buffer {
-  const writer = new JuteWriter({
-    grow: (current, used, needed) => {
-      const grown = Buffer.alloc(2 * needed);
-      current.copy(grown, 0, 0, used);
-      return grown;
-    },
-  }).reset(Buffer.alloc(256));
-  write(writer);
-  return writer.buffer.subarray(0, writer.offset);
+  return written(write);
 }

@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
-import { type TestContext, test } from 'node:test';
-import { connect, isZkError } from '../../client/index.ts';
+import { test } from 'node:test';
+import type { OkapiClient } from '../../client/index.ts';
+import { connect } from '../../client/index.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { DeclaredServers } from '../support/declared-servers.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { needsPosix } from '../support/platform.ts';
 import { okapiOutput, runOkapi } from '../support/run-okapi.ts';
-import { until } from '../support/until.ts';
+import { SteadyWriter } from '../support/steady-clients.ts';
 
 const skip = needsPosix('SIGTERM');
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
@@ -20,45 +21,15 @@ const SASL = [
   ...['enable', 'learnerRequire', 'serverRequire'].map((it) => `quorum.auth.${it}Sasl=true`),
 ];
 
-/** Creates numbered znodes in one session, and keeps the names of the acknowledged ones. */
-async function startWriter(t: TestContext, servers: string) {
-  const client = await connect({ servers, sessionTimeoutMs: 10_000 });
-  const names: string[] = [];
-  let isStopped = false;
-  const write = async (): Promise<void> => {
-    for (let n = 0; !isStopped; n++) {
-      try {
-        await client.create(`/${n}`);
-        names.push(`${n}`);
-      } catch (error) {
-        if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
-      }
-    }
-  };
-  const done = write();
-  t.after(() => client.close());
-  return {
-    untilMore: (count = names.length + 20) =>
-      Promise.race([done, until(() => names.length >= count)]),
-    stop: async () => {
-      isStopped = true;
-      await done;
-      await client.close();
-      return names;
-    },
-  };
-}
-
-async function assertHas(servers: DeclaredServers, names: readonly string[]): Promise<void> {
+/** Runs a check with a client of each server. */
+async function onEach(
+  servers: DeclaredServers,
+  check: (client: OkapiClient) => Promise<void>,
+): Promise<void> {
   for (const id of [1, 2, 3]) {
     const client = await connect({ servers: servers.address(id) });
     await client.sync('/');
-    const children = new Set(await client.getChildren('/'));
-    await client.close();
-    assert.deepEqual(
-      names.filter((it) => !children.has(it)),
-      [],
-    );
+    await check(client).finally(() => client.close());
   }
 }
 
@@ -94,26 +65,29 @@ for (const [name, lines] of Object.entries({ without: [], with: SASL })) {
     await servers.declare(1);
     servers.start(1);
     await servers.untilVoters(1);
-    const writer = await startWriter(t, servers.address(1));
+    const client = await connect({ servers: servers.address(1), sessionTimeoutMs: 10_000 });
+    t.after(() => client.close());
+    const writer = await SteadyWriter.begin(client, '/orders', { pauseMs: 0 });
     const grow = async (): Promise<void> => {
-      await writer.untilMore();
+      await writer.untilWritten(20);
       await servers.declare(3);
       servers.start(2, 3);
       await servers.untilVoters(1, 2, 3);
-      await writer.untilMore();
+      await writer.untilWritten(20);
     };
     await grow();
     // The restart of server 1 removes nobody, and lets a server lead that will be surplus.
     await servers.end('SIGTERM', 1);
     servers.start(1);
     await servers.untilVoters(1, 2, 3);
-    await writer.untilMore();
+    await writer.untilWritten(20);
     await servers.declare(1);
     await servers.end('SIGTERM', 2, 3);
     for (const id of [2, 3]) assert.equal(servers.child(id).exitText, 'exit code 0');
     await servers.untilVoters(1);
     await grow();
-    await assertHas(servers, await writer.stop());
+    await writer.stop();
+    await onEach(servers, (reader) => writer.check(reader));
   });
 }
 
@@ -240,6 +214,6 @@ for (const [name, lines] of Object.entries({
     await servers.untilWaits(2, /cannot change yet: no reply from server 3/);
     servers.start(3);
     await servers.untilVoters(1, 2, 3);
-    await assertHas(servers, ['kept']);
+    await onEach(servers, async (reader) => assert.ok(await reader.exists('/kept')));
   });
 }

@@ -6,13 +6,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { connect } from '../../client/io/connect.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { bytesOf, connectRequest, frame, request } from '../support/frames.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { WireClient } from '../support/wire-client.ts';
-import { residentBytes, Witness } from './bad-input-witness.ts';
+import { residentBytes, startWitness } from './bad-input-witness.ts';
 
 const SEED = Number(process.env['OKAPI_FUZZ_SEED'] ?? 1);
 const CONNECTIONS = Number(process.env['OKAPI_FUZZ_CONNECTIONS'] ?? 600);
@@ -175,7 +176,7 @@ test(`okapi server keeps serving other clients when it receives random and mutat
   const server = await startOkapi(options);
   t.after(() => server.stop());
   const before = await residentBytes(server.pid);
-  const witness = await Witness.start(server.port);
+  const witness = await startWitness(server.port);
   let next = 0;
   const worker = async (): Promise<void> => {
     while (next < CONNECTIONS) {
@@ -188,7 +189,7 @@ test(`okapi server keeps serving other clients when it receives random and mutat
   await witness.stop();
   const grown = (await residentBytes(server.pid)) - before;
   t.diagnostic(
-    `${CONNECTIONS} offenders; the healthy client: ${witness.requestCount} requests, the slowest ` +
+    `${CONNECTIONS} offenders; the healthy client: ${2 * witness.writtenCount} requests, the slowest ` +
       `${Math.round(witness.slowestMs)} ms; the server grew by ${grown >> 20} MiB`,
   );
   assert.ok(grown < GROWTH_LIMIT_BYTES, `the server grew by ${grown >> 20} MiB`);
@@ -196,5 +197,7 @@ test(`okapi server keeps serving other clients when it receives random and mutat
   await server.kill('SIGKILL');
   const again = await startOkapi(options);
   t.after(() => again.stop());
-  await witness.assertKept(again.port);
+  const reader = await connect(`127.0.0.1:${again.port}`);
+  await witness.check(reader);
+  await reader.close();
 });

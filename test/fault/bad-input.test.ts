@@ -9,7 +9,7 @@ import { connectRequest, frame, handshakeFrame, request } from '../support/frame
 import { TARGETS } from '../support/targets.ts';
 import { WireClient } from '../support/wire-client.ts';
 import { type BadInput, BEFORE_THE_HANDSHAKE, WITH_A_SESSION } from './bad-input-cases.ts';
-import { Witness } from './bad-input-witness.ts';
+import { startWitness } from './bad-input-witness.ts';
 
 const PING_XID = -2;
 
@@ -52,7 +52,7 @@ for (const target of TARGETS) {
     skip: target.skip,
   }, async (t) => {
     const { port } = await target.start(t);
-    const witness = await Witness.start(port);
+    const witness = await startWitness(port);
     await eachInputIsAnswered(t, BEFORE_THE_HANDSHAKE, () => WireClient.open({ port }));
     await witness.stop();
   });
@@ -61,7 +61,7 @@ for (const target of TARGETS) {
     skip: target.skip,
   }, async (t) => {
     const { port } = await target.start(t);
-    const witness = await Witness.start(port, '/node');
+    const witness = await startWitness(port, '/node');
     await eachInputIsAnswered(t, WITH_A_SESSION, () => WireClient.withSession({ port }));
     await witness.stop();
   });
@@ -72,7 +72,7 @@ for (const target of TARGETS) {
     const { port } = await target.start(t, {
       properties: { 'zookeeper.nio.sessionlessCnxnTimeout': '1000' },
     });
-    const witness = await Witness.start(port);
+    const witness = await startWitness(port);
     const whole = handshakeFrame();
     const halves = [0, 1, 3, 4, 5, 20, whole.length - 1].map((length) => whole.subarray(0, length));
     const clients = await Promise.all(halves.map(() => WireClient.open({ port })));

@@ -9,6 +9,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { FLAT_OUT, SteadyWriter } from '../support/steady-clients.ts';
 import { until } from '../support/until.ts';
 import { OkapiRun } from './okapi-run.ts';
 import { SmallDisk, type SmallDiskKind } from './small-disk.ts';
@@ -32,51 +33,17 @@ function openTo(
   return client;
 }
 
-/** A client that records its acknowledged writes: nodes by number, each with different bytes. */
-class Writer {
-  readonly acknowledged = new Set<number>();
-  readonly #client: OkapiClient;
-  #next = 0;
-  #isEnding = false;
-  readonly #loops: Promise<void>[] = [];
-
-  constructor(client: OkapiClient) {
-    this.#client = client;
-  }
-
-  /** Creates nodes, four at a time, until `end`. */
-  start(): void {
-    for (let count = 0; count < 4; count++) this.#loops.push(this.#write());
-  }
-
-  async #write(): Promise<void> {
-    while (!this.#isEnding) {
-      const id = this.#next++;
-      await this.#client.create(`/n-${id}`, contentOf(id));
-      this.acknowledged.add(id);
-    }
-  }
-
-  /** Resolves when all pending writes are answered. Rejects if a write has failed. */
-  async end(): Promise<void> {
-    this.#isEnding = true;
-    await Promise.all(this.#loops);
-  }
-
-  /** Writes nothing during an action, so that the log does not compete with it for space. */
-  async pauseFor(action: () => Promise<void>): Promise<void> {
-    await this.end();
-    await action();
-    this.#isEnding = false;
-    this.start();
-  }
-
-  async check(client: OkapiClient): Promise<void> {
-    for (const id of this.acknowledged) {
-      const { data } = await client.getData(`/n-${id}`);
-      ok(data !== null && contentOf(id).equals(data), `/n-${id}`);
-    }
-  }
+/** Starts a writer with four writes in flight, and then takes all free space of the disk. */
+async function writeAndFill(t: TestContext, port: number, disk: SmallDisk): Promise<SteadyWriter> {
+  const client = openTo(t, port, { sessionTimeoutMs: 60_000 });
+  const options = { ...FLAT_OUT, concurrency: 4, dataBytes: NODE_BYTES };
+  const writer = await SteadyWriter.begin(client, '/nodes', options);
+  await writer.untilWritten(20);
+  // The log must not compete for the space.
+  await writer.pause();
+  await disk.leave(0);
+  writer.resume();
+  return writer;
 }
 
 function contentOf(id: number): Buffer {
@@ -104,17 +71,13 @@ for (const { kind, mib } of KINDS) {
     await reader.create('/before', Buffer.from('here'));
     const states: string[] = [];
     reader.onState((state, reason) => states.push(`${state} (${reason})`));
-    const writer = new Writer(openTo(t, port, { sessionTimeoutMs: 60_000 }));
-    writer.start();
-    await until(() => writer.acknowledged.size > 20, 'some writes are answered');
-
-    await writer.pauseFor(() => disk.leave(0));
+    const writer = await writeAndFill(t, port, disk);
     await until(
       async () => (await metric(port, 'zk_txn_log_held_count')) > 0,
       'the log waits for room',
     );
     // Replies to these may still be on their way.
-    const answered = (await reader.getChildren('/')).filter((name) => name.startsWith('n-')).length;
+    const answered = (await reader.getChildren(writer.folder)).length;
     // Meanwhile the session of the reader would expire if its requests did not count.
     for (
       const end = performance.now() + SESSION_MS + 1000;
@@ -125,12 +88,12 @@ for (const { kind, mib } of KINDS) {
       equal(await fourLetterWord(port, 'ruok'), 'imok');
       await reader.sync('/before');
     }
-    equal(writer.acknowledged.size, answered, 'nothing is acknowledged that is not written');
+    equal(writer.writtenCount, answered, 'nothing is acknowledged that is not written');
     equal(states.join(), '', `the reader stays connected, but was ${states}\n${run.output}`);
 
     await disk.clear();
-    await until(() => writer.acknowledged.size > answered + 4, 'writes go on');
-    await writer.end();
+    await until(() => writer.writtenCount > answered + 4, 'writes go on');
+    await writer.pause();
     equal(await metric(port, 'zk_txn_log_held_time_ms'), 0);
     const { output } = await run.end('SIGKILL');
     match(output, /the disk of the transaction log is full/);
@@ -242,14 +205,11 @@ test('okapi server stops within seconds when the disk is full, and logs what was
   };
   const run = await OkapiRun.start(t, place);
   await run.whenServing();
-  const writer = new Writer(openTo(t, place.port, { sessionTimeoutMs: 60_000 }));
-  writer.start();
-  await until(() => writer.acknowledged.size > 20, 'some writes are answered');
-  await writer.pauseFor(() => disk.leave(0));
+  const writer = await writeAndFill(t, place.port, disk);
   await until(async () => (await metric(place.port, 'zk_txn_log_held_count')) > 0, 'the log waits');
   const outstanding = (): Promise<number> => metric(place.port, 'zk_outstanding_requests');
   await until(async () => (await outstanding()) === 4, 'all writes wait');
-  const ended = writer.end().then(
+  const ended = writer.pause().then(
     () => null,
     (error: Error) => error,
   );

@@ -10,7 +10,7 @@ import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { WireClient } from '../support/wire-client.ts';
-import { residentBytes, Witness } from './bad-input-witness.ts';
+import { residentBytes, startWitness } from './bad-input-witness.ts';
 
 const SOCKETS = 10_000;
 /** With fewer sockets the test has no meaning. */
@@ -68,7 +68,7 @@ test('okapi server serves other clients when ten thousand connections are idle',
     maxSessionTimeout: '300000',
     'nio.sessionlessCnxnTimeout': '300000',
   });
-  const witness = await Witness.start(server.port);
+  const witness = await startWitness(server.port);
   const before = await residentBytes(server.pid);
   const clients = await openMany(t, count, (i) =>
     i % 2 === 0
@@ -82,7 +82,7 @@ test('okapi server serves other clients when ten thousand connections are idle',
     () => `the server does not have ${count + 2} connections`,
   );
   const grown = (await residentBytes(server.pid)) - before;
-  const requestsSoFar = witness.requestCount;
+  const requestsSoFar = 2 * witness.writtenCount;
   assert.equal(clients.filter(({ closed }) => closed).length, 0);
   for (const client of clients) client.disconnect('fin');
   await witness.stop();
@@ -97,7 +97,7 @@ test('okapi server closes all connections without a handshake in time', {
   skip: skipWithoutOkapi(),
 }, async (t) => {
   const server = await start(t, { 'nio.sessionlessCnxnTimeout': '1000' });
-  const witness = await Witness.start(server.port);
+  const witness = await startWitness(server.port);
   const clients = await openMany(t, LEAST_SOCKETS, () => WireClient.open({ port: server.port }));
   await Promise.all(clients.map((client) => client.expect(() => false)));
   assert.equal(await metric(server.port, 'zk_num_alive_connections'), 2);

@@ -9,6 +9,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { keepConnection } from '../support/kept-connection.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { FLAT_OUT, SteadyWriter } from '../support/steady-clients.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
@@ -47,27 +48,17 @@ test('okapi server delays writes while it cannot open a new log file', {
   const reader = await open();
   await client.create('/first');
   limitFiles(run.pid, 5);
-  let answered = 0;
-  let isWriting = true;
-  const write = async (): Promise<void> => {
-    while (isWriting) {
-      await client.create(`/n-${answered}`);
-      answered++;
-    }
-  };
-  const writing = write();
+  const writer = await SteadyWriter.begin(client, '/nodes', FLAT_OUT);
   await until(
     () => run.output.includes('cannot open a new file of the transaction log'),
     'the log waits',
   );
-  const before = answered;
+  const before = writer.writtenCount;
   for (let i = 0; i < 20; i++) equal((await reader.getData('/first')).stat.version, 0);
-  equal(answered, before, 'nothing is acknowledged that is not written');
+  equal(writer.writtenCount, before, 'nothing is acknowledged that is not written');
   limitFiles(run.pid, 1024);
-  await until(() => answered > before + 100, 'writes continue');
-  isWriting = false;
-  await writing;
-  equal((await client.getChildren('/')).length, answered + 2);
+  await writer.untilWritten(100);
+  await writer.stop();
   const { exitCode, output } = await run.end('SIGTERM');
   equal(exitCode, 0, output);
 });

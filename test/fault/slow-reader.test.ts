@@ -23,11 +23,12 @@ import {
 import { bytesOf, frame, request } from '../support/frames.ts';
 import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import type { SteadyWriter } from '../support/steady-clients.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { ANSWER_TIMEOUT_MS, WireClient } from '../support/wire-client.ts';
-import { residentBytes, Witness } from './bad-input-witness.ts';
+import { residentBytes, startWitness } from './bad-input-witness.ts';
 import { failingFiles } from './failing-files.ts';
 
 const BIG_BYTES = 900_000;
@@ -74,12 +75,12 @@ after(() => directory.remove());
 class Scene {
   readonly server: TestServer;
   readonly #security: ConnectionOptions | undefined;
-  readonly #witness: Witness;
+  readonly #witness: SteadyWriter;
 
   private constructor(
     server: TestServer,
     security: ConnectionOptions | undefined,
-    witness: Witness,
+    witness: SteadyWriter,
   ) {
     this.server = server;
     this.#security = security;
@@ -107,7 +108,7 @@ class Scene {
     const server = await startOkapi({ config, env });
     t.after(() => server.stop());
     const security = usesTls ? { ca: readFileSync(certificates.ca.pem) } : undefined;
-    const witness = await Witness.start(server.port);
+    const witness = await startWitness(server.port);
     return new Scene(server, security, witness);
   }
 
@@ -116,8 +117,8 @@ class Scene {
   }
 
   /** Fails unless the healthy client was served. */
-  end(): Promise<void> {
-    return this.#witness.stop();
+  async end(): Promise<void> {
+    await this.#witness.stop();
   }
 
   /** Fails unless the server reports so many slow readers. Returns what it kept for the first. */

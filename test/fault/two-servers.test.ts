@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { FLAT_OUT, SteadyWriter } from '../support/steady-clients.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { OkapiRun } from './okapi-run.ts';
 
@@ -21,25 +22,18 @@ test('a second server does not start on the same data, and the first one loses n
   const client = await connect({ servers: `127.0.0.1:${place.port}`, reconnectMinMs: 20 });
   t.after(() => client.close());
 
-  let isWriting = true;
-  let written = 0;
-  const write = async (): Promise<void> => {
-    while (isWriting) await client.create(`/n-${written++}`, Buffer.from('data'));
-  };
-  const writing = Promise.all([write(), write(), write(), write()]);
+  const writer = await SteadyWriter.begin(client, '/nodes', { ...FLAT_OUT, concurrency: 4 });
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const second = await OkapiRun.start(t, { ...place, port: await freePort() });
     const { exitCode, output } = await second.whenEnded();
     equal(exitCode, UNABLE_TO_START, output);
     match(output, /version-2 is in use by process \d+; stop that server/);
   }
-  isWriting = false;
-  await writing;
+  await writer.pause();
 
   await first.end('SIGKILL');
   const again = await OkapiRun.start(t, place);
   await again.whenServing();
-  const names = (await client.getChildren('/')).filter((name) => name.startsWith('n-'));
-  equal(names.length, written);
+  await writer.check(client);
   equal((await again.end('SIGTERM')).exitCode, 0);
 });

@@ -10,6 +10,7 @@ import { Ensemble, type MemberPlan } from '../support/ensemble.ts';
 import { EventQueue } from '../support/event-queue.ts';
 import type { ProgramResult } from '../support/program.ts';
 import { runOkapi } from '../support/run-okapi.ts';
+import { FLAT_OUT, SteadyWriter } from '../support/steady-clients.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
@@ -51,14 +52,9 @@ test('clients of all members stay connected, and lose no write and no watch', as
     await client.sync('/watched');
     await client.getData('/watched', { watch: ({ type }) => events.push(type) });
   }
-  let isOver = false;
-  let writeCount = 0;
-  const writing = clients.map(async (client, i) => {
-    while (!isOver) {
-      await client.create(`/w-${i}-${writeCount}`, null);
-      writeCount += 1;
-    }
-  });
+  const writers = await Promise.all(
+    clients.map((client, i) => SteadyWriter.begin(client, `/writer-${i}`, FLAT_OUT)),
+  );
   // The follower knows the client port of its leader, although the server line has none.
   const elsewhere = await run('handover', '--server', ensemble.member(1).address, '--to', '2');
   assert.match(elsewhere.stdout, /^Server 2 leads/, elsewhere.stderr);
@@ -68,8 +64,8 @@ test('clients of all members stay connected, and lose no write and no watch', as
     assert.match(stdout, new RegExp(`^Server ${to} leads after \\d+ ms`), stderr);
     assert.equal((await ensemble.leader()).sid, to);
   }
-  isOver = true;
-  await Promise.all(writing);
+  await Promise.all(writers.map((writer) => writer.pause()));
+  for (const writer of writers) await writer.check(writer.client);
   await clients[2]!.setData('/watched', Buffer.of(1));
   for (const _ of clients) assert.equal(await events.next(), 'NodeDataChanged');
 });

@@ -1,4 +1,4 @@
-/** Clients that continue when single servers fail, and check the data at the end. */
+/** Clients that work while a test disturbs the servers, and check the data at the end. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
@@ -10,76 +10,156 @@ import { int64ToHex } from '../../protocol/int64.ts';
 import { until } from './until.ts';
 
 const SESSION_TIMEOUT_MS = 40_000;
-/** Pause of a writer after each node, which leaves CPU time for servers that start. */
-const PAUSE_MS = 15;
+/** Number of nodes that a check reads at once. */
+const CHECK_BATCH = 200;
+
+export type WriterOptions = {
+  /**
+   * What each round writes: a numbered node in the folder, the number of rounds as the data and the
+   * version of the folder, or both. A counter alone lets the tree keep its size.
+   */
+  readonly writes: 'node' | 'counter' | 'both';
+  /** Number of rounds in flight. It must be 1 with a counter. */
+  readonly concurrency: number;
+  /** Least length of the data, which differs in each round. */
+  readonly dataBytes: number;
+  /** Pause after each round, which leaves CPU time for servers that start. */
+  readonly pauseMs: number;
+  /** If false, a write that loses its connection fails the writer. */
+  readonly mayDisconnect: boolean;
+};
+
+const USUAL: WriterOptions = {
+  writes: 'both',
+  concurrency: 1,
+  dataBytes: 0,
+  pauseMs: 15,
+  mayDisconnect: true,
+};
+
+/** Creates nodes as fast as it can, and each write must succeed. */
+export const FLAT_OUT = { writes: 'node', pauseMs: 0, mayDisconnect: false } as const;
 
 /**
- * Creates one node after the other, and counts them in the version of another node. It checks an
+ * Writes until it is stopped, and knows what the servers must have afterwards. It checks an
  * unanswered write before it retries, so that each write is executed once.
  */
 export class SteadyWriter {
   readonly client: OkapiClient;
   readonly folder: string;
-  /** Number of unanswered writes. */
-  unansweredCount = 0;
-  #writtenCount = 0;
-  #isStopping = false;
-  #running: Promise<void> = Promise.resolve();
+  /** Duration of the slowest round. */
+  slowestMs = 0;
+  readonly #options: WriterOptions;
+  /** Numbers of the acknowledged rounds. */
+  readonly #written: number[] = [];
+  #startedCount = 0;
+  #isPaused = false;
+  #running: Promise<unknown> = Promise.resolve();
 
-  private constructor(client: OkapiClient, folder: string) {
+  private constructor(client: OkapiClient, folder: string, options: WriterOptions) {
     this.client = client;
     this.folder = folder;
+    this.#options = options;
   }
 
-  /** @param servers connect string with all servers */
-  static async begin(servers: string, folder: string): Promise<SteadyWriter> {
-    const client = await connect({ servers, sessionTimeoutMs: SESSION_TIMEOUT_MS });
-    await client.create(folder, Buffer.from('0'));
-    const writer = new SteadyWriter(client, folder);
-    writer.#running = writer.#run();
+  /** @param target a client, or a connect string with all servers */
+  static async begin(
+    target: OkapiClient | string,
+    folder: string,
+    options: Partial<WriterOptions> = {},
+  ): Promise<SteadyWriter> {
+    const client =
+      typeof target === 'string'
+        ? await connect({ servers: target, sessionTimeoutMs: SESSION_TIMEOUT_MS })
+        : target;
+    const writer = new SteadyWriter(client, folder, { ...USUAL, ...options });
+    await client.create(folder, writer.#dataOf(0));
+    writer.resume();
     return writer;
   }
 
-  /** Resolves when `count` more nodes exist. */
+  /** Number of acknowledged rounds. */
+  get writtenCount(): number {
+    return this.#written.length;
+  }
+
+  /** Resolves when `count` more rounds are acknowledged. */
   async untilWritten(count: number): Promise<void> {
-    const goal = this.#writtenCount + count;
+    const goal = this.writtenCount + count;
     await Promise.race([
       this.#running,
       until(
-        () => this.#writtenCount >= goal,
-        () => `${this.#writtenCount} writes are done, and not ${goal}`,
+        () => this.writtenCount >= goal,
+        () => `${this.writtenCount} writes are done, and not ${goal}`,
       ),
     ]);
   }
 
-  /** Stops, and checks that every write was executed once. Resolves with the number of writes. */
-  async stop(): Promise<number> {
-    this.#isStopping = true;
+  /** Resolves when all pending writes are answered. Rejects if a write has failed. */
+  async pause(): Promise<void> {
+    this.#isPaused = true;
     await this.#running;
-    const count = this.#writtenCount;
-    await this.client.sync(this.folder);
-    const names = (await this.client.getChildren(this.folder)).toSorted();
-    assert.deepEqual(names, Array.from({ length: count }, (_, i) => nameOf(i)).toSorted());
-    const { data, stat } = await this.client.getData(this.folder);
-    assert.deepEqual([data?.toString(), stat.version], [`${count}`, count]);
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    const length = this.#options.concurrency;
+    this.#running = Promise.all(Array.from({ length }, () => this.#run()));
+    // `pause` and `untilWritten` report a failure. Until then it must not be an unhandled rejection.
+    this.#running.catch(() => {});
+  }
+
+  /** Stops, checks, and closes the client. Resolves with the number of rounds. */
+  async stop(): Promise<number> {
+    await this.pause();
+    await this.check(this.client);
     await this.client.close();
-    return count;
+    return this.writtenCount;
+  }
+
+  /**
+   * Fails unless the server of a client has each acknowledged write of the paused writer. It may
+   * have no others, unless a write has failed.
+   */
+  async check(client: OkapiClient): Promise<void> {
+    const { writes } = this.#options;
+    const isExact = this.writtenCount === this.#startedCount;
+    await client.sync(this.folder);
+    if (writes !== 'node') await this.#checkCounter(client);
+    const numbers = writes === 'counter' ? [] : this.#written;
+    if (isExact) assert.equal((await client.getChildren(this.folder)).length, numbers.length);
+    for (let at = 0; at < numbers.length; at += CHECK_BATCH) {
+      const checks = numbers.slice(at, at + CHECK_BATCH).map(async (number) => {
+        const { data } = await client.getData(this.#nodeOf(number));
+        assert.deepEqual(data, this.#dataOf(number), this.#nodeOf(number));
+      });
+      await Promise.all(checks);
+    }
   }
 
   async #run(): Promise<void> {
-    while (!this.#isStopping) {
-      const number = this.#writtenCount;
-      const node = `${this.folder}/${nameOf(number)}`;
-      await this.#once(
-        () => this.client.create(node, Buffer.from(`${number}`)),
-        async () => (await this.client.exists(node)) !== null,
-      );
-      await this.#once(
-        () => this.client.setData(this.folder, Buffer.from(`${number + 1}`), number),
-        async () => (await this.client.getData(this.folder)).stat.version === number + 1,
-      );
-      this.#writtenCount += 1;
-      await delay(PAUSE_MS);
+    const { client, folder } = this;
+    const { writes, pauseMs, mayDisconnect } = this.#options;
+    while (!this.#isPaused) {
+      const startMs = performance.now();
+      const number = this.#startedCount++;
+      const node = this.#nodeOf(number);
+      if (writes !== 'counter') {
+        await this.#once(
+          () => client.create(node, this.#dataOf(number)),
+          async () => (await client.exists(node)) !== null,
+        );
+      }
+      if (writes !== 'node') {
+        await this.#once(
+          () => client.setData(folder, this.#dataOf(number + 1), number),
+          async () => (await client.getData(folder)).stat.version === number + 1,
+        );
+      }
+      this.#written.push(number);
+      if (writes !== 'node' && !mayDisconnect) await this.#checkCounter(client);
+      this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs);
+      if (pauseMs > 0) await delay(pauseMs);
     }
   }
 
@@ -96,15 +176,24 @@ export class SteadyWriter {
         await write();
         return;
       } catch (error) {
-        if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
-        this.unansweredCount += 1;
+        if (!this.#options.mayDisconnect || !isZkError(error, ErrorCode.CONNECTIONLOSS))
+          throw error;
       }
     }
   }
-}
 
-function nameOf(number: number): string {
-  return `n${number}`;
+  async #checkCounter(client: OkapiClient): Promise<void> {
+    const { data, stat } = await client.getData(this.folder);
+    assert.deepEqual([data, stat.version], [this.#dataOf(this.writtenCount), this.writtenCount]);
+  }
+
+  #nodeOf(number: number): string {
+    return `${this.folder}/n${number}`;
+  }
+
+  #dataOf(number: number): Buffer {
+    return Buffer.from(`${number}`.padEnd(this.#options.dataBytes, ` ${number}`));
+  }
 }
 
 /** A session with an ephemeral. Both must still exist at the end. */

@@ -334,7 +334,7 @@ function treeOptionsOf(config: Config, hashSeed: number): DataTreeOptions {
   };
 }
 
-const SYSTEM_FACTS: SystemFacts = {
+export const SYSTEM_FACTS: SystemFacts = {
   clientPort: () => 2181,
   secureClientPort: () => null,
   tlsHandshakeCount: () => 0,

@@ -1,5 +1,5 @@
 /** Encodes transactions with the generated writers, independently of the server's TxnWriter. */
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64, JuteWriter } from 'jute-ts';
 import {
   writeCheckVersionTxn,
   writeCloseSessionTxn,
@@ -17,6 +17,7 @@ import { OpCode } from '../../protocol/op-code.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import { DIGEST_VERSION, type MultiOp, type Txn } from '../../storage/txn/txn-codec.ts';
 import { TxnScanner } from '../../storage/txn/txn-scanner.ts';
+import { bytesOf } from './frames.ts';
 
 /** Returns a transaction as a server has it that has received it. */
 export function encoded(txn: Txn, digest: Int64 | null = null): EncodedTxn {
@@ -24,11 +25,7 @@ export function encoded(txn: Txn, digest: Int64 | null = null): EncodedTxn {
 }
 
 export function bytesOfTxn(txn: Txn, digest: Int64 | null = null): Buffer {
-  const writer = new JuteWriter({
-    grow: (current, _used, needed) => Buffer.concat([current], 2 * needed + 200),
-  });
-  encodeTxn(writer, txn, digest);
-  return writer.buffer.subarray(0, writer.offset);
+  return bytesOf((writer) => encodeTxn(writer, txn, digest));
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   type PeerState,
 } from '../../protocol/notification.ts';
 import { startApache } from '../support/apache-server.ts';
+import { frame } from '../support/frames.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
@@ -129,9 +130,7 @@ class Recorder {
       config: '',
       lineage: null,
     });
-    const length = Buffer.alloc(4);
-    length.writeInt32BE(body.length);
-    this.#sockets.get(sid)?.write(Buffer.concat([length, body]));
+    this.#sockets.get(sid)?.write(frame(body));
   }
 
   async until(what: (message: RecordedElectionMessage) => boolean): Promise<void> {

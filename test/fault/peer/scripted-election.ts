@@ -9,6 +9,7 @@ import {
   type Notification,
 } from '../../../protocol/notification.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
+import { frame } from '../../support/frames.ts';
 
 /** The server to be elected, and its history. */
 export type Candidate = {
@@ -85,8 +86,6 @@ export class ScriptedElection {
       config: heard.config ?? '',
       lineage: null,
     });
-    const frame = Buffer.alloc(4);
-    frame.writeInt32BE(vote.length);
-    socket.write(Buffer.concat([frame, vote]));
+    socket.write(frame(vote));
   }
 }

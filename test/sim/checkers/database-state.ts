@@ -1,8 +1,9 @@
-import { JuteWriter } from 'jute-ts';
+import type { JuteWriter } from 'jute-ts';
 import { int64Key } from '../../../protocol/int64.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
+import { growingWriter } from '../../support/frames.ts';
 
 /**
  * Everything in a database that clients can see or that later transactions depend on, one fact per
@@ -62,13 +63,7 @@ function visit(tree: DataTree, path: string, use: (path: string) => void): void 
 
 class NodeOutput {
   readonly #tree: DataTree;
-  readonly #writer: JuteWriter = new JuteWriter({
-    grow: (current, used, needed) => {
-      const larger = Buffer.alloc(Math.max(used + needed, 2 * current.length));
-      current.copy(larger, 0, 0, used);
-      return larger;
-    },
-  });
+  readonly #writer: JuteWriter = growingWriter();
   #buffer: Buffer = Buffer.alloc(1 << 16);
 
   constructor(tree: DataTree) {

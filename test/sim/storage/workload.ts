@@ -1,7 +1,8 @@
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64, JuteWriter } from 'jute-ts';
 import { incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
 import type { Database } from '../../../storage/database.ts';
 import { encoded, encodeTxn } from '../../support/encode-txn.ts';
+import { growingWriter } from '../../support/frames.ts';
 import { Random } from '../../support/random.ts';
 import { randomDatabaseTxn } from '../../unit/storage/checkpoint-fixtures.ts';
 import type { History, LoggedTxn } from '../checkers/history.ts';
@@ -20,9 +21,7 @@ export class Workload {
   readonly #proposed: Database;
   readonly #digestEnabled: boolean;
   readonly #maxValueBytes: number;
-  readonly #writer: JuteWriter = new JuteWriter({
-    grow: (old, _used, needed) => Buffer.concat([old, Buffer.alloc(needed)]),
-  });
+  readonly #writer: JuteWriter = growingWriter();
   readonly #buffer: Buffer = Buffer.alloc(4096);
   #zxid: Int64;
 

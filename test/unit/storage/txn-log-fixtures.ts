@@ -11,6 +11,8 @@ import {
 } from '../../../storage/log/txn-log.ts';
 import { TxnLogReader } from '../../../storage/log/txn-log-reader.ts';
 import type { Disk, LogClock } from '../../../storage/ports.ts';
+import { SimDisk } from '../../sim/disk.ts';
+import { Random } from '../../support/random.ts';
 
 /** Directory of the logs on the simulated disk. */
 export const DIR = '/data/version-2';
@@ -182,4 +184,11 @@ export async function assertHolds(disk: Disk, path: string, txns: Buffer[]): Pro
     txns.map((txn) => txn.toString('hex')),
   );
   deepStrictEqual(read.end, 'clean');
+}
+
+/** Returns a disk with these files in `DIR`. */
+export function diskWith(files: Readonly<Record<string, Buffer>>): SimDisk {
+  const disk = new SimDisk({ random: new Random(1) }, ['', '/data', DIR]);
+  for (const [name, bytes] of Object.entries(files)) disk.putFile(`${DIR}/${name}`, bytes);
+  return disk;
 }

@@ -6,10 +6,9 @@ import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { createPeer } from '../../../../server/create-peer.ts';
-import type { SystemFacts } from '../../../../server/management/status-reporter.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { SimDisk } from '../../../sim/disk.ts';
-import { SimLog } from '../../../sim/in-process-server.ts';
+import { SimLog, SYSTEM_FACTS } from '../../../sim/in-process-server.ts';
 import { SimNetwork } from '../../../sim/network.ts';
 import { NetworkClient } from '../../../sim/network-client.ts';
 import { SimPeerNetwork } from '../../../sim/peer-network.ts';
@@ -26,18 +25,6 @@ skipACL=yes
 ssl.keyStore.location=/own.pem
 ssl.trustStore.location=/ca.pem
 `;
-
-const SYSTEM: SystemFacts = {
-  clientPort: () => 2181,
-  secureClientPort: () => null,
-  tlsHandshakeCount: () => 0,
-  directoryBytes: () => 0,
-  newestSnapshot: () => null,
-  openFileDescriptorCount: () => 0,
-  maxFileDescriptorCount: () => 0,
-  workingDirectory: () => '/',
-  readOracle: () => false,
-};
 
 /** Starts an ensemble of one server, and changes its client address. Returns the moves. */
 async function movesOf(first: string, changes: readonly string[]): Promise<unknown[]> {
@@ -61,7 +48,7 @@ async function movesOf(first: string, changes: readonly string[]): Promise<unkno
         newNonce: () => '',
         network: new SimPeerNetwork({ clock, random, latencyMs: [0, 0] }).startHost('zk1'),
         memory: null,
-        system: SYSTEM,
+        system: SYSTEM_FACTS,
         environment: () => [],
         audit: null,
         onFatal: (error) => assert.fail(error),

@@ -8,6 +8,7 @@ import { encodeNotification, type PeerState } from '../../../../protocol/notific
 import type { Member } from '../../../../server/role/member.ts';
 import { MEMBER_TRANSITIONS, type MemberState } from '../../../../server/role/member-state.ts';
 import { makeVolume } from '../../../sim/ensemble/make-volume.ts';
+import { frame } from '../../../support/frames.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 
 type Kind = MemberState['kind'];
@@ -32,9 +33,7 @@ function notify(
       config: script.ensemble.member(1).config.ensemble?.quorum.text ?? '',
       lineage,
     });
-    const length = Buffer.alloc(4);
-    length.writeInt32BE(body.length);
-    return Buffer.concat([length, body]);
+    return frame(body);
   });
   const endpoints = [{ host: `zk${sid}`, port: 3888 }];
   const greeting = encodeInitialMessage({ sid: int64FromNumber(sid), endpoints });

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { INT64_ZERO, int64FromNumber } from '../../../../protocol/int64.ts';
 import { encodeNotification } from '../../../../protocol/notification.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { frame } from '../../../support/frames.ts';
 import { create, read } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 
@@ -143,9 +144,7 @@ test('a leader follows another server when its voter has changed its mind in the
       config: script.ensemble.member(1).config.ensemble?.quorum.text ?? '',
       lineage: null,
     });
-    const length = Buffer.alloc(4);
-    length.writeInt32BE(body.length);
-    return Buffer.concat([length, body]);
+    return frame(body);
   });
   const greeting = encodeInitialMessage({
     sid: int64FromNumber(3),

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -13,6 +13,7 @@ import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
+import { growingWriter } from '../../../support/frames.ts';
 import { Random } from '../../../support/random.ts';
 import { describeDatabase, randomDatabaseTxn, TREE } from '../checkpoint-fixtures.ts';
 import { DIR, LOG_OPTIONS, ManualClock, NotedEvents, NotedLog } from '../txn-log-fixtures.ts';
@@ -221,9 +222,7 @@ class History {
       const code = this.#random.pick(['EIO', 'ENOSPC'] as const);
       disk.failAt(disk.steps + this.#random.below(40), diskError(code, 'injected'));
     }
-    const writer = new JuteWriter({
-      grow: (old, _used, needed) => Buffer.concat([old, Buffer.alloc(needed)]),
-    });
+    const writer = growingWriter();
     for (let action = 50 + this.#random.below(300); action > 0 && !isFailed; action--) {
       const what = this.#random.weighted([
         [8, 'append'],

@@ -13,13 +13,13 @@ import { RecoveryError } from '../../../../storage/recovery-error.ts';
 import { writeSnapshotFile } from '../../../../storage/snapshot/snapshot-file.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
-import { SimDisk } from '../../../sim/disk.ts';
+import type { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { checkpointNow, describeDatabase, TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
-import { DIR, logFileOf, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
+import { DIR, diskWith, logFileOf, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
 
 const OPTIONS: RecoveryOptions = {
   dataDir: '/data',
@@ -55,12 +55,6 @@ async function storeAt(zxid: number): Promise<SimCheckpointStore> {
   const store = new SimCheckpointStore(new Random(1));
   await checkpointNow(databaseAt(zxid), store, NOTHING_STORED);
   return store;
-}
-
-function diskWith(files: Readonly<Record<string, Buffer>>): SimDisk {
-  const disk = new SimDisk({ random: new Random(1) }, ['', '/data', DIR]);
-  for (const [name, bytes] of Object.entries(files)) disk.putFile(`${DIR}/${name}`, bytes);
-  return disk;
 }
 
 type Outcome = Recovery & { readonly notes: readonly string[] };

@@ -17,7 +17,6 @@ import { findLostAcls } from '../../../../storage/tree/lost-acls.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
-import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
@@ -27,7 +26,7 @@ import { fuzzySnapshot } from '../fuzzy-snapshot.ts';
 import { leaderTxn } from '../leader-txns.ts';
 import { snapshotOf, writeSnapshot } from '../snapshot-fixtures.ts';
 import * as make from '../tree-txns.ts';
-import { DIR, logFileOf, ManualClock, NotedLog, zxid } from '../txn-log-fixtures.ts';
+import { DIR, diskWith, logFileOf, ManualClock, NotedLog, zxid } from '../txn-log-fixtures.ts';
 
 const OPTIONS: LoadOptions = {
   directories: { logDir: DIR, snapDir: DIR },
@@ -100,12 +99,6 @@ function plainHistory(count: number): History {
 }
 
 const PLAIN = plainHistory(30);
-
-function diskWith(files: Readonly<Record<string, Buffer>>): SimDisk {
-  const disk = new SimDisk({ random: new Random(1) }, ['', '/data', DIR]);
-  for (const [name, bytes] of Object.entries(files)) disk.putFile(`${DIR}/${name}`, bytes);
-  return disk;
-}
 
 type Outcome = LoadedDatabase & { readonly notes: readonly string[] };
 

@@ -2,7 +2,7 @@ import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -15,7 +15,7 @@ import { RecoveryError } from '../../../../storage/recovery-error.ts';
 import type { TxnOp } from '../../../../storage/txn/txn-codec.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
-import { encodeTxn } from '../../../support/encode-txn.ts';
+import { bytesOfTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { inRepository } from '../../../support/repository.ts';
 import { snapshotOf, writeSnapshot } from '../snapshot-fixtures.ts';
@@ -41,13 +41,8 @@ const SESSION: Int64 = { hi: 0x1000, lo: 7 };
 const OPEN = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
 function encoded(id: Int64, op: TxnOp, digest: Int64 | null = null): Buffer {
-  const writer = new JuteWriter({
-    grow: (current) => Buffer.concat([current, Buffer.alloc(4096)]),
-  });
-  writer.reset(Buffer.alloc(4096));
   const header = { clientId: SESSION, cxid: id.lo, zxid: id, time: zxid(99), type: op.type };
-  encodeTxn(writer, { header, ...op }, digest);
-  return Buffer.from(writer.buffer.subarray(0, writer.offset));
+  return bytesOfTxn({ header, ...op }, digest);
 }
 
 function create(

@@ -10,15 +10,14 @@ import {
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
 import { MINIMUM_RULE } from '../../../../storage/retention/retention.ts';
-import { SimDisk } from '../../../sim/disk.ts';
+import type { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
-import { Random } from '../../../support/random.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { fuzzySnapshot } from '../fuzzy-snapshot.ts';
 import { snapshotOf, writeSnapshot } from '../snapshot-fixtures.ts';
 import * as make from '../tree-txns.ts';
-import { DIR, logFileOf, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
+import { DIR, diskWith, logFileOf, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
 
 /** Txns that create `/<salt>1`, and so on, encoded with their digests. */
 class History {
@@ -42,12 +41,6 @@ class History {
   get snapshot(): Buffer {
     return writeSnapshot(snapshotOf(this.database));
   }
-}
-
-function diskWith(files: Readonly<Record<string, Buffer>>): SimDisk {
-  const disk = new SimDisk({ random: new Random(1) }, ['', '/data', DIR]);
-  for (const [name, bytes] of Object.entries(files)) disk.putFile(`${DIR}/${name}`, bytes);
-  return disk;
 }
 
 function start(disk: SimDisk, log: NotedLog = new NotedLog()): Promise<Recovery> {

@@ -88,7 +88,7 @@ describe('commands on znodes', () => {
 
   test('bash completes paths, and nothing when no server answers', async () => {
     const { stdout, stderr } = await bash(`
-        eval "$(okapi completion bash | sed 's/env OKAPI/OKAPI/')"
+        eval "$(okapi completion bash | sed 's/env SHELL/SHELL/')"
         tab() {
           COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
           # Completion gives up after 1.5 s. A slow attempt without a result proves nothing.

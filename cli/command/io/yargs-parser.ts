@@ -63,7 +63,11 @@ export function parseArguments<Args>(
   const hasGroups = !text.options.some(({ name }) => name.length > 1 && names.includes(`-${name}`));
   // An unknown option can have taken an operand as its value, so it is reported first.
   const parser = newParser({ hasGroups }).middleware((it) => checkWords(it, words, text), true);
-  const { _: before, '--': after = [], ...options } = defineOptions(parser, text).parseSync(line);
+  const {
+    _: before,
+    '--': after = [],
+    ...options
+  } = defineOptions(parser, text.options).parseSync(line);
   // Positionals of yargs would be read again as options, and would miss those after `--`.
   const operands = [...before, ...(after as string[])].map(String);
   for (const option of text.options) {
@@ -175,7 +179,12 @@ export async function complete(
   const parser = newParser().completion('completion', false);
   if (words.length <= 1) defineCommands(parser, entries, 0);
   if (words.length === 2) defineCommands(parser, membersOf(words[0], entries), 1);
-  if (text !== undefined) defineOptions(parser, text);
+  // Letters would double the list, and say less than the names.
+  if (text !== undefined)
+    defineOptions(
+      parser,
+      text.options.map(({ short, ...it }) => it),
+    );
   // The shell filters by the last word. yargs would omit `start` after `start`, and offer `--f`.
   const isOption = words.at(-1)?.startsWith('-') === true;
   const candidates = await parser.getCompletion([...words.slice(0, -1), isOption ? '-' : '']);
@@ -217,8 +226,8 @@ function defineCommands(parser: Argv, entries: readonly CommandEntry[], depth: n
   return parser;
 }
 
-function defineOptions(parser: Argv, text: CommandText): Argv {
-  for (const option of text.options) {
+function defineOptions(parser: Argv, options: readonly CommandOption[]): Argv {
+  for (const option of options) {
     const { name, short = '', value, describe, choices, conflicts } = option;
     parser.option(name, {
       // Without `nargs`, a flag would read `--dry-run=yes` as false.

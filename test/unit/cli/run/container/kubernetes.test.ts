@@ -106,7 +106,7 @@ test('the schema of the chart has its values and their other names, and no more'
   };
   assert.deepEqual(
     withoutDefault(await read('values.schema.json'), values, '').sort(),
-    [...Object.keys(others), 'auth', 'env', 'global', 'url'].sort(),
+    [...Object.keys(others), 'auth', 'global', 'url'].sort(),
   );
   for (const keys of Object.values(others).filter(([first]) => first !== 'config')) {
     const value = keys.reduce((found, key) => found[key], values);

@@ -68,6 +68,13 @@ export async function parseCommandLine(
     });
   }
   try {
+    // Node.js has replaced the invalid bytes of an argument.
+    const damaged = line.findIndex((arg) => arg.includes('\ufffd'));
+    if (damaged >= 0) {
+      throw new InvocationError(
+        `argument ${damaged + 1} is not valid UTF-8, or contains U+FFFD; use a UTF-8 locale, or give such data as - on standard input`,
+      );
+    }
     const hasOwnX = command?.text.options.some(({ name }) => name === 'X');
     const javaOption = !hasOwnX && options.find((arg) => arg.startsWith('-X'));
     if (javaOption) throw new InvocationError(`${javaOption} is an option of the JVM; remove it`);

@@ -257,3 +257,9 @@ test('parseCommandLine separates operands and options of a command', async () =>
     assert.equal(command.args['json'], json, args.join(' '));
   }
 });
+
+test('an argument that could not be decoded is refused with its place', async () => {
+  const [exitCode, printed] = await run('set /a caf\ufffd');
+  assert.equal(exitCode, 2);
+  assert.match(printed, /argument 3 is not valid UTF-8/);
+});

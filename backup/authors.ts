@@ -1,17 +1,17 @@
 import type { Log } from '../lib/log.ts';
 import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
-import { removeIfThere } from '../storage/disk/disk-promises.ts';
-import { writeNewFile } from '../storage/disk/new-file.ts';
-import { fileSize, readSmallFile } from '../storage/disk/read-small-file.ts';
-import { temporaryPath } from '../storage/disk/replace-file.ts';
-import type { DataDirectories } from '../storage/files/data-directories.ts';
-import { purgeAuthors } from '../storage/history/author-purge.ts';
+import { purgeAuthors } from '../storage/authors/author-purge.ts';
 import {
   AUTHOR_FILE_BYTES,
   authorsDirectory,
   findAuthorFiles,
   firstDamagedLine,
-} from '../storage/history/authors.ts';
+} from '../storage/authors/authors.ts';
+import { removeIfThere } from '../storage/disk/disk-promises.ts';
+import { writeNewFile } from '../storage/disk/new-file.ts';
+import { fileSize, readSmallFile } from '../storage/disk/read-file.ts';
+import { temporaryPath } from '../storage/disk/replace-file.ts';
+import type { DataDirectories } from '../storage/files/data-directories.ts';
 import type { Disk } from '../storage/ports.ts';
 import type { FolderStore } from './store/folder-store.ts';
 import { type BackupManifest, newestZxid } from './store/manifest.ts';

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import { INTEGER, nullable, objectOf, parseShaped, TEXT } from '../lib/json-shape.ts';
 import { removeIfThere } from '../storage/disk/disk-promises.ts';
-import { readSmallFile } from '../storage/disk/read-small-file.ts';
+import { readSmallFile } from '../storage/disk/read-file.ts';
 import { replaceFile } from '../storage/disk/replace-file.ts';
 import { METADATA } from '../storage/metadata/metadata-names.ts';
 import type { Disk } from '../storage/ports.ts';

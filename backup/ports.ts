@@ -1,7 +1,7 @@
 /** Where a backup comes from, and where it goes. The simulation has its own implementations. */
 
 import type { Int64 } from 'jute-ts';
-import type { EpochIds } from '../election/lineage.ts';
+import type { EpochIds } from '../election/membership/lineage.ts';
 import type { Zxid } from '../protocol/zxid.ts';
 import type { DataFiles, ZxidFile } from '../storage/files/data-directories.ts';
 import type { Epochs } from '../storage/metadata/epoch-files.ts';

@@ -1,4 +1,4 @@
-import type { TlsVersion } from '../lib/tls/tls-settings.ts';
+import type { TlsVersion } from '../security/tls/tls-settings.ts';
 
 /** Text in PEM, as a file contains it. */
 export type Pem = string | Uint8Array;

@@ -1,4 +1,4 @@
-import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
+import { QuorumConfig, QuorumConfigError } from '../election/membership/quorum-config.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64ToHex } from '../protocol/int64.ts';
 import { isLostContent } from '../storage/disk/disk-full.ts';
 import { Findings } from './config-error.ts';

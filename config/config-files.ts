@@ -1,12 +1,12 @@
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import type { ServerLine } from '../election/server-line.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import type { ServerLine } from '../election/membership/server-line.ts';
 import type { MonotonicClock } from '../lib/clock.ts';
 import { decodeText, encodingOf } from '../lib/decode-text.ts';
 import type { Log } from '../lib/log.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { temporaryCause } from '../storage/disk/disk-full.ts';
 import { removeIfThere } from '../storage/disk/disk-promises.ts';
-import { readSmallFile } from '../storage/disk/read-small-file.ts';
+import { readSmallFile } from '../storage/disk/read-file.ts';
 import { replaceFile, temporaryPath } from '../storage/disk/replace-file.ts';
 import { retryWhileDiskFull } from '../storage/disk/retry-while-disk-full.ts';
 import type { Disk } from '../storage/ports.ts';

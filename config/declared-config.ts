@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import { listenHost } from '../election/server-line.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import { listenHost } from '../election/membership/server-line.ts';
 import type { Settings } from './settings.ts';
 
 /** Where a server reads how many members its ensemble should have (`declaredSize`). */

@@ -1,5 +1,5 @@
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import type { ServerLine } from '../election/server-line.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import type { ServerLine } from '../election/membership/server-line.ts';
 import { int64ToHex } from '../protocol/int64.ts';
 import { asAscii, withoutProperties } from './properties.ts';
 

@@ -15,7 +15,7 @@ type Row = {
 };
 
 /**
- * Every four-letter word. `server/admin/four-letter-word.ts` has the replies. A word is allowed by
+ * Every four-letter word. `server/ops/admin/four-letter-word.ts` has the replies. A word is allowed by
  * default if it only reads, its cost does not grow with the data, and it shows only status
  * information: no clients, paths or settings.
  *

@@ -1,5 +1,5 @@
-import { toServerId } from '../election/server-id.ts';
-import { bracketed, type ServerLine } from '../election/server-line.ts';
+import { toServerId } from '../election/membership/server-id.ts';
+import { bracketed, type ServerLine } from '../election/membership/server-line.ts';
 import { isUndecodable } from '../lib/decode-text.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { type ConfigWarning, Findings, type SourceLocation } from './config-error.ts';

@@ -4,9 +4,13 @@ import {
   QuorumConfig,
   QuorumConfigError,
   type QuorumGroups,
-} from '../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../election/server-id.ts';
-import { parseServerLine, SERVER_LINE_FORM, type ServerLine } from '../election/server-line.ts';
+} from '../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../election/membership/server-id.ts';
+import {
+  parseServerLine,
+  SERVER_LINE_FORM,
+  type ServerLine,
+} from '../election/membership/server-line.ts';
 import { INT64_ZERO, int64FromHex } from '../protocol/int64.ts';
 import type { Findings } from './config-error.ts';
 import { findKey } from './keys/keys.ts';

@@ -1,5 +1,5 @@
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../election/server-id.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../election/membership/server-id.ts';
 import type { Config } from './config-type.ts';
 import type { Settings } from './settings.ts';
 

@@ -1,4 +1,4 @@
-import { bracketed, type ServerLine } from '../election/server-line.ts';
+import { bracketed, type ServerLine } from '../election/membership/server-line.ts';
 import type { Findings } from './config-error.ts';
 import type { ClientTls, Config } from './config-type.ts';
 

@@ -1,5 +1,5 @@
-import { QuorumConfig, QuorumConfigError } from '../election/quorum-config.ts';
-import type { ServerLine } from '../election/server-line.ts';
+import { QuorumConfig, QuorumConfigError } from '../election/membership/quorum-config.ts';
+import type { ServerLine } from '../election/membership/server-line.ts';
 import { INTEGER, objectOf, parseShaped } from '../lib/json-shape.ts';
 import { formatEndpoint } from '../protocol/election-handshake.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';

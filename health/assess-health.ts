@@ -1,6 +1,6 @@
 import { compareSettings } from '../config/shared-settings.ts';
-import { type ServerId, toServerId } from '../election/server-id.ts';
-import type { ServerLine } from '../election/server-line.ts';
+import { type ServerId, toServerId } from '../election/membership/server-id.ts';
+import type { ServerLine } from '../election/membership/server-line.ts';
 import { addressText } from './address.ts';
 import type {
   KnownServer,

@@ -1,4 +1,4 @@
-import type { QuorumConfig } from '../election/quorum-config.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
 import { compareInt64 } from '../protocol/int64.ts';
 import type { EnsembleHints, LearnedEnsemble } from './learned-ensemble.ts';
 import { type ProbeResult, roleOf } from './probe-result.ts';

@@ -1,4 +1,4 @@
-import type { ServerId } from '../election/server-id.ts';
+import type { ServerId } from '../election/membership/server-id.ts';
 import { toPlural } from '../lib/text/quantities.ts';
 import { restoreWaitText } from '../protocol/word-replies.ts';
 import { addressText } from './address.ts';

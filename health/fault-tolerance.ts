@@ -1,5 +1,5 @@
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import type { ServerId } from '../election/server-id.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import type { ServerId } from '../election/membership/server-id.ts';
 import { type LearnedEnsemble, servingIdsOf } from './learned-ensemble.ts';
 
 /** Returns whether the other members that serve are a quorum with the data. */

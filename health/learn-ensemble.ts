@@ -1,4 +1,4 @@
-import { toServerId } from '../election/server-id.ts';
+import { toServerId } from '../election/membership/server-id.ts';
 import { type Address, addressText } from './address.ts';
 import { assessHealth } from './assess-health.ts';
 import type { ProbePorts } from './ensemble-ports.ts';

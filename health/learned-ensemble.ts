@@ -1,7 +1,7 @@
 import type { SettingDifference } from '../config/shared-settings.ts';
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import type { ServerId } from '../election/server-id.ts';
-import type { ServerLine } from '../election/server-line.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import type { ServerId } from '../election/membership/server-id.ts';
+import type { ServerLine } from '../election/membership/server-line.ts';
 import { type Address, addressText } from './address.ts';
 import type { ProbeResult } from './probe-result.ts';
 

@@ -1,7 +1,7 @@
 import type { KeyName } from '../config/keys/keys.ts';
 import type { SettingValues } from '../config/shared-settings.ts';
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../election/server-id.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../election/membership/server-id.ts';
 import { parseNotifiedConfig } from '../election/vote/notified-config.ts';
 import { MEMBERS } from '../protocol/admin-words.ts';
 import { isLogWorking, NO_FACTS } from '../protocol/word-replies.ts';

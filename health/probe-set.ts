@@ -1,7 +1,7 @@
 import { hasAddressesOf } from '../config/declared-config.ts';
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../election/server-id.ts';
-import { listenHost, type ServerLine } from '../election/server-line.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../election/membership/server-id.ts';
+import { listenHost, type ServerLine } from '../election/membership/server-line.ts';
 import { type Address, addressText } from './address.ts';
 import { latestDeclaredMembers } from './declared-state.ts';
 import type { EnsembleHints } from './learned-ensemble.ts';

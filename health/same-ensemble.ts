@@ -3,9 +3,9 @@ import {
   type EpochIds,
   NO_EPOCH_IDS,
   parseEpochIds,
-} from '../election/lineage.ts';
-import type { QuorumConfig } from '../election/quorum-config.ts';
-import { listenHost, type ServerLine } from '../election/server-line.ts';
+} from '../election/membership/lineage.ts';
+import type { QuorumConfig } from '../election/membership/quorum-config.ts';
+import { listenHost, type ServerLine } from '../election/membership/server-line.ts';
 import type { ProbeResult } from './probe-result.ts';
 
 /**

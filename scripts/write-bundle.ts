@@ -20,7 +20,7 @@ const FOLDER = 'dist/cli/bundle';
  * Files around a large library that few configurations need. Each becomes a file of its own, which
  * is loaded, synchronously, when one of its functions is first called. It exports only functions.
  */
-const DEFERRED = ['lib/kerberos/rules/java-pattern.ts', 'lib/tls/pkcs12-crypto.ts'];
+const DEFERRED = ['security/kerberos/rules/java-pattern.ts', 'security/tls/pkcs12-crypto.ts'];
 
 await rm(FOLDER, { recursive: true, force: true });
 const deferred = await Promise.all(DEFERRED.map(writeDeferred));

@@ -9,17 +9,20 @@ import type { ReplicaMetadata } from '../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../storage/metadata/restore-record.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type FoundData, type Recovery, recover } from '../storage/recovery/recovery.ts';
-import { ServerOps, type ServerOpsPorts } from './management/server-ops.ts';
+import { SecretStore } from './clients/secrets/secret-store.ts';
+import { ServerOps, type ServerOpsPorts } from './ops/server-ops.ts';
 import { QuorumPeer } from './quorum-peer.ts';
-import { checkDamagedMembers } from './replica/damaged-members.ts';
-import { openEpochs } from './replica/open-epochs.ts';
-import { openWitness } from './replica/open-witness.ts';
-import { ProgressWatchdog, progressOptionsOf } from './replica/progress-watchdog.ts';
-import { Repair } from './replica/repair.ts';
-import { checkStandaloneCommits, openStandaloneCommits } from './replica/standalone-commits.ts';
-import { forgetMembersIfLogLost } from './role/declared/lost-log.ts';
-import { configIn } from './role/membership.ts';
-import { SecretStore } from './secrets/secret-store.ts';
+import { forgetMembersIfLogLost } from './replica/role/declared/lost-log.ts';
+import { configIn } from './replica/role/membership.ts';
+import { checkDamagedMembers } from './replica/store/damaged-members.ts';
+import { openEpochs } from './replica/store/open-epochs.ts';
+import { openWitness } from './replica/store/open-witness.ts';
+import { ProgressWatchdog, progressOptionsOf } from './replica/store/progress-watchdog.ts';
+import { Repair } from './replica/store/repair.ts';
+import {
+  checkStandaloneCommits,
+  openStandaloneCommits,
+} from './replica/store/standalone-commits.ts';
 
 export type CreatePeerOptions = {
   readonly config: Config;

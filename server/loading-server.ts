@@ -1,20 +1,20 @@
 import type { Config } from '../config/config-type.ts';
 import type { Log } from '../lib/log.ts';
 import type { Progress } from '../storage/ports.ts';
-import type { DatabaseTransfers } from './admin/command-host.ts';
-import { fourLetterWord } from './admin/four-letter-word.ts';
-import type { Environment, ServerStatus } from './admin/server-status.ts';
-import { AccessControl } from './auth/access-control.ts';
-import { ClientPort } from './connection/client-port.ts';
-import type { HttpBackend } from './http/http-backend.ts';
-import { DEFAULT_TRACE_MASK } from './management/status-reporter.ts';
-import { roleValues } from './metrics/okapi-gauges.ts';
-import type { ProcessMetrics } from './metrics/prometheus.ts';
-import { PrometheusExposition } from './metrics/prometheus.ts';
+import { AccessControl } from './clients/auth/access-control.ts';
+import { ClientPort } from './clients/connection/client-port.ts';
 import { ServerMetrics } from './metrics/server-metrics.ts';
 import { ServerStats } from './metrics/server-stats.ts';
+import type { DatabaseTransfers } from './ops/admin/command-host.ts';
+import { fourLetterWord } from './ops/admin/four-letter-word.ts';
+import { DEFAULT_TRACE_MASK } from './ops/backend/status-reporter.ts';
+import type { HttpBackend } from './ops/http/http-backend.ts';
+import { roleValues } from './ops/prometheus/okapi-gauges.ts';
+import type { ProcessMetrics } from './ops/prometheus/prometheus.ts';
+import { PrometheusExposition } from './ops/prometheus/prometheus.ts';
 import type { Clock, Transport, TransportHandler } from './ports.ts';
-import type { ProgressWatchdog } from './replica/progress-watchdog.ts';
+import type { ProgressWatchdog } from './replica/store/progress-watchdog.ts';
+import type { Environment, ServerStatus } from './server-status.ts';
 
 /** Connections need no limit here, because each is closed after its reply. */
 const NO_LIMIT = 0;

@@ -1,9 +1,9 @@
 /** The command line of the test runner; docs/internals/testing.md describes it. */
 import { parseArgs } from 'node:util';
-import { LAYERS, UsageError } from './runner/layers.ts';
-import { planOf, type Selection } from './runner/plan.ts';
-import { type RunOptions, runPlan } from './runner/run-plan.ts';
-import { onEachBuild } from './runner/watch.ts';
+import { LAYERS, UsageError } from './support/runner/layers.ts';
+import { planOf, type Selection } from './support/runner/plan.ts';
+import { type RunOptions, runPlan } from './support/runner/run-plan.ts';
+import { onEachBuild } from './support/runner/watch.ts';
 
 const USAGE = `usage: npm run test:one -- LAYER [PART | !PART]  files of a layer, by part of their path
        npm run test:one -- (LAYER | FILE)...     layers, and test files by the path of their source
@@ -11,7 +11,7 @@ const USAGE = `usage: npm run test:one -- LAYER [PART | !PART]  files of a layer
   --resume   leave out the files that have passed since the last run without this option
   --brief    print only progress, failures and the summary, also into a pipe
   --verbose  print the name of each test, also on a terminal or after --brief
-  --only heavy           the files in test/runner/heavy-files.txt
+  --only heavy           the files in test/support/runner/heavy-files.txt
   --only light           the other files, as in npm test
   --socket-threads N     socket threads of the servers, in place of those of the layer
   --socket-threads both  those of the layer, and then none

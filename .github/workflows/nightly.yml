@@ -13,7 +13,7 @@ jobs:
       matrix:
         layers:
           - lint newcomer node20 jute unit slow sim cost
-          - e2e interop differential console
+          - e2e interop differential helm console
           - fault vip soak drill apps
           - package macos wine arm64
           - seeds

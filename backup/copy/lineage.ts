@@ -1,8 +1,8 @@
-import { isAcrossRecovery } from '../../election/lineage.ts';
+import { isAcrossRecovery } from '../../election/membership/lineage.ts';
+import { EMPTY_TREE_DIGEST } from '../../history/files/pieces.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
-import { EMPTY_TREE_DIGEST } from '../../storage/history/pieces.ts';
 import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';

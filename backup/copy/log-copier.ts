@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { isAcrossRecovery } from '../../election/lineage.ts';
+import { isAcrossRecovery } from '../../election/membership/lineage.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { isSuccessor, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';

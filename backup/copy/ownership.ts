@@ -4,7 +4,7 @@
  * So the owner is known by the names under which a job reaches it.
  */
 
-import { isAcrossRecovery, RECOVERY_EPOCH_STEP } from '../../election/lineage.ts';
+import { isAcrossRecovery, RECOVERY_EPOCH_STEP } from '../../election/membership/lineage.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';

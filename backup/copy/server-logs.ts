@@ -1,6 +1,6 @@
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { isSuccessor, type Zxid } from '../../protocol/zxid.ts';
-import { readAt, withOpenFile } from '../../storage/disk/read-small-file.ts';
+import { readAt, withOpenFile } from '../../storage/disk/read-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { logsFrom, zxidOf } from '../../storage/log/log-search.ts';
 import {

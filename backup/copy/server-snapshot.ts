@@ -1,6 +1,6 @@
 import { adler32 } from '../../storage/adler32.ts';
 import { firstBytes } from '../../storage/disk/new-file.ts';
-import { withOpenFile } from '../../storage/disk/read-small-file.ts';
+import { withOpenFile } from '../../storage/disk/read-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';

@@ -1,4 +1,6 @@
-import { isAcrossRecovery } from '../../election/lineage.ts';
+import { isAcrossRecovery } from '../../election/membership/lineage.ts';
+import { previousZxid } from '../../history/files/old-values.ts';
+import { beginsHistory, EMPTY_TREE_DIGEST } from '../../history/files/pieces.ts';
 import {
   compareInt64,
   equalInt64,
@@ -8,8 +10,6 @@ import {
 } from '../../protocol/int64.ts';
 import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
-import { previousZxid } from '../../storage/history/old-values.ts';
-import { beginsHistory, EMPTY_TREE_DIGEST } from '../../storage/history/pieces.ts';
 import { SILENT_PROGRESS } from '../../storage/ports.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';

@@ -1,4 +1,4 @@
-import { NO_EPOCH_IDS } from '../../election/lineage.ts';
+import { NO_EPOCH_IDS } from '../../election/membership/lineage.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { digestAfter } from '../../storage/txn/txn-scanner.ts';

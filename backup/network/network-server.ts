@@ -1,4 +1,4 @@
-import { parseEpochIds } from '../../election/lineage.ts';
+import { parseEpochIds } from '../../election/membership/lineage.ts';
 import { shortened } from '../../lib/client-text.ts';
 import { parseShaped } from '../../lib/json-shape.ts';
 import { compareInt64, int64FromHex } from '../../protocol/int64.ts';

@@ -1,10 +1,10 @@
-import { compareInt64 } from '../../protocol/int64.ts';
 import {
   type FileHistory,
   type HistoryCache,
   openFileHistory,
-} from '../../storage/history/file-history.ts';
-import type { HistoryPorts } from '../../storage/history/history-files.ts';
+} from '../../history/files/file-history.ts';
+import type { HistoryPorts } from '../../history/files/history-files.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
 import { type BackupFile, newestZxid } from '../store/manifest.ts';
 import type { BackupReader } from './backup-reader.ts';
 

@@ -6,7 +6,7 @@ import {
   parseEpochIds,
   RECOVERY_EPOCH_STEP,
   withEpochId,
-} from '../../election/lineage.ts';
+} from '../../election/membership/lineage.ts';
 import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';

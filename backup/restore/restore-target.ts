@@ -1,7 +1,7 @@
 import { withoutSlash } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import { unlockDirectory } from '../../storage/disk/disk-promises.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
+import { readSmallFile } from '../../storage/disk/read-file.ts';
 import { replaceFile, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { dataDirectories, zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../storage/files/newest-data.ts';

@@ -1,4 +1,4 @@
-import { epochIdsUpTo } from '../../election/lineage.ts';
+import { epochIdsUpTo } from '../../election/membership/lineage.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import {

@@ -4,7 +4,7 @@ import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { removeIfThere, unlockDirectory } from '../../storage/disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../../storage/disk/new-file.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
+import { readSmallFile } from '../../storage/disk/read-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { readEpochs, readMyid } from '../../storage/metadata/replica-metadata.ts';

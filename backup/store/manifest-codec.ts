@@ -7,7 +7,7 @@
  */
 
 import type { Int64 } from 'jute-ts';
-import { formatEpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/lineage.ts';
+import { formatEpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/membership/lineage.ts';
 import { decodeText } from '../../lib/decode-text.ts';
 import { parseTime } from '../../lib/text/moment.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';

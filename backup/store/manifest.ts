@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { type EpochIds, NO_EPOCH_IDS } from '../../election/lineage.ts';
+import { type EpochIds, NO_EPOCH_IDS } from '../../election/membership/lineage.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';

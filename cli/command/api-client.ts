@@ -1,8 +1,8 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
-import { ApiError } from '../../znodes/api/api-error.ts';
-import { API_PREFIX, targetOf } from '../../znodes/api/api-query.ts';
-import type * as Api from '../../znodes/api/api-types.ts';
-import type { ApiStateStart, ApiWalked } from '../../znodes/api/tree-types.ts';
+import { ApiError } from '../../subtree/api/api-error.ts';
+import { API_PREFIX, targetOf } from '../../subtree/api/api-query.ts';
+import type * as Api from '../../subtree/api/api-types.ts';
+import type { ApiStateStart, ApiWalked } from '../../subtree/api/tree-types.ts';
 import { CommandError } from './exit.ts';
 
 /** A reply whose body is read on demand. Leaving the loop over `lines` closes the connection. */

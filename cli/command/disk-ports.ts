@@ -3,13 +3,13 @@ import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts
 import type { Network } from '../../election/ports.ts';
 import type { MemberSettings } from '../../health/member-report.ts';
 import type { SrvrAnswer } from '../../health/srvr-answer.ts';
-import type { LoginError } from '../../lib/kerberos/login-error.ts';
-import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
-import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { StartMachine } from '../../server/startup/start-machine.ts';
+import type { LoginError } from '../../security/kerberos/login-error.ts';
+import type { TicketError } from '../../security/kerberos/ticket-error.ts';
+import type { TlsSettings } from '../../security/tls/tls-settings.ts';
+import type { StartMachine } from '../../server/ops/startup/start-machine.ts';
 import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import type { CheckpointStore, Disk, LogClock } from '../../storage/ports.ts';
 import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';

@@ -11,11 +11,11 @@ import { ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { raises } from '../../protocol/raising.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { ApiError } from '../../znodes/api/api-error.ts';
-import { toApiData, toApiStat, toHex } from '../../znodes/api/api-json.ts';
-import type { ApiAclEntry, ApiLifetime, ApiNode } from '../../znodes/api/api-types.ts';
-import { permitsAll } from '../../znodes/tree/acls.ts';
-import { hasOwner } from '../../znodes/tree/present-nodes.ts';
+import { ApiError } from '../../subtree/api/api-error.ts';
+import { toApiData, toApiStat, toHex } from '../../subtree/api/api-json.ts';
+import type { ApiAclEntry, ApiLifetime, ApiNode } from '../../subtree/api/api-types.ts';
+import { permitsAll } from '../../subtree/tree/acls.ts';
+import { hasOwner } from '../../subtree/tree/present-nodes.ts';
 import type {
   ChildList,
   ReadParts,
@@ -27,9 +27,9 @@ import type {
   WriteOp,
   WriteOutcome,
   WriteSession,
-} from '../../znodes/tree/tree-port.ts';
-import { isOfLength } from '../../znodes/write/multis.ts';
-import { RefusedWrite } from '../../znodes/write/write-refusal.ts';
+} from '../../subtree/tree/tree-port.ts';
+import { isOfLength } from '../../subtree/write/multis.ts';
+import { RefusedWrite } from '../../subtree/write/write-refusal.ts';
 import type { StatePorts } from './fetch-state.ts';
 import type { SessionLogin } from './session-user.ts';
 import { askPermission, sessionUser } from './session-user.ts';

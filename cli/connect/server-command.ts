@@ -9,7 +9,7 @@ import {
   actionOf,
   actionUrl,
   type FieldsOf,
-} from '../../server/admin/actions.ts';
+} from '../../server/ops/admin/actions.ts';
 import { DEFAULT_SERVER, type HttpAnswer, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';
 import { firstServing, oneServer } from './one-server.ts';

@@ -8,9 +8,9 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ClientInfo } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { COUNTER_CHILD } from '../../protocol/raising.ts';
-import { userOfIds } from '../../znodes/tree/acls.ts';
-import type { TreeUser } from '../../znodes/tree/tree-port.ts';
-import { FAILING_CHECKS } from '../../znodes/write/multis.ts';
+import { userOfIds } from '../../subtree/tree/acls.ts';
+import type { TreeUser } from '../../subtree/tree/tree-port.ts';
+import { FAILING_CHECKS } from '../../subtree/write/multis.ts';
 import type { Target } from '../command/context.ts';
 
 export type SessionLogin = Pick<Target, 'auth' | 'addedAuth'>;

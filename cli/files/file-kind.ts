@@ -1,4 +1,4 @@
-import { withOpenFile } from '../../storage/disk/read-small-file.ts';
+import { withOpenFile } from '../../storage/disk/read-file.ts';
 import type { Disk } from '../../storage/ports.ts';
 import { SNAPPY_MAGIC } from '../../storage/snapshot/snappy-stream.ts';
 

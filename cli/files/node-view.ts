@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64Key, int64ToNumber } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import type { Lifetime } from '../../storage/history/history-types.ts';
+import type { Lifetime } from '../../storage/history-types.ts';
 import {
   dataOf,
   OPEN_ACL_KEY,

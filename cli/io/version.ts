@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
-import { fullVersion } from '../../server/admin/version.ts';
+import { fullVersion } from '../../server/ops/admin/version.ts';
 
 /**
  * Returns the version that the server reports to clients; the time of the build is that of this

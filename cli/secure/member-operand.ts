@@ -1,5 +1,5 @@
 import { domainToASCII } from 'node:url';
-import { parseServerLine } from '../../election/server-line.ts';
+import { parseServerLine } from '../../election/membership/server-line.ts';
 import { isLoopback, isSameHost } from '../../health/same-ensemble.ts';
 import { InvocationError } from '../command/exit.ts';
 import type { Member } from './authority.ts';

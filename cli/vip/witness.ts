@@ -1,8 +1,8 @@
 import { ConfigError } from '../../config/config-error.ts';
 import { asAscii } from '../../config/properties.ts';
-import { bracketed } from '../../election/server-line.ts';
+import { bracketed } from '../../election/membership/server-line.ts';
 import { scriptWord, shellWord } from '../../lib/text/shell-word.ts';
-import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
+import type { StoreFile, TlsSettings } from '../../security/tls/tls-settings.ts';
 import { VIP_ROOT } from '../../vip/lease/lease-paths.ts';
 import { PEER_PORT } from '../../vip/lease/peer-message.ts';
 import { type Arguments, type Declaration, defineCommand } from '../command/command.ts';

@@ -1,19 +1,23 @@
-import { canonicalHost } from '../../lib/kerberos/io/canonical-host.ts';
-import { KRB5_CONF_FILES } from '../../lib/kerberos/io/krb5-conf-files.ts';
-import { openTickets, SYSTEM_INITIATOR, TICKET_CLOCK } from '../../lib/kerberos/io/open-tickets.ts';
+import { canonicalHost } from '../../security/kerberos/io/canonical-host.ts';
+import { KRB5_CONF_FILES } from '../../security/kerberos/io/krb5-conf-files.ts';
+import {
+  openTickets,
+  SYSTEM_INITIATOR,
+  TICKET_CLOCK,
+} from '../../security/kerberos/io/open-tickets.ts';
 import {
   DEFAULT_KRB5_CONF,
   EMPTY_KRB5_CONF,
   type Krb5Conf,
   Krb5ConfError,
   readKrb5Conf,
-} from '../../lib/kerberos/krb5-conf.ts';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
-import { pathOfFileName } from '../../lib/kerberos/login-options.ts';
-import { HOST_PATTERN } from '../../lib/kerberos/service-names.ts';
-import { TicketRenewer, type TicketRenewerPorts } from '../../lib/kerberos/ticket-renewer.ts';
-import { gssapiLogin } from '../../lib/sasl/gssapi/gssapi-login.ts';
-import type { SaslLogin } from '../../lib/sasl/mechanism.ts';
+} from '../../security/kerberos/krb5-conf.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
+import { pathOfFileName } from '../../security/kerberos/login-options.ts';
+import { HOST_PATTERN } from '../../security/kerberos/service-names.ts';
+import { TicketRenewer, type TicketRenewerPorts } from '../../security/kerberos/ticket-renewer.ts';
+import { gssapiLogin } from '../../security/sasl/gssapi/gssapi-login.ts';
+import type { SaslLogin } from '../../security/sasl/mechanism.ts';
 import type { SaslKerberos } from '../sasl-options.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
-import type { SaslLogin } from '../../lib/sasl/mechanism.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
+import type { SaslLogin } from '../../security/sasl/mechanism.ts';
 import { isKerberos, type SaslOptions } from '../sasl-options.ts';
 import { passwordLogin } from '../session/sasl-dialer.ts';
 

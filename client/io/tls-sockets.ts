@@ -1,10 +1,10 @@
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import { PeerVerifier } from '../../lib/io/peer-verifier.ts';
-import type { Distrust } from '../../lib/tls/certificate-rules.ts';
-import { splitLists } from '../../lib/tls/revocation-list.ts';
-import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
-import { tlsReason } from '../../lib/tls/tls-reason.ts';
+import type { Distrust } from '../../security/tls/certificate-rules.ts';
+import { PeerVerifier } from '../../security/tls/io/peer-verifier.ts';
+import { splitLists } from '../../security/tls/revocation-list.ts';
+import { SINGLE_HANDSHAKE } from '../../security/tls/single-handshake.ts';
+import { tlsReason } from '../../security/tls/tls-reason.ts';
 import { isBytes } from '../argument-checks.ts';
 import type { Endpoint } from '../connect-string.ts';
 import { explainTlsError, type TlsError } from '../tls-failure.ts';

@@ -1,8 +1,4 @@
 import { JuteError, JuteReader } from 'jute-ts';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
-import { digestMd5Login } from '../../lib/sasl/digest-md5/digest-md5-login.ts';
-import type { SaslAttempt, SaslLogin } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl-error.ts';
 import { readConnectResponse } from '../../protocol/client-codec.ts';
 import { CLIENT_SASL } from '../../protocol/client-sasl.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -14,6 +10,10 @@ import {
   writeGetSASLRequest,
 } from '../../protocol/generated/proto.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
+import { digestMd5Login } from '../../security/sasl/digest-md5/digest-md5-login.ts';
+import type { SaslAttempt, SaslLogin } from '../../security/sasl/mechanism.ts';
+import { SaslError } from '../../security/sasl-error.ts';
 import { type Endpoint, endpointToString } from '../connect-string.ts';
 import type { ClientPorts, Connection, ConnectionEvents, Dialer } from '../ports.ts';
 import { encodeFrame } from '../request.ts';

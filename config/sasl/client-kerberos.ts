@@ -1,7 +1,7 @@
-import type { LoginModule } from '../../lib/jaas-file.ts';
-import { KerberosError } from '../../lib/kerberos/kerberos-error.ts';
-import { showPrincipal } from '../../lib/kerberos/principal.ts';
-import { NameRules } from '../../lib/kerberos/rules/name-rules.ts';
+import type { LoginModule } from '../../security/jaas-file.ts';
+import { KerberosError } from '../../security/kerberos/kerberos-error.ts';
+import { showPrincipal } from '../../security/kerberos/principal.ts';
+import { NameRules } from '../../security/kerberos/rules/name-rules.ts';
 import type { Findings } from '../config-error.ts';
 import type { ClientKerberos, KerberosNames, SaslConfig } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE, NAME_RULES } from './build-sasl.ts';

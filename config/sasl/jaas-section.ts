@@ -1,4 +1,4 @@
-import { DIGEST_MODULE, type LoginModule } from '../../lib/jaas-file.ts';
+import { DIGEST_MODULE, type LoginModule } from '../../security/jaas-file.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { Findings } from '../config-error.ts';
 import { JAAS_FILE } from './build-sasl.ts';

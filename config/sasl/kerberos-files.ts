@@ -1,29 +1,29 @@
 /** Reads the krb5.conf and the keytabs that the configuration of a server names. */
 
-import type { LoginModule } from '../../lib/jaas-file.ts';
-import { KerberosError } from '../../lib/kerberos/kerberos-error.ts';
+import type { LoginModule } from '../../security/jaas-file.ts';
+import { KerberosError } from '../../security/kerberos/kerberos-error.ts';
 import {
   isUsable,
   type KeytabEntry,
   MAX_KEYTAB_BYTES,
   parseKeytab,
-} from '../../lib/kerberos/keytab.ts';
+} from '../../security/kerberos/keytab.ts';
 import {
   DEFAULT_KRB5_CONF,
   EMPTY_KRB5_CONF,
   type Krb5Conf,
   Krb5ConfError,
   readKrb5Conf,
-} from '../../lib/kerberos/krb5-conf.ts';
-import { loginOptionsOf, pathOfFileName } from '../../lib/kerberos/login-options.ts';
+} from '../../security/kerberos/krb5-conf.ts';
+import { loginOptionsOf, pathOfFileName } from '../../security/kerberos/login-options.ts';
 import {
   isSameIgnoringCase,
   type Principal,
   parsePrincipal,
   showPrincipal,
-} from '../../lib/kerberos/principal.ts';
-import { listPrincipals, listTypes } from '../../lib/kerberos/service-keys.ts';
-import { readSmallFile } from '../../storage/disk/read-small-file.ts';
+} from '../../security/kerberos/principal.ts';
+import { listPrincipals, listTypes } from '../../security/kerberos/service-keys.ts';
+import { readSmallFile } from '../../storage/disk/read-file.ts';
 import type { Findings } from '../config-error.ts';
 import type { KeytabLogin, Krb5Source } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE } from './build-sasl.ts';

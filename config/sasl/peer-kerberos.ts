@@ -4,18 +4,18 @@ import {
   refusalOf,
   TRUSTED_PRINCIPALS,
 } from '../../election/sasl/peer-authorization.ts';
-import type { LoginModule } from '../../lib/jaas-file.ts';
-import type { Krb5Conf } from '../../lib/kerberos/krb5-conf.ts';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
-import { type LoginOptions, loginOptionsOf } from '../../lib/kerberos/login-options.ts';
+import { isWildcard } from '../../protocol/election-handshake.ts';
+import type { LoginModule } from '../../security/jaas-file.ts';
+import type { Krb5Conf } from '../../security/kerberos/krb5-conf.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
+import { type LoginOptions, loginOptionsOf } from '../../security/kerberos/login-options.ts';
 import {
   formatPrincipal,
   isSamePrincipal,
   type Principal,
   showPrincipal,
-} from '../../lib/kerberos/principal.ts';
-import { principalOf, serviceNamesOf } from '../../lib/kerberos/service-names.ts';
-import { isWildcard } from '../../protocol/election-handshake.ts';
+} from '../../security/kerberos/principal.ts';
+import { principalOf, serviceNamesOf } from '../../security/kerberos/service-names.ts';
 import type { Findings, SourceLocation } from '../config-error.ts';
 import type { Config, PeerKerberosConfig, PeerSaslConfig } from '../config-type.ts';
 import { JAAS_FILE, KRB5_FILE } from './build-sasl.ts';

@@ -1,5 +1,5 @@
-import { DIGEST_MODULE } from '../../lib/jaas-file.ts';
-import { isKerberosModule, KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
+import { DIGEST_MODULE } from '../../security/jaas-file.ts';
+import { isKerberosModule, KERBEROS_MODULE } from '../../security/kerberos/login-options.ts';
 import type { Findings } from '../config-error.ts';
 import type { Config, PeerSaslConfig } from '../config-type.ts';
 import type { KeyName } from '../keys/keys.ts';

@@ -1,5 +1,5 @@
-import { JaasError, type LoginModule, parseJaasFile } from '../../lib/jaas-file.ts';
-import { isKerberosModule } from '../../lib/kerberos/login-options.ts';
+import { JaasError, type LoginModule, parseJaasFile } from '../../security/jaas-file.ts';
+import { isKerberosModule } from '../../security/kerberos/login-options.ts';
 import { Findings } from '../config-error.ts';
 import type { Config, PeerSaslConfig, SaslConfig } from '../config-type.ts';
 import { checkValues, type Sections, usersOf } from './jaas-section.ts';

@@ -1,5 +1,5 @@
-import { JaasError, type LoginModule, parseJaasFile } from '../../lib/jaas-file.ts';
-import { isKerberosModule } from '../../lib/kerberos/login-options.ts';
+import { JaasError, type LoginModule, parseJaasFile } from '../../security/jaas-file.ts';
+import { isKerberosModule } from '../../security/kerberos/login-options.ts';
 import type { ParsedConfig } from '../config.ts';
 import { ConfigError, Findings } from '../config-error.ts';
 import type { Config, JaasSource, SaslConfig } from '../config-type.ts';

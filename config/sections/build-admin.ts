@@ -1,4 +1,4 @@
-import { incomingTrustStore } from '../../lib/tls/tls-settings.ts';
+import { incomingTrustStore } from '../../security/tls/tls-settings.ts';
 import { Findings } from '../config-error.ts';
 import type { AdminRestriction, AdminTls, HttpConfig } from '../config-type.ts';
 import type { KeyName } from '../keys/keys.ts';

@@ -1,4 +1,4 @@
-import { listenHost } from '../../election/server-line.ts';
+import { listenHost } from '../../election/membership/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { chooseMembers, type MemberSources } from '../choose-members.ts';
 import type { Config } from '../config-type.ts';

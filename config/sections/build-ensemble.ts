@@ -1,4 +1,4 @@
-import type { QuorumConfig } from '../../election/quorum-config.ts';
+import type { QuorumConfig } from '../../election/membership/quorum-config.ts';
 import type { ChosenMembers } from '../choose-members.ts';
 import type { EnsembleConfig } from '../config-type.ts';
 import { readWitnesses } from '../read-witnesses.ts';

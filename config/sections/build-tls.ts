@@ -3,7 +3,7 @@ import {
   type RevocationSettings,
   type StoreFile,
   type TlsSettings,
-} from '../../lib/tls/tls-settings.ts';
+} from '../../security/tls/tls-settings.ts';
 import { Findings, type SourceLocation } from '../config-error.ts';
 import type { ClientTls, Config, PeerTls, TlsConfig } from '../config-type.ts';
 import { DEFAULT_HANDSHAKE_MS, type TlsPrefix } from '../keys/keys-tls.ts';

@@ -1,5 +1,5 @@
-import { DEFAULT_SUITES } from '../../lib/tls/cipher-suites.ts';
-import type { TlsSettings, TlsVersion } from '../../lib/tls/tls-settings.ts';
+import { DEFAULT_SUITES } from '../../security/tls/cipher-suites.ts';
+import type { TlsSettings, TlsVersion } from '../../security/tls/tls-settings.ts';
 import type { Findings } from '../config-error.ts';
 import { type TlsPrefix, UNSUPPORTED_JVM_LIMITS } from '../keys/keys-tls.ts';
 import { namesIn } from '../keys/value-types.ts';

@@ -1,6 +1,6 @@
 /** Who the caller is, and whether the server answers. */
 import { batch, effect, type Signal, signal } from '@preact/signals';
-import type { ApiLogin, ApiLoginRequest, ApiMe } from '../../znodes/api/api-types.ts';
+import type { ApiLogin, ApiLoginRequest, ApiMe } from '../../subtree/api/api-types.ts';
 import { ApiFailure, generation, get, lostSinceMs, post, setTicket, ticket } from './client.ts';
 
 const PROBE_MS = 3000;

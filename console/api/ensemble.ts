@@ -1,5 +1,5 @@
 import { computed, type Signal, signal } from '@preact/signals';
-import type { ApiEnsemble } from '../../server/http/api/ensemble-types.ts';
+import type { ApiEnsemble } from '../../server/ops/http/api/ensemble-types.ts';
 import { get, lostSinceMs } from './client.ts';
 
 /** Time by which the next reply may be late, as when the server waits for a silent member. */

@@ -4,7 +4,7 @@
  */
 import { computed, effect, type Signal, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ApiTreeEvent } from '../../znodes/api/tree-types.ts';
+import type { ApiTreeEvent } from '../../subtree/api/tree-types.ts';
 import { isVisible } from './caller.ts';
 import { ApiFailure, generation, lines, lostSinceMs } from './client.ts';
 

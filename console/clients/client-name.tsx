@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiClient } from '../../server/http/api/ensemble-types.ts';
+import type { ApiClient } from '../../server/ops/http/api/ensemble-types.ts';
 import { href } from '../frame/router.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { Name, User } from '../ui/text.tsx';

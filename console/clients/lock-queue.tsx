@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiBlame, ApiOwner } from '../../server/http/api/ensemble-types.ts';
+import type { ApiBlame, ApiOwner } from '../../server/ops/http/api/ensemble-types.ts';
 import { get, lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';

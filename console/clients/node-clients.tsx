@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ApiBlame } from '../../server/http/api/ensemble-types.ts';
+import type { ApiBlame } from '../../server/ops/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatCount, formatNumber } from '../text/format.ts';

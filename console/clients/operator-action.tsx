@@ -1,6 +1,6 @@
 /** What drain, hand-over and the end of a session share: they need admin credentials. */
 import type { VNode } from 'preact';
-import type { ApiActions, ApiDone } from '../../server/http/api/ensemble-types.ts';
+import type { ApiActions, ApiDone } from '../../server/ops/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { post } from '../api/client.ts';
 import { Notice } from '../ui/notices.tsx';

@@ -1,6 +1,6 @@
 /** The lines that say what a reply about members or clients lacks. */
 import type { VNode } from 'preact';
-import type { ApiHidden, ApiPartial } from '../../server/http/api/ensemble-types.ts';
+import type { ApiHidden, ApiPartial } from '../../server/ops/http/api/ensemble-types.ts';
 import { me, openLogin } from '../api/caller.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiSession, ApiSessionDetail } from '../../server/http/api/ensemble-types.ts';
+import type { ApiSession, ApiSessionDetail } from '../../server/ops/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { get, hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';

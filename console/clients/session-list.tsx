@@ -6,7 +6,7 @@ import type {
   ApiSession,
   ApiSessionSort,
   ApiSessions,
-} from '../../server/http/api/ensemble-types.ts';
+} from '../../server/ops/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href, param, route, setParams } from '../frame/router.ts';

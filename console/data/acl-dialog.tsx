@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiNode } from '../../subtree/api/api-types.ts';
 import { me } from '../api/caller.ts';
 import { formatCount } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
 import { PERMISSIONS } from '../../lib/text/permission-letters.ts';
-import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry } from '../../subtree/api/api-types.ts';
 import { READ } from './acl-words.ts';
 import { Action } from './action.tsx';
 

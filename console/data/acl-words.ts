@@ -1,6 +1,6 @@
 /** ACLs as people read them, and as the command line writes them. */
 import { PERMISSIONS, toLetters } from '../../lib/text/permission-letters.ts';
-import type { ApiAclEntry, ApiMe } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiMe } from '../../subtree/api/api-types.ts';
 
 export const READ = 1;
 export const ADMIN = 16;

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { childPath } from '../../lib/text/znode-path.ts';
-import type { ApiStat } from '../../znodes/api/api-types.ts';
-import type { ApiTable, ApiTableRow } from '../../znodes/api/tree-types.ts';
+import type { ApiStat } from '../../subtree/api/api-types.ts';
+import type { ApiTable, ApiTableRow } from '../../subtree/api/tree-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { param, setParams } from '../frame/router.ts';

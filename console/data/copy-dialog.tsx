@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiCopied, CopyBody } from '../../znodes/api/tree-types.ts';
+import type { ApiCopied, CopyBody } from '../../subtree/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';

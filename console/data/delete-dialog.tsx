@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { isBelow } from '../../lib/text/znode-path.ts';
-import type { ApiStat } from '../../znodes/api/api-types.ts';
-import type { ApiChanged } from '../../znodes/api/tree-types.ts';
+import type { ApiStat } from '../../subtree/api/api-types.ts';
+import type { ApiChanged } from '../../subtree/api/tree-types.ts';
 import { hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatBytes, formatCount } from '../text/format.ts';

@@ -4,7 +4,7 @@
  */
 import { computed, signal } from '@preact/signals';
 import { equalData } from '../../lib/text/equal-data.ts';
-import type { ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { identities, includesAll, unsavedCount, viewer } from '../api/viewer.ts';
 import { toBytes } from '../text/bytes.ts';
 import { toast } from '../ui/toast.tsx';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiImported, ImportBody } from '../../znodes/api/tree-types.ts';
+import type { ApiImported, ImportBody } from '../../subtree/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';

@@ -1,8 +1,8 @@
 /** The choice of an earlier moment for the tree. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiHistory } from '../../znodes/api/api-types.ts';
-import type { ApiTreeNode } from '../../znodes/api/tree-types.ts';
+import type { ApiHistory } from '../../subtree/api/api-types.ts';
+import type { ApiTreeNode } from '../../subtree/api/tree-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatLocal, momentProblem, toMoment } from '../history/moment-text.ts';

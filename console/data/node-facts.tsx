@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiAclEntry, ApiLifetime, ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiLifetime, ApiStat } from '../../subtree/api/api-types.ts';
 import { href } from '../frame/router.ts';
 import { formatDuration, formatNumber } from '../text/format.ts';
 import { Name } from '../ui/text.tsx';

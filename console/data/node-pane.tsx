@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { equalData } from '../../lib/text/equal-data.ts';
 import { readablePath } from '../../lib/text/readable-name.ts';
-import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiNode, ApiStat } from '../../subtree/api/api-types.ts';
 import { me } from '../api/caller.ts';
 import { lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';

@@ -1,4 +1,4 @@
-import type { ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { toBytes } from '../text/bytes.ts';
 import { joinBytes, toApiData } from './value-codec.ts';
 

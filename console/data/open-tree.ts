@@ -1,7 +1,7 @@
 /** Connects the model of the tree to the API. */
 import { signal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
-import type { ApiTreeChildren, TreeChildrenQuery } from '../../znodes/api/tree-types.ts';
+import type { ApiTreeChildren, TreeChildrenQuery } from '../../subtree/api/tree-types.ts';
 import { generation, get, hasCode } from '../api/client.ts';
 import type { DataRoute } from './data-route.ts';
 import { TreeModel, type TreePorts } from './tree-model.ts';

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
-import type { UndoTarget } from '../../znodes/api/undo-types.ts';
+import type { UndoTarget } from '../../subtree/api/undo-types.ts';
 import { navigate, route } from '../frame/router.ts';
 import { go } from './data-route.ts';
 import { OnDemand } from './on-demand.tsx';

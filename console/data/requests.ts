@@ -1,5 +1,5 @@
 /** The requests that several parts of the data screen make. */
-import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiNode, ApiStat } from '../../subtree/api/api-types.ts';
 import type {
   ApiChanged,
   ApiEdit,
@@ -7,7 +7,7 @@ import type {
   ApiSizes,
   ApiSizesLine,
   ApiTreeNode,
-} from '../../znodes/api/tree-types.ts';
+} from '../../subtree/api/tree-types.ts';
 import { get, hasCode, lines, post } from '../api/client.ts';
 
 /** Sends changes as one transaction. Throws ApiFailure. */

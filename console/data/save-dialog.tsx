@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { equalData } from '../../lib/text/equal-data.ts';
 import { isJson } from '../../lib/text/is-json.ts';
-import type { ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { hasCode } from '../api/client.ts';
 import { decodeText, toBytes } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';

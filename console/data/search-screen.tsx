@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { readablePath } from '../../lib/text/readable-name.ts';
-import type { ApiMatch, ApiSearchDone, ApiSearchLine } from '../../znodes/api/tree-types.ts';
+import type { ApiMatch, ApiSearchDone, ApiSearchLine } from '../../subtree/api/tree-types.ts';
 import { lines } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href, param, setParams } from '../frame/router.ts';

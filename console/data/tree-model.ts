@@ -1,10 +1,10 @@
 import { childPath, isBelow } from '../../lib/text/znode-path.ts';
-import type { ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiStat } from '../../subtree/api/api-types.ts';
 import type {
   ApiTreeChildren,
   ApiWatched,
   TreeChildrenQuery,
-} from '../../znodes/api/tree-types.ts';
+} from '../../subtree/api/tree-types.ts';
 import { lineageOf, nameOf, parentOf } from './paths.ts';
 import { type Branch, type Child, indexOf, type Listing, layOut, positionOf } from './tree-rows.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { childPath } from '../../lib/text/znode-path.ts';
-import type { ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiStat } from '../../subtree/api/api-types.ts';
 import { lineageOf, nameOf } from './paths.ts';
 
 export type Child = {

@@ -1,7 +1,7 @@
 /** What the dialogs that create znodes share: the choice of an ACL, beside the parent’s. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry } from '../../subtree/api/api-types.ts';
 import { generation, hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { capitalized } from '../text/format.ts';

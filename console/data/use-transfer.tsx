@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { ApiImported } from '../../znodes/api/tree-types.ts';
+import type { ApiImported } from '../../subtree/api/tree-types.ts';
 import { me } from '../api/caller.ts';
 import { hasCode } from '../api/client.ts';
 import { type Query, useQuery } from '../api/use-query.ts';

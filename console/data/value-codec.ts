@@ -1,6 +1,6 @@
 /** Converts between the bytes of a value and text for an editor, without loss. */
 
-import type { ApiData } from '../../znodes/api/api-types.ts';
+import type { ApiData } from '../../subtree/api/api-types.ts';
 import { decodeText, type Encoding } from '../text/bytes.ts';
 
 /** 'crlf': every line of the value ends with CR LF, and `text` has LF in their place. */

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isJson } from '../../lib/text/is-json.ts';
-import type { ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';

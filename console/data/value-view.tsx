@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isJson } from '../../lib/text/is-json.ts';
-import type { ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { decodeText, toBytes } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiAdvice, ApiFinding } from '../../server/http/api/ensemble-types.ts';
+import type { ApiAdvice, ApiFinding } from '../../server/ops/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { isOutdated } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef } from 'preact/hooks';
-import type { ApiRates, ApiTop } from '../../server/http/api/ensemble-types.ts';
+import type { ApiRates, ApiTop } from '../../server/ops/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { ClientLink, Users } from '../clients/client-name.tsx';

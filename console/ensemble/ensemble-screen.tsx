@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiEnsemble, ApiVerdict } from '../../server/http/api/ensemble-types.ts';
+import type { ApiEnsemble, ApiVerdict } from '../../server/ops/http/api/ensemble-types.ts';
 import { isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Unlock } from '../clients/partial-reply.tsx';

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiEnsemble, ApiMember } from '../../server/http/api/ensemble-types.ts';
+import type { ApiEnsemble, ApiMember } from '../../server/ops/http/api/ensemble-types.ts';
 import { me } from '../api/caller.ts';
 import { act, canBeAdmin, NeedsAdmin } from '../clients/operator-action.tsx';
 import { formatCount } from '../text/format.ts';

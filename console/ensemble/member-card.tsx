@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiDisk, ApiMember } from '../../server/http/api/ensemble-types.ts';
+import type { ApiDisk, ApiMember } from '../../server/ops/http/api/ensemble-types.ts';
 import { isOutdated } from '../api/ensemble.ts';
 import { href } from '../frame/router.ts';
 import { capitalized, formatAge, formatBytes, formatCount, formatNumber } from '../text/format.ts';

@@ -1,5 +1,5 @@
 /** Joins the replies of `series` into the columns that the plots draw. */
-import type { ApiMemberSeries, ApiSeries } from '../../server/http/api/ensemble-types.ts';
+import type { ApiMemberSeries, ApiSeries } from '../../server/ops/http/api/ensemble-types.ts';
 
 export const WINDOW_MS: number = 15 * 60_000;
 /** A shorter history is drawn as a part of this time. */

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { ApiSeries } from '../../server/http/api/ensemble-types.ts';
+import type { ApiSeries } from '../../server/ops/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { isOutdated } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { ApiVerdict } from '../../server/http/api/ensemble-types.ts';
+import type { ApiVerdict } from '../../server/ops/http/api/ensemble-types.ts';
 import { canLogIn, isLoginOpen, me, meFailure } from '../api/caller.ts';
 import { lostSinceMs } from '../api/client.ts';
 import { ensemble, isOutdated, loadEnsemble } from '../api/ensemble.ts';

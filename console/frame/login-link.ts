@@ -1,6 +1,6 @@
 /** Links that log in: of `okapi console` with a code, and of a server's start with a ticket. */
 import { batch } from '@preact/signals';
-import type { ApiLogin, ApiMe } from '../../znodes/api/api-types.ts';
+import type { ApiLogin, ApiMe } from '../../subtree/api/api-types.ts';
 import { logIn, me } from '../api/caller.ts';
 import { ApiFailure, get, send, setTicket } from '../api/client.ts';
 import { toast } from '../ui/toast.tsx';

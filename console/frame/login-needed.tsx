@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { ApiMe } from '../../znodes/api/api-types.ts';
+import type { ApiMe } from '../../subtree/api/api-types.ts';
 import { openLogin } from '../api/caller.ts';
 import { Command } from '../ui/command.tsx';
 import type { Screen } from './router.ts';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiMe } from '../../znodes/api/api-types.ts';
+import type { ApiMe } from '../../subtree/api/api-types.ts';
 import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/caller.ts';
 import { ticket } from '../api/client.ts';
 import { unsavedCount } from '../api/viewer.ts';

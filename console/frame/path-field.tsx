@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ApiTreeChildren } from '../../znodes/api/tree-types.ts';
+import type { ApiTreeChildren } from '../../subtree/api/tree-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatCount } from '../text/format.ts';

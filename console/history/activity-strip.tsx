@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../lib/text/repeats.ts';
-import type { ApiActivity } from '../../znodes/api/api-types.ts';
+import type { ApiActivity } from '../../subtree/api/api-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { setParams } from '../frame/router.ts';

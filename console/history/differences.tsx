@@ -1,6 +1,6 @@
 /** Differences of values and ACLs, for rows and for plans. */
 import type { VNode } from 'preact';
-import type { ApiAclEntry, ApiChange, ApiData } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiChange, ApiData } from '../../subtree/api/api-types.ts';
 import { decodeText, toBytes, toText } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';
 import { visible } from '../text/visible.ts';

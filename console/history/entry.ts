@@ -1,5 +1,5 @@
-import type { ApiGap, Hex } from '../../znodes/api/api-types.ts';
-import type { ApiAuthoredRow } from '../../znodes/api/undo-types.ts';
+import type { ApiGap, Hex } from '../../subtree/api/api-types.ts';
+import type { ApiAuthoredRow } from '../../subtree/api/undo-types.ts';
 
 /** A line of a history. */
 export type Entry = ApiAuthoredRow | ApiGap;

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { isBelow } from '../../lib/text/znode-path.ts';
-import type { ApiGap } from '../../znodes/api/api-types.ts';
-import type { ApiAuthoredRow, UndoTarget } from '../../znodes/api/undo-types.ts';
+import type { ApiGap } from '../../subtree/api/api-types.ts';
+import type { ApiAuthoredRow, UndoTarget } from '../../subtree/api/undo-types.ts';
 import { OtherConsoles } from '../frame/frame.tsx';
 import { href, route, setParams } from '../frame/router.ts';
 import { formatNumber } from '../text/format.ts';

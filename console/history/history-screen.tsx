@@ -1,8 +1,8 @@
 import { Fragment, type VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { childPath } from '../../lib/text/znode-path.ts';
-import type { ApiReach } from '../../znodes/api/api-types.ts';
-import type { ApiRows, UndoTarget } from '../../znodes/api/undo-types.ts';
+import type { ApiReach } from '../../subtree/api/api-types.ts';
+import type { ApiRows, UndoTarget } from '../../subtree/api/undo-types.ts';
 import { me } from '../api/caller.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';

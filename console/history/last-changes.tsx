@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { UndoTarget } from '../../znodes/api/undo-types.ts';
+import type { UndoTarget } from '../../subtree/api/undo-types.ts';
 import { me } from '../api/caller.ts';
 import { useQuery } from '../api/use-query.ts';
 import { OtherConsoles } from '../frame/frame.tsx';

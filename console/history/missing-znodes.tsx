@@ -6,7 +6,7 @@ import type {
   ApiSessionShare,
   ApiUndoPlan,
   UndoTarget,
-} from '../../znodes/api/undo-types.ts';
+} from '../../subtree/api/undo-types.ts';
 import { formatCount } from '../text/format.ts';
 import { Notice } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';

@@ -11,7 +11,7 @@ import type {
   ApiUndoLine,
   ApiUndoPlan,
   UndoTarget,
-} from '../../znodes/api/undo-types.ts';
+} from '../../subtree/api/undo-types.ts';
 import { me, openLogin } from '../api/caller.ts';
 import { hasCode, lines, post } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { countOf } from '../../lib/text/repeats.ts';
-import type { ApiChange, ApiGap } from '../../znodes/api/api-types.ts';
-import type { ApiAuthoredRow } from '../../znodes/api/undo-types.ts';
+import type { ApiChange, ApiGap } from '../../subtree/api/api-types.ts';
+import type { ApiAuthoredRow } from '../../subtree/api/undo-types.ts';
 import { lines } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatNumber } from '../text/format.ts';

@@ -2,8 +2,8 @@
 import type { VNode } from 'preact';
 import { actionDoubt } from '../../lib/text/action-doubt.ts';
 import { countOf } from '../../lib/text/repeats.ts';
-import type { ApiOp } from '../../znodes/api/api-types.ts';
-import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
+import type { ApiOp } from '../../subtree/api/api-types.ts';
+import type { ApiAuthoredRow, ApiRows } from '../../subtree/api/undo-types.ts';
 import { me, openLogin } from '../api/caller.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';

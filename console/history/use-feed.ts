@@ -1,8 +1,8 @@
 /** The rows of a history: older pages on demand, and newer rows as they appear. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { canRepeat, foldRepeats } from '../../lib/text/repeats.ts';
-import type { ApiReach, Hex } from '../../znodes/api/api-types.ts';
-import type { ApiRows } from '../../znodes/api/undo-types.ts';
+import type { ApiReach, Hex } from '../../subtree/api/api-types.ts';
+import type { ApiRows } from '../../subtree/api/undo-types.ts';
 import { generation, get, hasCode } from '../api/client.ts';
 import { addToZxid, distinct, type Entry, zxidOf } from './entry.ts';
 

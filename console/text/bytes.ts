@@ -1,4 +1,4 @@
-import type { ApiData } from '../../znodes/api/api-types.ts';
+import type { ApiData } from '../../subtree/api/api-types.ts';
 
 /** Returns the bytes of a value; none for null. */
 export function toBytes(data: ApiData): Uint8Array<ArrayBuffer> {

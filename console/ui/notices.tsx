@@ -1,6 +1,6 @@
 /** What a screen says about its content: that it is missing, partial, refused or of the past. */
 import type { ComponentChildren, VNode } from 'preact';
-import type { ApiTimeChoices } from '../../znodes/api/api-types.ts';
+import type { ApiTimeChoices } from '../../subtree/api/api-types.ts';
 import { canLogIn, me, openLogin } from '../api/caller.ts';
 import { ApiFailure, hasCode, isRefusal } from '../api/client.ts';
 import { capitalized } from '../text/format.ts';

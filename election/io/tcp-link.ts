@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { setBytes } from '../../lib/copy-bytes.ts';
-import { tlsReason } from '../../lib/tls/tls-reason.ts';
+import { tlsReason } from '../../security/tls/tls-reason.ts';
 import type { Link, LinkEvents } from '../ports.ts';
 
 /**

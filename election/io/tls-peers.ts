@@ -1,14 +1,14 @@
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import { SYSTEM_NAMES, whyAddressRejected } from '../../lib/io/certificate-hosts.ts';
-import { notTrusted, PeerVerifier } from '../../lib/io/peer-verifier.ts';
-import { type AcceptedTls, TlsAcceptor } from '../../lib/io/tls-acceptor.ts';
 import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
-import { type NameRules, whyOtherServer } from '../../lib/tls/certificate-names.ts';
-import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
-import { tlsReason } from '../../lib/tls/tls-reason.ts';
-import { type TlsContext, toClientContext } from '../../lib/tls/tls-settings.ts';
 import { formatEndpoint } from '../../protocol/election-handshake.ts';
+import { type NameRules, whyOtherServer } from '../../security/tls/certificate-names.ts';
+import { SYSTEM_NAMES, whyAddressRejected } from '../../security/tls/io/certificate-hosts.ts';
+import { notTrusted, PeerVerifier } from '../../security/tls/io/peer-verifier.ts';
+import { type AcceptedTls, TlsAcceptor } from '../../security/tls/io/tls-acceptor.ts';
+import { SINGLE_HANDSHAKE } from '../../security/tls/single-handshake.ts';
+import { tlsReason } from '../../security/tls/tls-reason.ts';
+import { type TlsContext, toClientContext } from '../../security/tls/tls-settings.ts';
 import type { Trace } from '../ports.ts';
 import { remedyFor } from '../tls-remedy.ts';
 

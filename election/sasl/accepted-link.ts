@@ -1,5 +1,3 @@
-import type { SaslServer } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl-error.ts';
 import { readInitialMessage } from '../../protocol/election-handshake.ts';
 import {
   AuthStatus,
@@ -7,8 +5,10 @@ import {
   peekLearnerSid,
   readAuthMessage,
 } from '../../protocol/quorum-auth.ts';
+import type { SaslServer } from '../../security/sasl/mechanism.ts';
+import { SaslError } from '../../security/sasl-error.ts';
+import { type ServerId, serverIdFromInt64 } from '../membership/server-id.ts';
 import type { Link, LinkEvents } from '../ports.ts';
-import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
 import { HeldWrites } from './held-writes.ts';
 import type { PeerPort, SaslPeers } from './sasl-peers.ts';
 

@@ -1,6 +1,6 @@
-import type { SaslAttempt } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl-error.ts';
 import { AuthStatus, encodeAuthMessage, readAuthMessage } from '../../protocol/quorum-auth.ts';
+import type { SaslAttempt } from '../../security/sasl/mechanism.ts';
+import { SaslError } from '../../security/sasl-error.ts';
 import type { Link, LinkEvents } from '../ports.ts';
 import { HeldWrites } from './held-writes.ts';
 import type { PeerPort } from './sasl-peers.ts';

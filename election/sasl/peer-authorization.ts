@@ -1,6 +1,10 @@
-import { isSamePrincipal, type Principal, showPrincipal } from '../../lib/kerberos/principal.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
+import {
+  isSamePrincipal,
+  type Principal,
+  showPrincipal,
+} from '../../security/kerberos/principal.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
 
 export const TRUSTED_REALMS = 'quorum.auth.kerberos.trustedRealms';
 export const TRUSTED_PRINCIPALS = 'quorum.auth.kerberos.trustedPrincipals';

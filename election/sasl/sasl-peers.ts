@@ -1,8 +1,8 @@
-import { digestMd5Login } from '../../lib/sasl/digest-md5/digest-md5-login.ts';
-import { DigestMd5Server } from '../../lib/sasl/digest-md5/digest-md5-server.ts';
-import type { SaslLogin, SaslServer } from '../../lib/sasl/mechanism.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
+import { digestMd5Login } from '../../security/sasl/digest-md5/digest-md5-login.ts';
+import { DigestMd5Server } from '../../security/sasl/digest-md5/digest-md5-server.ts';
+import type { SaslLogin, SaslServer } from '../../security/sasl/mechanism.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
 
 /** How the servers of an ensemble authenticate among themselves by SASL. */
 export type SaslPeers = {

@@ -1,4 +1,4 @@
-import type { ServerId } from '../server-id.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import { agree, type CastVote } from './vote.ts';
 
 /** The last vote of each voter: either of one round, or of servers whose election is over. */

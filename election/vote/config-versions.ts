@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Notification } from '../../protocol/notification.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
 
 /**

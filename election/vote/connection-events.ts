@@ -1,5 +1,5 @@
+import type { ServerId } from '../membership/server-id.ts';
 import type { PeerEndpoint } from '../ports.ts';
-import type { ServerId } from '../server-id.ts';
 
 /** Identifies a connection, dialled or accepted. */
 export type LinkId = number;

@@ -6,8 +6,13 @@ import {
 } from '../../protocol/election-handshake.ts';
 import { FrameReader } from '../../protocol/framing.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
+import {
+  type ServerId,
+  serverIdFromInt64,
+  serverIdToInt64,
+  toServerId,
+} from '../membership/server-id.ts';
 import type { Millis, PeerEndpoint, Trace } from '../ports.ts';
-import { type ServerId, serverIdFromInt64, serverIdToInt64, toServerId } from '../server-id.ts';
 import type {
   ConnectionInput,
   ConnectionOptions,

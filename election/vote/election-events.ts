@@ -1,10 +1,10 @@
 import type { Int64 } from 'jute-ts';
 import type { Notification, OutgoingNotification, PeerState } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { Lineage, LineageConflict } from '../lineage.ts';
-import type { Oracle } from '../oracle.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
+import type { Lineage, LineageConflict } from '../membership/lineage.ts';
+import type { Oracle } from '../membership/oracle.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { ListDifference } from './other-lists.ts';
 import type { Candidate, Vote } from './vote.ts';
 

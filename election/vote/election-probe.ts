@@ -7,8 +7,8 @@ import {
   NO_PROPOSAL,
   type Notification,
 } from '../../protocol/notification.ts';
+import { serverIdToInt64, toServerId } from '../membership/server-id.ts';
 import type { Clock, Network, PeerEndpoint } from '../ports.ts';
-import { serverIdToInt64, toServerId } from '../server-id.ts';
 import { MAX_ELECTION_FRAME_BYTES } from './connection-manager.ts';
 
 /** Smallest sid of a probe. The sid of a server has at most 15 digits. */

@@ -8,7 +8,10 @@ import {
   type PeerState,
 } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { Lineage, LineageConflict } from '../lineage.ts';
+import type { Lineage, LineageConflict } from '../membership/lineage.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
+import type { ServerLine } from '../membership/server-line.ts';
 import type {
   Clock,
   Link,
@@ -20,9 +23,6 @@ import type {
   PeerEndpoint,
   Trace,
 } from '../ports.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
-import type { ServerLine } from '../server-line.ts';
 import { ConfigVersions } from './config-versions.ts';
 import type { ConnectionInput, ConnectionOutput, LinkId } from './connection-events.ts';
 import { ConnectionManager } from './connection-manager.ts';

@@ -1,6 +1,6 @@
 import type { PeerState } from '../../protocol/notification.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { Millis } from '../ports.ts';
-import type { ServerId } from '../server-id.ts';
 import type { RunningElection } from './running-election.ts';
 import type { Vote } from './vote.ts';
 

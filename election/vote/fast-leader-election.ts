@@ -14,11 +14,11 @@ import {
   type OutgoingNotification,
   type PeerState,
 } from '../../protocol/notification.ts';
-import { formatLineage } from '../lineage.ts';
+import { formatLineage } from '../membership/lineage.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import { QuorumView } from '../membership/quorum-view.ts';
+import { type ServerId, serverIdFromInt64, serverIdToInt64 } from '../membership/server-id.ts';
 import type { Millis, Trace } from '../ports.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import { QuorumView } from '../quorum-view.ts';
-import { type ServerId, serverIdFromInt64, serverIdToInt64 } from '../server-id.ts';
 import type {
   ElectionInput,
   ElectionOptions,
@@ -54,7 +54,7 @@ const REPEAT_MS = 60_000;
  * server follows it when a quorum names it and the leader itself reports that it leads.
  *
  * Whether this server may vote or be a candidate at all is an input, which
- * `server/role/joining/vote-eligibility.ts` and `Member.mayBeCandidate` decide.
+ * `server/replica/role/joining/vote-eligibility.ts` and `Member.mayBeCandidate` decide.
  *
  * The result is a hint, as in ZAB. If messages are lost, two servers can reach different results.
  * ZAB's discovery phase then lets at most one of them lead.

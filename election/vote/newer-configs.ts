@@ -1,7 +1,7 @@
 import type { Notification } from '../../protocol/notification.ts';
+import { type QuorumConfig, QuorumConfigError } from '../membership/quorum-config.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { Millis, Trace } from '../ports.ts';
-import { type QuorumConfig, QuorumConfigError } from '../quorum-config.ts';
-import type { ServerId } from '../server-id.ts';
 import type { ElectionOptions } from './election-events.ts';
 import { isEarlierConfig, laterConfig } from './notified-config.ts';
 import type { OtherHistories } from './other-histories.ts';

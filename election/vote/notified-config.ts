@@ -1,5 +1,5 @@
 import { compareInt64, int64FromHex } from '../../protocol/int64.ts';
-import { QuorumConfig, QuorumConfigError } from '../quorum-config.ts';
+import { QuorumConfig, QuorumConfigError } from '../membership/quorum-config.ts';
 
 /** Returns the configuration in a notification; null if it is invalid. */
 export function parseNotifiedConfig(text: string): QuorumConfig | null {

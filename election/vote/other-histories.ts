@@ -1,7 +1,12 @@
 import { equalInt64 } from '../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../protocol/notification.ts';
-import { type Lineage, type LineageConflict, lineageConflict, parseLineage } from '../lineage.ts';
-import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
+import {
+  type Lineage,
+  type LineageConflict,
+  lineageConflict,
+  parseLineage,
+} from '../membership/lineage.ts';
+import { type ServerId, serverIdFromInt64 } from '../membership/server-id.ts';
 import type { Candidate } from './vote.ts';
 
 /** The histories of other servers, as their notifications report them. */

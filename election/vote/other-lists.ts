@@ -1,7 +1,7 @@
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import type { QuorumConfig } from '../quorum-config.ts';
-import { canBeSeparate } from '../separate-quorums.ts';
-import type { ServerId } from '../server-id.ts';
+import type { QuorumConfig } from '../membership/quorum-config.ts';
+import { canBeSeparate } from '../membership/separate-quorums.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
 
 /** The server lines of a voter that differ from those of this server. */

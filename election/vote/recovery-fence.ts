@@ -1,8 +1,8 @@
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../protocol/notification.ts';
-import { isAcrossRecovery, type Lineage, parseLineage } from '../lineage.ts';
+import { isAcrossRecovery, type Lineage, parseLineage } from '../membership/lineage.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { Trace } from '../ports.ts';
-import type { ServerId } from '../server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
 import type { Candidate } from './vote.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert';
+import type { ServerId } from '../membership/server-id.ts';
 import type { Millis } from '../ports.ts';
-import type { ServerId } from '../server-id.ts';
 import type { ElectionOptions } from './election-events.ts';
 import type { CastVote } from './vote.ts';
 import type { Outcome, VoteTracker } from './vote-tracker.ts';

@@ -1,9 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { isOneOfTwo, type Oracle } from '../oracle.ts';
-import type { QuorumView } from '../quorum-view.ts';
-import type { ServerId } from '../server-id.ts';
+import { isOneOfTwo, type Oracle } from '../membership/oracle.ts';
+import type { QuorumView } from '../membership/quorum-view.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import { Ballots } from './ballots.ts';
 import type { OtherLists } from './other-lists.ts';
 import { type Candidate, type CastVote, compareHistories, outranks, type Vote } from './vote.ts';

@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import type { PeerState } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { ServerId } from '../server-id.ts';
+import type { ServerId } from '../membership/server-id.ts';
 
 /** A server that may lead, and its history. */
 export type Candidate = {

@@ -2,8 +2,8 @@ import assert from 'node:assert';
 import { Fifo } from '../../lib/fifo.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { QuorumVerifier } from '../quorum-verifier.ts';
-import type { ServerId } from '../server-id.ts';
+import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
+import type { ServerId } from '../membership/server-id.ts';
 
 /** A transaction that is proposed and later committed. */
 export interface Proposal {

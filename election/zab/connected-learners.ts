@@ -2,8 +2,8 @@ import { PacketType } from '../../protocol/packet-type.ts';
 import { encodeLong, informOfChange } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { QuorumVerifier } from '../quorum-verifier.ts';
-import { type ServerId, serverIdToInt64 } from '../server-id.ts';
+import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
+import { type ServerId, serverIdToInt64 } from '../membership/server-id.ts';
 import type { LeaderOptions, LeaderProposal } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { ServerId } from '../server-id.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { LeaderOptions } from './leader-effects.ts';
 import { CANNOT_TRUNCATE } from './sync-plan.ts';
 

@@ -3,7 +3,7 @@ import { PacketType } from '../../protocol/packet-type.ts';
 import { encodeEmptyPackets, encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
-import type { ServerId } from '../server-id.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';

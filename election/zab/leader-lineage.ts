@@ -10,7 +10,7 @@ import {
   type LineageConflict,
   lineageConflict,
   NO_EPOCH_IDS,
-} from '../lineage.ts';
+} from '../membership/lineage.ts';
 import type { LearnerOptions } from './learner-effects.ts';
 
 type Own = Pick<LearnerOptions, 'lineage' | 'currentEpoch' | 'lastZxid'>;

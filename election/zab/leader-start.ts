@@ -1,7 +1,7 @@
 import { compareInt64 } from '../../protocol/int64.ts';
-import { type EpochIds, isAcrossRecovery, withEpochId } from '../lineage.ts';
-import type { QuorumVerifier } from '../quorum-verifier.ts';
-import { type ServerId, toServerId } from '../server-id.ts';
+import { type EpochIds, isAcrossRecovery, withEpochId } from '../membership/lineage.ts';
+import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
+import { type ServerId, toServerId } from '../membership/server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import { Establishment, type LeaderPhase } from './establishment.ts';
 import type { HistorySync } from './history-sync.ts';

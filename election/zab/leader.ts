@@ -15,8 +15,8 @@ import {
 import { encodePacket } from '../../protocol/quorum-packet.ts';
 import { firstZxidOf, isBeyondEpoch, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
-import type { QuorumVerifier } from '../quorum-verifier.ts';
-import type { ServerId } from '../server-id.ts';
+import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import { Broadcast } from './broadcast.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { ConnectedLearners } from './connected-learners.ts';

@@ -2,8 +2,8 @@ import type { Int64 } from 'jute-ts';
 import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import type { TouchedSession } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { EpochIds, Lineage, LineageConflict } from '../lineage.ts';
-import type { ServerId } from '../server-id.ts';
+import type { EpochIds, Lineage, LineageConflict } from '../membership/lineage.ts';
+import type { ServerId } from '../membership/server-id.ts';
 
 export type LearnerOptions = {
   readonly kind: 'follower' | 'observer' | 'witness';

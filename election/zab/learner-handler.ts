@@ -33,8 +33,8 @@ import {
 } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { formatLineage, type Lineage } from '../lineage.ts';
-import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
+import { formatLineage, type Lineage } from '../membership/lineage.ts';
+import { type ServerId, serverIdFromInt64 } from '../membership/server-id.ts';
 import { AwaitedAcks } from './awaited-acks.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { type LearnerItem, LearnerQueue } from './learner-queue.ts';

@@ -27,8 +27,8 @@ import {
 import { encodePacket, encodePingReply, encodeQuorumPacket } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { isAcrossRecovery, parseLineage } from '../lineage.ts';
-import { serverIdToInt64 } from '../server-id.ts';
+import { isAcrossRecovery, parseLineage } from '../membership/lineage.ts';
+import { serverIdToInt64 } from '../membership/server-id.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { LeaderLineage } from './leader-lineage.ts';
 import type { LearnerEffects, LearnerOptions, Rejection } from './learner-effects.ts';

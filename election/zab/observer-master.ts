@@ -13,8 +13,8 @@ import {
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
-import type { Lineage } from '../lineage.ts';
-import { serverIdToInt64, toServerId } from '../server-id.ts';
+import type { Lineage } from '../membership/lineage.ts';
+import { serverIdToInt64, toServerId } from '../membership/server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';

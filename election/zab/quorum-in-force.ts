@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { equalInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { JointVerifier, type QuorumVerifier } from '../quorum-verifier.ts';
+import { JointVerifier, type QuorumVerifier } from '../membership/quorum-verifier.ts';
 import type { Broadcast, Proposal } from './broadcast.ts';
 
 /** A change of the ensemble, as its leader needs it. */

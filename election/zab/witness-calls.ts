@@ -3,7 +3,7 @@ import { PacketType } from '../../protocol/packet-type.ts';
 import { WITNESS_DIFF } from '../../protocol/quorum-bodies.ts';
 import { encodeEmptyPackets, encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { ServerId } from '../server-id.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import type { SyncSource } from './history-sync.ts';
 import type { LeaderOptions } from './leader-effects.ts';

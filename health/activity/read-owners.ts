@@ -1,8 +1,8 @@
 import { childPath } from '../../lib/text/znode-path.ts';
 import { equalInt64, INT64_ZERO, int64ToNumber } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
-import { toHex } from '../../znodes/api/api-json.ts';
-import type { TreeEntry, TreeReader, Unread } from '../../znodes/tree/tree-port.ts';
+import { toHex } from '../../subtree/api/api-json.ts';
+import type { TreeEntry, TreeReader, Unread } from '../../subtree/tree/tree-port.ts';
 import { type Contender, contendersOf, holdersOf } from './lock-queue.ts';
 
 /** The part of a Stat that tells who has a znode, and since when. Ids are as in `0x1f`. */

@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Need } from '../../server/admin/access.ts';
+import type { Need } from '../../server/ops/admin/access.ts';
 import {
   API_ROUTES,
   COMMAND_LIST,
   COMMAND_ROUTES,
   PATH_ROUTES,
   type Route,
-} from '../../server/http/access-table.ts';
+} from '../../server/ops/http/access-table.ts';
 import { DOCS } from './docs-folder.ts';
 
 const PAGE = path.join(DOCS, 'reference/http.md');
-const MARK = '<!-- `npm run docs` writes this table from server/http/access-table.ts. -->\n\n';
+const MARK = '<!-- `npm run docs` writes this table from server/ops/http/access-table.ts. -->\n\n';
 
 /** Returns docs/reference/http.md with the current table of access; the rest is written by hand. */
 export function httpPage(): string {

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import type { ClientKerberos, KerberosNames } from '../../config/config-type.ts';
-import { KerberosAcceptor } from '../../lib/kerberos/acceptor.ts';
-import { followKeytab } from '../../lib/kerberos/io/follow-keytab.ts';
-import { showPrincipal } from '../../lib/kerberos/principal.ts';
-import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
-import { GssapiServer } from '../../lib/sasl/gssapi/gssapi-server.ts';
-import type { SaslServer } from '../../lib/sasl/mechanism.ts';
-import { SaslPrincipals } from '../auth/sasl-principals.ts';
+import { KerberosAcceptor } from '../../security/kerberos/acceptor.ts';
+import { followKeytab } from '../../security/kerberos/io/follow-keytab.ts';
+import { showPrincipal } from '../../security/kerberos/principal.ts';
+import { ReplayCache } from '../../security/kerberos/replay-cache.ts';
+import { GssapiServer } from '../../security/sasl/gssapi/gssapi-server.ts';
+import type { SaslServer } from '../../security/sasl/mechanism.ts';
+import { SaslPrincipals } from '../clients/auth/sasl-principals.ts';
 
 /** Returns the source of GSSAPI exchanges with clients. `stop` ends the polling of the keytab. */
 export function acceptKerberosClients(

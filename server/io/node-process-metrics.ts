@@ -3,7 +3,6 @@ import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
 import type { Timer } from '../../lib/clock.ts';
-import type { SystemFacts } from '../management/status-reporter.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
   type Labels,
@@ -11,7 +10,8 @@ import {
   type MetricFamily,
   singleValue,
 } from '../metrics/metric-family.ts';
-import type { ProcessMetrics } from '../metrics/prometheus.ts';
+import type { SystemFacts } from '../ops/backend/status-reporter.ts';
+import type { ProcessMetrics } from '../ops/prometheus/prometheus.ts';
 import { loadDefaultMetrics } from './default-metrics.ts';
 import { EventLoopMonitor } from './event-loop-monitor.ts';
 import { GarbageCollections } from './garbage-collections.ts';

@@ -1,5 +1,5 @@
 import type { PeerKerberosConfig } from '../../config/config-type.ts';
-import type { QuorumConfig } from '../../election/quorum-config.ts';
+import type { QuorumConfig } from '../../election/membership/quorum-config.ts';
 import {
   hostsOfMembers,
   type MemberHosts,
@@ -7,25 +7,29 @@ import {
   refusalOf,
 } from '../../election/sasl/peer-authorization.ts';
 import type { PeerAcceptor, PeerKerberos } from '../../election/sasl/sasl-peers.ts';
-import { KerberosAcceptor } from '../../lib/kerberos/acceptor.ts';
-import { canonicalHost } from '../../lib/kerberos/io/canonical-host.ts';
-import { followKeytab } from '../../lib/kerberos/io/follow-keytab.ts';
-import { openTickets, SYSTEM_INITIATOR, TICKET_CLOCK } from '../../lib/kerberos/io/open-tickets.ts';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
+import type { Log } from '../../lib/log.ts';
+import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
+import { isWildcard } from '../../protocol/election-handshake.ts';
+import { KerberosAcceptor } from '../../security/kerberos/acceptor.ts';
+import { canonicalHost } from '../../security/kerberos/io/canonical-host.ts';
+import { followKeytab } from '../../security/kerberos/io/follow-keytab.ts';
+import {
+  openTickets,
+  SYSTEM_INITIATOR,
+  TICKET_CLOCK,
+} from '../../security/kerberos/io/open-tickets.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
 import {
   formatPrincipal,
   type Principal,
   parsePrincipal,
   showPrincipal,
-} from '../../lib/kerberos/principal.ts';
-import type { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
-import { TicketError } from '../../lib/kerberos/ticket-error.ts';
-import { TicketRenewer, type TicketRenewerPorts } from '../../lib/kerberos/ticket-renewer.ts';
-import type { Log } from '../../lib/log.ts';
-import { LogRateLimiter } from '../../lib/log-rate-limiter.ts';
-import { gssapiLogin } from '../../lib/sasl/gssapi/gssapi-login.ts';
-import { GssapiServer } from '../../lib/sasl/gssapi/gssapi-server.ts';
-import { isWildcard } from '../../protocol/election-handshake.ts';
+} from '../../security/kerberos/principal.ts';
+import type { ReplayCache } from '../../security/kerberos/replay-cache.ts';
+import { TicketError } from '../../security/kerberos/ticket-error.ts';
+import { TicketRenewer, type TicketRenewerPorts } from '../../security/kerberos/ticket-renewer.ts';
+import { gssapiLogin } from '../../security/sasl/gssapi/gssapi-login.ts';
+import { GssapiServer } from '../../security/sasl/gssapi/gssapi-server.ts';
 
 export type OwnServer = {
   /** The member for which no ticket is needed. */

@@ -2,9 +2,9 @@ import type { EnsembleConfig } from '../../config/config-type.ts';
 import { TcpNetwork } from '../../election/io/tcp-network.ts';
 import { TlsPeers } from '../../election/io/tls-peers.ts';
 import type { PeerKerberos } from '../../election/sasl/sasl-peers.ts';
-import { openTls } from '../../lib/io/open-tls.ts';
 import type { Log } from '../../lib/log.ts';
-import type { TlsFamilies } from '../metrics/tls-families.ts';
+import { openTls } from '../../security/tls/io/open-tls.ts';
+import type { TlsFamilies } from '../ops/prometheus/tls-families.ts';
 import { StartError } from '../start-error.ts';
 import type { OwnServer } from './open-peer-kerberos.ts';
 

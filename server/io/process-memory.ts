@@ -5,7 +5,7 @@ import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import type { GarbagePolicy } from '../../storage/garbage-policy.ts';
 import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
-import { LiveHeap, oldGenerationLimitBytes } from '../memory/live-heap.ts';
+import { LiveHeap, oldGenerationLimitBytes } from '../clients/memory/live-heap.ts';
 import {
   CGROUP_FILES,
   type CgroupFiles,
@@ -16,7 +16,7 @@ import {
   type MemorySource,
   machineLevel,
   memoryCgroups,
-} from '../memory/memory-levels.ts';
+} from '../clients/memory/memory-levels.ts';
 import { KernelFiles } from './kernel-files.ts';
 
 /**

@@ -6,9 +6,9 @@ import {
 } from '../../config/sasl/reload-passwords.ts';
 import { decodeText } from '../../lib/decode-text.ts';
 import { FollowedFile } from '../../lib/io/followed-file.ts';
-import type { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
-import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
+import type { ReplayCache } from '../../security/kerberos/replay-cache.ts';
+import type { SaslCredentials } from '../clients/auth/sasl-exchanges.ts';
 
 type Users = ReadonlyMap<string, string>;
 

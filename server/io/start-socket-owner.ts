@@ -1,7 +1,7 @@
 import type { Config } from '../../config/config-type.ts';
+import type { ProcessResources } from '../ops/startup/process-resources.ts';
+import { planThreads } from '../ops/startup/thread-plan.ts';
 import { StartError } from '../start-error.ts';
-import type { ProcessResources } from '../startup/process-resources.ts';
-import { planThreads } from '../startup/thread-plan.ts';
 import type { SocketOwner } from './sockets/client-listener.ts';
 import { serveSocket } from './sockets/serve-socket.ts';
 import { SocketListener } from './sockets/socket-listener.ts';

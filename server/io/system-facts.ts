@@ -4,10 +4,10 @@ import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
-import { environmentOf } from '../admin/environment.ts';
-import type { Environment, SnapshotStatus } from '../admin/server-status.ts';
-import type { SystemFacts } from '../management/status-reporter.ts';
-import { softLimitIn } from '../startup/process-resources.ts';
+import { environmentOf } from '../ops/admin/environment.ts';
+import type { SystemFacts } from '../ops/backend/status-reporter.ts';
+import { softLimitIn } from '../ops/startup/process-resources.ts';
+import type { Environment, SnapshotStatus } from '../server-status.ts';
 
 /** `/proc/self/limits` has about 1,400 bytes. */
 const LIMITS_BYTES = 4096;

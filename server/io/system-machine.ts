@@ -5,24 +5,28 @@ import { createServer, isIP } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { SYSTEM_NAMES } from '../../lib/io/certificate-hosts.ts';
 import { whenResolverReady } from '../../lib/io/dns/system-lookup.ts';
-import { loadTls } from '../../lib/io/load-tls.ts';
-import { tryHandshake } from '../../lib/io/trial-handshake.ts';
-import { readCertificate } from '../../lib/tls/certificate.ts';
-import { deadlinesOf } from '../../lib/tls/deadlines.ts';
-import { fromPem } from '../../lib/tls/pem.ts';
-import type { TlsContext, TlsSettings } from '../../lib/tls/tls-settings.ts';
+import { readCertificate } from '../../security/tls/certificate.ts';
+import { deadlinesOf } from '../../security/tls/deadlines.ts';
+import { SYSTEM_NAMES } from '../../security/tls/io/certificate-hosts.ts';
+import { loadTls } from '../../security/tls/io/load-tls.ts';
+import { tryHandshake } from '../../security/tls/io/trial-handshake.ts';
+import { fromPem } from '../../security/tls/pem.ts';
+import type { TlsContext, TlsSettings } from '../../security/tls/tls-settings.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
-import type { TokenFacts } from '../http/token.ts';
-import { type ProcessResources, readResources, softLimitIn } from '../startup/process-resources.ts';
+import type { TokenFacts } from '../ops/http/token.ts';
+import {
+  type ProcessResources,
+  readResources,
+  softLimitIn,
+} from '../ops/startup/process-resources.ts';
 import type {
   ListenProblem,
   OwnCertificate,
   PathFacts,
   StartMachine,
   TlsFacts,
-} from '../startup/start-machine.ts';
+} from '../ops/startup/start-machine.ts';
 import { readTokenFile } from './http/token-file.ts';
 
 /** Time limit for the resolution of a name. A slower name is useless for a start. */

@@ -1,12 +1,12 @@
 import type { ClientKerberos } from '../../config/config-type.ts';
-import { KdcNetwork } from '../../lib/kerberos/io/kdc-network.ts';
-import { SYSTEM_INITIATOR } from '../../lib/kerberos/io/open-tickets.ts';
-import { KdcClient } from '../../lib/kerberos/kdc-client.ts';
-import { usableKeys } from '../../lib/kerberos/keytab.ts';
-import { LoginError } from '../../lib/kerberos/login-error.ts';
-import { decryptTicket } from '../../lib/kerberos/service-keys.ts';
-import { decodeTicket } from '../../lib/kerberos/ticket.ts';
-import { TicketError } from '../../lib/kerberos/ticket-error.ts';
+import { KdcNetwork } from '../../security/kerberos/io/kdc-network.ts';
+import { SYSTEM_INITIATOR } from '../../security/kerberos/io/open-tickets.ts';
+import { KdcClient } from '../../security/kerberos/kdc-client.ts';
+import { usableKeys } from '../../security/kerberos/keytab.ts';
+import { LoginError } from '../../security/kerberos/login-error.ts';
+import { decryptTicket } from '../../security/kerberos/service-keys.ts';
+import { decodeTicket } from '../../security/kerberos/ticket.ts';
+import { TicketError } from '../../security/kerberos/ticket-error.ts';
 
 /**
  * Logs in at the KDC as the server's principal, gets a ticket for that principal as a client would,

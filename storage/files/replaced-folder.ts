@@ -3,7 +3,7 @@ import type { Int64 } from 'jute-ts';
 import { objectOf, parseShaped } from '../../lib/json-shape.ts';
 import { compactUtcTime, parseCompactUtcTime } from '../../lib/utc-time.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
+import { readSmallFile } from '../disk/read-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import type { Disk, LogClock } from '../ports.ts';
 import type { DataDirectories } from './data-directories.ts';

@@ -4,7 +4,7 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.
 import { zxidToString } from '../../protocol/zxid.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
-import { withOpenFile } from '../disk/read-small-file.ts';
+import { withOpenFile } from '../disk/read-file.ts';
 import { temporaryPath } from '../disk/replace-file.ts';
 import { type ReadingDisk, reportingReads } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';

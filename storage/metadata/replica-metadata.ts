@@ -1,6 +1,6 @@
 import { decodeText } from '../../lib/decode-text.ts';
 import { isLostContent } from '../disk/disk-full.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
+import { readSmallFile } from '../disk/read-file.ts';
 import type { Disk } from '../ports.ts';
 import {
   COMMIT_RECORD_BYTES,

@@ -1,6 +1,6 @@
 import { compareInt64, INT64_ZERO, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
+import { readSmallFile } from '../disk/read-file.ts';
 import type { Disk } from '../ports.ts';
 import { checksumOf } from './checksum.ts';
 import { METADATA } from './metadata-names.ts';

@@ -6,7 +6,7 @@ import { zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../database.ts';
 import { isLostContent } from '../disk/disk-full.ts';
 import { isThere, removeFolder, removeIfThere } from '../disk/disk-promises.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
+import { readSmallFile } from '../disk/read-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../disk/replace-file.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
 import {

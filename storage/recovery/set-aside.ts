@@ -3,7 +3,7 @@ import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
-import { withOpenFile } from '../disk/read-small-file.ts';
+import { withOpenFile } from '../disk/read-file.ts';
 import { type StartWritePorts, writeAtStart } from '../disk/retry-while-disk-full.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {

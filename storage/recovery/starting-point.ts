@@ -7,7 +7,7 @@ import { loadCheckpoint, readMeta } from '../checkpoint/checkpoint-reader.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import { Database } from '../database.ts';
-import { withOpenFile } from '../disk/read-small-file.ts';
+import { withOpenFile } from '../disk/read-file.ts';
 import type { DataFiles, ZxidFile } from '../files/data-directories.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
 import { asDamage, RecoveryError } from '../recovery-error.ts';

@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { nullIfMissing } from '../../lib/error-code.ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
 import { ifLost } from '../disk/disk-full.ts';
-import { fileSize, withOpenFile } from '../disk/read-small-file.ts';
+import { fileSize, withOpenFile } from '../disk/read-file.ts';
 import { type DataDirectories, findDataFiles, type ZxidFile } from '../files/data-directories.ts';
 import type { Disk, ReadableFile } from '../ports.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { compactUtcTime } from '../../lib/utc-time.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
-import { fileSize } from '../disk/read-small-file.ts';
+import { fileSize } from '../disk/read-file.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
   type DatedFolder,

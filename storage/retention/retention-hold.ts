@@ -3,7 +3,7 @@ import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, INT64_ZERO, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
-import { readSmallFile } from '../disk/read-small-file.ts';
+import { readSmallFile } from '../disk/read-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, LogClock } from '../ports.ts';

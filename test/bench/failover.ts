@@ -18,7 +18,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { compileFailingFiles } from '../fault/failing-files.ts';
+import { compileFailingFiles } from '../system/fault/failing-files.ts';
 import { fillTree } from './at-size/fill.ts';
 import { apache, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { BenchEnsemble } from './failover/bench-ensemble.ts';

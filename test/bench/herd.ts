@@ -17,7 +17,7 @@
  */
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { MemoryCgroup } from '../fault/memory-cgroup.ts';
+import { MemoryCgroup } from '../system/fault/memory-cgroup.ts';
 import { apache } from './at-size/servers.ts';
 import { Comparison, type Figure } from './failover/comparison.ts';
 import { type Outcome, okapiOfImage, runShape } from './herd/run-shape.ts';

@@ -1,4 +1,4 @@
-import { enterLoopbackOnly } from '../apps/loopback-only.ts';
+import { enterLoopbackOnly } from '../compat/apps/loopback-only.ts';
 
 /** Runs the benchmark `name` again in a network namespace of its own, and returns only there. */
 export function enterOwnNetwork(name: string): void {

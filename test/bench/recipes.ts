@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { connect } from '../../client/index.ts';
-import { RecipeProcess } from '../interop/recipe-process.ts';
+import { RecipeProcess } from '../compat/recipes/recipe-process.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { cpuMs, processMemory } from './at-size/process-facts.ts';
 import { table } from './at-size/report.ts';

@@ -13,8 +13,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { connect, type MultiOp, type OkapiClient } from '../../client/index.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import { BusyEnsemble } from '../soak/busy-ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { BusyEnsemble } from '../system/soak/busy-ensemble.ts';
 import { record } from './samples.ts';
 
 const REPORT = `data:text/javascript,process.on('exit',()=>console.error(JSON.stringify(process.resourceUsage())))`;

@@ -10,7 +10,7 @@ import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { median } from '../../cli/bench/figures.ts';
 import { fittedTable } from '../../cli/output/fitted-table.ts';
-import type { Surroundings } from '../fault/vip/address-network.ts';
+import type { Surroundings } from '../system/fault/vip/address-network.ts';
 import { record } from './samples.ts';
 import { Contestant } from './vip/contestant.ts';
 import type { Change } from './vip/holder-log.ts';

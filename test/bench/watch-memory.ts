@@ -5,7 +5,7 @@
  *
  * Each arrangement is measured in a table of its own. The figures include the paths.
  */
-import { WatchMode, WatchTable } from '../../server/watch/watch-table.ts';
+import { WatchMode, WatchTable } from '../../server/clients/watch/watch-table.ts';
 
 const WATCHES = Number(process.argv[2] ?? 1_000_000);
 

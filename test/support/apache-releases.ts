@@ -10,10 +10,10 @@ export type ApacheRelease = {
 };
 
 /**
- * Directory of the jars from the Maven project test/interop/java/releases, relative to
+ * Directory of the jars from the Maven project test/compat/java/releases, relative to
  * dist/test/support.
  */
-const JARS = inRepository('test/interop/java/releases/target');
+const JARS = inRepository('test/compat/java/releases/target');
 const MAVEN_VERSIONS = ['3.4.14', '3.5.10', '3.6.4', '3.7.2'] as const;
 
 /** Returns one release of each version line before 3.10; 3.8 is Debian's. */
@@ -35,7 +35,7 @@ function findMavenRelease(version: string): ApacheInstallation {
   if (apache.kind === 'missing') return apache;
   const folder = path.join(JARS, version);
   if (!existsSync(folder) || readdirSync(folder).length === 0) {
-    const reason = `there is no Apache ZooKeeper ${version} here: run \`mvn -f test/interop/java/releases/pom.xml package\``;
+    const reason = `there is no Apache ZooKeeper ${version} here: run \`mvn -f test/compat/java/releases/pom.xml package\``;
     return { kind: 'missing', reason };
   }
   const classpath = [folder, path.join(JARS, 'common')].map((jars) => path.join(jars, '*'));

@@ -36,7 +36,7 @@ const LOGBACK = `<configuration>
 
 /**
  * Finds java and the jars of the reference: the classpath in ZOOKEEPER_CLASSPATH, or the jars of
- * the Maven project test/interop/java. Debian's 3.8 is no substitute, because its replies, metrics
+ * the Maven project test/compat/java. Debian's 3.8 is no substitute, because its replies, metrics
  * and logs differ.
  */
 export function findApache(): ApacheInstallation {
@@ -51,7 +51,7 @@ export function findApache(): ApacheInstallation {
   }
   return {
     kind: 'missing',
-    reason: `there are no jars of Apache ZooKeeper ${REFERENCE_VERSION} here: run \`mvn -f test/interop/java/pom.xml package\`, or set ZOOKEEPER_CLASSPATH`,
+    reason: `there are no jars of Apache ZooKeeper ${REFERENCE_VERSION} here: run \`mvn -f test/compat/java/pom.xml package\`, or set ZOOKEEPER_CLASSPATH`,
   };
 }
 
@@ -108,7 +108,7 @@ export function skipWithoutAdminServer(): string | false {
   const { CI } = process.env;
   const jars = mavenJars();
   if (CI === 'true' || jars.some((jar) => jar.startsWith('jetty-server-'))) return false;
-  return 'the AdminServer needs jetty: run `mvn -f test/interop/java/pom.xml package`';
+  return 'the AdminServer needs jetty: run `mvn -f test/compat/java/pom.xml package`';
 }
 
 /**

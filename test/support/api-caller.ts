@@ -1,6 +1,6 @@
 import type { OkapiClient } from '../../client/index.ts';
-import type { ApiProblem } from '../../znodes/api/api-types.ts';
-import type { ApiChangeDetails, ApiChanged, ApiEdit } from '../../znodes/api/tree-types.ts';
+import type { ApiProblem } from '../../subtree/api/api-types.ts';
+import type { ApiChangeDetails, ApiChanged, ApiEdit } from '../../subtree/api/tree-types.ts';
 import { adminHeaders } from './admin-token.ts';
 
 export type Refusal = ApiProblem & { readonly status: number; readonly details?: ApiChangeDetails };

@@ -7,7 +7,7 @@ import { lineOf } from './source-scanner.ts';
 
 /** The only packages of the console. Each counts against its budget of bytes. */
 const PACKAGES = /^(preact|@preact\/signals|@codemirror\/|uplot$|diff$)/;
-const API_TYPES = /^(server\/http|znodes)\/api\/[a-z-]+-types\.ts$/;
+const API_TYPES = /^(server\/ops\/http|subtree)\/api\/[a-z-]+-types\.ts$/;
 const IMPORT = /(?:^(import|export)\s+(type\s)?[\s\w{},*$]*?|\bimport\(\s*)'([^']+)'/gm;
 
 const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string }[] = [

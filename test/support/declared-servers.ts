@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
-import { QuorumConfig } from '../../election/quorum-config.ts';
+import { QuorumConfig } from '../../election/membership/quorum-config.ts';
 import { type MemberReport, parseMemberReport } from '../../health/member-report.ts';
 import { withSlashes } from '../../lib/file-path.ts';
 import { ChildHandle } from './child-handle.ts';

@@ -15,32 +15,38 @@ export const SERVER_ORDER: readonly string[] = [
   'server-state.ts',
   'loading-server.ts',
   'create-peer.ts',
-  'management/',
+  'ops/server-ops.ts',
+  'ops/backend/',
+  'ops/startup/',
+  'ops/http/',
+  'ops/prometheus/',
+  'ops/blame/',
+  'ops/audit/',
+  'ops/admin/',
+  // The core begins here.
   'quorum-peer.ts',
-  'startup/',
-  'http/',
-  'role/',
-  'blame/',
-  'audit/',
-  'connection/',
-  'replica/',
-  'memory/',
-  'write-path/',
-  'session/',
-  'secrets/',
-  'request/',
-  'watch/',
-  'auth/',
-  'admin/',
+  'replica/role/',
+  'replica/store/',
+  'clients/connection/',
+  'clients/memory/',
+  'clients/write-path/',
+  'clients/session/',
+  'clients/secrets/',
+  'clients/request/',
+  'clients/watch/',
+  'clients/auth/',
+  'server-status.ts',
   'metrics/',
+  'limited-log.ts',
   'start-error.ts',
   'server-mode.ts',
   'turn-budgets.ts',
   'ports.ts',
 ];
 
-/** The folders of `znodes/`, by the same rule. */
-const ZNODES_ORDER = ['undo/', 'transfer/', 'history/', 'write/', 'browse/', 'tree/', 'api/'];
+/** The folders of `subtree/` and `history/`, by the same rule. */
+const SUBTREE_ORDER = ['transfer/', 'write/', 'browse/', 'tree/', 'api/'];
+const HISTORY_ORDER = ['undo/', 'reader/', 'files/'];
 
 /** The folders and files of `cli/`, by the same rule. */
 export const CLI_ORDER: readonly string[] = [
@@ -65,7 +71,8 @@ export const CLI_ORDER: readonly string[] = [
 const ORDERS = [
   { top: 'cli/', name: 'CLI_ORDER', order: CLI_ORDER },
   { top: 'server/', name: 'SERVER_ORDER', order: SERVER_ORDER },
-  { top: 'znodes/', name: 'ZNODES_ORDER', order: ZNODES_ORDER },
+  { top: 'subtree/', name: 'SUBTREE_ORDER', order: SUBTREE_ORDER },
+  { top: 'history/', name: 'HISTORY_ORDER', order: HISTORY_ORDER },
 ];
 
 /** Returns the relative imports of `files`. */

@@ -14,8 +14,8 @@ import { type ACL, readStat, type Stat, writeStat } from '../../protocol/generat
 import { readMultiHeader, writeCreateRequest } from '../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { multi, type Operation, setAcl, setData } from '../vectors/requests.ts';
 import { frame, type HandshakeOptions, handshakeFrame } from './frames.ts';
+import { multi, type Operation, setAcl, setData } from './vectors/requests.ts';
 
 /** The number of each kind of request. */
 export const OP_OF = {

@@ -1,30 +1,35 @@
 /** Tickets and keytabs without a KDC, also those that no KDC would issue. */
 
-import { derBits, derInteger, derTime } from '../../lib/der.ts';
+import { derBits, derInteger, derTime } from '../../security/der.ts';
 import {
   ApOption,
   type Authenticator,
   encodeApRequest,
   encodeAuthenticator,
-} from '../../lib/kerberos/ap-messages.ts';
-import { type EncryptionKey, encrypt, KeyUsage, randomKey } from '../../lib/kerberos/encryption.ts';
-import { derMessage, derText } from '../../lib/kerberos/fields.ts';
-import type { KeytabEntry } from '../../lib/kerberos/keytab.ts';
-import { type Principal, parsePrincipal } from '../../lib/kerberos/principal.ts';
+} from '../../security/kerberos/ap-messages.ts';
+import {
+  type EncryptionKey,
+  encrypt,
+  KeyUsage,
+  randomKey,
+} from '../../security/kerberos/encryption.ts';
+import { derMessage, derText } from '../../security/kerberos/fields.ts';
+import type { KeytabEntry } from '../../security/kerberos/keytab.ts';
+import { type Principal, parsePrincipal } from '../../security/kerberos/principal.ts';
 import {
   derEncryptedData,
   derPrincipalName,
   derTypedBytes,
   KERBEROS_VERSION,
-} from '../../lib/kerberos/structures.ts';
-import type { Ticket, TicketPart } from '../../lib/kerberos/ticket.ts';
+} from '../../security/kerberos/structures.ts';
+import type { Ticket, TicketPart } from '../../security/kerberos/ticket.ts';
 import {
   encodeContextToken,
   GssFlag,
   TokenId,
   toGssChecksum,
-} from '../../lib/sasl/gssapi/context-token.ts';
-import { type WrapContext, wrap } from '../../lib/sasl/gssapi/wrap-token.ts';
+} from '../../security/sasl/gssapi/context-token.ts';
+import { type WrapContext, wrap } from '../../security/sasl/gssapi/wrap-token.ts';
 import { Random } from './random.ts';
 
 export const REALM = 'OKAPI.TEST';

@@ -1,8 +1,8 @@
 import { OpCode } from '../../protocol/op-code.ts';
-import { read } from '../vectors/requests.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { encodeRequest, FLAGS_PATH } from './keeper-requests.ts';
 import { until } from './until.ts';
+import { read } from './vectors/requests.ts';
 import { WireSession } from './wire-client.ts';
 
 /** Children that `sendLargeMulti` creates. Together they exceed 16 MiB. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
-import type { ApiLogin } from '../../znodes/api/api-types.ts';
+import type { ApiLogin } from '../../subtree/api/api-types.ts';
 import { OKAPI_MAIN } from './okapi-server.ts';
 
 /** What a run in this process and a run in its own process have in common. */

@@ -1,6 +1,6 @@
 /** Slow and broken links between the processes in a namespace of `enterLoopbackOnly`. */
 import { execFileSync } from 'node:child_process';
-import { assertLoopbackOnly } from '../apps/loopback-only.ts';
+import { assertLoopbackOnly } from '../compat/apps/loopback-only.ts';
 
 /**
  * Limits the connections to `ports`. All share `megabits` a second in each direction, as those of a

@@ -6,8 +6,8 @@ import {
   randomBytes,
   sign,
 } from 'node:crypto';
-import { der } from '../../lib/der.ts';
-import { toPem } from '../../lib/tls/pem.ts';
+import { der } from '../../security/der.ts';
+import { toPem } from '../../security/tls/pem.ts';
 
 export type Holder = {
   readonly name: string;

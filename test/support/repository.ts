@@ -16,7 +16,7 @@ export function inRepository(...names: readonly string[]): string {
   return path.join(REPOSITORY, ...names);
 }
 
-/** Returns the URL of a module, such as `lib/der`: its source if the test runs from source. */
+/** Returns the URL of a module, such as `security/der`: its source if the test runs from source. */
 export function moduleUrl(name: string): URL {
   return siblingModule(`../../${name}`, import.meta.url);
 }

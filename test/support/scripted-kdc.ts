@@ -1,9 +1,9 @@
 /** A KDC in memory, for the requests of Okapi's client. It can send replies that no KDC would. */
 
-import { der, derInteger, derTime, Tag, toInteger } from '../../lib/der.ts';
-import { decodeApRequest } from '../../lib/kerberos/ap-messages.ts';
-import type { Credential } from '../../lib/kerberos/credential.ts';
-import { decrypt, encrypt, KeyUsage, randomKey } from '../../lib/kerberos/encryption.ts';
+import { der, derInteger, derTime, Tag, toInteger } from '../../security/der.ts';
+import { decodeApRequest } from '../../security/kerberos/ap-messages.ts';
+import type { Credential } from '../../security/kerberos/credential.ts';
+import { decrypt, encrypt, KeyUsage, randomKey } from '../../security/kerberos/encryption.ts';
 import {
   derBytes,
   derFields,
@@ -12,17 +12,17 @@ import {
   Fields,
   toBytes,
   toList,
-} from '../../lib/kerberos/fields.ts';
-import { PaType, type ReplyPart, RequestType } from '../../lib/kerberos/kdc-messages.ts';
-import { KdcErrorCode } from '../../lib/kerberos/kdc-refusals.ts';
-import { formatPrincipal, type Principal } from '../../lib/kerberos/principal.ts';
+} from '../../security/kerberos/fields.ts';
+import { PaType, type ReplyPart, RequestType } from '../../security/kerberos/kdc-messages.ts';
+import { KdcErrorCode } from '../../security/kerberos/kdc-refusals.ts';
+import { formatPrincipal, type Principal } from '../../security/kerberos/principal.ts';
 import {
   derEncryptedData,
   derPrincipalName,
   derTypedBytes,
   toPrincipal,
-} from '../../lib/kerberos/structures.ts';
-import { decodeTicket, decodeTicketPart } from '../../lib/kerberos/ticket.ts';
+} from '../../security/kerberos/structures.ts';
+import { decodeTicket, decodeTicketPart } from '../../security/kerberos/ticket.ts';
 import { encodeTicket, encodeTicketPart, keytabEntry, principalOf } from './kerberos-tickets.ts';
 import { Random } from './random.ts';
 

@@ -32,7 +32,7 @@ export function runIsolated(
 /** Runs the tests of development use, all that `npm test` runs, and the heavy unit tests. */
 export async function testDevelopment(t: TestContext, node: TestBed): Promise<void> {
   const runs = {
-    'server, commands and libraries': ['dist/test/run.js', 'test/e2e/development.test.ts'],
+    'server, commands and libraries': ['dist/test/run.js', 'test/system/e2e/development.test.ts'],
     'the tests of jute-ts': ['dist/test/run.js', 'jute'],
     'a short simulation': ['dist/test/sim/main.js', '--filter', 'ensemble', '--seeds', '5'],
     'the unit layer': ['dist/test/run.js', 'unit'],

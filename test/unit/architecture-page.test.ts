@@ -3,22 +3,13 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { ALLOWED_IMPORTS } from '../support/architecture-rules.ts';
 import { REPOSITORY } from '../support/repository.ts';
 
 const read = (file: string): string => readFileSync(path.join(REPOSITORY, file), 'utf8');
 
-const SOURCES = [
-  'lib',
-  'protocol',
-  'storage',
-  'election',
-  'znodes',
-  'backup',
-  'config',
-  'health',
-  'server',
-  'cli',
-]
+const SOURCES = [...ALLOWED_IMPORTS.keys()]
+  .filter((top) => top !== 'jute-ts' && top !== 'test')
   .flatMap((top) =>
     readdirSync(path.join(REPOSITORY, top), { recursive: true }).map((it) => `${top}/${it}`),
   )

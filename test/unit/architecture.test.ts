@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { findViolations, type SourceFile } from '../support/architecture-rules.ts';
+import { ALLOWED_IMPORTS, findViolations, type SourceFile } from '../support/architecture-rules.ts';
 import {
   CLI_ORDER,
   findCircles,
@@ -14,23 +14,7 @@ import {
 import { REPOSITORY } from '../support/repository.ts';
 import { findImports, scanSource } from '../support/source-scanner.ts';
 
-const PARTS = [
-  'lib',
-  'protocol',
-  'storage',
-  'election',
-  'znodes',
-  'backup',
-  'config',
-  'health',
-  'server',
-  'client',
-  'vip',
-  'cli',
-  'console',
-  'scripts',
-  'test',
-];
+const PARTS = [...ALLOWED_IMPORTS.keys()].filter((it) => it !== 'jute-ts');
 
 async function readSources(): Promise<readonly SourceFile[]> {
   const files: SourceFile[] = [];
@@ -60,7 +44,7 @@ test('every source file keeps the rules of the house', () => {
   assert.deepEqual(findViolations(SOURCES), []);
 });
 
-test('no files or folders import each other, and cli/, server/ and znodes/ keep their order', () => {
+test('no files or folders import each other, and each layer keeps its order', () => {
   const graph = importGraph(SOURCES.filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
   assert.deepEqual(findMutualFolders(graph), []);
@@ -70,6 +54,19 @@ test('no files or folders import each other, and cli/, server/ and znodes/ keep 
   ];
   const isUsed = (entry: string) => [...graph.keys()].some((it) => it.startsWith(entry));
   assert.deepEqual(entries.filter(isUsed), entries);
+});
+
+test('test/ has seven folders', () => {
+  const folders = SOURCES.flatMap((it) => /^test\/(\w+)\//.exec(it.path)?.[1] ?? []);
+  assert.deepEqual([...new Set(folders)].sort(), [
+    'bench',
+    'compat',
+    'deploy',
+    'sim',
+    'support',
+    'system',
+    'unit',
+  ]);
 });
 
 test('a circle is found if it has only types, and two paths to one file are none', () => {
@@ -92,12 +89,12 @@ test('two folders that import each other are found at any depth', () => {
 
 test('an import against the order of server/ is found, and so is a folder without a place', () => {
   const graph = importGraph([
-    { path: 'server/http/a.ts', text: "import '../admin/b.ts';" },
-    { path: 'server/admin/c.ts', text: "import type { D } from '../http/d.ts';" },
+    { path: 'server/ops/http/a.ts', text: "import '../admin/b.ts';" },
+    { path: 'server/ops/admin/c.ts', text: "import type { D } from '../http/d.ts';" },
     { path: 'server/new/g.ts', text: '' },
   ]);
   assert.deepEqual(findDisorder(graph), [
-    'server/admin/c.ts must not import server/http/d.ts; see SERVER_ORDER',
+    'server/ops/admin/c.ts must not import server/ops/http/d.ts; see SERVER_ORDER',
     'server/new/g.ts has no place in SERVER_ORDER',
   ]);
 });
@@ -208,7 +205,7 @@ const BAD: readonly { readonly path: string; readonly text: string; readonly say
   { path: 'server/x.ts', text: "import '../console/a.ts';", says: /must not import console/ },
   {
     path: 'console/x.tsx',
-    text: "import { a } from '../server/http/api/api-types.ts';",
+    text: "import { a } from '../server/ops/http/api/api-types.ts';",
     says: /only types/,
   },
   { path: 'console/x.ts', text: "import type { A } from '../client/a.ts';", says: /only types/ },
@@ -235,7 +232,7 @@ for (const { path: file, text, says } of BAD) {
 
 /** Files that look bad and are not. */
 const GOOD: readonly SourceFile[] = [
-  { path: 'console/x.tsx', text: "import type { A } from '../server/http/api/api-types.ts';" },
+  { path: 'console/x.tsx', text: "import type { A } from '../server/ops/http/api/api-types.ts';" },
   { path: 'server/x.ts', text: "import { a } from '../storage/a.ts';\nimport 'node:assert';" },
   { path: 'storage/x.ts', text: 'f(new Date(ms).toUTCString(), Date.UTC(2026, 0));' },
   { path: 'storage/x.ts', text: "import type { Int64 } from 'jute-ts';" },

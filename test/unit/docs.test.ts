@@ -67,9 +67,9 @@ test('each advisory in the table of SECURITY.md has a test with its id in the ti
   const ids = [...page.matchAll(/^\| (CVE-[\d-]+) /gm)].map(([, id = '']) => id);
   assert.ok(ids.length > 0);
   let titles = '';
-  for (const layer of ['test/unit', 'test/e2e', 'test/interop']) {
+  for (const layer of ['test/unit', 'test/system/e2e', 'test/compat']) {
     const folder = path.join(REPOSITORY, layer);
-    for (const name of await readdir(folder, { recursive: layer === 'test/unit' })) {
+    for (const name of await readdir(folder, { recursive: true })) {
       if (!name.endsWith('.test.ts')) continue;
       const text = await readFile(path.join(folder, name), 'utf8');
       titles += text.match(/\btest\(\s*['`].*CVE-.*/g) ?? '';
@@ -106,7 +106,7 @@ async function readCode() {
 }
 
 const SOURCE_FOLDERS =
-  'backup cli client config console deploy election examples health lib protocol scripts server storage test vip znodes'.split(
+  'backup cli client config console deploy election examples health history lib protocol scripts security server storage subtree test vip'.split(
     ' ',
   );
 

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { inRepository } from '../support/repository.ts';
-import { versionsWith } from '../vectors/okapi-vectors.ts';
-import { missingFacts, parseFacts, readInterface } from '../vectors/public-interface.ts';
+import { versionsWith } from '../support/vectors/okapi-vectors.ts';
+import { missingFacts, parseFacts, readInterface } from '../support/vectors/public-interface.ts';
 
 for (const { version, file } of versionsWith('interface.txt')) {
   test(`the commands, options, keys, routes, exports and chart values of version ${version} exist`, async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mutate } from '../fuzz/mutate.ts';
-import { TARGETS } from '../fuzz/target-table.ts';
 import { Random } from '../support/random.ts';
+import { mutate } from '../system/fuzz/mutate.ts';
+import { TARGETS } from '../system/fuzz/target-table.ts';
 
 const MUTATIONS_OF_TARGET = 200;
 

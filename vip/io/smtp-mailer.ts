@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { decodeText, NOT_UTF8, undecodableLine } from '../../lib/decode-text.ts';
-import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
+import { SINGLE_HANDSHAKE } from '../../security/tls/single-handshake.ts';
 import type { MailSettings, OkapiSettings } from '../config/model.ts';
 import type { Mail } from '../notify/mail.ts';
 import { MailError, type Mailer } from '../notify/mail-queue.ts';

@@ -11,9 +11,9 @@ import {
   encodeConnectRequest,
   encodePing,
 } from '../../../client/session/session-frames.ts';
-import type { SaslAttempt } from '../../../lib/sasl/mechanism.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
+import type { SaslAttempt } from '../../../security/sasl/mechanism.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { Identity } from '../../connect/login/login.ts';
 import { ReplyScanner } from '../reply-scanner.ts';

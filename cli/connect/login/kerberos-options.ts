@@ -1,6 +1,6 @@
 import type { SaslKerberos } from '../../../client/sasl-options.ts';
-import type { LoginModule } from '../../../lib/jaas-file.ts';
-import { loginOptionsOf } from '../../../lib/kerberos/login-options.ts';
+import type { LoginModule } from '../../../security/jaas-file.ts';
+import { loginOptionsOf } from '../../../security/kerberos/login-options.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { KERBEROS_KEYS } from '../login-defaults.ts';
 

@@ -1,7 +1,7 @@
 import type { SaslOptions, SaslUser } from '../../../client/sasl-options.ts';
 import { NOT_UTF8, undecodableLine } from '../../../lib/decode-text.ts';
-import { DIGEST_MODULE, JaasError, parseJaasFile } from '../../../lib/jaas-file.ts';
-import { isKerberosModule } from '../../../lib/kerberos/login-options.ts';
+import { DIGEST_MODULE, JaasError, parseJaasFile } from '../../../security/jaas-file.ts';
+import { isKerberosModule } from '../../../security/kerberos/login-options.ts';
 import { InvocationError } from '../../command/exit.ts';
 import type { LoginDefaults } from '../login-defaults.ts';
 import { credentialsOfModule, kerberosOptions } from './kerberos-options.ts';

@@ -1,5 +1,5 @@
 /** Turns the refusal of a server, whose remedy is written for any HTTP client, into options. */
-import { type RefusalParts, refusalIn } from '../../../server/http/refusal-header.ts';
+import { type RefusalParts, refusalIn } from '../../../server/ops/http/refusal-header.ts';
 
 export const GIVE_TOKEN =
   'pass --token-file with the current token, which okapi token prints on a member’s machine';

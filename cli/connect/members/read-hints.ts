@@ -6,9 +6,9 @@ import {
   withMyid,
 } from '../../../config/config.ts';
 import { type ConfigPorts, loadConfig } from '../../../config/load-config.ts';
-import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { listenHost } from '../../../election/server-line.ts';
+import { QuorumConfig, QuorumConfigError } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
+import { listenHost } from '../../../election/membership/server-line.ts';
 import type { Address } from '../../../health/address.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
 import type { ListeningPort } from '../../../health/member-report.ts';

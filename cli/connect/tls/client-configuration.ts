@@ -8,7 +8,7 @@ import { readTlsSettings } from '../../../config/sections/build-tls.ts';
 import { Settings } from '../../../config/settings.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
-import type { TlsSettings } from '../../../lib/tls/tls-settings.ts';
+import type { TlsSettings } from '../../../security/tls/tls-settings.ts';
 import { KERBEROS_KEYS, type LoginDefaults } from '../login-defaults.ts';
 
 /** What a file for `-client-configuration` of Apache's zkCli.sh says about connections. */

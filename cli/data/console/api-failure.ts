@@ -3,8 +3,8 @@
 import { isZkError } from '../../../client/zk-error.ts';
 import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { ApiErrorCode } from '../../../znodes/api/api-types.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { ApiErrorCode } from '../../../subtree/api/api-types.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { explainSystemError } from '../../command/system-error.ts';
 

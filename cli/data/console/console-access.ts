@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
 
 export type ConsoleAccessPorts = {
   readonly clock: Pick<MonotonicClock, 'monotonicMs'>;

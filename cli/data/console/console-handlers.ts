@@ -1,27 +1,27 @@
 /** Joins the routes of the console with the ports of `okapi console`. */
 import assert from 'node:assert/strict';
 import { Chroot } from '../../../client/chroot.ts';
+import type { History } from '../../../history/reader/history.ts';
 import type { TurnClock } from '../../../lib/clock.ts';
 import type {
   ApiAnswer,
   ApiHandler,
   ApiHandlers,
   ApiRequest,
-} from '../../../server/http/api/api-handler.ts';
+} from '../../../server/ops/http/api/api-handler.ts';
 import type {
   ApiBlame,
   ApiEnsemble,
   ApiEnsembleEvent,
   ApiHidden,
   ApiSeries,
-} from '../../../server/http/api/ensemble-types.ts';
-import { historyRoutes } from '../../../server/http/api/history/history-routes.ts';
-import { treeRoutes } from '../../../server/http/api/tree/tree-routes.ts';
-import { undoRoutes } from '../../../server/http/api/undo/undo-routes.ts';
-import { type HistoryCall, parseCall, parseQuery } from '../../../znodes/api/api-query.ts';
-import type { HistoryApi, NodeQuery } from '../../../znodes/api/api-types.ts';
-import type { History } from '../../../znodes/history/history.ts';
-import type { TreePort } from '../../../znodes/tree/tree-port.ts';
+} from '../../../server/ops/http/api/ensemble-types.ts';
+import { historyRoutes } from '../../../server/ops/http/api/history/history-routes.ts';
+import { treeRoutes } from '../../../server/ops/http/api/tree/tree-routes.ts';
+import { undoRoutes } from '../../../server/ops/http/api/undo/undo-routes.ts';
+import { type HistoryCall, parseCall, parseQuery } from '../../../subtree/api/api-query.ts';
+import type { HistoryApi, NodeQuery } from '../../../subtree/api/api-types.ts';
+import type { TreePort } from '../../../subtree/tree/tree-port.ts';
 import { commandRemedy } from './api-failure.ts';
 import type { ServerConsole } from './server-console.ts';
 

@@ -1,11 +1,11 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { type Address, addressText } from '../../../health/address.ts';
 import { examineMember } from '../../../health/member-answer.ts';
+import { HistoryCache } from '../../../history/files/file-history.ts';
+import type { History } from '../../../history/reader/history.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import { HistoryCache } from '../../../storage/history/file-history.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { HistoryApi } from '../../../znodes/api/api-types.ts';
-import type { History } from '../../../znodes/history/history.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { HistoryApi } from '../../../subtree/api/api-types.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { hasFailed } from '../../command/exit.ts';
 import type { HistoryArguments } from '../history-source/history-options.ts';

@@ -1,19 +1,23 @@
 import type { Log } from '../../../lib/log.ts';
-import { API_ROUTES } from '../../../server/http/access-table.ts';
-import { ApiDispatch, problemReply } from '../../../server/http/api/api-dispatch.ts';
-import type { ApiHandler, ApiHandlers, Caller } from '../../../server/http/api/api-handler.ts';
-import { whyForeignToApi, whyForeignToPage } from '../../../server/http/foreign-request.ts';
-import { type HttpReply, type HttpRequest, textReply } from '../../../server/http/http-message.ts';
+import { API_ROUTES } from '../../../server/ops/http/access-table.ts';
+import { ApiDispatch, problemReply } from '../../../server/ops/http/api/api-dispatch.ts';
+import type { ApiHandler, ApiHandlers, Caller } from '../../../server/ops/http/api/api-handler.ts';
+import { whyForeignToApi, whyForeignToPage } from '../../../server/ops/http/foreign-request.ts';
+import {
+  type HttpReply,
+  type HttpRequest,
+  textReply,
+} from '../../../server/ops/http/http-message.ts';
 import {
   CONSOLE_PATH,
   consoleReply,
   isForConsole,
   type StaticFiles,
-} from '../../../server/http/static.ts';
+} from '../../../server/ops/http/static.ts';
 import type { Clock } from '../../../server/ports.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import { API_PREFIX, TICKET_HEADER } from '../../../znodes/api/api-query.ts';
-import type { ApiLogin, ApiMe } from '../../../znodes/api/api-types.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import { API_PREFIX, TICKET_HEADER } from '../../../subtree/api/api-query.ts';
+import type { ApiLogin, ApiMe } from '../../../subtree/api/api-types.ts';
 import { MAX_REQUEST_BYTES } from '../../connect/client-tree.ts';
 import { explained } from './api-failure.ts';
 import type { ConsoleAccess } from './console-access.ts';

@@ -1,9 +1,9 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
+import type { History } from '../../../history/reader/history.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
 import type { ClientInfo } from '../../../protocol/generated/data.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { ApiMe } from '../../../znodes/api/api-types.ts';
-import type { History } from '../../../znodes/history/history.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { ApiMe } from '../../../subtree/api/api-types.ts';
 import { MAX_REQUEST_BYTES } from '../../connect/client-tree.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
 import { GIVE_CREDENTIALS } from './api-failure.ts';

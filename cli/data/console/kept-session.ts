@@ -1,7 +1,7 @@
 import { isFinal, type OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
 import { CommandError } from '../../command/exit.ts';
 
 export type KeptSessionPorts = {

@@ -4,10 +4,10 @@ import { type Address, addressText } from '../../../health/address.ts';
 import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import { probeServer } from '../../../health/probe-result.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import type { ApiRequest } from '../../../server/http/api/api-handler.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import { API_PREFIX } from '../../../znodes/api/api-query.ts';
-import type { ApiErrorCode, ApiProblem } from '../../../znodes/api/api-types.ts';
+import type { ApiRequest } from '../../../server/ops/http/api/api-handler.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import { API_PREFIX } from '../../../subtree/api/api-query.ts';
+import type { ApiErrorCode, ApiProblem } from '../../../subtree/api/api-types.ts';
 import { objectIn } from '../../command/api-client.ts';
 import { CommandError } from '../../command/exit.ts';
 

@@ -1,7 +1,7 @@
 import { Chroot } from '../../../client/chroot.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ROOT_PATH } from '../../../protocol/path.ts';
-import type { ApiChange, ApiGap, ApiRow, HistoryApi } from '../../../znodes/api/api-types.ts';
+import type { ApiChange, ApiGap, ApiRow, HistoryApi } from '../../../subtree/api/api-types.ts';
 
 /** Returns an API whose paths are below `prefix`, as those of a session with this chroot. */
 export function chrootApi(api: HistoryApi, prefix: string): HistoryApi {

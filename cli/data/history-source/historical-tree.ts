@@ -1,24 +1,24 @@
 import { ZkError } from '../../../client/zk-error.ts';
-import { isBelow } from '../../../lib/text/znode-path.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { ROOT_PATH } from '../../../protocol/path.ts';
-import { fromApiNode } from '../../../znodes/api/api-json.ts';
-import type { ApiChildren, ApiMoment } from '../../../znodes/api/api-types.ts';
 import {
   askAnyMember,
   type History,
   type HistorySource,
   isApiError,
-} from '../../../znodes/history/history.ts';
-import { pointText, reachText } from '../../../znodes/history/reach-text.ts';
-import { resolveMoment } from '../../../znodes/history/resolve-moment.ts';
+} from '../../../history/reader/history.ts';
+import { pointText, reachText } from '../../../history/reader/reach-text.ts';
+import { resolveMoment } from '../../../history/reader/resolve-moment.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { ROOT_PATH } from '../../../protocol/path.ts';
+import { fromApiNode } from '../../../subtree/api/api-json.ts';
+import type { ApiChildren, ApiMoment } from '../../../subtree/api/api-types.ts';
 import type {
   ChildList,
   TreeEntry,
   TreeReader,
   Walked,
   WalkQuery,
-} from '../../../znodes/tree/tree-port.ts';
+} from '../../../subtree/tree/tree-port.ts';
 import type { Environment } from '../../command/environment.ts';
 
 /** No path is deeper, and the API accepts no infinite depth. */

@@ -1,16 +1,16 @@
 import { openBackupHistory } from '../../../backup/read/backup-history.ts';
 import { readBackup } from '../../../backup/read/backup-reader.ts';
-import type { DataDirectories } from '../../../storage/files/data-directories.ts';
-import { AuthorReader } from '../../../storage/history/authors.ts';
 import {
   type FileHistory,
   HistoryCache,
   openFileHistory,
-} from '../../../storage/history/file-history.ts';
+} from '../../../history/files/file-history.ts';
+import { HistoryReader } from '../../../history/reader/history-reader.ts';
+import { AuthorReader } from '../../../storage/authors/authors.ts';
+import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { HistoryApi } from '../../../znodes/api/api-types.ts';
-import { HistoryReader } from '../../../znodes/history/history-reader.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { HistoryApi } from '../../../subtree/api/api-types.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';

@@ -1,5 +1,5 @@
 import { isoUtcTime } from '../../../lib/utc-time.ts';
-import type { ApiMoment } from '../../../znodes/api/api-types.ts';
+import type { ApiMoment } from '../../../subtree/api/api-types.ts';
 import type { Options, Values } from '../../command/command.ts';
 import type { TargetArguments } from '../../command/context.ts';
 import { parseMoment } from '../../command/moment.ts';

@@ -4,13 +4,13 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { addressText } from '../../../health/address.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import { nameOf } from '../../../health/learned-ensemble.ts';
-import type { HistoryCache } from '../../../storage/history/file-history.ts';
+import type { HistoryCache } from '../../../history/files/file-history.ts';
 import {
   type History,
   type HistorySource,
   NO_OTHERS,
   type OtherMembers,
-} from '../../../znodes/history/history.ts';
+} from '../../../history/reader/history.ts';
 import type { ApiClient } from '../../command/api-client.ts';
 import type { Context, Target, TargetOptions } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';

@@ -1,22 +1,22 @@
-import { isAcrossRecovery } from '../../../election/lineage.ts';
-import { toPlural } from '../../../lib/text/quantities.ts';
-import { isFolded } from '../../../storage/history/rows.ts';
-import { KINDS, MAX_ROWS, parseKinds } from '../../../znodes/api/api-query.ts';
-import type { ApiGap, ApiReach } from '../../../znodes/api/api-types.ts';
-import { AuthorFinder, isAuthor } from '../../../znodes/history/author-finder.ts';
-import { type History, isApiError } from '../../../znodes/history/history.ts';
+import { isAcrossRecovery } from '../../../election/membership/lineage.ts';
+import { isFolded } from '../../../history/files/rows.ts';
+import { AuthorFinder, isAuthor } from '../../../history/reader/author-finder.ts';
+import { type History, isApiError } from '../../../history/reader/history.ts';
 import {
   type FoundRow,
   openHistoryRows,
   type RowsQuery,
-} from '../../../znodes/history/history-rows.ts';
+} from '../../../history/reader/history-rows.ts';
 import {
   notFoundText,
   type Omission,
   omissionsOf,
   omissionsText,
-} from '../../../znodes/history/omissions.ts';
-import { gapText, reachText } from '../../../znodes/history/reach-text.ts';
+} from '../../../history/reader/omissions.ts';
+import { gapText, reachText } from '../../../history/reader/reach-text.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
+import { KINDS, MAX_ROWS, parseKinds } from '../../../subtree/api/api-query.ts';
+import type { ApiGap, ApiReach } from '../../../subtree/api/api-types.ts';
 import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';

@@ -1,11 +1,11 @@
 /** What an undo leaves missing, and who has deleted what, for people. */
 
+import { addToHex } from '../../../history/reader/history.ts';
+import { pointText } from '../../../history/reader/reach-text.ts';
+import type { Missing } from '../../../history/undo/checked-undo.ts';
 import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { RESTART_OWNERS } from '../../../lib/text/undo-words.ts';
-import type { ApiBySession, ApiSessionShare } from '../../../znodes/api/undo-types.ts';
-import { addToHex } from '../../../znodes/history/history.ts';
-import { pointText } from '../../../znodes/history/reach-text.ts';
-import type { Missing } from '../../../znodes/undo/checked-undo.ts';
+import type { ApiBySession, ApiSessionShare } from '../../../subtree/api/undo-types.ts';
 import { paint } from '../../output/visible-text.ts';
 import { INDENT, safePath, type TextPorts, whoText, wrapped } from './row-text.ts';
 import { type UndoArguments, widerCommand } from './undo-commands.ts';

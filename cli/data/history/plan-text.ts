@@ -1,23 +1,23 @@
 /** The plan of an undo, for people and as JSON. */
 
+import type { Reason } from '../../../history/undo/plan-words.ts';
+import { REASONS } from '../../../history/undo/plan-words.ts';
+import type { UndoPlan } from '../../../history/undo/undo-plan.ts';
+import { namedActions } from '../../../history/undo/undo-plan.ts';
+import type { ActionKind } from '../../../history/undo/verdict.ts';
+import { kindOf } from '../../../history/undo/verdict.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import { toApiAcl, toApiData } from '../../../znodes/api/api-json.ts';
-import type { Counters } from '../../../znodes/tree/counters.ts';
+import { toApiAcl, toApiData } from '../../../subtree/api/api-json.ts';
+import type { Counters } from '../../../subtree/tree/counters.ts';
 import {
   countersOf,
   lowerCounters,
   NO_COUNTERS,
   shortfall,
-} from '../../../znodes/tree/counters.ts';
-import type { Finding } from '../../../znodes/tree/findings.ts';
-import type { Reason } from '../../../znodes/undo/plan-words.ts';
-import { REASONS } from '../../../znodes/undo/plan-words.ts';
-import type { UndoPlan } from '../../../znodes/undo/undo-plan.ts';
-import { namedActions } from '../../../znodes/undo/undo-plan.ts';
-import type { ActionKind } from '../../../znodes/undo/verdict.ts';
-import { kindOf } from '../../../znodes/undo/verdict.ts';
-import type { NodeChange, NodeCreation, NodeUpdate } from '../../../znodes/write/node-change.ts';
+} from '../../../subtree/tree/counters.ts';
+import type { Finding } from '../../../subtree/tree/findings.ts';
+import type { NodeChange, NodeCreation, NodeUpdate } from '../../../subtree/write/node-change.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { aclText, isOpenAcl } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';

@@ -1,22 +1,22 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
+import { AuthorFinder } from '../../../history/reader/author-finder.ts';
+import type { History } from '../../../history/reader/history.ts';
+import { addToHex, compareHex } from '../../../history/reader/history.ts';
+import { pointText, reachText } from '../../../history/reader/reach-text.ts';
+import type { FoundRow } from '../../../history/reader/whole-rows.ts';
+import type { CheckedUndo, Missing } from '../../../history/undo/checked-undo.ts';
+import type { Judged } from '../../../history/undo/judge-tree.ts';
+import { judgeTree } from '../../../history/undo/judge-tree.ts';
+import { caveats, MAY_BE_CUT, mayBeCut } from '../../../history/undo/plan-words.ts';
+import type { OfRow, Planned } from '../../../history/undo/undo-goals.ts';
+import { wholeTarget } from '../../../history/undo/undo-goals.ts';
+import { isAtomic } from '../../../history/undo/undo-plan.ts';
+import { countOthers } from '../../../history/undo/undo-row.ts';
 import { STOP_APPLICATION } from '../../../lib/text/partial-tree.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
-import type { Hex } from '../../../znodes/api/api-types.ts';
-import { AuthorFinder } from '../../../znodes/history/author-finder.ts';
-import type { History } from '../../../znodes/history/history.ts';
-import { addToHex, compareHex } from '../../../znodes/history/history.ts';
-import { pointText, reachText } from '../../../znodes/history/reach-text.ts';
-import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
-import type { CheckedUndo, Missing } from '../../../znodes/undo/checked-undo.ts';
-import type { Judged } from '../../../znodes/undo/judge-tree.ts';
-import { judgeTree } from '../../../znodes/undo/judge-tree.ts';
-import { caveats, MAY_BE_CUT, mayBeCut } from '../../../znodes/undo/plan-words.ts';
-import type { OfRow, Planned } from '../../../znodes/undo/undo-goals.ts';
-import { wholeTarget } from '../../../znodes/undo/undo-goals.ts';
-import { isAtomic } from '../../../znodes/undo/undo-plan.ts';
-import { countOthers } from '../../../znodes/undo/undo-row.ts';
+import type { Hex } from '../../../subtree/api/api-types.ts';
 import type { JsonArguments, Values } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { YES_OPTION } from '../../command/question.ts';

@@ -2,14 +2,14 @@
 import { actionDoubt } from '../../../lib/text/action-doubt.ts';
 import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { countOf } from '../../../lib/text/repeats.ts';
-import { fromApiAcl, fromApiData } from '../../../znodes/api/api-json.ts';
+import { fromApiAcl, fromApiData } from '../../../subtree/api/api-json.ts';
 import type {
   ApiAuthor,
   ApiChange,
   ApiData,
   ApiOp,
   ApiRow,
-} from '../../../znodes/api/api-types.ts';
+} from '../../../subtree/api/api-types.ts';
 import type { Environment } from '../../command/environment.ts';
 import { shortened, textWidth, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';

@@ -1,11 +1,11 @@
 /** Commands to paste, which mean the same later, on the same servers and files. */
 
+import { addToHex } from '../../../history/reader/history.ts';
+import type { FoundRow } from '../../../history/reader/whole-rows.ts';
 import { countOf } from '../../../lib/text/repeats.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
-import type { ApiWhole } from '../../../znodes/api/api-types.ts';
-import type { ApiMissingSince } from '../../../znodes/api/undo-types.ts';
-import { addToHex } from '../../../znodes/history/history.ts';
-import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
+import type { ApiWhole } from '../../../subtree/api/api-types.ts';
+import type { ApiMissingSince } from '../../../subtree/api/undo-types.ts';
 import type { HistoryArguments } from '../history-source/history-options.ts';
 import { repeatedCommand } from '../write/repeated-command.ts';
 

@@ -1,9 +1,9 @@
 /** The options of `okapi undo` that say what to revert. */
 
+import type { Target } from '../../../history/undo/checked-undo.ts';
+import { REASONS } from '../../../history/undo/plan-words.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
-import type { Target } from '../../../znodes/undo/checked-undo.ts';
-import { REASONS } from '../../../znodes/undo/plan-words.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { Options, Values } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';

@@ -1,22 +1,22 @@
-import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
-import { toPlural } from '../../../lib/text/quantities.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { addToHex } from '../../../znodes/history/history.ts';
-import type { FoundRow } from '../../../znodes/history/whole-rows.ts';
-import type { Finding } from '../../../znodes/tree/findings.ts';
-import { type Missing, planChecked } from '../../../znodes/undo/checked-undo.ts';
+import { addToHex } from '../../../history/reader/history.ts';
+import type { FoundRow } from '../../../history/reader/whole-rows.ts';
+import { type Missing, planChecked } from '../../../history/undo/checked-undo.ts';
 import {
   differenceTexts,
   missingTexts,
   REASONS,
   WAS_SPLIT,
-} from '../../../znodes/undo/plan-words.ts';
-import { UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
-import type { Planned, UndoPorts } from '../../../znodes/undo/undo-goals.ts';
-import { countsOf } from '../../../znodes/undo/undo-plan.ts';
-import { AmbiguousUndoError } from '../../../znodes/undo/undo-row.ts';
-import type { ObstacleReason } from '../../../znodes/undo/verdict.ts';
-import { isConflict } from '../../../znodes/write/write-refusal.ts';
+} from '../../../history/undo/plan-words.ts';
+import { UndoStoppedError } from '../../../history/undo/send-undo.ts';
+import type { Planned, UndoPorts } from '../../../history/undo/undo-goals.ts';
+import { countsOf } from '../../../history/undo/undo-plan.ts';
+import { AmbiguousUndoError } from '../../../history/undo/undo-row.ts';
+import type { ObstacleReason } from '../../../history/undo/verdict.ts';
+import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import type { Finding } from '../../../subtree/tree/findings.ts';
+import { isConflict } from '../../../subtree/write/write-refusal.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { DEFAULT_SERVER } from '../../command/context.ts';

@@ -5,9 +5,9 @@ import {
   KEEPER_LEFT_OUT,
   toSourceNode,
   UNKNOWN_KINDS,
-} from '../../../znodes/transfer/copy-source.ts';
-import { ExportWriter } from '../../../znodes/transfer/export-writer.ts';
-import { openSubtree, walkedNote } from '../../../znodes/tree/open-subtree.ts';
+} from '../../../subtree/transfer/copy-source.ts';
+import { ExportWriter } from '../../../subtree/transfer/export-writer.ts';
+import { openSubtree, walkedNote } from '../../../subtree/tree/open-subtree.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';

@@ -1,4 +1,4 @@
-import type { TreeReader } from '../../../znodes/tree/tree-port.ts';
+import type { TreeReader } from '../../../subtree/tree/tree-port.ts';
 import type { CommonArguments, Options, Values } from '../../command/command.ts';
 import type { Context, TargetOptions } from '../../command/context.ts';
 import { MOMENT_FORM } from '../../command/moment.ts';

@@ -1,4 +1,4 @@
-import { comparePaths } from '../../../storage/history/path-filter.ts';
+import { comparePaths } from '../../../history/files/path-filter.ts';
 import type { WalkEntry } from './read-tree.ts';
 
 /** The entries of two walks at the same place below their first znodes; null where one has none. */

@@ -5,7 +5,7 @@ import { toNodeStat } from '../../../client/node-stat.ts';
 import { ZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import type { SliceClock } from '../../../znodes/tree/pace.ts';
+import type { SliceClock } from '../../../subtree/tree/pace.ts';
 import type {
   ReadParts,
   TreeEntry,
@@ -13,9 +13,9 @@ import type {
   Unread,
   Walked,
   WalkQuery,
-} from '../../../znodes/tree/tree-port.ts';
-import type { TreeRequest } from '../../../znodes/tree/tree-walk.ts';
-import { walkIfPresent } from '../../../znodes/tree/tree-walk.ts';
+} from '../../../subtree/tree/tree-port.ts';
+import type { TreeRequest } from '../../../subtree/tree/tree-walk.ts';
+import { walkIfPresent } from '../../../subtree/tree/tree-walk.ts';
 
 export type TreeNode = {
   readonly path: string;
@@ -37,7 +37,7 @@ export type WalkEntry =
 /** A command serves nobody else, so its work needs no slices. */
 const NO_SLICES: SliceClock = { monotonicMs: () => 0, afterTurn: (run) => queueMicrotask(run) };
 
-/** Returns what the functions of `znodes/` need to work for a command. */
+/** Returns what the functions of `subtree/` need to work for a command. */
 export function requestOn<Tree extends TreeReader>(tree: Tree): TreeRequest<Tree> {
   return { tree, clock: NO_SLICES, signal: new AbortController().signal };
 }

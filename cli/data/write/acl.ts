@@ -1,6 +1,6 @@
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { setSubtreeAcl } from '../../../znodes/write/subtree-acl.ts';
+import { setSubtreeAcl } from '../../../subtree/write/subtree-acl.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../../command/question.ts';

@@ -1,12 +1,12 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isKeepersOwn } from '../../../znodes/transfer/copy-source.ts';
-import { hasOwner } from '../../../znodes/tree/present-nodes.ts';
-import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
-import type { NodeChange } from '../../../znodes/write/node-change.ts';
-import type { WriterTally } from '../../../znodes/write/node-writer.ts';
-import { unlessGone, writeNodes } from '../../../znodes/write/node-writer.ts';
+import { isKeepersOwn } from '../../../subtree/transfer/copy-source.ts';
+import { hasOwner } from '../../../subtree/tree/present-nodes.ts';
+import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../../subtree/write/multis.ts';
+import type { NodeChange } from '../../../subtree/write/node-change.ts';
+import type { WriterTally } from '../../../subtree/write/node-writer.ts';
+import { unlessGone, writeNodes } from '../../../subtree/write/node-writer.ts';
 import type { Environment } from '../../command/environment.ts';
 import { CommandError } from '../../command/exit.ts';
 import { ClientTree } from '../../connect/client-tree.ts';

@@ -1,7 +1,7 @@
 import { toPlural } from '../../../lib/text/quantities.ts';
-import { Originals } from '../../../znodes/transfer/originals.ts';
-import { isPresent } from '../../../znodes/tree/present-nodes.ts';
-import type { TreePort } from '../../../znodes/tree/tree-port.ts';
+import { Originals } from '../../../subtree/transfer/originals.ts';
+import { isPresent } from '../../../subtree/tree/present-nodes.ts';
+import type { TreePort } from '../../../subtree/tree/tree-port.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';

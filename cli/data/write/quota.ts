@@ -9,12 +9,12 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../storage/tree/stats-track.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { ApiChangeDetails } from '../../../znodes/api/tree-types.ts';
-import { isMaskedAcl } from '../../../znodes/tree/acls.ts';
-import { isPresent, missingParents } from '../../../znodes/tree/present-nodes.ts';
-import type { NodeChange } from '../../../znodes/write/node-change.ts';
-import { writeNodes } from '../../../znodes/write/node-writer.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { ApiChangeDetails } from '../../../subtree/api/tree-types.ts';
+import { isMaskedAcl } from '../../../subtree/tree/acls.ts';
+import { isPresent, missingParents } from '../../../subtree/tree/present-nodes.ts';
+import type { NodeChange } from '../../../subtree/write/node-change.ts';
+import { writeNodes } from '../../../subtree/write/node-writer.ts';
 import {
   type Arguments,
   type Declaration,

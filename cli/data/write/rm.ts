@@ -6,7 +6,7 @@ import { momentOptions } from '../../../lib/text/undo-words.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
-import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
+import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../subtree/write/multis.ts';
 import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';

@@ -6,7 +6,7 @@ import {
   type NoReport,
 } from '../../../health/activity/member-sampler.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
-import { type RefusalParts, refusalIn } from '../../../server/http/refusal-header.ts';
+import { type RefusalParts, refusalIn } from '../../../server/ops/http/refusal-header.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { GIVE_TOKEN, refusalWords, remedyWords } from '../../connect/login/refusal-words.ts';

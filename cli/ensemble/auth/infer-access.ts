@@ -6,8 +6,8 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../protocol/generated/data.ts';
 import { parentPath } from '../../../protocol/path.ts';
 import { Permission } from '../../../protocol/permission.ts';
-import { AccessControl } from '../../../server/auth/access-control.ts';
-import { DigestProvider } from '../../../server/auth/digest-provider.ts';
+import { AccessControl } from '../../../server/clients/auth/access-control.ts';
+import { DigestProvider } from '../../../server/clients/auth/digest-provider.ts';
 import {
   type AccessCheck,
   decisionsOn,
@@ -18,10 +18,10 @@ import {
   shownEntry,
   shownIds,
   type Verdict,
-} from '../../../server/auth/explain-access.ts';
-import { IpProvider } from '../../../server/auth/ip-provider.ts';
-import { SaslProvider } from '../../../server/auth/sasl-provider.ts';
-import { X509Provider } from '../../../server/auth/x509-provider.ts';
+} from '../../../server/clients/auth/explain-access.ts';
+import { IpProvider } from '../../../server/clients/auth/ip-provider.ts';
+import { SaslProvider } from '../../../server/clients/auth/sasl-provider.ts';
+import { X509Provider } from '../../../server/clients/auth/x509-provider.ts';
 
 /** What reads tell about a znode. `outside`: it is the parent of the client's chroot. */
 type Observed =

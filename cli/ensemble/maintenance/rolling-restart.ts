@@ -1,4 +1,4 @@
-import type { ServerId } from '../../../election/server-id.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import { type Address, addressText } from '../../../health/address.ts';
 import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import { keepsQuorumWithout } from '../../../health/fault-tolerance.ts';

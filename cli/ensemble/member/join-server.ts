@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { isCriticalSetting } from '../../../config/shared-settings.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { listenHost, type ServerLine } from '../../../election/server-line.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
+import { listenHost, type ServerLine } from '../../../election/membership/server-line.ts';
 import { differenceText } from '../../../health/difference-text.ts';
 import {
   type KnownServer,

@@ -1,5 +1,5 @@
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import { toleratedFailureCount } from '../../../health/fault-tolerance.ts';
 import { type LearnedEnsemble, servingIdsOf } from '../../../health/learned-ensemble.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';

@@ -1,4 +1,4 @@
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';

@@ -1,6 +1,6 @@
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
+import type { ServerLine } from '../../../election/membership/server-line.ts';
 import type { Operand } from '../../command/command.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 

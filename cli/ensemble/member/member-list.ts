@@ -1,4 +1,4 @@
-import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { formatServerLine, type ServerLine } from '../../../election/membership/server-line.ts';
 import { addressText } from '../../../health/address.ts';
 import { judgeEnsemble } from '../../../health/ensemble-verdict.ts';
 import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensemble.ts';

@@ -1,6 +1,6 @@
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
+import type { ServerLine } from '../../../election/membership/server-line.ts';
 import { addressText } from '../../../health/address.ts';
 import { serverOf } from '../../../health/learned-ensemble.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';

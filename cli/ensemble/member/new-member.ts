@@ -1,9 +1,9 @@
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import {
   clientAddressesOf,
   parseServerLine,
   type ServerLine,
-} from '../../../election/server-line.ts';
+} from '../../../election/membership/server-line.ts';
 import { isSameHost } from '../../../health/same-ensemble.ts';
 import { InvocationError } from '../../command/exit.ts';
 

@@ -1,9 +1,9 @@
 import { HIDDEN } from '../../../config/given-settings.ts';
 import { asAscii } from '../../../config/properties.ts';
 import { type SettingValues, SHARED_SETTINGS } from '../../../config/shared-settings.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
-import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
+import { formatServerLine, type ServerLine } from '../../../election/membership/server-line.ts';
 import { folderOf } from '../../../lib/file-path.ts';
 import { scriptWord } from '../../../lib/text/shell-word.ts';
 import { asListed, isOnSameHost } from './new-member.ts';

@@ -1,8 +1,8 @@
 import { digestId } from '../../../client/digest-id.ts';
 import { HIDDEN } from '../../../config/given-settings.ts';
 import { type SettingValues, SUPER_DIGEST } from '../../../config/shared-settings.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerLine } from '../../../election/membership/server-line.ts';
 import { type Address, addressText } from '../../../health/address.ts';
 import { referenceOf } from '../../../health/assess-health.ts';
 import type { LearnedEnsemble } from '../../../health/learned-ensemble.ts';

@@ -1,10 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Int64 } from 'jute-ts';
 import type { EnsembleConfig } from '../../../config/config-type.ts';
-import { type Lineage, parseLineage } from '../../../election/lineage.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, serverIdFromInt64, toServerId } from '../../../election/server-id.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import { type Lineage, parseLineage } from '../../../election/membership/lineage.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import {
+  type ServerId,
+  serverIdFromInt64,
+  toServerId,
+} from '../../../election/membership/server-id.ts';
+import type { ServerLine } from '../../../election/membership/server-line.ts';
 import {
   type ElectionProbeResult,
   probeElectionPort,
@@ -19,7 +23,7 @@ import {
   isIntact,
   type PeerReport,
   parseReport,
-} from '../../../server/role/joining/peer-report.ts';
+} from '../../../server/replica/role/joining/peer-report.ts';
 import type { ClientEndpoint, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 

@@ -1,8 +1,8 @@
-import { isOneOfTwo } from '../../../election/oracle.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
+import { isOneOfTwo } from '../../../election/membership/oracle.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { namesOf } from '../../../server/role/joining/reason.ts';
+import { namesOf } from '../../../server/replica/role/joining/reason.ts';
 import { comparePositions } from '../../../storage/metadata/witness-files.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { SurvivorProbe } from './survivors.ts';

@@ -12,13 +12,13 @@ import {
   formatStoredMembers,
   membersFileOf,
 } from '../../../config/stored-members.ts';
-import { newEpochId } from '../../../election/lineage.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import { newEpochId } from '../../../election/membership/lineage.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerLine } from '../../../election/membership/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';
 import { compactUtcTime } from '../../../lib/utc-time.ts';
 import { isThere, removeFolder, removeIfThere } from '../../../storage/disk/disk-promises.ts';
-import { readSmallFile } from '../../../storage/disk/read-small-file.ts';
+import { readSmallFile } from '../../../storage/disk/read-file.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import type { Disk } from '../../../storage/ports.ts';

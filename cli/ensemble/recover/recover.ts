@@ -1,19 +1,19 @@
 import { ConfigError, withMyid } from '../../../config/config.ts';
 import { isWitness } from '../../../config/read-witnesses.ts';
 import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
 import {
   bracketed,
   formatServerLine,
   listenHost,
   type ServerLine,
-} from '../../../election/server-line.ts';
+} from '../../../election/membership/server-line.ts';
 import { lagOf } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
-import { namesOf } from '../../../server/role/joining/reason.ts';
+import { namesOf } from '../../../server/replica/role/joining/reason.ts';
 import {
   type Arguments,
   type Declaration,

@@ -4,12 +4,12 @@ import {
   epochIdsUpTo,
   isAcrossRecovery,
   type Lineage,
-} from '../../../election/lineage.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
+} from '../../../election/membership/lineage.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { lossOf, salvaged } from '../../../server/replica/damage.ts';
-import { configIn } from '../../../server/role/membership.ts';
+import { configIn } from '../../../server/replica/role/membership.ts';
+import { lossOf, salvaged } from '../../../server/replica/store/damage.ts';
 import { startEpochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';

@@ -6,12 +6,12 @@ import {
   pieceOf,
   piecesText,
 } from '../../../backup/store/manifest.ts';
-import { isAcrossRecovery } from '../../../election/lineage.ts';
+import { isAcrossRecovery } from '../../../election/membership/lineage.ts';
+import { ambiguousTime } from '../../../history/files/ambiguous-time.ts';
+import type { FileHistory } from '../../../history/files/file-history.ts';
+import type { LoggedPoint } from '../../../history/files/time-search.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
-import { ambiguousTime } from '../../../storage/history/ambiguous-time.ts';
-import type { FileHistory } from '../../../storage/history/file-history.ts';
-import type { LoggedPoint } from '../../../storage/history/time-search.ts';
 import { digestAfter } from '../../../storage/txn/txn-scanner.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';

@@ -12,12 +12,12 @@ import {
   highestEpoch,
   pieceOf,
 } from '../../../backup/store/manifest.ts';
+import { openFileHistory } from '../../../history/files/file-history.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, incrementInt64, int64Key } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
-import { openFileHistory } from '../../../storage/history/file-history.ts';
 import type { Epochs } from '../../../storage/metadata/epoch-files.ts';
 import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';

@@ -1,4 +1,9 @@
-import { type Finding, finding, prevents, type Severity } from '../../../server/startup/finding.ts';
+import {
+  type Finding,
+  finding,
+  prevents,
+  type Severity,
+} from '../../../server/ops/startup/finding.ts';
 
 type Facts = Pick<Finding, 'topic' | 'what' | 'remedy'>;
 

@@ -1,5 +1,5 @@
 import type { ClientKerberos } from '../../../config/config-type.ts';
-import type { LoginErrorCode } from '../../../lib/kerberos/login-error.ts';
+import type { LoginErrorCode } from '../../../security/kerberos/login-error.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import type { Diagnosis } from './diagnosis.ts';
 

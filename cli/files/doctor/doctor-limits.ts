@@ -1,7 +1,10 @@
 import type { Config } from '../../../config/config.ts';
 import type { KeyName } from '../../../config/keys/keys.ts';
 import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
-import { MAX_CVERSION, NEAR_MAX_CVERSION } from '../../../server/request/write/sequence-numbers.ts';
+import {
+  MAX_CVERSION,
+  NEAR_MAX_CVERSION,
+} from '../../../server/clients/request/write/sequence-numbers.ts';
 import type { Database } from '../../../storage/database.ts';
 import {
   childrenReplyBytes,

@@ -1,6 +1,6 @@
 import type { Config } from '../../../config/config.ts';
 import { compareSettings, sharedSettingsOf } from '../../../config/shared-settings.ts';
-import { toServerId } from '../../../election/server-id.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import { referenceOf } from '../../../health/assess-health.ts';
 import { waitsOf } from '../../../health/declared-state.ts';
 import {

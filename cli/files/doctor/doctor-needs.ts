@@ -1,8 +1,8 @@
 import { nullIfMissing } from '../../../lib/error-code.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
-import { IDLE_THREAD_BYTES, planThreads } from '../../../server/startup/thread-plan.ts';
+import { IDLE_THREAD_BYTES, planThreads } from '../../../server/ops/startup/thread-plan.ts';
 import { defaultLowWaterBytes } from '../../../storage/disk/disk-space.ts';
-import { fileSize } from '../../../storage/disk/read-small-file.ts';
+import { fileSize } from '../../../storage/disk/read-file.ts';
 import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
 import type { DiskSpace } from '../../../storage/ports.ts';
 import { NODE_TAIL_BYTES } from '../../../storage/snapshot/snapshot-format.ts';

@@ -1,6 +1,6 @@
 import type { Config } from '../../../config/config-type.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
-import { retentionOf } from '../../../server/replica/maintain-storage.ts';
+import { retentionOf } from '../../../server/replica/store/maintain-storage.ts';
 import {
   bytesOf,
   type FileListing,

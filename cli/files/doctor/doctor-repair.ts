@@ -1,5 +1,5 @@
-import { Repair } from '../../../server/replica/repair.ts';
-import { checkStandaloneCommits } from '../../../server/replica/standalone-commits.ts';
+import { Repair } from '../../../server/replica/store/repair.ts';
+import { checkStandaloneCommits } from '../../../server/replica/store/standalone-commits.ts';
 import { readMetadata } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
 import { type FoundData, lacksLogDir } from '../../../storage/recovery/recovery.ts';

@@ -1,8 +1,8 @@
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
-import type { Finding } from '../../../server/startup/finding.ts';
-import { openAccessText } from '../../../server/startup/open-access.ts';
-import { checkStart } from '../../../server/startup/start-checks.ts';
-import { planThreads, type ThreadPlan } from '../../../server/startup/thread-plan.ts';
+import type { Finding } from '../../../server/ops/startup/finding.ts';
+import { openAccessText } from '../../../server/ops/startup/open-access.ts';
+import { checkStart } from '../../../server/ops/startup/start-checks.ts';
+import { planThreads, type ThreadPlan } from '../../../server/ops/startup/thread-plan.ts';
 import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
-import { withOpenFile } from '../../../storage/disk/read-small-file.ts';
+import { withOpenFile } from '../../../storage/disk/read-file.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';

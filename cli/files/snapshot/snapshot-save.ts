@@ -2,7 +2,7 @@ import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { pastedWord } from '../../../lib/text/shell-word.ts';
 import { compareInt64, int64FromHex } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import { refusalIn } from '../../../server/http/refusal-header.ts';
+import { refusalIn } from '../../../server/ops/http/refusal-header.ts';
 import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';

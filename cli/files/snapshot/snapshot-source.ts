@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import { readAt, withOpenFile } from '../../../storage/disk/read-small-file.ts';
+import { readAt, withOpenFile } from '../../../storage/disk/read-file.ts';
 import { SNAPPY_MAGIC } from '../../../storage/snapshot/snappy-stream.ts';
 import {
   parseSnapshotFileName,

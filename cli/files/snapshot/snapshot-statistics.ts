@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { int64Key } from '../../../protocol/int64.ts';
-import type { Lifetime } from '../../../storage/history/history-types.ts';
+import type { Lifetime } from '../../../storage/history-types.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import { longAt } from '../../../storage/txn/long-view.ts';

@@ -4,7 +4,7 @@ import { folderOf } from '../../../lib/file-path.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
-import { withOpenFile } from '../../../storage/disk/read-small-file.ts';
+import { withOpenFile } from '../../../storage/disk/read-file.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import { keepBeginning } from '../../../storage/log/truncate-log.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';

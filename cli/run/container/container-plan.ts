@@ -2,7 +2,7 @@ import type { SystemProperties } from '../../../config/config.ts';
 import { flagsOfVariable, flagVariablesOf } from '../../../config/flags/jvm-flags.ts';
 import { parseProperties } from '../../../config/properties.ts';
 import { isUndecodable } from '../../../lib/decode-text.ts';
-import { LOG_LEVELS } from '../../../server/admin/log-level.ts';
+import { LOG_LEVELS } from '../../../server/ops/admin/log-level.ts';
 import { checkZooCfg, type ServerId } from './check-zoo-cfg.ts';
 import {
   checkLayout,

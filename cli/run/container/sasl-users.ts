@@ -1,5 +1,5 @@
-import { DIGEST_MODULE } from '../../../lib/jaas-file.ts';
-import { quoted } from '../../../lib/sasl/digest-md5/digest-directives.ts';
+import { DIGEST_MODULE } from '../../../security/jaas-file.ts';
+import { quoted } from '../../../security/sasl/digest-md5/digest-directives.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 
 const SEPARATOR = /[;,\s]+/;

@@ -3,7 +3,7 @@ import { chown, mkdir, open, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nullIfMissing } from '../../../lib/error-code.ts';
-import { MEMBER_ISSUER } from '../../../lib/tls/certificate-names.ts';
+import { MEMBER_ISSUER } from '../../../security/tls/certificate-names.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import { renameFile } from '../../../storage/io/file-system.ts';
 import { CommandError } from '../../command/exit.ts';

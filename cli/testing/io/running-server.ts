@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
 import type { Int64 } from '../../../client/index.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
-import { actionCall, actionUrl } from '../../../server/admin/actions.ts';
+import { actionCall, actionUrl } from '../../../server/ops/admin/actions.ts';
 import { TemporaryEnsemble } from '../../run/temporary/io/temporary-ensemble.ts';
 import type { TemporaryServer } from '../../run/temporary/temporary-layout.ts';
 import { hexOfSession, isClient } from '../session-id.ts';

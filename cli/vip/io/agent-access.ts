@@ -1,6 +1,6 @@
 import type { Sockets } from '../../../client/io/sockets.ts';
 import type { TlsOptions } from '../../../client/tls-options.ts';
-import { watchTls } from '../../../lib/io/watch-tls.ts';
+import { watchTls } from '../../../security/tls/io/watch-tls.ts';
 import { type LoginDefaults, NO_DEFAULTS } from '../../connect/login-defaults.ts';
 import { findServerAccess } from '../../connect/tls/io/find-server-access.ts';
 import { PLAIN_ACCESS, type ServerAccess } from '../../connect/tls/io/server-access.ts';

@@ -2,7 +2,10 @@ import { createServer, type Server } from 'node:http';
 import type { Registry } from 'prom-client';
 import { loadDefaultMetrics } from '../../../server/io/default-metrics.ts';
 import type { MetricFamily } from '../../../server/metrics/metric-family.ts';
-import { METRICS_CONTENT_TYPE, renderFamilies } from '../../../server/metrics/render-families.ts';
+import {
+  METRICS_CONTENT_TYPE,
+  renderFamilies,
+} from '../../../server/ops/prometheus/render-families.ts';
 
 export type MetricsAddress = { readonly host: string | null; readonly port: number };
 

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { AdminTls } from '../../../config/config-type.ts';
-import { loadRevocation, loadTls } from '../../../lib/io/load-tls.ts';
-import { RevocationCheck } from '../../../lib/io/revocation-check.ts';
-import { readCertificate } from '../../../lib/tls/certificate.ts';
-import type { RevocationSettings, StoreFile } from '../../../lib/tls/tls-settings.ts';
+import { readCertificate } from '../../../security/tls/certificate.ts';
+import { loadRevocation, loadTls } from '../../../security/tls/io/load-tls.ts';
+import { RevocationCheck } from '../../../security/tls/io/revocation-check.ts';
+import type { RevocationSettings, StoreFile } from '../../../security/tls/tls-settings.ts';
 
 /**
  * Returns whether a certificate that the port of the AdminServer has verified with the trust store

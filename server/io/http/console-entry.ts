@@ -5,15 +5,15 @@
  */
 
 import type { Log } from '../../../lib/log.ts';
-import type { HistoryRunner } from '../../http/api/api-backend.ts';
-import type { ApiHandlers, ApiRequest } from '../../http/api/api-handler.ts';
-import { EnsembleApi } from '../../http/api/ensemble/ensemble-api.ts';
-import { type HistoryOf, historyRoutes } from '../../http/api/history/history-routes.ts';
-import { treeRoutes } from '../../http/api/tree/tree-routes.ts';
-import { undoRoutes } from '../../http/api/undo/undo-routes.ts';
-import { callerHistory } from '../../management/caller-history.ts';
-import type { ConsoleParts } from '../../management/console-parts.ts';
-import { ServerTree } from '../../management/server-tree.ts';
+import { callerHistory } from '../../ops/backend/caller-history.ts';
+import type { ConsoleParts } from '../../ops/backend/console-parts.ts';
+import { ServerTree } from '../../ops/backend/server-tree.ts';
+import type { HistoryRunner } from '../../ops/http/api/api-backend.ts';
+import type { ApiHandlers, ApiRequest } from '../../ops/http/api/api-handler.ts';
+import { EnsembleApi } from '../../ops/http/api/ensemble/ensemble-api.ts';
+import { type HistoryOf, historyRoutes } from '../../ops/http/api/history/history-routes.ts';
+import { treeRoutes } from '../../ops/http/api/tree/tree-routes.ts';
+import { undoRoutes } from '../../ops/http/api/undo/undo-routes.ts';
 import { ServerEnsemble, type ServerEnsembleParts } from './server-ensemble.ts';
 
 export type ConsoleEntryParts = ConsoleParts & {

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { StaticFiles } from '../../http/static.ts';
+import type { StaticFiles } from '../../ops/http/static.ts';
 
 /**
  * Returns the files in `dist/ui`. They are read together at the first call, so that they belong to

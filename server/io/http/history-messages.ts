@@ -1,12 +1,12 @@
 /** What the main thread and the thread that reads the history send to each other. */
 import type { MessagePort } from 'node:worker_threads';
+import type { Horizon } from '../../../history/reader/recent-history.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
-import type { ApiProblem } from '../../../znodes/api/api-types.ts';
-import type { Horizon } from '../../../znodes/history/recent-history.ts';
-import type { AccessControlOptions } from '../../auth/access-control.ts';
-import type { SchemesConfig } from '../../auth/providers.ts';
-import type { HistoryJob } from '../../http/api/api-backend.ts';
+import type { ApiProblem } from '../../../subtree/api/api-types.ts';
+import type { AccessControlOptions } from '../../clients/auth/access-control.ts';
+import type { SchemesConfig } from '../../clients/auth/providers.ts';
+import type { HistoryJob } from '../../ops/http/api/api-backend.ts';
 
 export type HistoryWorkerData = AccessControlOptions & {
   readonly directories: DataDirectories;

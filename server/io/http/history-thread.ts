@@ -1,9 +1,9 @@
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+import type { Horizon } from '../../../history/reader/recent-history.ts';
 import type { Log } from '../../../lib/log.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import type { Horizon } from '../../../znodes/history/recent-history.ts';
-import type { HistoryJob, HistoryRunner } from '../../http/api/api-backend.ts';
-import { QuerySlots } from '../../http/api/query-slots.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { HistoryJob, HistoryRunner } from '../../ops/http/api/api-backend.ts';
+import { QuerySlots } from '../../ops/http/api/query-slots.ts';
 import type { FromWorker, HistoryWorkerData, JobStart, ToWorker } from './history-messages.ts';
 
 export type HistoryThreadOptions = {

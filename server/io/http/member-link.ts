@@ -2,15 +2,15 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { type Address, addressText, type MemberPorts } from '../../../health/address.ts';
 import type { NoReply } from '../../../health/srvr-answer.ts';
-import { loadTls } from '../../../lib/io/load-tls.ts';
-import { PeerVerifier } from '../../../lib/io/peer-verifier.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
-import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { readLimited } from '../../../lib/read-limited.ts';
-import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
-import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
-import type { MemberReply } from '../../http/api/ensemble/ensemble-port.ts';
-import { SingleFlight } from '../../http/api/ensemble/single-flight.ts';
+import { loadTls } from '../../../security/tls/io/load-tls.ts';
+import { PeerVerifier } from '../../../security/tls/io/peer-verifier.ts';
+import { checkServerName } from '../../../security/tls/io/server-identity.ts';
+import { SINGLE_HANDSHAKE } from '../../../security/tls/single-handshake.ts';
+import { type TlsSettings, toClientContext } from '../../../security/tls/tls-settings.ts';
+import type { MemberReply } from '../../ops/http/api/ensemble/ensemble-port.ts';
+import { SingleFlight } from '../../ops/http/api/ensemble/single-flight.ts';
 import { askWord, opened } from '../ask-word.ts';
 
 export type MemberRequest = {

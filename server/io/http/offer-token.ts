@@ -7,8 +7,8 @@ import { machineMs, serveLocally } from '../../../lib/io/local-service.ts';
 import type { Log } from '../../../lib/log.ts';
 import { PRIVATE_MODE } from '../../../storage/io/file-access.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
-import { memberPortsOf, OFFER_PREFIX, signOffer } from '../../http/token-offer.ts';
-import { adminTokenFile } from '../../secrets/secret-store.ts';
+import { adminTokenFile } from '../../clients/secrets/secret-store.ts';
+import { memberPortsOf, OFFER_PREFIX, signOffer } from '../../ops/http/token-offer.ts';
 import { readTokenFile } from './token-file.ts';
 
 export type TokenOffersPorts = {

@@ -2,11 +2,11 @@ import type { Server } from 'node:http';
 import { createServer, type Server as NetServer } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { AdminTls } from '../../../config/config-type.ts';
-import { openTls } from '../../../lib/io/open-tls.ts';
-import { TlsAcceptor } from '../../../lib/io/tls-acceptor.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
-import { limitedLog } from '../../admin/limited-log.ts';
+import { openTls } from '../../../security/tls/io/open-tls.ts';
+import { TlsAcceptor } from '../../../security/tls/io/tls-acceptor.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
+import { limitedLog } from '../../limited-log.ts';
 import { SystemClock } from '../system-clock.ts';
 
 export type SecureHttpOptions = {

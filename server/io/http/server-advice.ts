@@ -1,11 +1,11 @@
 import type { Config } from '../../../config/config-type.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import { SingleFlight } from '../../http/api/ensemble/single-flight.ts';
-import type { ApiAdvice, ApiFinding } from '../../http/api/ensemble-types.ts';
-import type { Finding } from '../../startup/finding.ts';
-import { openAccessText } from '../../startup/open-access.ts';
-import { checkStart } from '../../startup/start-checks.ts';
+import { SingleFlight } from '../../ops/http/api/ensemble/single-flight.ts';
+import type { ApiAdvice, ApiFinding } from '../../ops/http/api/ensemble-types.ts';
+import type { Finding } from '../../ops/startup/finding.ts';
+import { openAccessText } from '../../ops/startup/open-access.ts';
+import { checkStart } from '../../ops/startup/start-checks.ts';
 import { SystemMachine } from '../system-machine.ts';
 
 /** The checks of a start read directories and resolve names. */

@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../../config/four-letter-words.ts';
 import { possibleClientTls } from '../../../config/secure-port.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
-import { toServerId } from '../../../election/server-id.ts';
-import { listenHost } from '../../../election/server-line.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
+import { listenHost } from '../../../election/membership/server-line.ts';
 import { type Address, addressText, type MemberPorts } from '../../../health/address.ts';
 import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import type { EnsembleHints } from '../../../health/learned-ensemble.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../../health/member-report.ts';
 import { parseShaped } from '../../../lib/json-shape.ts';
 import { MEMBERS } from '../../../protocol/admin-words.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
 import {
   type ActionCall,
   type AuditResult,
@@ -24,22 +24,22 @@ import {
   actionUrl,
   type Operator,
   perform,
-} from '../../admin/actions.ts';
-import type { Caller } from '../../http/api/api-handler.ts';
+} from '../../ops/admin/actions.ts';
+import type { ConsoleParts } from '../../ops/backend/console-parts.ts';
+import { ServerTree } from '../../ops/backend/server-tree.ts';
+import type { Caller } from '../../ops/http/api/api-handler.ts';
 import type {
   EnsembleCaller,
   EnsembleSource,
   MemberReply,
-} from '../../http/api/ensemble/ensemble-port.ts';
-import { OUTCOME } from '../../http/api/ensemble/member-actions.ts';
-import { blameReply, topReply } from '../../http/blame-route.ts';
-import { commandReply } from '../../http/commands/command-reply.ts';
-import type { HttpBackend } from '../../http/http-backend.ts';
-import type { HttpReply } from '../../http/http-message.ts';
-import { ADMIN_REMEDY } from '../../http/refusal-header.ts';
-import { readVitals } from '../../http/vitals-route.ts';
-import type { ConsoleParts } from '../../management/console-parts.ts';
-import { ServerTree } from '../../management/server-tree.ts';
+} from '../../ops/http/api/ensemble/ensemble-port.ts';
+import { OUTCOME } from '../../ops/http/api/ensemble/member-actions.ts';
+import { blameReply, topReply } from '../../ops/http/blame-route.ts';
+import { commandReply } from '../../ops/http/commands/command-reply.ts';
+import type { HttpBackend } from '../../ops/http/http-backend.ts';
+import type { HttpReply } from '../../ops/http/http-message.ts';
+import { ADMIN_REMEDY } from '../../ops/http/refusal-header.ts';
+import { readVitals } from '../../ops/http/vitals-route.ts';
 import { MemberLink, type MemberRequest } from './member-link.ts';
 import { ServerAdvice } from './server-advice.ts';
 

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
-import { MAX_TOKEN_FILE_BYTES, type TokenFacts, tokenIn } from '../../http/token.ts';
+import { MAX_TOKEN_FILE_BYTES, type TokenFacts, tokenIn } from '../../ops/http/token.ts';
 
 const PROBLEMS: Readonly<Record<string, string>> = {
   ENOENT: 'it does not exist',

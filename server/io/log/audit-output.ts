@@ -6,7 +6,7 @@ import {
   type AuditEvent,
   type AuditOutput,
   auditText,
-} from '../../audit/audit-event.ts';
+} from '../../ops/audit/audit-event.ts';
 import { StartError } from '../../start-error.ts';
 import { currentUser } from '../system-facts.ts';
 import type { ServerLog } from './log.ts';

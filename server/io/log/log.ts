@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { withSourceFrames } from '../../../lib/io/source-frames.ts';
 import type { Log } from '../../../lib/log.ts';
-import { type LogLevel, type LogLevelControl, toLogLevel } from '../../admin/log-level.ts';
+import { type LogLevel, type LogLevelControl, toLogLevel } from '../../ops/admin/log-level.ts';
 import { LogOutput } from './log-output.ts';
 import { sinkFor } from './log-sink.ts';
 import { detachLostTerminals } from './lost-terminals.ts';

@@ -1,4 +1,4 @@
-import { speaksHttp } from '../../http/first-bytes.ts';
+import { speaksHttp } from '../../ops/http/first-bytes.ts';
 import type { AnsweredReads, Transport, TransportHandler } from '../../ports.ts';
 
 const EMPTY: Buffer = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Log } from '../../../lib/log.ts';
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import type { Transport, TransportHandler } from '../../ports.ts';
 import type {
   SocketListener,

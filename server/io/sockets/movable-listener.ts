@@ -1,5 +1,5 @@
-import type { ClientAddress } from '../../../election/server-line.ts';
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
+import type { ClientAddress } from '../../../election/membership/server-line.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import type { ClientListener } from './client-listener.ts';
 
 /** Accepts client connections at an address that can change while the server runs; null is none. */

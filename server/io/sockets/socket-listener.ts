@@ -1,10 +1,10 @@
 import { createServer, type Socket } from 'node:net';
-import { whyAddressRejected } from '../../../lib/io/certificate-hosts.ts';
 import { openServer } from '../../../lib/io/listening-sockets.ts';
-import { type AcceptedTls, TlsAcceptor } from '../../../lib/io/tls-acceptor.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
+import { whyAddressRejected } from '../../../security/tls/io/certificate-hosts.ts';
+import { type AcceptedTls, TlsAcceptor } from '../../../security/tls/io/tls-acceptor.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 
 export type SocketListenerOptions = {
   /** Largest number of connections that wait to be accepted; null for the default of 4096. */

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { certificateOf } from '../../../lib/io/tls-acceptor.ts';
-import { toHostAddress } from '../../connection/remote-address.ts';
+import { certificateOf } from '../../../security/tls/io/tls-acceptor.ts';
+import { toHostAddress } from '../../clients/connection/remote-address.ts';
 import type { Transport, TransportTls } from '../../ports.ts';
 import { separateTlsRecords } from '../tuning/tls-records.ts';
 import { LastFrame } from './last-frame.ts';

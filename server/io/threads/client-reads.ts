@@ -1,8 +1,8 @@
 import { readInt32 } from '../../../lib/int32.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_ID } from '../../../storage/tree/acl.ts';
+import type { GrantedClient } from '../../clients/request/read/view-read.ts';
 import type { AnsweredReads } from '../../ports.ts';
-import type { GrantedClient } from '../../request/read/view-read.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
 import { FrameCounter } from './frame-counter.ts';

@@ -1,4 +1,4 @@
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import type { MemoryPart } from '../../../storage/tree/memory/tree-memory.ts';
 import type { SharedTree } from '../../../storage/tree/tree-sharing.ts';
 import type { SocketListenerOptions } from '../sockets/socket-listener.ts';

@@ -8,7 +8,7 @@ type Handle = { setBlocking?(isBlocking: boolean): void };
  * Opens a terminal without the blocking mode that Node.js sets, and for which it has no option.
  *
  * This is for safety, not speed: in blocking mode, a terminal that is stopped with Ctrl+S would
- * stop the server. test/fault/log-output.test.ts fails if Node.js changes the handle.
+ * stop the server. test/system/fault/log-output.test.ts fails if Node.js changes the handle.
  *
  * Null on an untested version of Node.js.
  */

@@ -4,7 +4,12 @@ import { connect as connectTls, type SecureContext } from 'node:tls';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
-import { HOST, handshakeOf, newSession, type RawSession } from '../../soak/raw-connection.ts';
+import {
+  HOST,
+  handshakeOf,
+  newSession,
+  type RawSession,
+} from '../../system/soak/raw-connection.ts';
 import { type FrameSummary, HEADER_BYTES, ReplyReader } from './reply-reader.ts';
 import { CLOSE_SESSION, PING, REQUEST_HEADER_BYTES, type Request } from './requests.ts';
 

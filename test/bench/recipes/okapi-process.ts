@@ -5,7 +5,7 @@
 import { createInterface } from 'node:readline';
 import { connect, type OkapiClient } from '../../../client/index.ts';
 import { Lock, TreeCache } from '../../../client/recipes/index.ts';
-import type { RecipeCommands } from '../../interop/recipe-process.ts';
+import type { RecipeCommands } from '../../compat/recipes/recipe-process.ts';
 import { usedHeapBytes } from '../../support/used-heap.ts';
 
 type Op = 'open' | 'contend' | 'fill' | 'release' | 'heap';

@@ -1,9 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { AddressNetwork, type Surroundings } from '../../fault/vip/address-network.ts';
-import { VipEnsemble } from '../../fault/vip/vip-ensemble.ts';
-import { VipPrograms } from '../../fault/vip/vip-programs.ts';
+import { AddressNetwork, type Surroundings } from '../../system/fault/vip/address-network.ts';
+import { VipEnsemble } from '../../system/fault/vip/vip-ensemble.ts';
+import { VipPrograms } from '../../system/fault/vip/vip-programs.ts';
 import { HolderLog } from './holder-log.ts';
 
 const VIP = '192.0.2.100';

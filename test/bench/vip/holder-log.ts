@@ -1,4 +1,4 @@
-import type { AddressNetwork, Surroundings } from '../../fault/vip/address-network.ts';
+import type { AddressNetwork, Surroundings } from '../../system/fault/vip/address-network.ts';
 
 /** What a client has seen of a change of the holder. */
 export type Change = {

@@ -1,7 +1,10 @@
 import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PathBytes } from '../../../protocol/path-bytes.ts';
-import { PendingChanges, type Subtree } from '../../../server/request/write/pending-changes.ts';
+import {
+  PendingChanges,
+  type Subtree,
+} from '../../../server/clients/request/write/pending-changes.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { ReadView } from '../../../storage/tree/read-view.ts';
 import { usualOrFull } from '../../support/full-run.ts';

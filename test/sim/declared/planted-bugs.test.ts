@@ -1,9 +1,9 @@
 /** Plants bugs in the servers, each in a scenario in which one checker must find it. */
 import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
-import { MajorityVerifier } from '../../../election/quorum-verifier.ts';
-import { LeadingRole } from '../../../server/role/leader/leading-role.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { MajorityVerifier } from '../../../election/membership/quorum-verifier.ts';
+import { LeadingRole } from '../../../server/replica/role/leader/leading-role.ts';
 import { wrap } from '../checkers/wrap.ts';
 import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import { converge } from './checkers/convergence.ts';

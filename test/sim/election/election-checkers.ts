@@ -1,5 +1,5 @@
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Vote } from '../../../election/vote/vote.ts';
 import type { Outcome } from '../../../election/vote/vote-tracker.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts';

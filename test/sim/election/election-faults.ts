@@ -1,4 +1,4 @@
-import type { ServerId } from '../../../election/server-id.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimClock } from '../clock.ts';
 import type { SimPeerNetwork } from '../peer-network.ts';

@@ -1,4 +1,4 @@
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import type { Random } from '../../support/random.ts';
 
 /**

@@ -1,6 +1,6 @@
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Trace } from '../../../election/ports.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
 import { compareInt64, incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';

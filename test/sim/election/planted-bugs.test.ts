@@ -1,8 +1,8 @@
 /** Tests whether the checkers of elections find injected bugs. */
 import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import type { Clock, Link, Network } from '../../../election/ports.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { firstFailure, seedsFrom } from '../runner.ts';
 import type { Faults } from './election-profile.ts';
 import { ElectionRun } from './election-run.ts';

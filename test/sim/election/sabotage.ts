@@ -1,6 +1,6 @@
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Clock, Network } from '../../../election/ports.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
 import type { ElectionService } from '../../../election/vote/election-service.ts';
 import type { History } from './sim-voter.ts';
 

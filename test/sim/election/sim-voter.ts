@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
-import { NO_EPOCH_IDS } from '../../../election/lineage.ts';
+import { NO_EPOCH_IDS } from '../../../election/membership/lineage.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Clock, Network, Trace } from '../../../election/ports.ts';
-import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import type { ServerId } from '../../../election/server-id.ts';
 import { ElectionService } from '../../../election/vote/election-service.ts';
 import type { Vote } from '../../../election/vote/vote.ts';
 import type { Outcome } from '../../../election/vote/vote-tracker.ts';

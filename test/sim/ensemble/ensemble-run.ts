@@ -1,4 +1,4 @@
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import { compareInt64, equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';

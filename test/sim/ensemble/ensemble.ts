@@ -1,6 +1,6 @@
 import { parseConfig, withMyid } from '../../../config/config.ts';
 import type { Config } from '../../../config/config-type.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
 import type { BandwidthOptions } from '../bandwidth.ts';
 import { SimPeerNetwork } from '../peer-network.ts';
 import { hostName, type MemberObserver, SimMember } from './sim-member.ts';

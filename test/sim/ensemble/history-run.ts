@@ -1,6 +1,11 @@
 import { JuteReader } from 'jute-ts';
 import { Chroot } from '../../../client/chroot.ts';
 import { multi } from '../../../client/multi.ts';
+import {
+  HistoryCache,
+  type HistoryLimits,
+  openFileHistory,
+} from '../../../history/files/file-history.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64, int64Key } from '../../../protocol/int64.ts';
@@ -9,18 +14,13 @@ import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { dataDirectories, findDataFiles } from '../../../storage/files/data-directories.ts';
-import {
-  HistoryCache,
-  type HistoryLimits,
-  openFileHistory,
-} from '../../../storage/history/file-history.ts';
-import type { StoredHistory } from '../../../storage/history/history-types.ts';
+import type { StoredHistory } from '../../../storage/history-types.ts';
 import { decodeTxn, type Txn } from '../../../storage/txn/txn-codec.ts';
 import { Random } from '../../support/random.ts';
 import { drawNames, drawValueBytes } from '../../support/shapes.ts';
+import * as request from '../../support/vectors/requests.ts';
+import { HistoryModel } from '../../unit/history/files/history-model.ts';
 import { EnsembleScript, type ScriptClient } from '../../unit/server/ensemble-script.ts';
-import { HistoryModel } from '../../unit/storage/history/history-model.ts';
-import * as request from '../../vectors/requests.ts';
 import { SimScratch } from '../scratch.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
 

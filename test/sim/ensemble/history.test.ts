@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertEqualsModel } from '../../unit/storage/history/history-model.ts';
+import { assertEqualsModel } from '../../unit/history/files/history-model.ts';
 import { forEachSeed } from '../runner.ts';
 import { HistoryRun } from './history-run.ts';
 

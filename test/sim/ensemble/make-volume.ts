@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
+import { create } from '../../support/vectors/requests.ts';
 import { EnsembleScript } from '../../unit/server/ensemble-script.ts';
-import { create } from '../../vectors/requests.ts';
 import type { Volume } from './sim-member.ts';
 
 export type VolumeOptions = {

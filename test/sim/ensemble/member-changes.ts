@@ -1,5 +1,5 @@
-import { QuorumConfig } from '../../../election/quorum-config.ts';
-import { toServerId } from '../../../election/server-id.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Random } from '../../support/random.ts';
 import type { Ensemble } from './ensemble.ts';

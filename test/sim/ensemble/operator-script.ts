@@ -1,6 +1,6 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
+import { create } from '../../support/vectors/requests.ts';
 import { EnsembleScript } from '../../unit/server/ensemble-script.ts';
-import { create } from '../../vectors/requests.ts';
 import { KeptWrites } from './checkers/kept-writes.ts';
 import type { EnsembleOptions } from './ensemble.ts';
 import type { SimMember, Volume } from './sim-member.ts';

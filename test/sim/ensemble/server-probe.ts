@@ -1,4 +1,4 @@
-import type { Service } from '../../../server/connection/service.ts';
+import type { Service } from '../../../server/clients/connection/service.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { Database } from '../../../storage/database.ts';
 import { Violation } from '../checkers/violation.ts';

@@ -1,5 +1,5 @@
 import type { Clock, Network } from '../../../election/ports.ts';
-import type { AskWord } from '../../../server/role/joining/ask-voter.ts';
+import type { AskWord } from '../../../server/replica/role/joining/ask-voter.ts';
 
 const TIMEOUT_MS = 3000;
 

@@ -1,12 +1,12 @@
 import { ConfigError } from '../../../config/config.ts';
 import type { Config } from '../../../config/config-type.ts';
 import { isWitness } from '../../../config/read-witnesses.ts';
-import type { ServerId } from '../../../election/server-id.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { ServerOps } from '../../../server/management/server-ops.ts';
-import type { MemorySource } from '../../../server/memory/memory-levels.ts';
+import type { MemorySource } from '../../../server/clients/memory/memory-levels.ts';
+import type { ServerOps } from '../../../server/ops/server-ops.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
-import { NoSpaceForEpochError } from '../../../server/replica/open-epochs.ts';
+import { NoSpaceForEpochError } from '../../../server/replica/store/open-epochs.ts';
 import type { Recovery } from '../../../storage/recovery/recovery.ts';
 import { Random } from '../../support/random.ts';
 import { SimCheckpointStore } from '../checkpoint-store.ts';

@@ -1,10 +1,10 @@
 import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
-import { fullVersion } from '../../../server/admin/version.ts';
+import type { MemorySource } from '../../../server/clients/memory/memory-levels.ts';
 import { createPeer } from '../../../server/create-peer.ts';
-import type { ServerOps } from '../../../server/management/server-ops.ts';
-import type { SystemFacts } from '../../../server/management/status-reporter.ts';
-import type { MemorySource } from '../../../server/memory/memory-levels.ts';
+import { fullVersion } from '../../../server/ops/admin/version.ts';
+import type { SystemFacts } from '../../../server/ops/backend/status-reporter.ts';
+import type { ServerOps } from '../../../server/ops/server-ops.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { Recovery } from '../../../storage/recovery/recovery.ts';
 import { Random } from '../../support/random.ts';

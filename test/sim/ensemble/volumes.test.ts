@@ -4,8 +4,8 @@
  */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { create } from '../../support/vectors/requests.ts';
 import { EnsembleScript } from '../../unit/server/ensemble-script.ts';
-import { create } from '../../vectors/requests.ts';
 import { makeVolume } from './make-volume.ts';
 import type { Volume } from './sim-member.ts';
 

@@ -1,6 +1,6 @@
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode, errorCodeName } from '../../../protocol/error-code.ts';
-import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
+import { MemoryBudget } from '../../../server/clients/connection/memory-budget.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { wrap } from '../checkers/wrap.ts';

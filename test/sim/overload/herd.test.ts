@@ -1,7 +1,7 @@
 import { match } from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { MemoryBudget } from '../../../server/connection/memory-budget.ts';
-import { SlowReaders } from '../../../server/connection/slow-readers.ts';
+import { MemoryBudget } from '../../../server/clients/connection/memory-budget.ts';
+import { SlowReaders } from '../../../server/clients/connection/slow-readers.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import { firstFailure, runSeeds } from '../runner.ts';
 import { herdRun } from './herd-run.ts';

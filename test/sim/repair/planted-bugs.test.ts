@@ -1,8 +1,8 @@
 /** Plants bugs in the servers, each in a scenario in which one checker must find it. */
 import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
-import { Repair } from '../../../server/replica/repair.ts';
-import { reason } from '../../../server/role/joining/reason.ts';
+import { reason } from '../../../server/replica/role/joining/reason.ts';
+import { Repair } from '../../../server/replica/store/repair.ts';
 import { wrap } from '../checkers/wrap.ts';
 import { diskError, SimDisk } from '../disk.ts';
 import type { Sabotage } from '../ensemble/ensemble-run.ts';

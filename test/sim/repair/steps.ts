@@ -1,6 +1,6 @@
 /** Steps that scenarios and planted bugs share. */
 import { equal, ok } from 'node:assert/strict';
-import { withEpochId } from '../../../election/lineage.ts';
+import { withEpochId } from '../../../election/membership/lineage.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Loss } from './checkers/loss.ts';
 import { type Damage, dirsOf, filesIn, kindOfFile } from './damage.ts';

@@ -1,8 +1,8 @@
 import { int64Key } from '../../../protocol/int64.ts';
-import type { ClientConnection } from '../../../server/connection/client-connection.ts';
-import { NOT_RETAINED } from '../../../server/connection/retained-clients.ts';
+import type { ClientConnection } from '../../../server/clients/connection/client-connection.ts';
+import { NOT_RETAINED } from '../../../server/clients/connection/retained-clients.ts';
+import { isFence } from '../../../server/clients/request/session-fence.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
-import { isFence } from '../../../server/request/session-fence.ts';
 import { Violation } from '../checkers/violation.ts';
 import type { EnsembleRun } from '../ensemble/ensemble-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';

@@ -1,7 +1,7 @@
 import { test } from 'node:test';
-import type { Retention } from '../../../server/connection/retained-clients.ts';
+import type { Retention } from '../../../server/clients/connection/retained-clients.ts';
+import { FENCE } from '../../../server/clients/request/session-fence.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
-import { FENCE } from '../../../server/request/session-fence.ts';
 import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import { firstFailure } from '../runner.ts';
 import type { Event } from './events.ts';

@@ -164,7 +164,9 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['NotAfterDeadline'],
   },
   'a thread ignores ACLs': {
-    edits: [['server/request/read/view-read', 'nodes.get(node, ZnodeField.ACL)', 'OPEN_ACL_ID']],
+    edits: [
+      ['server/clients/request/read/view-read', 'nodes.get(node, ZnodeField.ACL)', 'OPEN_ACL_ID'],
+    ],
     properties: ['AccessControl'],
   },
   'the id of a removed ACL is used again': {
@@ -191,7 +193,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'the main thread grants without evaluating the ACL': {
     edits: [
       [
-        'server/connection/client-connection',
+        'server/clients/connection/client-connection',
         'acl !== null && access.permits(acl, Permission.READ, this.ids)',
         'acl !== null',
       ],

@@ -5,7 +5,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
 import { AddWatchMode } from '../../../protocol/watch-event.ts';
 import type { Random } from '../../support/random.ts';
 import { drawValueBytes, pathsDownTo } from '../../support/shapes.ts';
-import * as requests from '../../vectors/requests.ts';
+import * as requests from '../../support/vectors/requests.ts';
 import { FIRST_BUCKETS, GUARDED, OPEN, type Profile } from './profile.ts';
 
 /** An operation, and its path or user. */

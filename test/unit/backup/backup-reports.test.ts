@@ -7,8 +7,8 @@ import {
   recordBackup,
 } from '../../../backup/backup-reports.ts';
 import type { BackupReport } from '../../../backup/ports.ts';
-import { BackupFamilies } from '../../../server/metrics/backup-families.ts';
-import { renderFamilies } from '../../../server/metrics/render-families.ts';
+import { BackupFamilies } from '../../../server/ops/prometheus/backup-families.ts';
+import { renderFamilies } from '../../../server/ops/prometheus/render-families.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimDisk } from '../../sim/disk.ts';
 import { SimLog } from '../../sim/in-process-server.ts';

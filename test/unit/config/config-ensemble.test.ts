@@ -11,7 +11,7 @@ import {
   withMyid,
 } from '../../../config/config.ts';
 import type { EnsembleConfig } from '../../../config/config-type.ts';
-import { toServerId } from '../../../election/server-id.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
 
 const STATIC = 'dataDir=/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n';
 const SERVERS = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n';

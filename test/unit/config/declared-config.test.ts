@@ -2,7 +2,7 @@ import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseConfig, withMyid } from '../../../config/config.ts';
 import { formatStoredMembers } from '../../../config/stored-members.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 
 const BASE = 'dataDir=/data\ninitLimit=10\nsyncLimit=5\n';
 const LINES = ['a', 'b', 'c'].map((it, at) => `server.${at + 1}=${it}:2888:3888;2181\n`).join('');

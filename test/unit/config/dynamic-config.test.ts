@@ -7,7 +7,7 @@ import {
   proposedText,
   withDynamicFile,
 } from '../../../config/dynamic-config.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import { SimDisk } from '../../sim/disk.ts';
 import { Random } from '../../support/random.ts';
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parseConfig } from '../../../config/config.ts';
 import type { Config } from '../../../config/config-type.ts';
 import { ALL_WORDS, allowsWord, wordsAllowed } from '../../../config/four-letter-words.ts';
-import { speaksHttp } from '../../../server/http/first-bytes.ts';
+import { speaksHttp } from '../../../server/ops/http/first-bytes.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import { inRepository } from '../../support/repository.ts';
 
@@ -60,6 +60,6 @@ test('the default words show only status information', () => {
   const config = configOf();
   const words = ALL_WORDS.filter((word) => allowsWord(word, config)).join(' ');
   const remedy =
-    'check the new word with test/e2e/no-leaks.test.ts, and name it in docs/migration.md';
+    'check the new word with test/system/e2e/no-leaks.test.ts, and name it in docs/migration.md';
   assert.equal(words, 'ruok srvr stat mntr isro wchs dirs ftfl load zxid memb', remedy);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, parseConfig, withMyid } from '../../../config/config.ts';
 import { formatStoredMembers, parseStoredMembers } from '../../../config/stored-members.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import { Random } from '../../support/random.ts';
 
 function lines(ids: readonly number[], host = 'zk'): string {

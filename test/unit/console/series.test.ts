@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mergeSeries, WINDOW_MS } from '../../../console/ensemble/series.ts';
-import type { ApiSeries } from '../../../server/http/api/ensemble-types.ts';
+import type { ApiSeries } from '../../../server/ops/http/api/ensemble-types.ts';
 
 /** Returns a reply of one member whose samples begin at `second`. */
 function reply(second: number, values: readonly (number | null)[], id = 1): ApiSeries {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import type { Link, Network } from '../../../election/ports.ts';
 import {
   type PeerAuthorizationRules,
@@ -7,19 +8,18 @@ import {
 } from '../../../election/sasl/peer-authorization.ts';
 import { SaslNetwork } from '../../../election/sasl/sasl-network.ts';
 import type { PeerPort, SaslPeers } from '../../../election/sasl/sasl-peers.ts';
-import { toServerId } from '../../../election/server-id.ts';
-import { KerberosAcceptor } from '../../../lib/kerberos/acceptor.ts';
-import { LoginError } from '../../../lib/kerberos/login-error.ts';
-import { GssapiClient } from '../../../lib/sasl/gssapi/gssapi-client.ts';
-import { GssapiServer } from '../../../lib/sasl/gssapi/gssapi-server.ts';
-import type { SaslAttempt, SaslLogin } from '../../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../../lib/sasl-error.ts';
 import { encodeInitialMessage } from '../../../protocol/election-handshake.ts';
 import {
   encodeAuthMessage,
   MAX_AUTH_TOKEN_BYTES,
   readAuthMessage,
 } from '../../../protocol/quorum-auth.ts';
+import { KerberosAcceptor } from '../../../security/kerberos/acceptor.ts';
+import { LoginError } from '../../../security/kerberos/login-error.ts';
+import { GssapiClient } from '../../../security/sasl/gssapi/gssapi-client.ts';
+import { GssapiServer } from '../../../security/sasl/gssapi/gssapi-server.ts';
+import type { SaslAttempt, SaslLogin } from '../../../security/sasl/mechanism.ts';
+import { SaslError } from '../../../security/sasl-error.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimPeerNetwork } from '../../sim/peer-network.ts';
 import { keytabEntry, principalOf } from '../../support/kerberos-tickets.ts';

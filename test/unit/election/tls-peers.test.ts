@@ -7,8 +7,8 @@ import type { Resolve } from '../../../election/io/peer-names.ts';
 import { TcpNetwork } from '../../../election/io/tcp-network.ts';
 import { type PeerTlsOptions, TlsPeers } from '../../../election/io/tls-peers.ts';
 import type { Listener, Network } from '../../../election/ports.ts';
-import { loadTls } from '../../../lib/io/load-tls.ts';
-import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
+import { loadTls } from '../../../security/tls/io/load-tls.ts';
+import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import {
   type KeyFiles,
   makeCertificates,

@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/client-codec.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { type ClientExchange, readClientRecording } from '../../vectors/client-vectors.ts';
+import { type ClientExchange, readClientRecording } from '../../support/vectors/client-vectors.ts';
 import {
   connectRequest,
   connectResponse,

@@ -6,7 +6,7 @@ import {
   readInitialMessage,
 } from '../../../protocol/election-handshake.ts';
 import { int64FromNumber } from '../../../protocol/int64.ts';
-import { readElectionRecording } from '../../vectors/election-vectors.ts';
+import { readElectionRecording } from '../../support/vectors/election-vectors.ts';
 
 const RECORDED = readElectionRecording().filter(({ kind }) => kind === 'initialMessage');
 

@@ -5,7 +5,7 @@ import * as data from '../../../protocol/generated/data.ts';
 import * as persistence from '../../../protocol/generated/persistence.ts';
 import * as txn from '../../../protocol/generated/txn.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { readRecordedFile, recordedSnapshots } from '../../vectors/client-vectors.ts';
+import { readRecordedFile, recordedSnapshots } from '../../support/vectors/client-vectors.ts';
 import { ends } from './client-records.ts';
 import { type Reproduce, reproduces } from './reproduce.ts';
 

@@ -8,7 +8,7 @@ import {
   type OutgoingNotification,
 } from '../../../protocol/notification.ts';
 import { Random } from '../../support/random.ts';
-import { readElectionRecording } from '../../vectors/election-vectors.ts';
+import { readElectionRecording } from '../../support/vectors/election-vectors.ts';
 
 const RECORDED = readElectionRecording().filter(({ kind }) => kind === 'notification');
 

@@ -8,7 +8,7 @@ import { QuorumPacketReader } from '../../../protocol/quorum-packet-reader.ts';
 import { Database } from '../../../storage/database.ts';
 import { SnapshotLoader } from '../../../storage/snapshot/snapshot-loader.ts';
 import { Random } from '../../support/random.ts';
-import { readConversations, saidBy } from '../../vectors/quorum/conversations.ts';
+import { readConversations, saidBy } from '../../support/vectors/quorum/conversations.ts';
 
 const CONVERSATIONS = readConversations();
 const TREE = { digestEnabled: true, extendedTypesEnabled: false, emulate353TtlNodes: false };

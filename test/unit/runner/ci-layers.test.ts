@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { LAYERS } from '../../runner/layers.ts';
 import { inRepository } from '../../support/repository.ts';
+import { LAYERS } from '../../support/runner/layers.ts';
 
 const { parse } = createRequire(import.meta.url)('yaml');
 const read = (file: string): string => readFileSync(inRepository(file), 'utf8');

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { filesOf, heavySources, testFileAt, UsageError } from '../../runner/layers.ts';
-import { planOf } from '../../runner/plan.ts';
-import { outputOf, variablesOf } from '../../runner/run-plan.ts';
 import { inRepository } from '../../support/repository.ts';
+import { filesOf, heavySources, testFileAt, UsageError } from '../../support/runner/layers.ts';
+import { planOf } from '../../support/runner/plan.ts';
+import { outputOf, variablesOf } from '../../support/runner/run-plan.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
-const KAZOO = 'test/interop/kazoo.test.ts';
+const KAZOO = 'test/compat/clients/kazoo.test.ts';
 
 test('layers and files run in the order in which they are named', () => {
   assert.deepEqual(
@@ -22,7 +22,7 @@ test('a word after a layer selects files by their path', () => {
 });
 
 test('the tests of virtual addresses are a layer inside the folder of another', () => {
-  const file = testFileAt(inRepository('test/fault/vip/faults.test.ts'));
+  const file = testFileAt(inRepository('test/system/fault/vip/faults.test.ts'));
   assert.equal(file.layer, 'vip');
   assert.throws(() => filesOf('fault', 'vip/'), UsageError);
 });

@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { ProgressLine } from '../../runner/progress-line.ts';
+import { ProgressLine } from '../../support/runner/progress-line.ts';
 
 const CLEAR = '\r\u001b[K';
 const REPORT = [

@@ -4,7 +4,11 @@ import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { type ProcessOptions, type ProcessResult, runProcess } from '../../runner/run-process.ts';
+import {
+  type ProcessOptions,
+  type ProcessResult,
+  runProcess,
+} from '../../support/runner/run-process.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
 
 /** Runs files `0.test.cjs`, `1.test.cjs` and so on, which have these texts. */

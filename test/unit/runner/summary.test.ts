@@ -1,6 +1,11 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowestOf, summaryOf, wholeFailureOf, withoutSummary } from '../../runner/summary.ts';
+import {
+  slowestOf,
+  summaryOf,
+  wholeFailureOf,
+  withoutSummary,
+} from '../../support/runner/summary.ts';
 
 const reportOf = (pass: number, fail: number): string =>
   `✔ a test\nℹ a remark\nℹ tests ${pass + fail}\nℹ pass ${pass}\nℹ fail ${fail}\nℹ duration_ms 1.5\n`;

@@ -17,7 +17,7 @@ const skip = TRACKED.length === 0 && !process.env['CI'] && 'needs git and a clon
 test('no two tracked files are equal, except captured data', { skip }, () => {
   const byId = new Map<string, string[]>();
   for (const { file, id, isLink } of TRACKED) {
-    if (!isLink && !/^test\/vectors\/.*\//.test(file))
+    if (!isLink && !/^test\/support\/vectors\/.*\//.test(file))
       byId.set(id, [...(byId.get(id) ?? []), file]);
   }
   assert(byId.size > 1000);

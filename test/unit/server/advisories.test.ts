@@ -5,19 +5,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestId } from '../../../client/digest-id.ts';
-import { digestResponse } from '../../../lib/sasl/digest-md5/digest-response.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { type ACL, readACL } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE, Permission, READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../../../protocol/watch-event.ts';
-import { auditText } from '../../../server/audit/audit-event.ts';
+import { digestResponse } from '../../../security/sasl/digest-md5/digest-response.ts';
+import { auditText } from '../../../server/ops/audit/audit-event.ts';
 import { checkQuota } from '../../../storage/tree/quota.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../sim/network-client.ts';
 import type { SentOperation } from '../../support/frames.ts';
-import * as ask from '../../vectors/requests.ts';
+import * as ask from '../../support/vectors/requests.ts';
 import { create, logged, newTree } from '../storage/tree-txns.ts';
 
 const OWNER = { scheme: 'digest', id: digestId('owner', 'secret') };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import type { Link } from '../../../election/ports.ts';
-import { toServerId } from '../../../election/server-id.ts';
 import type { ConnectResponse } from '../../../protocol/client-codec.ts';
 import { Ensemble, type EnsembleOptions, QUIET_ENSEMBLE } from '../../sim/ensemble/ensemble.ts';
 import { hostName, type MemberObserver } from '../../sim/ensemble/sim-member.ts';

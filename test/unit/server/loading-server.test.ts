@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { LoadingServer } from '../../../server/loading-server.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimLog, simConfig } from '../../sim/in-process-server.ts';
-import { request } from './http/http-request.ts';
-import { simRouter, TOKEN } from './http/sim-router.ts';
+import { request } from './ops/http/http-request.ts';
+import { simRouter, TOKEN } from './ops/http/sim-router.ts';
 
 test('a loading server closes only the connection of a four-letter word when its answer fails', () => {
   const clock = new SimClock();

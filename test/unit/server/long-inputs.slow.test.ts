@@ -3,24 +3,27 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestId } from '../../../client/digest-id.ts';
 import type { Config } from '../../../config/config-type.ts';
-import { QuorumConfig } from '../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { auditText } from '../../../server/audit/audit-event.ts';
-import { SaslProvider } from '../../../server/auth/sasl-provider.ts';
-import { X509Provider } from '../../../server/auth/x509-provider.ts';
-import { HttpRouter } from '../../../server/http/http-router.ts';
-import { changedMembers, replacedMembers } from '../../../server/request/write/new-members.ts';
-import { WatchMode, WatchTable } from '../../../server/watch/watch-table.ts';
+import { SaslProvider } from '../../../server/clients/auth/sasl-provider.ts';
+import { X509Provider } from '../../../server/clients/auth/x509-provider.ts';
+import {
+  changedMembers,
+  replacedMembers,
+} from '../../../server/clients/request/write/new-members.ts';
+import { WatchMode, WatchTable } from '../../../server/clients/watch/watch-table.ts';
+import { auditText } from '../../../server/ops/audit/audit-event.ts';
+import { HttpRouter } from '../../../server/ops/http/http-router.ts';
 import { AclCache } from '../../../storage/tree/acl.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../sim/network-client.ts';
 import { assertLinear, type Workload } from '../../support/linear-work.ts';
-import * as requests from '../../vectors/requests.ts';
-import { request } from './http/http-request.ts';
-import { configWith, consolePorts, EMPTY_HISTORY } from './http/sim-router.ts';
+import * as requests from '../../support/vectors/requests.ts';
+import { request } from './ops/http/http-request.ts';
+import { configWith, consolePorts, EMPTY_HISTORY } from './ops/http/sim-router.ts';
 
 const { addWatch, auth, check, create, multi, read, setAcl, setData } = requests;
 

@@ -10,8 +10,15 @@ import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../sim/network-client.ts';
 import type { HandshakeOptions } from '../../support/frames.ts';
 import { Random } from '../../support/random.ts';
-import { addWatch, auth, create, onPath, read, setWatches2 } from '../../vectors/requests.ts';
-import { PATHS, randomWrite } from './request/random-writes.ts';
+import {
+  addWatch,
+  auth,
+  create,
+  onPath,
+  read,
+  setWatches2,
+} from '../../support/vectors/requests.ts';
+import { PATHS, randomWrite } from './clients/request/random-writes.ts';
 
 type Credentials = Required<Pick<HandshakeOptions, 'sessionId' | 'passwd'>>;
 

@@ -18,8 +18,8 @@ import {
   read,
   remove,
   setData,
-} from '../../vectors/requests.ts';
-import { randomWrite } from './request/random-writes.ts';
+} from '../../support/vectors/requests.ts';
+import { randomWrite } from './clients/request/random-writes.ts';
 
 type Credentials = { readonly sessionId: Int64; readonly passwd: Buffer };
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { readCreate2Response } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { create, type Operation, onPath, read } from '../../vectors/requests.ts';
+import { create, type Operation, onPath, read } from '../../support/vectors/requests.ts';
 import { EnsembleScript } from './ensemble-script.ts';
 
 /** Duration of a write to a disk in ms. A request is pending for at least as long. */

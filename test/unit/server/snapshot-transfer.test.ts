@@ -1,13 +1,13 @@
 /** The commands `snapshot` and `restore` on a whole server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isAcrossRecovery } from '../../../election/lineage.ts';
+import { isAcrossRecovery } from '../../../election/membership/lineage.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
 import { Random } from '../../support/random.ts';
-import { create, remove, setData } from '../../vectors/requests.ts';
+import { create, remove, setData } from '../../support/vectors/requests.ts';
 
 const { http } = simConfig();
 assert.ok(http !== null);

@@ -44,9 +44,9 @@ export type PlainSnapshot = {
 
 export type ReadSnapshot = PlainSnapshot & { readonly facts: SnapshotFacts };
 
-/** Reads a recorded file of `test/vectors`. */
+/** Reads a recorded file of `test/support/vectors`. */
 export function vector(name: string): Buffer {
-  return readFileSync(inRepository('test/vectors', name));
+  return readFileSync(inRepository('test/support/vectors', name));
 }
 
 export function readSnapshot(

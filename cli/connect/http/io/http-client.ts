@@ -6,7 +6,7 @@ import {
 } from '../../../../client/connect-string.ts';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { sendHttp } from '../../../../lib/io/send-http.ts';
-import { toRefusalHeader } from '../../../../server/http/refusal-header.ts';
+import { toRefusalHeader } from '../../../../server/ops/http/refusal-header.ts';
 import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
 import { ConnectionCredentials } from '../../login/io/local-token.ts';

@@ -1,4 +1,4 @@
-/** Finds the admin tokens of the servers on this machine; see `server/http/token-offer.ts`. */
+/** Finds the admin tokens of the servers on this machine; see `server/ops/http/token-offer.ts`. */
 
 import { randomUUID } from 'node:crypto';
 import { constants, open, stat } from 'node:fs/promises';
@@ -10,8 +10,12 @@ import { hasCode } from '../../../../lib/error-code.ts';
 import { addressesOf } from '../../../../lib/io/listening-sockets.ts';
 import { askLocalService, listLocalServices, machineMs } from '../../../../lib/io/local-service.ts';
 import type { Authorize } from '../../../../lib/io/send-http.ts';
-import { MAX_TOKEN_FILE_BYTES, tokenIn } from '../../../../server/http/token.ts';
-import { OFFER_PREFIX, parseOffer, type TokenOffer } from '../../../../server/http/token-offer.ts';
+import { MAX_TOKEN_FILE_BYTES, tokenIn } from '../../../../server/ops/http/token.ts';
+import {
+  OFFER_PREFIX,
+  parseOffer,
+  type TokenOffer,
+} from '../../../../server/ops/http/token-offer.ts';
 import { visibleLine } from '../../../output/visible-text.ts';
 
 /** A token, or why this user cannot have it, with the remedy. */

@@ -1,4 +1,4 @@
-import type { TlsSettings } from '../../../../lib/tls/tls-settings.ts';
+import type { TlsSettings } from '../../../../security/tls/tls-settings.ts';
 import { PLAIN_ACCESS, type ServerAccess } from './server-access.ts';
 
 const VARIABLE = 'OKAPI_CLIENT_CONFIGURATION';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../../../lib/decode-text.ts';
-import type { TlsSettings } from '../../../../lib/tls/tls-settings.ts';
+import type { TlsSettings } from '../../../../security/tls/tls-settings.ts';
 import { InvocationError } from '../../../command/exit.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
 import { printError } from '../../../output/io/print-error.ts';

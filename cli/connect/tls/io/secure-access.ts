@@ -1,8 +1,8 @@
 import { socketsOf } from '../../../../client/io/tls-sockets.ts';
 import type { TlsOptions } from '../../../../client/tls-options.ts';
-import { loadTls } from '../../../../lib/io/load-tls.ts';
-import { checkServerName } from '../../../../lib/io/server-identity.ts';
-import { type TlsSettings, toClientContext } from '../../../../lib/tls/tls-settings.ts';
+import { loadTls } from '../../../../security/tls/io/load-tls.ts';
+import { checkServerName } from '../../../../security/tls/io/server-identity.ts';
+import { type TlsSettings, toClientContext } from '../../../../security/tls/tls-settings.ts';
 import type { ServerAccess } from './server-access.ts';
 
 /**

@@ -7,10 +7,10 @@ import { isSrvName, parseConnectString } from '../../../../client/connect-string
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
 import { examineMember } from '../../../../health/member-answer.ts';
 import type { Log } from '../../../../lib/log.ts';
-import { CONSOLE_PATH } from '../../../../server/http/static.ts';
 import { consoleFiles } from '../../../../server/io/http/console-files.ts';
 import { HttpPort } from '../../../../server/io/http/http-port.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
+import { CONSOLE_PATH } from '../../../../server/ops/http/static.ts';
 import { type Arguments, type Declaration, defineCommand } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, type Target } from '../../../command/context.ts';
 import { CommandError, Exit, hasFailed, InvocationError } from '../../../command/exit.ts';

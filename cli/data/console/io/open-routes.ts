@@ -1,17 +1,17 @@
 import { parseConnectString } from '../../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { type Address, addressText } from '../../../../health/address.ts';
-import { actionUrl } from '../../../../server/admin/actions.ts';
-import { EnsembleApi } from '../../../../server/http/api/ensemble/ensemble-api.ts';
+import { actionUrl } from '../../../../server/ops/admin/actions.ts';
+import { EnsembleApi } from '../../../../server/ops/http/api/ensemble/ensemble-api.ts';
 import type {
   AdminRequests,
   EnsembleCaller,
   MemberReply,
-} from '../../../../server/http/api/ensemble/ensemble-port.ts';
+} from '../../../../server/ops/http/api/ensemble/ensemble-port.ts';
 import type { Clock } from '../../../../server/ports.ts';
-import { toHex } from '../../../../znodes/api/api-json.ts';
-import { REQUEST_HEADER, TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
-import type { ApiMe } from '../../../../znodes/api/api-types.ts';
+import { toHex } from '../../../../subtree/api/api-json.ts';
+import { REQUEST_HEADER, TICKET_HEADER } from '../../../../subtree/api/api-query.ts';
+import type { ApiMe } from '../../../../subtree/api/api-types.ts';
 import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';

@@ -15,7 +15,7 @@ import { repeat } from '../../../../client/recipes/requests.ts';
 import { abortable, Wakeup } from '../../../../client/recipes/waiting.ts';
 import { parseDuration } from '../../../../lib/text/moment.ts';
 import { childPath } from '../../../../lib/text/znode-path.ts';
-import { nearestAcl } from '../../../../znodes/write/inherited-acl.ts';
+import { nearestAcl } from '../../../../subtree/write/inherited-acl.ts';
 import {
   type Arguments,
   type CommandText,

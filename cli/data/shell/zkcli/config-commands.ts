@@ -1,7 +1,7 @@
 /** The commands of zkCli for the configuration of an ensemble. */
 
 import { parseProperties } from '../../../../config/properties.ts';
-import { parseServerLine } from '../../../../election/server-line.ts';
+import { parseServerLine } from '../../../../election/membership/server-line.ts';
 import { isUndecodable, NOT_UTF8 } from '../../../../lib/decode-text.ts';
 import { INT64_MINUS_ONE, int64FromHex } from '../../../../protocol/int64.ts';
 import {

@@ -1,7 +1,7 @@
 import { validatePath } from '../../../../protocol/path.ts';
-import { checkExport, deniedText } from '../../../../znodes/transfer/export-check.ts';
-import { readLines } from '../../../../znodes/transfer/export-lines.ts';
-import { readExport } from '../../../../znodes/transfer/export-reader.ts';
+import { checkExport, deniedText } from '../../../../subtree/transfer/export-check.ts';
+import { readLines } from '../../../../subtree/transfer/export-lines.ts';
+import { readExport } from '../../../../subtree/transfer/export-reader.ts';
 import { type Declaration, defineCommand } from '../../../command/command.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { partialExit } from '../../../command/question.ts';

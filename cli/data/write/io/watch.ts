@@ -3,7 +3,7 @@ import type { WatchEvent, WatchEventType } from '../../../../client/watch.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { WatcherType } from '../../../../protocol/watch-event.ts';
-import { IN_FLIGHT } from '../../../../znodes/write/multis.ts';
+import { IN_FLIGHT } from '../../../../subtree/write/multis.ts';
 import { type Arguments, type Declaration, defineCommand } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';

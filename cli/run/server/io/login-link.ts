@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { sendHttp } from '../../../../lib/io/send-http.ts';
-import type { ApiLogin, ApiLoginRequest } from '../../../../znodes/api/api-types.ts';
+import type { ApiLogin, ApiLoginRequest } from '../../../../subtree/api/api-types.ts';
 
 const SILENCE_MS = 10_000;
 

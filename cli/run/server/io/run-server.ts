@@ -4,7 +4,6 @@ import { ConfigError } from '../../../../config/config.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
-import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/admin/log-level.ts';
 import { limitExit } from '../../../../server/io/limit-exit.ts';
 import { openLog } from '../../../../server/io/log/log.ts';
 import {
@@ -15,11 +14,12 @@ import {
 } from '../../../../server/io/server-process.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { SystemMachine } from '../../../../server/io/system-machine.ts';
+import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/ops/admin/log-level.ts';
+import { ensureStart } from '../../../../server/ops/startup/ensure-start.ts';
 import {
   ShutdownDeadline,
   shutdownDeadlineMsOf,
-} from '../../../../server/replica/shutdown-deadline.ts';
-import { ensureStart } from '../../../../server/startup/ensure-start.ts';
+} from '../../../../server/replica/store/shutdown-deadline.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
 import { closeUnaskedDebugger } from '../../../io/close-debugger.ts';

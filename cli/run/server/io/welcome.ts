@@ -1,12 +1,12 @@
 import { basename, relative, resolve } from 'node:path';
 import type { Config } from '../../../../config/config-type.ts';
 import { pastedWord } from '../../../../lib/text/shell-word.ts';
+import { adminTokenFile } from '../../../../server/clients/secrets/secret-store.ts';
 import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import type { ServerLog } from '../../../../server/io/log/log.ts';
 import type { RunningServer } from '../../../../server/io/server-process.ts';
-import { adminTokenFile } from '../../../../server/secrets/secret-store.ts';
-import { consoleAddress } from '../../../../server/startup/console-address.ts';
-import { hasOnlyLocalClients } from '../../../../server/startup/open-access.ts';
+import { consoleAddress } from '../../../../server/ops/startup/console-address.ts';
+import { hasOnlyLocalClients } from '../../../../server/ops/startup/open-access.ts';
 import type { ServerOptions } from '../server-arguments.ts';
 import { loginLink } from './login-link.ts';
 

@@ -1,6 +1,6 @@
-import type { ServerId } from '../../../../election/server-id.ts';
+import type { ServerId } from '../../../../election/membership/server-id.ts';
 import { compareInt64 } from '../../../../protocol/int64.ts';
-import type { ReasonKind } from '../../../../server/role/joining/reason.ts';
+import type { ReasonKind } from '../../../../server/replica/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { type Cluster, GRACE_MS, PATIENCE_MS } from '../cluster.ts';
 import { HistoryLost } from './limits.ts';

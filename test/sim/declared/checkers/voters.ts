@@ -1,4 +1,4 @@
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { zxidToString } from '../../../../protocol/zxid.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';

@@ -2,7 +2,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { equalInt64, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
-import { FENCE } from '../../../../server/request/session-fence.ts';
+import { FENCE } from '../../../../server/clients/request/session-fence.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { showsState } from '../client-operation.ts';

@@ -1,4 +1,4 @@
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
 import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { epochOf } from '../../../../protocol/zxid.ts';

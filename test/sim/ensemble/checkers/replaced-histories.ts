@@ -1,6 +1,6 @@
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
-import type { ReplicaStore } from '../../../../server/replica/replica-store.ts';
+import type { ReplicaStore } from '../../../../server/replica/store/replica-store.ts';
 import type { Database } from '../../../../storage/database.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { findReplacedFolders } from '../../../../storage/files/replaced-folder.ts';

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Service } from '../../../../server/connection/service.ts';
+import type { Service } from '../../../../server/clients/connection/service.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SentRequest } from '../sim-client.ts';

@@ -1,4 +1,4 @@
-import type { ServerId } from '../../../../election/server-id.ts';
+import type { ServerId } from '../../../../election/membership/server-id.ts';
 import type { Learner } from '../../../../election/zab/learner.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';

@@ -5,8 +5,8 @@ import {
   membersFileOf,
   parseStoredMembers,
 } from '../../../../config/stored-members.ts';
-import { parseEpochIds } from '../../../../election/lineage.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { parseEpochIds } from '../../../../election/membership/lineage.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';

@@ -1,4 +1,4 @@
-import type { Reason } from '../../../../server/role/joining/reason.ts';
+import type { Reason } from '../../../../server/replica/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import { hasForgottenMembers } from '../empty-log.ts';

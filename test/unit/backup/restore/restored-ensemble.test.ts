@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RESTORE_SESSION } from '../../../../backup/restore/restore-session.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
-import { apachePassword } from '../../../../server/session/apache-password.ts';
+import { apachePassword } from '../../../../server/clients/session/apache-password.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
-import { create } from '../../../vectors/requests.ts';
+import { create } from '../../../support/vectors/requests.ts';
 import { EnsembleScript } from '../../server/ensemble-script.ts';
-import { line, SETTINGS, serve } from '../../server/role/reconfig-script.ts';
+import { line, SETTINGS, serve } from '../../server/replica/role/reconfig-script.ts';
 import { BACKUP_MS, restoring, stateWith } from './restore-fixtures.ts';
 
 const ALL = [1, 2, 3];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginNewHistory, epochsForAge } from '../../../../backup/restore/new-history.ts';
-import { isAcrossRecovery } from '../../../../election/lineage.ts';
+import { isAcrossRecovery } from '../../../../election/membership/lineage.ts';
 import { readEpochs, readValue } from '../../../../storage/metadata/replica-metadata.ts';
 import { pendingRestore } from '../../../../storage/metadata/restore-record.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';

@@ -5,9 +5,9 @@ import { runCommand } from '../../../../cli/command/run-command.ts';
 import { LAST_RELEASE } from '../../../support/earlier-release.ts';
 import { inRepository } from '../../../support/repository.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
-import { parseFacts } from '../../../vectors/public-interface.ts';
+import { parseFacts } from '../../../support/vectors/public-interface.ts';
 
-const FILE = inRepository(`test/vectors/okapi/${LAST_RELEASE.version}/interface.txt`);
+const FILE = inRepository(`test/support/vectors/okapi/${LAST_RELEASE.version}/interface.txt`);
 
 /** The recorded words of each command; `optionWords` in public-interface.ts has their forms. */
 const COMMANDS = [...parseFacts(readFileSync(FILE, 'utf8'))]

@@ -7,7 +7,7 @@ import { OutputClosedError } from '../../../../cli/output/output.ts';
 import { ConnectStringError } from '../../../../client/connect-string.ts';
 import { toNodeStat } from '../../../../client/node-stat.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
-import { MemoryTree } from '../../znodes/memory-tree.ts';
+import { MemoryTree } from '../../subtree/memory-tree.ts';
 
 async function run(line: readonly string[], changed: Partial<Context> = {}) {
   const { command, args } = await parseOkapi(line);

@@ -8,8 +8,8 @@ import {
   type OkapiClient,
   ZkError,
 } from '../../../../client/index.ts';
+import { comparePaths } from '../../../../history/files/path-filter.ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
-import { comparePaths } from '../../../../storage/history/path-filter.ts';
 import { Random } from '../../../support/random.ts';
 
 /** Answers the reads of a walk from a map, after `before` has had the chance to interfere. */

@@ -4,8 +4,8 @@ import { bytesOfTxn } from '../../../support/encode-txn.ts';
 import { inRepository } from '../../../support/repository.ts';
 import { logFileOf } from '../../storage/txn-log-fixtures.ts';
 
-/** Directory `test/vectors` of the sources. */
-export const VECTORS: string = withSlashes(inRepository('test/vectors'));
+/** Directory `test/support/vectors` of the sources. */
+export const VECTORS: string = withSlashes(inRepository('test/support/vectors'));
 
 /** Returns a log file with these txns, without digests. */
 export function encodedLog(txns: readonly Txn[]): Buffer {

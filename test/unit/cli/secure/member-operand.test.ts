@@ -5,7 +5,7 @@ import { parseArguments } from '../../../../cli/command/io/yargs-parser.ts';
 import { EMPTY_ROSTER, setUp } from '../../../../cli/secure/changes.ts';
 import { secureAddress, serverLine } from '../../../../cli/secure/config-texts.ts';
 import { secure } from '../../../../cli/secure/io/run-secure.ts';
-import { parseServerLine } from '../../../../election/server-line.ts';
+import { parseServerLine } from '../../../../election/membership/server-line.ts';
 import { Random } from '../../../support/random.ts';
 
 function membersOf(line: string, options: Readonly<Record<string, string>> = {}) {

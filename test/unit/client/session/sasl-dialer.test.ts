@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OkapiClient } from '../../../../client/okapi-client.ts';
 import { passwordLogin, SaslDialer } from '../../../../client/session/sasl-dialer.ts';
-import { DigestMd5Server } from '../../../../lib/sasl/digest-md5/digest-md5-server.ts';
-import { SaslError } from '../../../../lib/sasl-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { readGetSASLRequest, writeSetSASLResponse } from '../../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { DigestMd5Server } from '../../../../security/sasl/digest-md5/digest-md5-server.ts';
+import { SaslError } from '../../../../security/sasl-error.ts';
 import { continuations, type ScriptedConnection, ScriptedWorld } from '../scripted-ports.ts';
 import { connectResponse, readRequest, reply } from '../server-frames.ts';
 

@@ -69,7 +69,7 @@ test('the server reads every field of the configuration', async () => {
   const codeOf = async (file: string): Promise<string> =>
     scanSource(await readFile(path.join(REPOSITORY, file), 'utf8')).code;
   const readers: string[] = [];
-  for (const folder of ['server', 'config', 'health', 'election', 'lib']) {
+  for (const folder of ['server', 'config', 'health', 'election', 'security', 'lib']) {
     for (const file of await readdir(path.join(REPOSITORY, folder), { recursive: true })) {
       const isBuilder = /^config\/(config-type\.ts|keys\/|.*\/build-)/.test(`${folder}/${file}`);
       if (file.endsWith('.ts') && !isBuilder) readers.push(`${folder}/${file}`);

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { parseConfig } from '../../../../config/config.ts';
 import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
 import { compareSettings, sharedSettingsOf } from '../../../../config/shared-settings.ts';
-import { KERBEROS_MODULE } from '../../../../lib/kerberos/login-options.ts';
-import { SaslPrincipals } from '../../../../server/auth/sasl-principals.ts';
+import { KERBEROS_MODULE } from '../../../../security/kerberos/login-options.ts';
+import { SaslPrincipals } from '../../../../server/clients/auth/sasl-principals.ts';
 import { encodeKeytab, keytabEntry, principalOf } from '../../../support/kerberos-tickets.ts';
 import { filesOf } from '../sasl-files.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseConfig, withMyid } from '../../../../config/config.ts';
 import { warningsOfMember } from '../../../../config/myid.ts';
 import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
-import { KERBEROS_MODULE } from '../../../../lib/kerberos/login-options.ts';
+import { KERBEROS_MODULE } from '../../../../security/kerberos/login-options.ts';
 import { encodeKeytab, keytabEntry, principalOf } from '../../../support/kerberos-tickets.ts';
 import { filesOf } from '../sasl-files.ts';
 

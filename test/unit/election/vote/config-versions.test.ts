@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { ConfigVersions } from '../../../../election/vote/config-versions.ts';
 import { ensemble } from './election-scenario.ts';
 

@@ -1,6 +1,6 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import type {
   ConnectionInput,
   ConnectionOptions,

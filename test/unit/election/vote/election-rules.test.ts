@@ -1,8 +1,8 @@
 /** The rules of FastLeaderElection one by one, with one server and notifications from the test. */
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QuorumConfig } from '../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import type { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import type { ElectionInput, ElectionOptions } from '../../../../election/vote/election-events.ts';
 import { FastLeaderElection } from '../../../../election/vote/fast-leader-election.ts';
 import { INT64_ZERO, int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';

@@ -1,6 +1,6 @@
-import { NO_EPOCH_IDS } from '../../../../election/lineage.ts';
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../../election/server-id.ts';
+import { NO_EPOCH_IDS } from '../../../../election/membership/lineage.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../../election/membership/server-id.ts';
 import type {
   ElectionInput,
   ElectionOptions,

@@ -2,8 +2,8 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { TcpNetwork } from '../../../../election/io/tcp-network.ts';
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import {
   ElectionService,
   type ElectionServiceEvents,

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { decodeNotification, encodeNotification } from '../../../../protocol/notification.ts';
 import { ElectionScenario, ensemble } from './election-scenario.ts';
 

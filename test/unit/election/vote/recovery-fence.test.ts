@@ -1,8 +1,8 @@
 /** An ensemble that `okapi recover` has formed, the members of the previous one, and the probe. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RECOVERY_EPOCH_STEP } from '../../../../election/lineage.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { RECOVERY_EPOCH_STEP } from '../../../../election/membership/lineage.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import {
   type ElectionProbeResult,
   probeElectionPort,
@@ -11,7 +11,7 @@ import { RecoveryFence } from '../../../../election/vote/recovery-fence.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../../../protocol/notification.ts';
 import { EnsembleScript } from '../../server/ensemble-script.ts';
-import { line, SETTINGS, serve } from '../../server/role/reconfig-script.ts';
+import { line, SETTINGS, serve } from '../../server/replica/role/reconfig-script.ts';
 
 const NEW = RECOVERY_EPOCH_STEP + 3;
 

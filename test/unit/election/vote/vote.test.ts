@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { agree, type Candidate, type CastVote, outranks } from '../../../../election/vote/vote.ts';
 import { int64FromHex } from '../../../../protocol/int64.ts';
 import type { PeerState } from '../../../../protocol/notification.ts';

@@ -1,8 +1,11 @@
 /** Changes of the ensemble that an established leader proposes and commits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JointVerifier, MajorityVerifier } from '../../../../election/quorum-verifier.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import {
+  JointVerifier,
+  MajorityVerifier,
+} from '../../../../election/membership/quorum-verifier.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import type { EnsembleChange } from '../../../../election/zab/quorum-in-force.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
 import { LeaderScript } from './leader-script.ts';

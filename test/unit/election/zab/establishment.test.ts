@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { MajorityVerifier } from '../../../../election/membership/quorum-verifier.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { Establishment } from '../../../../election/zab/establishment.ts';
 import { zxid } from './packet-text.ts';
 

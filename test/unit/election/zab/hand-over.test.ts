@@ -1,7 +1,7 @@
 /** Steps with which an established leader hands over to a follower. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
 import { encodeInt } from '../../../../protocol/quorum-bodies.ts';
 import { LeaderScript } from './leader-script.ts';

@@ -1,6 +1,10 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Lineage, NO_EPOCH_IDS, withEpochId } from '../../../../election/lineage.ts';
+import {
+  type Lineage,
+  NO_EPOCH_IDS,
+  withEpochId,
+} from '../../../../election/membership/lineage.ts';
 import { LeaderLineage } from '../../../../election/zab/leader-lineage.ts';
 
 const FIRST = withEpochId(NO_EPOCH_IDS, 1, '0000000a');

@@ -1,6 +1,6 @@
-import type { EpochIds } from '../../../../election/lineage.ts';
-import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import type { EpochIds } from '../../../../election/membership/lineage.ts';
+import { MajorityVerifier } from '../../../../election/membership/quorum-verifier.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { CommittedLog } from '../../../../election/zab/committed-log.ts';
 import { Leader } from '../../../../election/zab/leader.ts';
 import type { LeaderOptions, LeaderProposal } from '../../../../election/zab/leader-effects.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/lineage.ts';
-import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/membership/lineage.ts';
+import { MajorityVerifier } from '../../../../election/membership/quorum-verifier.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
 import {
   decodeLeaderLineage,

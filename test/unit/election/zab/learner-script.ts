@@ -1,5 +1,5 @@
-import { type EpochIds, formatEpochIds } from '../../../../election/lineage.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import { type EpochIds, formatEpochIds } from '../../../../election/membership/lineage.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerOptions } from '../../../../election/zab/learner-effects.ts';
 import type { PacketType } from '../../../../protocol/packet-type.ts';

@@ -1,7 +1,7 @@
 /** The state machine of `observerMasterPort`, with packets of its observers and its leader. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toServerId } from '../../../../election/server-id.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import { CommittedLog } from '../../../../election/zab/committed-log.ts';
 import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
 import { ObserverMaster } from '../../../../election/zab/observer-master.ts';

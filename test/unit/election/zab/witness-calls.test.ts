@@ -1,8 +1,11 @@
 /** What a leader asks of witnesses while the members are being changed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JointVerifier, MajorityVerifier } from '../../../../election/quorum-verifier.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+import {
+  JointVerifier,
+  MajorityVerifier,
+} from '../../../../election/membership/quorum-verifier.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
 import type { EnsembleChange } from '../../../../election/zab/quorum-in-force.ts';
 import { LeaderScript } from './leader-script.ts';
 import { zxid } from './packet-text.ts';

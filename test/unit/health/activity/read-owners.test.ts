@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOwners } from '../../../../health/activity/read-owners.ts';
-import { MemoryTree } from '../../znodes/memory-tree.ts';
+import { MemoryTree } from '../../subtree/memory-tree.ts';
 
 /** Returns a tree with /lock, whose children have these sessions; 0 is none. */
 function treeOf(children: Readonly<Record<string, number>>): MemoryTree {

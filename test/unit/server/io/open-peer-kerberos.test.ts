@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../election/server-id.ts';
-import { EMPTY_KRB5_CONF } from '../../../../lib/kerberos/krb5-conf.ts';
-import type { Principal } from '../../../../lib/kerberos/principal.ts';
-import { ReplayCache } from '../../../../lib/kerberos/replay-cache.ts';
-import { SaslError } from '../../../../lib/sasl-error.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../election/membership/server-id.ts';
+import { EMPTY_KRB5_CONF } from '../../../../security/kerberos/krb5-conf.ts';
+import type { Principal } from '../../../../security/kerberos/principal.ts';
+import { ReplayCache } from '../../../../security/kerberos/replay-cache.ts';
+import { SaslError } from '../../../../security/sasl-error.ts';
 import { openPeerKerberos } from '../../../../server/io/open-peer-kerberos.ts';
 import {
   choiceToken,

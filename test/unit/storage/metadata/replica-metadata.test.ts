@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { parseEpochIds } from '../../../../election/lineage.ts';
+import { parseEpochIds } from '../../../../election/membership/lineage.ts';
 import { encodeCommitRecord } from '../../../../storage/metadata/commit-record.ts';
 import { encodeEpochRecord, writeEpochIds } from '../../../../storage/metadata/epoch-files.ts';
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';

@@ -9,10 +9,10 @@ import path from 'node:path';
 import { after, describe, test } from 'node:test';
 import { readBackupRecords } from '../../../../backup/backup-reports.ts';
 import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
-import { parseEpochIds } from '../../../../election/lineage.ts';
+import { parseEpochIds } from '../../../../election/membership/lineage.ts';
+import { recordFirstRun } from '../../../../history/files/first-run.ts';
 import { int64FromHex } from '../../../../protocol/int64.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
-import { recordFirstRun } from '../../../../storage/history/first-run.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
@@ -25,9 +25,9 @@ import {
   type OkapiVector,
   readOkapiVectors,
   versionsWith,
-} from '../../../vectors/okapi-vectors.ts';
-import { checkRecordedState } from '../../../vectors/recorded-state.ts';
-import type { EnsembleRecord } from '../../../vectors/stored-ensemble.ts';
+} from '../../../support/vectors/okapi-vectors.ts';
+import { checkRecordedState } from '../../../support/vectors/recorded-state.ts';
+import type { EnsembleRecord } from '../../../support/vectors/stored-ensemble.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { NotedLog } from '../txn-log-fixtures.ts';
 

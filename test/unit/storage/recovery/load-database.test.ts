@@ -2,7 +2,11 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Int64 } from 'jute-ts';
-import { formatEpochIds, NO_EPOCH_IDS, withEpochId } from '../../../../election/lineage.ts';
+import {
+  formatEpochIds,
+  NO_EPOCH_IDS,
+  withEpochId,
+} from '../../../../election/membership/lineage.ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';

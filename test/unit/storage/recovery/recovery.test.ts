@@ -143,7 +143,7 @@ test('recovery accepts a first txn of any epoch after an empty snapshot', async 
 });
 
 test('recovery of a log of Apache ZooKeeper results in the same digest after every txn', async () => {
-  const vectors = inRepository('test/vectors/txn-log');
+  const vectors = inRepository('test/support/vectors/txn-log');
   const disk = newDisk({ 'log.1': readFileSync(path.join(vectors, 'apache-3.9.5/log.1')) });
   const tree = { ...OPTIONS.tree, extendedTypesEnabled: true };
   const recovery = await recoverFrom(disk, { tree });

@@ -4,8 +4,8 @@ import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
 import { SILENT_PROGRESS } from '../../../../storage/ports.ts';
 import { loadDatabase } from '../../../../storage/recovery/load-database.ts';
-import { checkRecordedState } from '../../../vectors/recorded-state.ts';
-import { readReleaseDirectories } from '../../../vectors/release-directories.ts';
+import { checkRecordedState } from '../../../support/vectors/recorded-state.ts';
+import { readReleaseDirectories } from '../../../support/vectors/release-directories.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { ManualClock, NotedLog } from '../txn-log-fixtures.ts';
 

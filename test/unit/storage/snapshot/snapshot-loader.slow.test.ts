@@ -46,7 +46,7 @@ import {
   setData,
 } from '../tree-txns.ts';
 
-const VECTORS = inRepository('test/vectors');
+const VECTORS = inRepository('test/support/vectors');
 const PORTS = { disk: new FileDisk(), gzip: new NodeGzip() };
 const NO_LOGS = { logsFollow: false };
 

@@ -7,7 +7,7 @@ import type { VirtualServer, VrrpInstance } from '../../../../vip/config/model.t
 import { loadText } from '../../../support/config-files.ts';
 import { inRepository } from '../../../support/repository.ts';
 
-const VECTORS = inRepository('test/vectors/keepalived');
+const VECTORS = inRepository('test/support/vectors/keepalived');
 const read = (name: string): string => readFileSync(path.join(VECTORS, name), 'utf8');
 const NAMES = readdirSync(VECTORS).filter((name) => name.endsWith('.conf'));
 const INCLUDED = 'conf.d/10-second.conf';

@@ -1,8 +1,8 @@
 /** A model of ensembles that answers the questions of commands, in virtual time. */
 
 import { compareSettings, type SettingValues } from '../../../../../config/shared-settings.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 import { type Address, addressText } from '../../../../../health/address.ts';
 import type { EnsemblePorts, SessionFacts } from '../../../../../health/ensemble-ports.ts';
 import type { MemberReport } from '../../../../../health/member-report.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readHints } from '../../../../../cli/connect/members/read-hints.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 import { addressText } from '../../../../../health/address.ts';
 import { ProbeSet } from '../../../../../health/probe-set.ts';
 import { decodeText } from '../../../../../lib/decode-text.ts';

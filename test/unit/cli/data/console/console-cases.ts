@@ -6,11 +6,11 @@ import type {
   ApiBlame,
   ApiEnsemble,
   ApiSessions,
-} from '../../../../../server/http/api/ensemble-types.ts';
-import { toHex } from '../../../../../znodes/api/api-json.ts';
-import type { ApiMe } from '../../../../../znodes/api/api-types.ts';
-import type * as Tree from '../../../../../znodes/api/tree-types.ts';
-import type { ApiRows, ApiUndoPlan } from '../../../../../znodes/api/undo-types.ts';
+} from '../../../../../server/ops/http/api/ensemble-types.ts';
+import { toHex } from '../../../../../subtree/api/api-json.ts';
+import type { ApiMe } from '../../../../../subtree/api/api-types.ts';
+import type * as Tree from '../../../../../subtree/api/tree-types.ts';
+import type { ApiRows, ApiUndoPlan } from '../../../../../subtree/api/undo-types.ts';
 import {
   type CaseServer,
   runInProcess,

@@ -1,4 +1,4 @@
-/** `okapi console`. `interop/local-console.test.ts` has Apache ZooKeeper. */
+/** `okapi console`. `compat/commands/local-console.test.ts` has Apache ZooKeeper. */
 import assert from 'node:assert/strict';
 import { get } from 'node:http';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { headLines } from '../../../../../cli/data/history/row-text.ts';
 import { SYSTEM_TIME } from '../../../../../cli/output/io/system-time.ts';
-import type { ApiRow } from '../../../../../znodes/api/api-types.ts';
+import type { ApiRow } from '../../../../../subtree/api/api-types.ts';
 
 const ROW: ApiRow = {
   kind: 'row',

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { hexText } from '../../../../../cli/output/value-text.ts';
 import { CreateMode, type OkapiClient } from '../../../../../client/index.ts';
-import { throughGate } from '../../../../soak/accidents/write-gate.ts';
 import { type CliOptions, runInProcess } from '../../../../support/in-process-cli.ts';
 import { InProcessPort } from '../../../../support/in-process-port.ts';
+import { throughGate } from '../../../../system/soak/accidents/write-gate.ts';
 import { assertRun, deleteTree, ofBob, session, treeOf } from './history-fixtures.ts';
 
 let server: InProcessPort;

@@ -10,11 +10,11 @@ import { ClientTree } from '../../../../../cli/connect/client-tree.ts';
 import { parseAcl } from '../../../../../cli/data/node/acl-operand.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../../../../client/index.ts';
 import { ZkError } from '../../../../../client/zk-error.ts';
+import { comparePaths } from '../../../../../history/files/path-filter.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../../protocol/permission.ts';
-import { comparePaths } from '../../../../../storage/history/path-filter.ts';
-import type { NodeChange } from '../../../../../znodes/write/node-change.ts';
-import { NodeWriter, writeNodes } from '../../../../../znodes/write/node-writer.ts';
+import type { NodeChange } from '../../../../../subtree/write/node-change.ts';
+import { NodeWriter, writeNodes } from '../../../../../subtree/write/node-writer.ts';
 import { EventQueue } from '../../../../support/event-queue.ts';
 import {
   type CaseServer,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeChange } from '../../../../../cli/ensemble/member/judge-change.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 
 function ensemble(...ids: readonly number[]): QuorumConfig {
   return QuorumConfig.parse(ids.map((id) => `server.${id}=zk${id}:2888:3888;2181`).join('\n'));

@@ -5,8 +5,8 @@ import type { TargetPorts } from '../../../../../cli/command/context.ts';
 import { changed } from '../../../../../cli/ensemble/member/running-ensemble.ts';
 import type { OkapiClient } from '../../../../../client/okapi-client.ts';
 import { ZkError } from '../../../../../client/zk-error.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../../support/tool-run.ts';
 import {

@@ -18,9 +18,9 @@ import {
   SUPER_DIGEST,
   sharedSettingsOf,
 } from '../../../../../config/shared-settings.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
-import { formatServerLine } from '../../../../../election/server-line.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
+import { formatServerLine } from '../../../../../election/membership/server-line.ts';
 import { fingerprintOf } from '../../../../support/fingerprint.ts';
 import { needsPosix } from '../../../../support/platform.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';

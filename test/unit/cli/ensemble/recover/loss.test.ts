@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { lossOf } from '../../../../../cli/ensemble/recover/loss.ts';
 import type { Survivor, SurvivorProbe } from '../../../../../cli/ensemble/recover/survivors.ts';
 import type { DataSource } from '../../../../../cli/files/data-source.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 
 const NEWEST = { epoch: 3, zxid: { hi: 3, lo: 10 } };
 const LATER = { epoch: 3, zxid: { hi: 3, lo: 11 } };

@@ -7,8 +7,8 @@ import {
   reportText,
   type StatusReport,
 } from '../../../../../cli/ensemble/status/status-report.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
+import { QuorumConfig } from '../../../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../../../election/membership/server-id.ts';
 import type { EnsembleHints } from '../../../../../health/learned-ensemble.ts';
 import { Random } from '../../../../support/random.ts';
 import {

@@ -10,7 +10,7 @@ import { FileDisk } from '../../../../../storage/io/file-disk.ts';
 import { encodeTxn } from '../../../../support/encode-txn.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../../support/tool-run.ts';
-import { KnownNetwork } from '../../../server/startup/known-network.ts';
+import { KnownNetwork } from '../../../server/ops/startup/known-network.ts';
 import { readSnapshot, writeSnapshot } from '../../../storage/snapshot-fixtures.ts';
 import { create, txn } from '../../../storage/tree-txns.ts';
 import { logFileOf } from '../../../storage/txn-log-fixtures.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseJaasFile } from '../../../../../lib/jaas-file.ts';
+import { parseJaasFile } from '../../../../../security/jaas-file.ts';
 import { needsPosix } from '../../../../support/platform.ts';
 import { linesWith, planOf as planIn, type Texts } from './planned-container.ts';
 

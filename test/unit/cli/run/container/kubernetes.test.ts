@@ -12,7 +12,7 @@ const skip = needsPosix('container images');
 // Not imported: the build needs no package that only this test uses.
 const { parse, parseAllDocuments } = createRequire(import.meta.url)('yaml');
 
-/** Checks manifest and chart without Helm; `interop/helm-chart.test.ts` renders the chart. */
+/** Checks manifest and chart without Helm; `deploy/helm/helm-chart.test.ts` renders the chart. */
 const DEPLOY = inRepository('deploy');
 const CHART = path.join(DEPLOY, 'helm');
 

@@ -13,7 +13,7 @@ import { findKey, KEY_NAMES } from '../../../../../config/keys/keys.ts';
 import { inRepository } from '../../../../support/repository.ts';
 import { planOf, type Texts } from './planned-container.ts';
 
-const NAMES = inRepository('test/vectors/image-variables.json');
+const NAMES = inRepository('test/support/vectors/image-variables.json');
 
 /** A container of each image. */
 const CONTAINERS: Readonly<Record<ImageKind, readonly [Texts, files: readonly string[]]>> = {

@@ -10,7 +10,7 @@ import {
   type HistoryThreadOptions,
 } from '../../../../../server/io/http/history-thread.ts';
 import { PinningDisk } from '../../../../../server/io/http/pinning-disk.ts';
-import type { ApiError } from '../../../../../znodes/api/api-error.ts';
+import type { ApiError } from '../../../../../subtree/api/api-error.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
 import { moduleUrl } from '../../../../support/repository.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { textReply } from '../../../../../server/http/http-message.ts';
 import { HttpPort } from '../../../../../server/io/http/http-port.ts';
 import { ConnectionStream } from '../../../../../server/io/threads/connection-stream.ts';
+import { textReply } from '../../../../../server/ops/http/http-message.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
 import { EventQueue } from '../../../../support/event-queue.ts';
 

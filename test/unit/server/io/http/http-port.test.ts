@@ -5,8 +5,8 @@ import { HttpPort } from '../../../../../server/io/http/http-port.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
-import { SimCommandHost } from '../../http/sim-command-host.ts';
-import { simRouter, TOKEN } from '../../http/sim-router.ts';
+import { SimCommandHost } from '../../ops/http/sim-command-host.ts';
+import { simRouter, TOKEN } from '../../ops/http/sim-router.ts';
 
 type Served = {
   readonly commands: SimCommandHost;

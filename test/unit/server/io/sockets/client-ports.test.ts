@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Config } from '../../../../../config/config-type.ts';
 import type { SocketOwner } from '../../../../../server/io/sockets/client-listener.ts';
 import { ClientPorts } from '../../../../../server/io/sockets/client-ports.ts';
-import { TlsFamilies } from '../../../../../server/metrics/tls-families.ts';
+import { TlsFamilies } from '../../../../../server/ops/prometheus/tls-families.ts';
 import { SimLog, simConfig } from '../../../../sim/in-process-server.ts';
 
 /** Returns ports without real sockets, and the open addresses. Port 9 is in use. */

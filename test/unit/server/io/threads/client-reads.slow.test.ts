@@ -18,7 +18,14 @@ import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { handshakeFrame, requestFrame } from '../../../../support/frames.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
-import { auth, create, read, remove, setAcl, setWatches } from '../../../../vectors/requests.ts';
+import {
+  auth,
+  create,
+  read,
+  remove,
+  setAcl,
+  setWatches,
+} from '../../../../support/vectors/requests.ts';
 
 const { exists, getData, getChildren, getChildren2 } = OpCode;
 const SUPER = 'super:secret';

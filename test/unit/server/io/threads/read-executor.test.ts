@@ -1,17 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../../protocol/op-code.ts';
+import { ViewRead } from '../../../../../server/clients/request/read/view-read.ts';
 import { ReadExecutor } from '../../../../../server/io/threads/read-executor.ts';
-import { ViewRead } from '../../../../../server/request/read/view-read.ts';
 import { TreeView } from '../../../../../storage/tree/tree-view.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { requestFrame } from '../../../../support/frames.ts';
 import { mutateBytes } from '../../../../support/mutate-bytes.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
-import { create, multi, onPath, read, remove, setData } from '../../../../vectors/requests.ts';
-import { PATHS, randomWrite } from '../../request/random-writes.ts';
-import { WRITE_ONLY_ACL } from '../../request/read/read-fixture.ts';
+import {
+  create,
+  multi,
+  onPath,
+  read,
+  remove,
+  setData,
+} from '../../../../support/vectors/requests.ts';
+import { PATHS, randomWrite } from '../../clients/request/random-writes.ts';
+import { WRITE_ONLY_ACL } from '../../clients/request/read/read-fixture.ts';
 
 const { exists, getData, getChildren, getChildren2 } = OpCode;
 const TYPES: readonly number[] = [exists, getData, getChildren, getChildren2];

@@ -9,7 +9,7 @@ import { ThreadReaders } from '../../../../../server/io/threads/thread-readers.t
 import type { Transport, TransportHandler } from '../../../../../server/ports.ts';
 import { Database } from '../../../../../storage/database.ts';
 import { handshakeFrame, requestFrame } from '../../../../support/frames.ts';
-import { read } from '../../../../vectors/requests.ts';
+import { read } from '../../../../support/vectors/requests.ts';
 import { HOST, startThreads } from './start-threads.ts';
 
 /** What the main thread replies to everything. A reply of the socket thread is longer. */

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../../protocol/op-code.ts';
+import { ViewRead } from '../../../../../server/clients/request/read/view-read.ts';
 import { ReadExecutor } from '../../../../../server/io/threads/read-executor.ts';
-import { ViewRead } from '../../../../../server/request/read/view-read.ts';
 import { ZnodeField, ZnodeTable } from '../../../../../storage/tree/memory/znode-table.ts';
 import {
   MAX_CHAIN_STEPS,
@@ -18,8 +18,8 @@ import { requestFrame } from '../../../../support/frames.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
 import { drawName, drawValueBytes } from '../../../../support/shapes.ts';
-import { create, read, setData } from '../../../../vectors/requests.ts';
-import { WRITE_ONLY_ACL } from '../../request/read/read-fixture.ts';
+import { create, read, setData } from '../../../../support/vectors/requests.ts';
+import { WRITE_ONLY_ACL } from '../../clients/request/read/read-fixture.ts';
 
 const TYPES = [OpCode.exists, OpCode.getData, OpCode.getChildren, OpCode.getChildren2];
 const NODE_COUNT = 30;

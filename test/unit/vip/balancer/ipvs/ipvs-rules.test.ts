@@ -9,7 +9,7 @@ import type { VirtualServer } from '../../../../../vip/config/model.ts';
 import { loadText } from '../../../../support/config-files.ts';
 import { inRepository } from '../../../../support/repository.ts';
 
-const VECTORS = inRepository('test/vectors/keepalived');
+const VECTORS = inRepository('test/support/vectors/keepalived');
 const read = (name: string): string => readFileSync(path.join(VECTORS, name), 'utf8');
 
 function rulesOf(servers: readonly VirtualServer[]): ReturnType<typeof ipvsRules> {

@@ -13,7 +13,7 @@ import {
   OFFER_PREFIX,
   signOffer,
   type TokenOffer,
-} from '../../../../../../server/http/token-offer.ts';
+} from '../../../../../../server/ops/http/token-offer.ts';
 import { runInProcess, startCli } from '../../../../../support/in-process-cli.ts';
 import { skipWithoutAddresses } from '../../../../../support/loopback.ts';
 import { needsPosix } from '../../../../../support/platform.ts';

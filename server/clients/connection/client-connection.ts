@@ -1,0 +1,687 @@
+import { type Int64, JuteReader } from 'jute-ts';
+import type { Timer } from '../../../lib/clock.ts';
+import type { Log } from '../../../lib/log.ts';
+import type { BufferPool } from '../../../lib/reused-buffers.ts';
+import {
+  type ConnectRequest,
+  readConnectRequest,
+  writeConnectResponse,
+} from '../../../protocol/client-codec.ts';
+import { type FrameReader, POOLED_FRAME_BYTES } from '../../../protocol/framing.ts';
+import type { ACL, Id } from '../../../protocol/generated/data.ts';
+import {
+  type ExtendedHandshake,
+  takeExtendedHandshake,
+  WIDE_XIDS_VERSION,
+} from '../../../protocol/keeper-handshake.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { Permission } from '../../../protocol/permission.ts';
+import type { EventType } from '../../../protocol/watch-event.ts';
+import type { ServerMetrics } from '../../metrics/server-metrics.ts';
+import type { ServerStats } from '../../metrics/server-stats.ts';
+import type { AnsweredReads, Clock, Transport, TransportHandler } from '../../ports.ts';
+import type { AccessControl } from '../auth/access-control.ts';
+import {
+  type RequestOrigin,
+  RequestQueue,
+  type Session,
+  type SessionConnection,
+  type StreamedReply,
+} from '../request/request.ts';
+import { OPERATIONS } from '../request/table.ts';
+import type { Expiring } from '../session/expiry-queue.ts';
+import { HANDSHAKE_STUCK } from '../session/handshake.ts';
+import type { Watcher } from '../watch/watch-manager.ts';
+import { ConnectionStats } from './connection-stats.ts';
+import type { EventEncoder } from './event-encoder.ts';
+import type { OutputPool } from './output-pool.ts';
+import { PauseReason } from './pause-reason.ts';
+import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
+import type { ReplyBuffer } from './reply-buffer.ts';
+import { type LimitedConnection, type ReplyHost, ReplyLimiter } from './reply-limiter.ts';
+import { HEAD_BYTES, readRequestHead } from './request-head.ts';
+import { type InputOwner, RequestInput } from './request-input.ts';
+import type { ShareScheduler } from './share-scheduler.ts';
+import type { OutputMarks } from './turn-output.ts';
+import { WIDE_XID_EXTRA_BYTES, WideXids } from './wide-xids.ts';
+
+const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
+
+/** Time for which a request that is too long may take to show its operation and path, in ms. */
+const HEAD_WAIT_MS = 500;
+/** First bytes of a TLS connection: a record of the handshake, and the major version. */
+const TLS_START = 0x1603;
+
+type State = 'new' | 'connecting' | 'open' | 'closed';
+
+/** Reason for which a client is disconnected, for the log. */
+export const LEASE_ENDED = 'this server cannot confirm that the session is alive';
+
+/** The methods of the server that a connection calls. */
+export interface ConnectionHost extends ReplyHost<ClientConnection> {
+  /**
+   * Returns the length of the argument that follows a four-letter word, in bytes; undefined if
+   * `code` is not a four-letter word.
+   */
+  fourLetterWordArgumentBytes(code: number): number | undefined;
+  /** Returns the reply to a four-letter word. */
+  fourLetterWord(code: number, argument: Buffer | undefined): string;
+  /** Whether sessions can be opened. If not, the server replies only to four-letter words. */
+  readonly serving: boolean;
+  /**
+   * Whether replies and watch events wait for the next leader, which may not have the changes
+   * behind them. Connections that are closed until then discard them.
+   */
+  readonly defersEvents: boolean;
+  /** Whether a client may ask for xids of eight bytes. */
+  readonly acceptsWideXids: boolean;
+  /** Returns the length of the longest frame of this client; null if it is the usual one. */
+  maxFrameBytesOf(connection: ClientConnection): number | null;
+  /** Whether this server has no quorum and serves read-only clients. */
+  readonly readOnly: boolean;
+  /**
+   * Handles the client's first message. The connection is not read until `sessionOpened` or
+   * `sessionRefused` is called.
+   */
+  connect(connection: ClientConnection, request: ConnectRequest): void;
+  /**
+   * Whether the next request or handshake is accepted now. If not, the host resumes the connection
+   * later.
+   */
+  admit(connection: ClientConnection, frames: FrameReader): boolean;
+  /**
+   * Processes one request: `buffer[start, end)`, which starts with the header. The bytes do not
+   * change until `releaseRequest`.
+   */
+  submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void;
+  /** Called when reads of an open session were answered by a socket thread. */
+  readsAnswered(connection: ClientConnection, reads: AnsweredReads): void;
+  /**
+   * Returns an ACL of the tree that socket threads read, if the connection may send requests; null
+   * otherwise, or if no znode has this ACL.
+   */
+  sharedAcl(connection: ClientConnection, aclId: number): readonly ACL[] | null;
+  /** Returns whether a handshake may confirm a session: no leader can have expired it. */
+  mayConfirm(session: Session): boolean;
+  /** Called when the client has opened or resumed its session. */
+  sessionOpened(connection: ClientConnection, isNew: boolean): void;
+  /**
+   * Called once, when the connection is closed.
+   *
+   * @param wasWaiting whether it had waiting requests until then
+   */
+  closed(connection: ClientConnection, wasWaiting: boolean): void;
+}
+
+/** Objects that all connections of a server share. */
+export type ConnectionContext = {
+  readonly host: ConnectionHost;
+  /** The `ClientListener` that has accepted the connection. */
+  readonly listener: {
+    onHandshake(connection: ClientConnection): void;
+    onReleased(connection: ClientConnection): void;
+  };
+  /** `jute.maxbuffer`: length of the longest frame that is accepted. */
+  readonly maxFrameBytes: number;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly warnOfRefusal: WarnOfRefusal;
+  readonly shares: ShareScheduler;
+  readonly outputPool: OutputPool;
+  /** Memory for long requests. */
+  readonly requestBuffers: BufferPool;
+  readonly events: EventEncoder;
+  readonly access: AccessControl;
+  readonly stats: ServerStats;
+  readonly metrics: ServerMetrics;
+};
+
+/**
+ * Connection of one client: its handshake, its frames and its end. RequestInput decides when it is
+ * read, and ReplyLimiter limits its output. The socket belongs to the transport.
+ */
+export class ClientConnection
+  implements
+    TransportHandler,
+    InputOwner,
+    LimitedConnection,
+    Watcher,
+    SessionConnection,
+    Expiring,
+    OutputMarks
+{
+  readonly transport: Transport;
+  readonly stats: ConnectionStats;
+  readonly #context: ConnectionContext;
+  readonly #input: RequestInput;
+  readonly replies: ReplyLimiter<ClientConnection>;
+  /** Where replies and events are written. `replies` must learn of each. */
+  readonly #frames: ReplyBuffer;
+  #state: State = 'new';
+  /**
+   * Whether the client's ConnectRequest contained the readOnly byte, so that the response must
+   * contain it too.
+   */
+  #sendsReadOnly = false;
+  /** Whether the client asked for a new session. */
+  #wantsNewSession = false;
+  /** Handshake that has no response yet; null before and after. */
+  #handshake: ConnectRequest | null = null;
+  /** Closes the connection if the handshake has no response within its session timeout. */
+  #handshakeLimit: Timer | null = null;
+  /** A request above `maxFrameBytes`, which ends the connection and is logged then. */
+  #longRequest: { facts: RefusalFacts; readonly timer: Timer } | null = null;
+  /**
+   * Identities of the client. The list is replaced and never modified, because pending requests
+   * keep the list with which they arrived.
+   */
+  ids: readonly Id[];
+  session: Session | null = null;
+  /** Monotonic time in ms at which the session was opened or resumed here; null before. */
+  sessionSinceMs: number | null = null;
+  /** Reason for which the connection was closed, for the log; null if its session determines it. */
+  endReason: string | null = 'closed by this server';
+  /**
+   * Timeout of the session, or of the handshake. A connection that is silent for longer is closed.
+   */
+  idleTimeoutMs: number;
+  expiresAtMs = 0;
+  /**
+   * Waiting requests: writes until they are committed, and reads until the writes before them are.
+   */
+  readonly queue: RequestQueue = new RequestQueue();
+  /** As in Requester. */
+  origin: RequestOrigin | null = null;
+  /** Length of the last reply or event. */
+  lastFrameBytes = 0;
+  /** Number of requests with a positive xid that have no reply yet. */
+  outstandingCount = 0;
+  /** Monotonic time in ms at which the current request arrived. */
+  receivedMs = 0;
+  /**
+   * Monotonic time in ms at which the client was last active. For a request that waited unread,
+   * this is the time at which it is read.
+   */
+  heardMs = 0;
+  /** As in OutputMarks. */
+  hasReplies = false;
+  hasEvents = false;
+  /** Size of the connection's pending large requests in bytes; set by the host. */
+  largeBytes = 0;
+  /**
+   * Monotonic time in ms at which the request throttle paused this connection; undefined if it did
+   * not.
+   */
+  throttledSinceMs: number | undefined;
+
+  constructor(transport: Transport, context: ConnectionContext, handshakeTimeoutMs: number) {
+    this.transport = transport;
+    this.#context = context;
+    this.#input = new RequestInput(this, context.clock, context.shares, context.maxFrameBytes);
+    this.replies = new ReplyLimiter<ClientConnection>(this, this.#input, context);
+    this.#frames = this.replies.output.frames;
+    this.idleTimeoutMs = handshakeTimeoutMs;
+    const { remoteAddress, tls } = transport;
+    this.ids = transport.ids ?? context.access.initialIds(remoteAddress, tls?.certificate ?? null);
+    this.stats = new ConnectionStats(context.clock.wallMs());
+  }
+
+  get isOpen(): boolean {
+    return this.#state !== 'closed';
+  }
+
+  get hasSession(): boolean {
+    return this.#state === 'open';
+  }
+
+  /** Whether the client's handshake waits for a response. */
+  get isConnecting(): boolean {
+    return this.#state === 'connecting';
+  }
+
+  /** `/address:port`, as ZooKeeper shows a client. */
+  get remote(): string {
+    return `/${this.transport.remoteAddress}:${this.transport.remotePort}`;
+  }
+
+  get sessionHex(): string {
+    return this.session?.hex ?? '0x0';
+  }
+
+  /** Whether the client's last request was to close its session. It then sends nothing more. */
+  get hasClosedSession(): boolean {
+    return this.stats.lastOperation === CLOSE_SESSION;
+  }
+
+  get isPaused(): boolean {
+    return this.#input.isPaused;
+  }
+
+  /** Offset of the type in the frame of a request. */
+  get typeOffset(): number {
+    return this.#frames.wideXids === null ? 8 : 8 + WIDE_XID_EXTRA_BYTES;
+  }
+
+  get awaitsShare(): boolean {
+    return this.#input.awaitsShare;
+  }
+
+  /** As in SessionConnection; false if the client does not read its replies. */
+  get hasWaitingRequests(): boolean {
+    return this.replies.isHeldBack || (!this.queue.isEmpty && this.replies.readsReplies);
+  }
+
+  onData(chunk: Buffer): void {
+    if (this.#state === 'closed') return;
+    this.receivedMs = this.#context.clock.monotonicMs();
+    this.heardMs = this.receivedMs;
+    this.replies.onReceived(chunk.length);
+    this.#context.metrics.bytes_received_count.add(chunk.length);
+    this.#context.host.touch(this, this.receivedMs);
+    this.#input.push(chunk, this.#context.requestBuffers);
+  }
+
+  /** As in Requester. */
+  releaseRequest(buffer: Buffer): void {
+    if (buffer.length >= POOLED_FRAME_BYTES) this.#context.requestBuffers.release(buffer);
+  }
+
+  onReads(reads: AnsweredReads): void {
+    if (this.#state !== 'open') return;
+    this.receivedMs = this.#context.clock.monotonicMs();
+    this.heardMs = this.receivedMs;
+    this.#context.host.touch(this, this.receivedMs);
+    this.#context.host.readsAnswered(this, reads);
+  }
+
+  mayRead(aclId: number): boolean {
+    const { host, access } = this.#context;
+    // Socket threads know only ordinary headers.
+    const isOrdinary = this.#state === 'open' && this.#frames.wideXids === null;
+    const acl = isOrdinary ? host.sharedAcl(this, aclId) : null;
+    return acl !== null && access.permits(acl, Permission.READ, this.ids);
+  }
+
+  onClose(): void {
+    this.replies.stopLingering();
+    this.processRest();
+    if (this.#state !== 'closed') {
+      this.#context.metrics.connection_drop_count.add(1);
+      this.endReason = 'closed by the client';
+      this.#closeState();
+    }
+    this.replies.output.end();
+    this.#context.listener.onReleased(this);
+  }
+
+  onHandedOver(): void {
+    if (this.#state !== 'closed') this.#closeState();
+    this.replies.output.end();
+    this.#context.listener.onReleased(this);
+  }
+
+  /** As in RequestInput, like the next three. */
+  pauseFor(reason: number): void {
+    this.#input.pauseFor(reason);
+  }
+
+  resumeFor(reason: number): void {
+    this.#input.resumeFor(reason);
+  }
+
+  readAhead(onRead: ((bufferedBytes: number) => void) | null): void {
+    this.#input.readAhead(onRead);
+  }
+
+  processRest(): void {
+    this.#input.processRest();
+  }
+
+  /**
+   * Lets a client without a session wait for the next service of this server. If the present one
+   * has not replied to its handshake, `resumeFor` starts that again. Returns false if the client
+   * must be disconnected, because it has a session or is creating one.
+   */
+  deferHandshake(): boolean {
+    if (this.#state === 'new') return true;
+    if (this.#state !== 'connecting' || this.session !== null) return false;
+    this.#state = 'new';
+    this.pauseFor(PauseReason.DEFERRED);
+    this.resumeFor(PauseReason.SESSION);
+    return true;
+  }
+
+  /** Starts a reply and returns the writer for its body. `endReply` must follow. */
+  beginReply(xid: number, zxid: Int64): ReturnType<ReplyBuffer['begin']> {
+    return this.#frames.begin(xid, zxid);
+  }
+
+  /** As in Requester. */
+  shareBody(key: string): boolean {
+    return this.#frames.shareBody(key);
+  }
+
+  /** Completes the reply, which is sent at the end of the turn. */
+  endReply(err: number): void {
+    this.replies.onReply(this.#frames.end(err));
+  }
+
+  /** As `endReply`, for multiRead, whose reply has a body even with an error. */
+  endReplyWithBody(err: number): void {
+    this.replies.onReply(this.#frames.endWithBody(err));
+  }
+
+  /** Sends a reply without a body. */
+  reply(xid: number, zxid: Int64, err: number): void {
+    this.#frames.begin(xid, zxid);
+    this.endReply(err);
+  }
+
+  /** As in Requester. */
+  replyLater(xid: number, zxid: Int64, reply: StreamedReply): void {
+    this.replies.stream(xid, zxid, reply);
+  }
+
+  onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
+    if (this.#state === 'closed') return;
+    if (acl !== null && !this.#context.access.permits(acl, Permission.READ, this.ids)) return;
+    const frame = this.#context.events.encode(type, path, zxid);
+    this.#frames.writeEvent(frame);
+    const bytes = frame.end - frame.start - 4;
+    this.#context.metrics.watch_bytes.add(bytes);
+    this.replies.onEvent(bytes);
+  }
+
+  /** Replies to the handshake after the session was confirmed, and resumes reading. */
+  sessionOpened(session: Session, passwd: Uint8Array): void {
+    if (this.#state !== 'connecting') return;
+    if (!this.#context.host.mayConfirm(session)) {
+      this.refuse(LEASE_ENDED);
+      return;
+    }
+    this.#state = 'open';
+    this.#handshake = null;
+    this.#handshakeLimit?.cancel();
+    this.#handshakeLimit = null;
+    this.sessionSinceMs = this.#context.clock.monotonicMs();
+    this.#context.host.sessionOpened(this, this.#wantsNewSession);
+    this.#answerConnect(session.timeoutMs, session.id, passwd);
+    if (session.pendingWriteCount === 0) this.resumeFor(PauseReason.SESSION);
+  }
+
+  writesSettled(): void {
+    if (this.#state === 'open') this.resumeFor(PauseReason.SESSION);
+  }
+
+  /** Whether it waits for the reply to its handshake, or for writes of an earlier connection. */
+  get awaitsSession(): boolean {
+    return this.#input.isPausedFor(PauseReason.SESSION);
+  }
+
+  /** Rejects the session. The client treats it as expired. */
+  sessionRefused(): void {
+    if (this.#state !== 'connecting') return;
+    this.#answerConnect(0, { hi: 0, lo: 0 }, Buffer.alloc(16));
+    this.closeAfterReplies();
+  }
+
+  stopReading(): void {
+    this.pauseFor(PauseReason.CLOSING);
+  }
+
+  /** Sends the pending output and closes the connection. Nothing more is read. */
+  closeAfterReplies(): void {
+    if (this.replies.isDropped) this.destroy();
+    if (this.#state === 'closed') return;
+    const discardsEvents = this.session !== null && this.#context.host.defersEvents;
+    // Sending must not resume it.
+    if (this.isPaused) this.stopReading();
+    if (discardsEvents) this.replies.end();
+    else this.replies.flushAndEnd();
+    this.#closeState();
+  }
+
+  /** Closes the connection at once and discards unsent output. */
+  destroy(): void {
+    if (this.#state === 'closed') return;
+    // Without its output, a client that does not read would seem to wait.
+    const wasWaiting = this.hasWaitingRequests;
+    this.replies.discard();
+    this.#closeState(wasWaiting);
+  }
+
+  closeForSession(): void {
+    // If a client does not read its replies, the server does not read its requests either, so its
+    // session expires first.
+    if (this.replies.isBacklogged && !this.hasClosedSession) {
+      this.replies.disconnectSlowReader();
+      return;
+    }
+    this.endReason = null;
+    // The reply to its closeSession would be discarded.
+    if (this.hasClosedSession && this.#context.host.defersEvents) return;
+    this.closeAfterReplies();
+  }
+
+  /** Closes the connection because a long request holds memory, and does not advance. */
+  disconnectStalled(requestBytes: number): void {
+    this.#context.metrics.stalled_request_count.add(1);
+    this.#warn('stalledRequest', { requestBytes });
+    this.endReason = REFUSALS.stalledRequest.reason;
+    this.destroy();
+  }
+
+  /** Counts a reply or an event in the statistics. */
+  countSent(frameBytes: number): void {
+    const { stats, metrics } = this.#context;
+    stats.packetsSent += 1;
+    this.stats.packetsSent += 1;
+    this.lastFrameBytes = frameBytes;
+    stats.clientResponse.add(frameBytes);
+    metrics.response_bytes.add(frameBytes);
+    metrics.replyBytes.add(frameBytes);
+  }
+
+  processFrame(frames: FrameReader): boolean {
+    const { host } = this.#context;
+    if (this.#state === 'new' && this.#handshake !== null) {
+      if (!this.#refuseWithoutService()) this.#connect(this.#handshake);
+      return true;
+    }
+    if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
+    if (frames.bufferedBytes >= 4 && !host.admit(this, frames)) return false;
+    if (!this.replies.reserveReply(frames)) return false;
+    const extended = this.#state === 'new' ? takeExtendedHandshake(frames) : null;
+    if (extended === 'more') return false;
+    if (extended !== null) {
+      this.#onExtendedHandshake(extended);
+      return true;
+    }
+    let found = frames.next();
+    const maxFrameBytes = found === 'invalid' ? host.maxFrameBytesOf(this) : null;
+    if (maxFrameBytes !== null) found = frames.next(maxFrameBytes);
+    switch (found) {
+      case 'more':
+        // A mere length reserves nothing.
+        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.replies.reserveRequest(frames);
+        return false;
+      case 'invalid':
+        this.#onInvalidLength(frames, frames.peekInt() ?? 0);
+        return false;
+      case 'frame':
+        this.#onFrame(frames);
+        this.replies.onProcessed(frames);
+        return true;
+    }
+  }
+
+  onDeferred(): void {
+    this.#context.host.requestDeferred(this);
+  }
+
+  #onInvalidLength(frames: FrameReader, length: number): void {
+    if (this.#state === 'open') {
+      if (length < 0) this.reject('malformedRequest', { error: 'its length is negative' });
+      else this.#onLongRequest(frames, length);
+    } else if (length >>> 16 === TLS_START) {
+      this.reject('unexpectedTls');
+    } else {
+      // Scanners of ports and mistyped four-letter words are routine.
+      this.refuse('the first bytes are neither a ConnectRequest nor a four-letter word');
+    }
+  }
+
+  /** Called with each piece of the request, until its head has arrived. */
+  #onLongRequest(frames: FrameReader, requestBytes: number): void {
+    const { clock, maxFrameBytes, metrics } = this.#context;
+    if (this.#longRequest === null) {
+      metrics.onTooLong(requestBytes);
+      this.endReason = REFUSALS.longRequest.reason;
+      const timer = clock.setTimer(HEAD_WAIT_MS, () => this.closeAfterReplies());
+      this.#longRequest = { facts: {}, timer };
+    }
+    const mostBytes = Math.min(requestBytes, HEAD_BYTES);
+    const bytes = frames.peek(4, Math.min(frames.bufferedBytes - 4, mostBytes)) as Buffer;
+    const skippedBytes = this.#frames.wideXids === null ? 0 : WIDE_XID_EXTRA_BYTES;
+    const { head, isComplete } = readRequestHead(bytes.subarray(skippedBytes));
+    this.#longRequest.facts = { requestBytes, limitBytes: maxFrameBytes, ...head };
+    if (isComplete || bytes.length === mostBytes) this.closeAfterReplies();
+  }
+
+  #onExtendedHandshake({ extension, request }: ExtendedHandshake): void {
+    if (extension !== 'wideXids' || !this.#context.host.acceptsWideXids) {
+      this.reject(extension);
+      return;
+    }
+    this.#frames.wideXids = new WideXids();
+    this.#onFrame({ buffer: request, start: 0, end: request.length });
+  }
+
+  #onFrame({ buffer, start, end }: Pick<FrameReader, 'buffer' | 'start' | 'end'>): void {
+    const { host, stats, metrics } = this.#context;
+    stats.packetsReceived += 1;
+    this.stats.packetsReceived += 1;
+    // The long requests of ClickHouse are not near their limit.
+    if (end - start <= this.#context.maxFrameBytes) metrics.requestBytes.add(end - start);
+    if (this.#state === 'open') {
+      const { wideXids } = this.#frames;
+      host.submit(
+        this,
+        buffer,
+        wideXids === null ? start : wideXids.narrow(buffer, start, end),
+        end,
+      );
+      return;
+    }
+    if (this.#refuseWithoutService()) return;
+    const request = this.#readConnect(buffer, start, end);
+    if (request !== undefined) this.#connect(request);
+  }
+
+  #connect(request: ConnectRequest): void {
+    this.#context.listener.onHandshake(this);
+    this.#handshake = request;
+    this.#state = 'connecting';
+    this.#sendsReadOnly = request.readOnly !== undefined;
+    this.#wantsNewSession = request.sessionId.hi === 0 && request.sessionId.lo === 0;
+    this.pauseFor(PauseReason.SESSION);
+    this.#context.host.connect(this, request);
+    if (!this.isConnecting) return;
+    // A handshake that starts again under the next leader gets no more time.
+    this.#handshakeLimit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
+      this.#context.metrics.sessionless_connections_expired.add(1);
+      this.refuse(HANDSHAKE_STUCK);
+    });
+  }
+
+  #refuseWithoutService(): boolean {
+    const { host, metrics } = this.#context;
+    if (host.serving) return false;
+    metrics.cnxn_closed_without_zk_server_running.add(1);
+    this.refuse('this server is not serving');
+    return true;
+  }
+
+  #readConnect(buffer: Buffer, start: number, end: number): ConnectRequest | undefined {
+    try {
+      return readConnectRequest(new JuteReader().reset(buffer, start, end));
+    } catch (error) {
+      this.refuse(`malformed ConnectRequest: ${(error as Error).message}`);
+      return undefined;
+    }
+  }
+
+  /**
+   * Replies to a four-letter word, which takes the place of the first frame's length. The server
+   * also replies while it does not serve clients.
+   */
+  #answerFourLetterWord(frames: FrameReader): boolean {
+    const { host, stats } = this.#context;
+    const code = frames.peekInt();
+    const argumentBytes = code === undefined ? undefined : host.fourLetterWordArgumentBytes(code);
+    if (code === undefined || argumentBytes === undefined) return false;
+    if (frames.bufferedBytes < 4 + argumentBytes) return true;
+    // The reply can show the number of received packets and whether the connection is read, so both
+    // are updated before the reply is created.
+    stats.packetsReceived += 1;
+    this.stats.packetsReceived += 1;
+    this.pauseFor(PauseReason.CLOSING);
+    const answer = host.fourLetterWord(code, frames.peek(4, argumentBytes));
+    this.#frames.writeRaw(Buffer.from(answer, 'utf8'));
+    stats.packetsSent += 1;
+    this.closeAfterReplies();
+    return true;
+  }
+
+  #answerConnect(timeOut: number, sessionId: Int64, passwd: Uint8Array): void {
+    const writer = this.#frames.beginPlain();
+    writeConnectResponse(writer, {
+      protocolVersion: this.#frames.wideXids === null ? 0 : WIDE_XIDS_VERSION,
+      timeOut,
+      sessionId,
+      passwd,
+      readOnly: this.#sendsReadOnly ? this.#context.host.readOnly : undefined,
+    });
+    this.replies.onReply(this.#frames.endPlain());
+  }
+
+  /** Closes the connection for a routine reason, such as the silence of the client. */
+  refuse(reason: string): void {
+    // With a session, the line about its end has the reason.
+    if (this.sessionSinceMs === null) {
+      this.#context.log.info({ client: this.remote, reason }, 'connection closed');
+    }
+    this.endReason = reason;
+    this.closeAfterReplies();
+  }
+
+  /** Closes the connection for a cause that an operator must correct, with a warning. */
+  reject(refusal: Refusal, facts: RefusalFacts = {}): void {
+    this.#warn(refusal, facts);
+    this.endReason = REFUSALS[refusal].reason;
+    this.closeAfterReplies();
+  }
+
+  #warn(refusal: Refusal, facts: RefusalFacts): void {
+    const { warnOfRefusal, access } = this.#context;
+    const session = this.hasSession
+      ? { session: this.sessionHex, users: access.usersOf(this.ids) }
+      : {};
+    warnOfRefusal(refusal, this.transport.remoteAddress, {
+      client: this.remote,
+      ...session,
+      ...facts,
+    });
+  }
+
+  #closeState(wasWaiting: boolean = this.hasWaitingRequests): void {
+    this.#handshakeLimit?.cancel();
+    if (this.#longRequest !== null) {
+      this.#longRequest.timer.cancel();
+      this.#warn('longRequest', this.#longRequest.facts);
+    }
+    this.#state = 'closed';
+    this.replies.release();
+    this.#context.host.closed(this, wasWaiting);
+  }
+}

@@ -1,0 +1,92 @@
+import { settledInTime } from '../../../lib/settled-in-time.ts';
+import { ACL_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import type { Id } from '../../../protocol/generated/data.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { AccessControl } from '../../clients/auth/access-control.ts';
+import type { ConnectionTickets } from '../../clients/auth/connection-tickets.ts';
+import type { ClientService } from '../../clients/connection/client-service.ts';
+import type { Service } from '../../clients/connection/service.ts';
+import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
+import type { Clock } from '../../ports.ts';
+import type { ReplicaStore } from '../../replica/store/replica-store.ts';
+import type { ApiBackend } from '../http/api/api-backend.ts';
+import { presentRights } from '../http/api/present-rights.ts';
+import type { ZnodeCaller } from '../http/caller-access.ts';
+
+export type ServerHistoryParts = {
+  readonly replica: ReplicaStore;
+  readonly clients: ClientService;
+  readonly access: AccessControl;
+  readonly tickets: ConnectionTickets;
+  readonly memory: MemoryGuard | null;
+  readonly clock: Clock;
+};
+
+/** Time that a query waits for the leader, and then for the log. */
+const CATCH_UP_MS = 10_000;
+const ELSEWHERE = 'ask another member, or read the files with --from';
+
+/** The part of a query about the history that the main thread executes. */
+export class ServerHistory implements ApiBackend {
+  readonly #parts: ServerHistoryParts;
+
+  constructor(parts: ServerHistoryParts) {
+    this.#parts = parts;
+  }
+
+  idsOfTicket(ticket: string): readonly Id[] | null {
+    const { clients, tickets } = this.#parts;
+    const sessions = clients.current?.sessions;
+    const connection = tickets.holderOf(ticket, (id) => sessions?.connectionOf(id) ?? null);
+    return connection?.isOpen === true ? connection.ids : null;
+  }
+
+  authorsWritten(): Promise<void> {
+    const { replica, clock } = this.#parts;
+    return settledInTime(replica.authors.flush(), 1000, clock).then(() => {});
+  }
+
+  async committed(caller: ZnodeCaller, top: string): Promise<Zxid> {
+    const { replica, memory } = this.#parts;
+    if (!replica.isLogging) {
+      const why = 'it is a witness, or an observer with syncEnabled=false';
+      throw new ApiError('UNAVAILABLE', `the server has no log: ${why}`, 'ask another member');
+    }
+    if (memory?.isLow === true) {
+      throw new ApiError('UNAVAILABLE', 'the memory of the server is almost full', ELSEWHERE);
+    }
+    await this.#inTime(this.#service().pipeline.sync(), 'the leader does not reply');
+    const { lastProcessedZxid } = this.#service().database;
+    // Not later: the logs of the query would lack a change that the caller has made meanwhile.
+    if (this.presentRights(caller, [top], lastProcessedZxid)[0] === 0) {
+      throw new ApiError(
+        'NO_AUTH',
+        `cannot read the past of ${top}: today's ACL of it, or of its nearest ancestor, denies READ`,
+        ACL_REMEDY,
+      );
+    }
+    // The other members can commit a transaction before this one has written it.
+    await this.#inTime(replica.settled(), 'the server cannot write its log');
+    return lastProcessedZxid;
+  }
+
+  presentRights(caller: ZnodeCaller, paths: readonly string[], since: Zxid): Uint8Array {
+    const { tree } = this.#service().database;
+    return Uint8Array.from(paths, (path) =>
+      presentRights(tree, this.#parts.access, caller, path, since),
+    );
+  }
+
+  #service(): Service {
+    const service = this.#parts.clients.withQuorum;
+    if (service !== null) return service;
+    const problem = 'the server has no quorum, or accepts no clients at present';
+    throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
+  }
+
+  async #inTime(step: Promise<void>, problem: string): Promise<void> {
+    if (await settledInTime(step, CATCH_UP_MS, this.#parts.clock)) return;
+    throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
+  }
+}

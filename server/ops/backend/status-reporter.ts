@@ -1,0 +1,332 @@
+import { isAbsolute } from 'node:path';
+import type { Int64 } from 'jute-ts';
+import type { Config } from '../../../config/config-type.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
+import { pathFrom } from '../../../lib/file-path.ts';
+import { INT64_ZERO } from '../../../protocol/int64.ts';
+import type { WatchedDisk } from '../../../storage/disk/watched-disk.ts';
+import { ClientConnection } from '../../clients/connection/client-connection.ts';
+import type { ClientService } from '../../clients/connection/client-service.ts';
+import type { Service } from '../../clients/connection/service.ts';
+import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
+import type { ConnectionThrottle } from '../../clients/session/connection-throttle.ts';
+import type { SessionExpiry } from '../../clients/session/session-tracker.ts';
+import type { Watcher, WatchManager } from '../../clients/watch/watch-manager.ts';
+import type { WatchTable } from '../../clients/watch/watch-table.ts';
+import type { Gauges, ServerMetrics } from '../../metrics/server-metrics.ts';
+import type { ServerStats } from '../../metrics/server-stats.ts';
+import type { Clock, PeerSystem } from '../../ports.ts';
+import type { Member } from '../../replica/role/member.ts';
+import type { ProgressWatchdog } from '../../replica/store/progress-watchdog.ts';
+import type { ReplicaStore } from '../../replica/store/replica-store.ts';
+import type {
+  ConfStatus,
+  ConnectionStatus,
+  EnsembleConfStatus,
+  Environment,
+  ExpiryBucket,
+  ServerStatus,
+  WatchStatus,
+} from '../../server-status.ts';
+import { type QuotaUsage, quotaUsageOf } from '../admin/quota-usage.ts';
+import { DirectoryFacts, type DirectoryReader } from './directory-facts.ts';
+
+/** Facts that only the process can provide. */
+export interface SystemFacts extends PeerSystem, DirectoryReader {
+  /** Returns the number of clients whose TLS handshake is not complete. */
+  tlsHandshakeCount(): number;
+  openFileDescriptorCount(): number;
+}
+
+export type StatusReporterParts = {
+  readonly config: Config;
+  readonly version: string;
+  readonly replica: ReplicaStore;
+  readonly progress: ProgressWatchdog;
+  /** Null on a standalone server. */
+  readonly member: Pick<Member, 'status' | 'quorumStatus' | 'membership' | 'position'> | null;
+  readonly throttle: ConnectionThrottle;
+  readonly clients: ClientService;
+  /** Null if the memory is not limited. */
+  readonly memory: Pick<MemoryGuard, 'hasSpaceFor'> | null;
+  readonly clock: Clock;
+  readonly disk: WatchedDisk;
+  readonly stats: ServerStats;
+  readonly metrics: ServerMetrics;
+  readonly system: SystemFacts;
+  readonly environment: () => Environment;
+};
+
+/** Default of Apache's ZooTrace: everything except expensive traces. */
+export const DEFAULT_TRACE_MASK: Int64 = { hi: 0, lo: 306 };
+
+/** Collects the status of a server, for four-letter words and gauges. */
+export class StatusReporter {
+  readonly #parts: StatusReporterParts;
+  #traceMask: Int64 = DEFAULT_TRACE_MASK;
+  readonly #directories: DirectoryFacts;
+
+  constructor(parts: StatusReporterParts) {
+    this.#parts = parts;
+    this.#directories = new DirectoryFacts(parts);
+    parts.metrics.show(this.#gauges());
+  }
+
+  /** Sets the mask that `gtmk` shows. It has no other effect. */
+  setTraceMask(mask: Int64): void {
+    this.#traceMask = mask;
+  }
+
+  /** Returns the status for four-letter words. */
+  status(): ServerStatus {
+    return this.#statusOf(this.#parts.clients.answering);
+  }
+
+  /** Returns the status of the current role, also that of a leader that accepts no clients. */
+  statusOfRole(): ServerStatus {
+    return this.#statusOf(this.#parts.clients.current);
+  }
+
+  /** Returns the last measured size of the snapshots and logs; null if it is unknown. */
+  usedBytes(): number | null {
+    const dirs = new Set([this.#dataDir, this.#absolute(this.#parts.config.dataLogDir)]);
+    return this.#directories.usedBytes([...dirs].map((dir) => `${dir}/version-2`));
+  }
+
+  #statusOf(service: Service | null): ServerStatus {
+    const { clients, member, version, stats, metrics } = this.#parts;
+    const environment = this.#parts.environment();
+    const traceMask = this.#traceMask;
+    if (service === null) {
+      const position = member?.position ?? null;
+      return { serving: false, loading: null, position, environment, traceMask };
+    }
+    const self = this;
+    const { mode, pipeline, database, sessions } = service;
+    return {
+      serving: true,
+      environment,
+      traceMask,
+      version,
+      mode,
+      stall: this.#parts.progress.problem,
+      isDraining: clients.moves.isDraining,
+      restoreWaitSeconds: service.restoreWaitSeconds,
+      member: mode === 'read-only' ? null : (member?.status ?? null),
+      get quorum() {
+        return mode === 'read-only' ? null : (member?.quorumStatus ?? null);
+      },
+      uptimeMs: this.#parts.clock.monotonicMs() - service.startedMs,
+      get lastSnapshot() {
+        return self.#directories.newestSnapshot(`${self.#dataDir}/version-2`);
+      },
+      stats,
+      metrics,
+      get connections() {
+        return [...clients.connections].map(connectionStatus);
+      },
+      outstandingRequestCount: pipeline.requestCount,
+      lastProcessedZxid: database.lastProcessedZxid,
+      nodeCount: database.tree.nodeCount,
+      get conf() {
+        return self.#conf();
+      },
+      watches: watchStatus(service.watches, this.#parts.memory),
+      get sessionExpiry() {
+        return self.#expiryOf(sessions.globalPlaces);
+      },
+      get localSessionExpiry() {
+        return self.#expiryOf(sessions.localPlaces);
+      },
+      get globalSessions() {
+        return database.sessions.values();
+      },
+      get ephemerals() {
+        return database.tree.ephemeralOwners();
+      },
+      get connectionExpiry() {
+        return clients.idleBuckets.map(([expiresAtMs, connections]) => ({
+          monotonicMs: expiresAtMs,
+          expiresAtMs: self.#toWall(expiresAtMs),
+          members: [...connections].map(connectionStatus),
+        }));
+      },
+      digests: database.digestLog,
+    };
+  }
+
+  #expiryOf(places: readonly SessionExpiry[] | null): readonly ExpiryBucket<Int64>[] | null {
+    if (places === null) return null;
+    return places.map(([expiresAtMs, members]) => ({
+      monotonicMs: expiresAtMs,
+      expiresAtMs: this.#toWall(expiresAtMs),
+      members: [...members].map(({ id }) => id),
+    }));
+  }
+
+  #toWall(monotonicMs: number): number {
+    const { clock } = this.#parts;
+    return Math.round(clock.wallMs() + monotonicMs - clock.monotonicMs());
+  }
+
+  get #dataDir(): string {
+    return this.#absolute(this.#parts.config.dataDir);
+  }
+
+  #absolute(dir: string): string {
+    return isAbsolute(dir) ? dir : pathFrom(this.#parts.system.workingDirectory(), dir);
+  }
+
+  #conf(): ConfStatus {
+    const { config, system } = this.#parts;
+    const dataDir = this.#dataDir;
+    const dataLogDir = this.#absolute(config.dataLogDir);
+    return {
+      clientPort: system.clientPort(),
+      secureClientPort: system.secureClientPort(),
+      dataDir,
+      dataDirBytes: this.#directories.bytesOf(`${dataDir}/version-2`),
+      dataLogDir,
+      dataLogDirBytes: this.#directories.bytesOf(`${dataLogDir}/version-2`),
+      tickTimeMs: config.tickTimeMs,
+      maxClientCnxns: config.maxClientCnxns,
+      minSessionTimeoutMs: config.minSessionTimeoutMs,
+      maxSessionTimeoutMs: config.maxSessionTimeoutMs,
+      listenBacklog: config.listenBacklog,
+      serverId: config.ensemble === null ? 0 : (config.serverId ?? 0),
+      ensemble: this.#ensemble(),
+    };
+  }
+
+  #ensemble(): EnsembleConfStatus | null {
+    const { config, clients, member } = this.#parts;
+    const { ensemble, serverId } = config;
+    if (ensemble === null || serverId === null || member === null) return null;
+    const members = member.membership.committed;
+    const own = members.servers.get(toServerId(serverId));
+    const address = own?.addresses[0];
+    return {
+      initLimitTicks: ensemble.initLimitTicks,
+      syncLimitTicks: ensemble.syncLimitTicks,
+      electionPort: address?.electionPort ?? 0,
+      quorumPort: address?.port ?? 0,
+      isObserver: own?.role === 'observer',
+      membership: clients.answering?.mode === 'read-only' ? null : members.text,
+    };
+  }
+
+  #gauges(): Gauges {
+    const { clock, clients, replica, progress, throttle, system, stats } = this.#parts;
+    const diskSpace = replica.diskSpace.monitor;
+    const tree = () => replica.database.tree;
+    const quotas = (kind: keyof QuotaUsage) => () =>
+      [...quotaUsageOf(tree())[kind]].map(([key, value]) => [{ key }, value] as const);
+    return {
+      avg_latency: () => stats.latencyMs.average,
+      max_latency: () => Math.floor(stats.latencyMs.max),
+      min_latency: () => Math.floor(stats.latencyMs.min),
+      packets_received: () => stats.packetsReceived,
+      packets_sent: () => stats.packetsSent,
+      num_alive_connections: () => clients.connections.size,
+      outstanding_requests: () => clients.answering?.pipeline.requestCount ?? 0,
+      // As in Apache's server, this is the uptime of the current role.
+      uptime: () =>
+        clients.answering ? Math.floor(clock.monotonicMs() - clients.answering.startedMs) : 0,
+      znode_count: () => tree().nodeCount,
+      watch_count: () => clients.answering?.watches.watchCount ?? 0,
+      ephemerals_count: () => tree().ephemeralCount,
+      approximate_data_size: () => tree().approximateDataSize,
+      global_sessions: () => clients.answering?.sessions.globalCount ?? 0,
+      local_sessions: () => clients.answering?.sessions.localCount ?? 0,
+      open_file_descriptor_count: () => system.openFileDescriptorCount(),
+      max_file_descriptor_count: () => system.maxFileDescriptorCount(),
+      connection_drop_probability: () => throttle.dropProbability,
+      last_client_response_size: () => stats.clientResponse.lastBytes,
+      max_client_response_size: () => stats.clientResponse.maxBytes,
+      min_client_response_size: () => stats.clientResponse.minBytes,
+      outstanding_tls_handshake: () => system.tlsHandshakeCount(),
+      auth_failed_count: () => stats.authFailedCount,
+      non_mtls_remote_conn_count: () => stats.nonMtlsRemoteConnectionCount,
+      non_mtls_local_conn_count: () => stats.nonMtlsLocalConnectionCount,
+      txn_log_held_time_ms: () => Math.floor(progress.heldMs),
+      disk_free_bytes: () => diskSpace.tightest?.freeBytes ?? -1,
+      disk_low_water_bytes: () => diskSpace.tightest?.lowWaterBytes ?? -1,
+      long_data_count: () => tree().largeNodeCounts.data,
+      long_child_list_count: () => tree().largeNodeCounts.lists,
+      quota_count_limit_per_namespace: quotas('countLimits'),
+      quota_bytes_limit_per_namespace: quotas('bytesLimits'),
+      quota_count_usage_per_namespace: quotas('countUsage'),
+      quota_bytes_usage_per_namespace: quotas('bytesUsage'),
+    };
+  }
+}
+
+/** Heap that listing a watch takes. The watch itself is outside the heap, and much smaller. */
+const LISTED_WATCH_BYTES = 512;
+
+function watchStatus(watches: WatchManager, memory: StatusReporterParts['memory']): WatchStatus {
+  const table: WatchTable<Watcher> = watches.data;
+  return {
+    connectionCount: table.watcherCount,
+    pathCount: table.pathCount,
+    totalCount: table.watchCount,
+    get listProblem() {
+      const need = { heapBytes: table.watchCount * LISTED_WATCH_BYTES, bufferBytes: 0 };
+      if (memory?.hasSpaceFor(need) !== false) return undefined;
+      return `cannot list ${table.watchCount} watches: the heap has too little space; use wchs or okapi clients, or raise --max-old-space-size`;
+    },
+    get bySession() {
+      return [...table.watchersWithPaths()].map(([watcher, paths]) => ({
+        session: sessionOf(watcher),
+        paths,
+      }));
+    },
+    get byPath() {
+      return [...table.pathsWithWatchers()].map(([path, watchers]) => ({
+        path,
+        sessions: watchers.map(sessionOf),
+      }));
+    },
+  };
+}
+
+/** Every watcher of a server is one of its connections. */
+function sessionOf(watcher: Watcher): Int64 {
+  const session = watcher instanceof ClientConnection ? watcher.session : null;
+  return session?.id ?? INT64_ZERO;
+}
+
+/** Bits of Java's selection keys. */
+const OP_READ = 1;
+const OP_WRITE = 4;
+
+function connectionStatus(connection: ClientConnection): ConnectionStatus {
+  const { transport, stats, session } = connection;
+  const reads = connection.isPaused ? 0 : OP_READ;
+  const writes = connection.replies.output.unsentBytes > 0 ? OP_WRITE : 0;
+  return {
+    remoteAddress: transport.remoteAddress,
+    remotePort: transport.remotePort,
+    isSecure: transport.tls !== undefined,
+    interestOps: reads | writes,
+    outstandingRequestCount: connection.outstandingCount,
+    packetsReceived: stats.packetsReceived,
+    packetsSent: stats.packetsSent,
+    session:
+      session === null
+        ? null
+        : {
+            id: session.id,
+            timeoutMs: session.timeoutMs,
+            lastOperation: stats.lastOperation,
+            establishedAtMs: stats.establishedAtMs,
+            lastCxid: stats.lastCxid,
+            lastZxid: stats.lastZxid,
+            lastResponseAtMs: stats.lastResponseAtMs,
+            lastLatencyMs: stats.lastLatencyMs,
+            minLatencyMs: stats.minLatencyMs,
+            avgLatencyMs: stats.avgLatencyMs,
+            maxLatencyMs: stats.maxLatencyMs,
+          },
+  };
+}

@@ -1,0 +1,351 @@
+import type { Int64 } from 'jute-ts';
+import type { EnforceAuthConfig } from '../../../config/config-type.ts';
+import type {
+  BlameReport,
+  ClientReport,
+  CountersReport,
+  LastWriteReport,
+  SessionDetailReport,
+  SessionReport,
+  SessionsReport,
+  TopReport,
+} from '../../../health/activity/blame-report.ts';
+import { visitInTurns } from '../../../lib/turn-queue.ts';
+import { isoUtcTime } from '../../../lib/utc-time.ts';
+import type { AccessReport } from '../../../protocol/access-report.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import type { Id } from '../../../protocol/generated/data.ts';
+import type { TxnHeader } from '../../../protocol/generated/txn.ts';
+import { int64FromHex, int64Key, int64ToHex, int64ToNumber } from '../../../protocol/int64.ts';
+import { OpCode, opCodeName } from '../../../protocol/op-code.ts';
+import { encodePath } from '../../../protocol/path-bytes.ts';
+import { zxidToString } from '../../../protocol/zxid.ts';
+import type { AuthorWriter } from '../../../storage/authors/author-writer.ts';
+import type { DataTree } from '../../../storage/tree/data-tree.ts';
+import type { TxnResult } from '../../../storage/tree/txn-result.ts';
+import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
+import type { AccessControl } from '../../clients/auth/access-control.ts';
+import { explainAccess, unauthenticatedReport } from '../../clients/auth/explain-access.ts';
+import { meetsRequirement } from '../../clients/connection/authenticator.ts';
+import type { ClientConnection } from '../../clients/connection/client-connection.ts';
+import type { ReplySampler } from '../../clients/request/reply-sampler.ts';
+import type {
+  Request,
+  Requester,
+  RequestOrigin,
+  SessionConnection,
+} from '../../clients/request/request.ts';
+import type { RequestObserver } from '../../clients/request/request-observer.ts';
+import type { Sessions } from '../../clients/session/sessions.ts';
+import type { WatchManager } from '../../clients/watch/watch-manager.ts';
+import type { Clock } from '../../ports.ts';
+import { TurnBudget } from '../../turn-budgets.ts';
+import { AuthorRecorder } from './author-recorder.ts';
+import { type KnownClient, KnownClients } from './known-clients.ts';
+import { LastWriters } from './last-writers.ts';
+import { TrafficSample, trafficOf } from './traffic-sample.ts';
+
+export type BlameParts = {
+  readonly access: AccessControl;
+  readonly clock: Clock;
+  readonly tree: () => DataTree;
+  /** Returns whether a session exists on all members. */
+  readonly isGlobal: (session: Int64) => boolean;
+  readonly connections: () => Iterable<ClientConnection>;
+  /** Parts of the current service; null while the server does not serve. */
+  readonly service: () => { readonly sessions: Sessions; readonly watches: WatchManager } | null;
+  /** Number of this server in its ensemble; null for a standalone server. */
+  readonly serverId: number | null;
+  /** Null if authors are not stored. */
+  readonly authors: AuthorWriter | null;
+};
+
+const MAX_WATCHERS = 100;
+const MAX_PATHS = 1000;
+const TOP_SECONDS = 60;
+
+/**
+ * Answers who holds a znode, who watches it, who has written it last, and which clients and paths
+ * are busiest. It always records, in about 5 MB at most; see `LastWriters`, `KnownClients` and
+ * `TrafficSample`. `AuthorRecorder` stores the clients that write.
+ */
+export class Blame implements RequestObserver, ReplySampler {
+  readonly #parts: BlameParts;
+  readonly #writers = new LastWriters();
+  readonly #clients: KnownClients;
+  readonly #traffic = new TrafficSample();
+  readonly #authors: AuthorRecorder | null;
+  /** Origin of the last write. */
+  #lastOrigin: RequestOrigin | null = null;
+
+  constructor(parts: BlameParts) {
+    this.#parts = parts;
+    this.#clients = new KnownClients((ids) => parts.access.usersOf(ids));
+    this.#authors =
+      parts.authors === null
+        ? null
+        : new AuthorRecorder(parts.authors, (origin) => this.#describe(origin));
+  }
+
+  // -- recording ----------------------------------------------------------------------------------
+
+  onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
+    if (request !== null) this.#noteClient(request);
+    if (this.#authors !== null) this.#noteAuthor(this.#authors, txn, result, request);
+    const { header } = txn;
+    // A multi with an error has no other effects.
+    if (result.err !== ErrorCode.OK) return;
+    if (txn.type === OpCode.closeSession) {
+      const deletes = txn.ops.concat(result.unlisted ?? []);
+      for (const op of deletes) this.#writers.add(op, txn.type, header);
+    } else if (txn.type === OpCode.multi) {
+      visitInTurns(this.#parts.clock, TurnBudget.RECORDED_OPS, txn.ops, (op) =>
+        this.#noteWrite(op, header),
+      );
+    } else {
+      this.#noteWrite(txn.op, header);
+    }
+  }
+
+  #noteAuthor(
+    authors: AuthorRecorder,
+    txn: EncodedTxn,
+    result: TxnResult,
+    request: Request | null,
+  ): void {
+    const { header, type } = txn;
+    // The server's own requests have no identities.
+    const origin = request === null || request.origin.ids.length === 0 ? null : request.origin;
+    if (type !== OpCode.closeSession) {
+      authors.onApplied(
+        header,
+        origin,
+        result.err === ErrorCode.OK && type !== OpCode.createSession,
+      );
+      return;
+    }
+    const isWrite = txn.ops.length + (result.unlisted?.length ?? 0) > 0;
+    // Only a leader's own request has no xid.
+    if (origin !== null || header.cxid !== 0) authors.onApplied(header, origin, isWrite);
+    else
+      authors.onExpired(header, isWrite ? this.#clients.get(int64Key(header.clientId)) : undefined);
+  }
+
+  #describe({ sessionId, ids, connection }: RequestOrigin): KnownClient {
+    const address = connection?.transport.remoteAddress ?? addressOf(ids);
+    const port = connection?.transport.remotePort ?? 0;
+    return this.#clients.replace(int64Key(sessionId), address, port, ids);
+  }
+
+  #noteWrite(op: EncodedOp, header: TxnHeader): void {
+    const { type, nodeId } = op;
+    // The server itself changes the node of the configuration, too.
+    if (nodeId !== 0 && type !== OpCode.reconfig) this.#writers.addNode(nodeId, type, header);
+    else if (op.pathBytes > 0 && type !== OpCode.check) this.#writers.add(op, type, header);
+  }
+
+  onRefused(): void {
+    // Nothing was written.
+  }
+
+  onAbandoned(): void {
+    // The transaction has the session.
+  }
+
+  add(
+    connection: Requester,
+    type: number,
+    path: string | null,
+    requestBytes: number,
+    nowMs: number,
+  ): number {
+    const { session, ids, transport } = connection;
+    if (session !== null) {
+      this.#clients.note(session.key, transport.remoteAddress, transport.remotePort, ids);
+    }
+    const bytes = requestBytes + connection.lastFrameBytes;
+    return this.#traffic.add(connection, type, path, bytes, nowMs);
+  }
+
+  #noteClient({ origin }: Request): void {
+    // The requests of a client have one origin.
+    if (origin === this.#lastOrigin) return;
+    this.#lastOrigin = origin;
+    const { session, sessionId, ids, connection } = origin;
+    // The server's own requests have no identities.
+    if (ids.length === 0) return;
+    const address = connection?.transport.remoteAddress ?? addressOf(ids);
+    const port = connection?.transport.remotePort ?? 0;
+    this.#clients.note(session?.key ?? int64Key(sessionId), address, port, ids);
+  }
+
+  // -- reports ------------------------------------------------------------------------------------
+
+  /** Returns who has to do with a path, whether or not there is a znode. */
+  blame(path: string): BlameReport {
+    const tree = this.#parts.tree();
+    const node = tree.find(path);
+    const exists = node >= 0;
+    const owner = exists ? tree.ephemeralOwner(node) : NOBODY;
+    const watches = this.#parts.service()?.watches;
+    const watchers = watches === undefined ? [] : [...watches.watchersOf(path)];
+    return {
+      path,
+      exists,
+      holder: isNobody(owner) ? null : this.#clientOf(owner),
+      lastWrite: this.#lastWrite(path, node),
+      watchers: watchers
+        .slice(0, MAX_WATCHERS)
+        .map((watcher) => this.#clientOf((watcher as Requester).session?.id ?? NOBODY)),
+      watcherCount: watchers.length,
+    };
+  }
+
+  /** Returns the clients and paths of this server with the most requests in the last minute. */
+  top(limit: number = 10): TopReport {
+    const { clients, paths } = this.#traffic.busiest(limit, this.#parts.clock.monotonicMs());
+    return {
+      seconds: TOP_SECONDS,
+      clients: clients.map((entry) => ({
+        ...this.#clientOf(int64FromHex(entry.key) ?? NOBODY),
+        ...trafficOf(entry),
+      })),
+      paths: paths.map((entry) => ({ path: entry.key, ...trafficOf(entry) })),
+    };
+  }
+
+  /** Returns the counters behind {@link top}, from which a caller computes present rates. */
+  counters(): CountersReport {
+    const nowMs = this.#parts.clock.monotonicMs();
+    const clients = new Map<string, ClientReport>();
+    const sessionOf = (key: string): string => {
+      if (!clients.has(key)) clients.set(key, this.#clientOf(int64FromHex(key) ?? NOBODY));
+      return clients.get(key)!.session;
+    };
+    const slices = this.#traffic.slices(nowMs).map((slice) => ({
+      ...slice,
+      clients: slice.clients.map((it) => ({ ...it, session: sessionOf(it.session) })),
+    }));
+    let sessionCount = 0;
+    for (const { session } of this.#parts.connections()) if (session !== null) sessionCount += 1;
+    return { nowMs, sessionCount, slices, clients: [...clients.values()] };
+  }
+
+  /** Returns the sessions whose clients are connected to this server. */
+  sessions(): SessionsReport {
+    const { access, connections, service } = this.#parts;
+    const tree = this.#parts.tree();
+    const watches = service()?.watches;
+    const sessions: SessionReport[] = [];
+    for (const connection of connections()) {
+      const { session, stats } = connection;
+      if (session === null || watches === undefined) continue;
+      sessions.push({
+        session: connection.sessionHex,
+        address: connection.remote,
+        users: access.usersOf(connection.ids),
+        timeoutMs: session.timeoutMs,
+        connectedAtMs: Math.floor(stats.establishedAtMs),
+        requestCount: stats.requestCount,
+        ephemeralCount: tree.ephemeralCountOf(session.id),
+        watchCount:
+          watches.data.watchCountOf(connection) + watches.children.watchCountOf(connection),
+      });
+    }
+    return { sessions };
+  }
+
+  /** Returns what a session would lose by its end. */
+  sessionDetail(session: Int64): SessionDetailReport {
+    const tree = this.#parts.tree();
+    const service = this.#parts.service();
+    const connection = service?.sessions.connectionOf(session) as
+      | ClientConnection
+      | null
+      | undefined;
+    const ephemerals: string[] = [];
+    for (const node of tree.ephemeralsOf(session)) {
+      if (ephemerals.push(tree.path(node)) === MAX_PATHS) break;
+    }
+    const detail = {
+      exists: this.#parts.isGlobal(session),
+      ephemerals: ephemerals.sort(),
+      ephemeralCount: tree.ephemeralCountOf(session),
+    };
+    if (!service || !connection)
+      return { ...detail, isConnected: false, watches: null, watchCount: null };
+    const tables = [service.watches.data, service.watches.children];
+    const paths = new Set(tables.flatMap((it) => it.pathsOf(connection, MAX_PATHS)));
+    return {
+      ...detail,
+      exists: true,
+      isConnected: true,
+      watches: [...paths].sort().slice(0, MAX_PATHS),
+      watchCount: tables.reduce((count, it) => count + it.watchCountOf(connection), 0),
+    };
+  }
+
+  /**
+   * Returns what a session may do with a znode, for an administrator. Identities belong to a
+   * connection, so for a session without one to this server it returns what is known of the client.
+   */
+  accessOf(session: Int64, path: string, required: EnforceAuthConfig): AccessReport | ClientReport {
+    const { access, service, tree } = this.#parts;
+    const ids = service()?.sessions.connectionOf(session)?.ids;
+    if (ids === undefined) return this.#clientOf(session);
+    if (!meetsRequirement(ids, required)) return unauthenticatedReport(path, ids);
+    return explainAccess(access, tree(), { path, ids, showsAllAcls: true });
+  }
+
+  #lastWrite(path: string, node: number): LastWriteReport | null {
+    const tree = this.#parts.tree();
+    const written = node < 0 ? null : { nodeId: tree.nodeId(node), mzxid: tree.mzxid(node) };
+    const write = this.#writers.find(encodePath(path), written);
+    if (write !== null) {
+      return {
+        operation: opCodeName(write.type),
+        time: isoUtcTime(write.timeMs),
+        zxid: zxidToString(write.zxid),
+        client: isNobody(write.session) ? null : this.#clientOf(write.session),
+      };
+    }
+    if (node < 0) return null;
+    const time = isoUtcTime(int64ToNumber(tree.mtime(node)));
+    return { operation: null, time, zxid: zxidToString(tree.mzxid(node)), client: null };
+  }
+
+  #clientOf(session: Int64): ClientReport {
+    const { access, service } = this.#parts;
+    const connection = service()?.sessions.connectionOf(session) ?? null;
+    const known = this.#clients.get(int64Key(session));
+    const knownAddress = known?.port ? `/${known.address}:${known.port}` : known?.address;
+    return {
+      session: `0x${int64ToHex(session)}`,
+      address: connection?.remote ?? knownAddress ?? null,
+      users: connection === null ? (known?.users ?? null) : access.usersOf(connection.ids),
+      place: this.#placeOf(session, connection),
+    };
+  }
+
+  #placeOf(session: Int64, connection: SessionConnection | null): string {
+    if (connection !== null) return 'connected to this server';
+    const { serverId, service } = this.#parts;
+    if (serverId === null) return 'not connected';
+    const server = service()?.sessions.serverOf(session) ?? null;
+    if (server !== null) return `connected to server ${server}`;
+    // The top byte of a session id is the server that has created it.
+    return `connected elsewhere, or not at all; session created by server ${session.hi >>> 24}`;
+  }
+}
+
+/** Returns the address of a client whose request another server has forwarded. */
+function addressOf(ids: readonly Id[]): string | null {
+  for (const { scheme, id } of ids) if (scheme === 'ip') return id;
+  return null;
+}
+
+const NOBODY: Int64 = { hi: 0, lo: 0 };
+
+function isNobody({ hi, lo }: Int64): boolean {
+  return hi === 0 && lo === 0;
+}

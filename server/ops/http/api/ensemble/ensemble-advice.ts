@@ -1,0 +1,86 @@
+import { differenceText, SAME_VALUE_REMEDY } from '../../../../../health/difference-text.ts';
+import type { ApiAdvice, ApiFinding } from '../ensemble-types.ts';
+import type { EnsembleCaller } from './ensemble-port.ts';
+import type { Round } from './ensemble-watch.ts';
+
+const SEVERITIES: readonly ApiFinding['severity'][] = ['error', 'warning', 'note'];
+
+/** Returns the findings about the ensemble and about this server that a caller may see. */
+export async function adviceOf(round: Round, caller: EnsembleCaller): Promise<ApiAdvice> {
+  const own = await caller.findings();
+  const findings = [
+    ...round.rows.flatMap((row) => memberFindings(row, round, caller)),
+    ...ensembleFindings(round, caller),
+    ...own.findings,
+  ];
+  findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  return { findings, hidden: own.hidden };
+}
+
+function memberFindings(
+  { name: server, state, problem, isStalled, facts, probe }: Round['rows'][number],
+  { rows }: Round,
+  caller: EnsembleCaller,
+): ApiFinding[] {
+  const found: ApiFinding[] = [];
+  const add = (
+    severity: ApiFinding['severity'],
+    topic: string,
+    what: string,
+    remedy: string,
+  ): void => void found.push({ severity, topic, server, what, remedy });
+  if (isStalled === true) {
+    add(
+      'error',
+      'members',
+      `${server} ${problem}`,
+      'read its log; it resumes automatically once the cause is fixed',
+    );
+  } else if (state !== 'serves') {
+    const severity = rows.some((it) => it.state === 'serves') ? 'warning' : 'error';
+    const remedy =
+      'start it if it is not running; otherwise read its log, and run okapi doctor there';
+    add(severity, 'members', `${server} is ${state}: ${problem}`, remedy);
+  }
+  if (facts?.isDraining === true) {
+    add(
+      'note',
+      'members',
+      `${server} is drained, and accepts no clients`,
+      'undrain it when the work is done',
+    );
+  }
+  const resources = caller.allowsWord('mntr') ? probe?.resources : null;
+  if (resources?.isDiskLow === true) {
+    add(
+      'error',
+      'disk',
+      `the disk of ${server} is almost full`,
+      'free space, or enlarge the disk; until then, writes that add data can fail',
+    );
+  }
+  if (resources?.isMemoryLow === true) {
+    add(
+      'error',
+      'memory',
+      `the memory of ${server} is almost full`,
+      'delete znodes, or add memory; until then, writes that add data can fail',
+    );
+  }
+  return found;
+}
+
+function ensembleFindings({ ensemble, rows }: Round, caller: EnsembleCaller): ApiFinding[] {
+  const base = { topic: 'members', server: null };
+  const showsValues = caller.admin !== null || caller.allowsWord('conf');
+  const found = ensemble.differences.map((it): ApiFinding => {
+    const what = differenceText(showsValues ? it : { ...it, value: '', expected: '' });
+    return { ...base, severity: 'warning', what, remedy: SAME_VALUE_REMEDY };
+  });
+  const versions = new Set(rows.flatMap(({ facts }) => facts?.version ?? []));
+  if (versions.size > 1) {
+    const what = `the members have different versions: ${[...versions].sort().join(', ')}`;
+    found.push({ ...base, severity: 'note', what, remedy: 'complete the upgrade' });
+  }
+  return found;
+}

@@ -1,0 +1,41 @@
+import { int64FromHex } from '../../../protocol/int64.ts';
+import type { Blame } from '../blame/blame.ts';
+import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
+
+const DEFAULT_LIMIT = 20;
+const MAX_LIMIT = 200;
+
+/**
+ * Returns the busiest clients and znodes as JSON: `/top?limit=20`. `/top?view=counters` has the
+ * counters for rates, `/top?view=sessions` all sessions of this server, and
+ * `/top?view=session&id=0x1f00` what one session owns and watches.
+ */
+export function topReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): HttpReply {
+  const view = query.get('view');
+  // These replies can be long, and are for programs.
+  if (view === 'counters') return jsonReply(blame.counters());
+  if (view === 'sessions') return jsonReply(blame.sessions());
+  if (view === 'session') {
+    const digits = /^0x([0-9a-f]{1,16})$/i.exec(query.get('id') ?? '')?.[1];
+    const session = digits === undefined ? undefined : int64FromHex(digits);
+    if (session === undefined) return textReply(400, 'id must be a session id, as in 0x1f00\n');
+    return jsonReply(blame.sessionDetail(session));
+  }
+  if (view !== null) return textReply(400, 'view must be counters, sessions or session\n');
+  const limit = Number(query.get('limit') ?? DEFAULT_LIMIT);
+  if (!Number.isInteger(limit) || limit < 1 || limit > MAX_LIMIT) {
+    return textReply(400, `limit must be a whole number from 1 to ${MAX_LIMIT}\n`);
+  }
+  return jsonReply(blame.top(limit), 2);
+}
+
+/** Returns the report about one znode as JSON: `/blame?path=/x`. */
+export function blameReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): HttpReply {
+  const znode = query.get('path');
+  if (znode === null || !znode.startsWith('/')) {
+    return textReply(400, 'the path of the znode is missing, as in /blame?path=/app\n');
+  }
+  let end = znode.length;
+  while (end > 1 && znode[end - 1] === '/') end -= 1;
+  return jsonReply(blame.blame(znode.slice(0, end)), 2);
+}

@@ -1,0 +1,178 @@
+import type { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
+import type { ServerId } from '../../../../election/membership/server-id.ts';
+import type { Log } from '../../../../lib/log.ts';
+import type { Clock } from '../../../ports.ts';
+import { type KnownMembers, type PeerReport, votersOf } from '../joining/peer-report.ts';
+import type { ProbeRound } from '../joining/probe-round.ts';
+import { Decommission } from './decommission.ts';
+import { hasLine, nextStepOf } from './next-step.ts';
+
+/** The role of a leader that serves. */
+type Leading = {
+  readonly isChanging: boolean;
+  readonly syncedIds: readonly ServerId[];
+  change(to: QuorumConfig): void;
+};
+
+export type DeclaredMembersParts = {
+  readonly serverId: ServerId;
+  readonly lines: QuorumConfig;
+  readonly readSize: () => Promise<number>;
+  readonly membership: KnownMembers;
+  /** Returns the role of this server if it leads and serves; else null. */
+  readonly leading: () => Leading | null;
+  readonly handOver: (to: ServerId) => void;
+  /** Begins another probe round soon. */
+  readonly wake: () => void;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly log: Log;
+};
+
+/**
+ * Takes an ensemble to its declared size. In each probe round, a server reads the size, and applies
+ * `nextStepOf` and `Decommission` to the replies.
+ */
+export class DeclaredMembers {
+  readonly #parts: DeclaredMembersParts;
+  /** The last reading, or why it has failed; null before the first. */
+  #reading: number | Error | null = null;
+  /** What kept this leader from its next step in the last round; else null. */
+  #obstacle: string | null = null;
+  #stop: { readonly decommission: Decommission; readonly done: () => void } | null = null;
+  /** Whether this leader has been asked since its own last questions. */
+  #wasAsked = false;
+
+  constructor(parts: DeclaredMembersParts) {
+    this.#parts = parts;
+  }
+
+  /** The declared size; null if it cannot be read. */
+  get size(): number | null {
+    return typeof this.#reading === 'number' ? this.#reading : null;
+  }
+
+  get sizeProblem(): string | null {
+    const reading = this.#reading;
+    return reading instanceof Error ? `the declared size is unknown: ${reading.message}` : null;
+  }
+
+  /** The servers that should be members; none if the size is 0 or unknown. */
+  get ids(): readonly ServerId[] {
+    return [...this.#parts.lines.voters].slice(0, this.size ?? 0);
+  }
+
+  /** Why the voters of a server that serves are not the declared ones; null if they are. */
+  get pendingChange(): string | null {
+    const { voters } = this.#parts.membership.committed;
+    const { ids } = this;
+    if (this.#obstacle !== null && this.#parts.leading() !== null) return this.#obstacle;
+    const isReached = voters.size === ids.length && ids.every((id) => voters.has(id));
+    if (isReached || ids.length === 0) return null;
+    return `the leader has yet to change the voters from ${[...voters].join(', ')} to ${ids.join(', ')}`;
+  }
+
+  get isChanging(): boolean {
+    return this.#parts.leading()?.isChanging === true;
+  }
+
+  get intent(): PeerReport['intent'] {
+    return this.#stop?.decommission.intent ?? 'staying';
+  }
+
+  /** Whether a server that serves has a reason to ask the others. */
+  get hasQuestions(): boolean {
+    const { membership, lines, serverId, leading } = this.#parts;
+    const { committed } = membership;
+    if (this.#stop !== null) return true;
+    if (leading() === null) return !committed.voters.has(serverId) && this.ids.includes(serverId);
+    const hasLines = this.ids.every((id) => hasLine(committed, lines, id));
+    return this.#wasAsked || !hasLines || this.pendingChange !== null;
+  }
+
+  /** Returns the declared servers that are not leaving. */
+  wanted(others: readonly PeerReport[]): readonly ServerId[] {
+    const all = [{ id: this.#parts.serverId, intent: this.intent }, ...others];
+    return this.ids.filter((id) => !all.some((it) => it.id === id && it.intent === 'leaving'));
+  }
+
+  /** Whether a server may follow this one. */
+  admits(id: ServerId): boolean {
+    return [...votersOf(this.#parts.membership), ...this.ids].includes(id);
+  }
+
+  stop(): void {
+    this.#stop?.done();
+  }
+
+  /** Resolves when this server may stop; see {@link Departure}. Must be called once. */
+  leave(): Promise<void> {
+    return new Promise((done) => {
+      this.#stop = { decommission: new Decommission(), done };
+      this.#parts.wake();
+      void this.#noteIfSurplus(this.#stop.decommission);
+    });
+  }
+
+  /** A running round can last for seconds, and the size can have risen again by the next one. */
+  async #noteIfSurplus(decommission: Decommission): Promise<void> {
+    const { readSize, lines, serverId, clock } = this.#parts;
+    const size = await readSize().catch(() => 0);
+    const isSurplus = size > 0 && [...lines.voters].indexOf(serverId) >= size;
+    if (isSurplus) decommission.onSize(size, false, clock.monotonicMs());
+  }
+
+  /** Servers ask when they join or leave, so the size may have changed. */
+  onAsked(): void {
+    if (this.#parts.leading() === null) return;
+    this.#wasAsked = true;
+    this.#parts.wake();
+  }
+
+  onAsking(): void {
+    this.#wasAsked = false;
+  }
+
+  /** Begins a round. Resolves with what must be called with its replies, or null without any. */
+  async beginRound(): Promise<(round: ProbeRound | null) => void> {
+    const { serverId, clock } = this.#parts;
+    // Only a reading that began after the stop counts for it.
+    const stop = this.#stop;
+    await this.#readSize();
+    const isDeclared = this.ids.includes(serverId);
+    if (stop?.decommission.onSize(this.size, isDeclared, clock.monotonicMs())) stop.done();
+    return (round) => {
+      this.#obstacle = round && this.#step(round);
+      if (round !== null && stop?.decommission.onReplies(round, clock.monotonicMs())) stop.done();
+    };
+  }
+
+  async #readSize(): Promise<void> {
+    const { readSize, lines, log } = this.#parts;
+    const before = this.size;
+    const reading = await readSize().catch((error: Error) => error);
+    const maxSize = lines.servers.size;
+    this.#reading =
+      typeof reading === 'number' && reading > maxSize
+        ? new Error(`${reading} is more than the ${maxSize} server lines; lower the size`)
+        : reading;
+    const { size } = this;
+    if (size !== null && size !== before) log.info({ size }, 'read the declared size');
+  }
+
+  /** Takes the next step if this server leads. Returns what that waits for; else null. */
+  #step(round: ProbeRound): string | null {
+    const { membership, handOver, log, random } = this.#parts;
+    const leading = this.#parts.leading();
+    if (leading === null || leading.isChanging) return null;
+    const step = nextStepOf(round, membership.committed, leading.syncedIds);
+    if (step.kind === 'wait') return step.waitsFor;
+    // A voter can decline, for instance while it is drained.
+    if (step.kind === 'hand over') handOver(step.to[Math.floor(random() * step.to.length)]!);
+    if (step.kind === 'change') {
+      log.info({ size: this.size, step: step.what }, 'changing the members');
+      leading.change(step.members);
+    }
+    return null;
+  }
+}

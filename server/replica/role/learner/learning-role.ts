@@ -1,0 +1,368 @@
+import assert from 'node:assert';
+import type { Int64 } from 'jute-ts';
+import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
+import { Learner } from '../../../../election/zab/learner.ts';
+import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
+import { int64ToNumber } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodeInt, encodeTouched } from '../../../../protocol/quorum-bodies.ts';
+import { firstZxidOf, type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
+import { logLostAcls } from '../../../../storage/tree/lost-acls.ts';
+import type { TxnResult } from '../../../../storage/tree/txn-result.ts';
+import type { EncodedTxn } from '../../../../storage/txn/encoded-txn.ts';
+import { NOT_RETAINED } from '../../../clients/connection/retained-clients.ts';
+import type { Gauges } from '../../../metrics/server-metrics.ts';
+import type { ObserverStatus } from '../../../server-status.ts';
+import type { CommitListener } from '../../store/live-database.ts';
+import type { LogListener } from '../../store/replica-store.ts';
+import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { SecretReceiver } from '../secret-sharing.ts';
+import { TxnTimes } from '../txn-times.ts';
+import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
+import { LearnedMembers } from './learned-members.ts';
+import { LearnerService } from './learner-service.ts';
+import { ObserverMasterPort } from './observer-master-port.ts';
+import { DatabaseReceiver } from './snapshot-receiver.ts';
+
+/**
+ * Role of a follower or observer. It connects the state machine of the learner with the leader, the
+ * disk and the clients.
+ */
+export class LearningRole implements Role, LogListener, CommitListener {
+  readonly #parts: RoleParts;
+  readonly #kind: 'follower' | 'observer';
+  readonly #learner: Learner;
+  readonly #connection: LeaderConnection;
+  readonly proposalSizes: null = null;
+  /** Snapshot with which this role started; null if there was none. */
+  #snapshot: DatabaseReceiver | null = null;
+  /** Null until UPTODATE. */
+  #service: LearnerService | null = null;
+  /** Null if this server serves no observers. */
+  #observers: ObserverMasterPort | null = null;
+  #isOver = false;
+  #hasWarnedOfLimits = false;
+  #isProfileWanted = false;
+  readonly #times = new TxnTimes();
+  readonly #members: LearnedMembers;
+  readonly #secrets: SecretReceiver;
+
+  /** @param masters servers that send transactions, tried in this order */
+  constructor(
+    parts: RoleParts,
+    kind: 'follower' | 'observer',
+    masters: readonly LearnerMasterAddress[],
+  ) {
+    this.#parts = parts;
+    this.#kind = kind;
+    this.#members = new LearnedMembers(parts, kind);
+    this.#secrets = new SecretReceiver(parts, (data) => {
+      if (!this.#isOver) this.#learner.tell('SECRETS', data);
+    });
+    const { config, ensemble, serverId, replica, epochs, clock } = parts;
+    const [master] = masters;
+    this.#learner = new Learner(
+      {
+        kind,
+        sid: serverId,
+        acceptedEpoch: epochs.accepted,
+        currentEpoch: epochs.current,
+        abstains: replica.isUnreadable,
+        lastZxid: replica.syncZxid,
+        lineage: {
+          hasZnodes: replica.hasZnodes,
+          epochIds: epochs.ids,
+          committed: epochs.commitRecorder.write,
+        },
+        isLogging: replica.isLogging,
+        retainsClients: parts.clients.state === 'retaining',
+        keeper: parts.clients.keeper?.capabilities,
+        servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
+        configVersion: parts.host.membership.versionFor(master?.sid),
+        tickTimeMs: config.tickTimeMs,
+        initLimitTicks: ensemble.initLimitTicks,
+        syncLimitTicks: ensemble.syncLimitTicks,
+      },
+      this.#effects(),
+      clock.monotonicMs(),
+    );
+    this.#connection = new LeaderConnection(parts, masters, this.#learner, (why) => this.#end(why));
+  }
+
+  get learner(): Learner {
+    return this.#learner;
+  }
+
+  get #running(): LearnerService {
+    assert(this.#service !== null, 'a learner that serves must have a service');
+    return this.#service;
+  }
+
+  get isTentative(): boolean {
+    return this.#learner.isDiscovering;
+  }
+
+  get silentMs(): number {
+    return this.#learner.silentMs;
+  }
+
+  /** The server that sends transactions to this one. */
+  get masterId(): ServerId | null {
+    return this.#connection.masterId;
+  }
+
+  get observers(): readonly ObserverStatus[] {
+    return this.#observers?.connections.observers ?? [];
+  }
+
+  onSettingsChanged(): void {
+    if (this.#isProfileWanted) this.#learner.tell('PROFILE', this.#parts.directory.profile());
+  }
+
+  resetObserverStats(): void {
+    this.#observers?.connections.resetObserverStats();
+  }
+
+  get gauges(): Gauges {
+    const observers = this.#observers;
+    return observers === null ? {} : { synced_observers: () => observers.syncedCount };
+  }
+
+  start(): void {
+    this.#parts.replica.subscribe(this);
+    this.#connection.start();
+  }
+
+  stop(): void {
+    this.#end(null);
+  }
+
+  onDurable(zxid: Zxid): void {
+    whenStored(this.#parts, zxid, () => {
+      this.#onAcknowledging(zxid);
+      this.#connection.complete(() => this.#learner.onDurable(zxid));
+    });
+  }
+
+  /** Records how long the last transaction of each sync took until it could be acknowledged. */
+  #onAcknowledging(zxid: Zxid): void {
+    if (this.#kind !== 'follower' || !this.#learner.isServing) return;
+    const { clock, metrics } = this.#parts;
+    const ms = this.#times.since(zxid, clock.wallMs());
+    if (ms !== undefined) metrics.proposal_ack_creation_latency.add(ms);
+  }
+
+  #effects(): LearnerEffects {
+    const { replica, epochs, server, serviceParts, clients, host, log, metrics, clock } =
+      this.#parts;
+    const { memory } = serviceParts();
+    const onFailed = (error: Error): void =>
+      server.fatal(error, 'cannot store the history of the leader');
+    return {
+      send: (packets) => this.#connection.send(packets),
+      writeAcceptedEpoch: (epoch, ids) =>
+        epochs.accept(epoch, ids, () =>
+          this.#connection.complete(() => this.#learner.onAcceptedEpochWritten()),
+        ),
+      writeCurrentEpoch: (epoch, ids) =>
+        epochs.enter(epoch, ids, () =>
+          this.#members.whenStored(() =>
+            this.#connection.complete(() => this.#learner.onCurrentEpochWritten()),
+          ),
+        ),
+      truncate: (zxid) => {
+        if (replica.live.isAfter(zxid)) clients.disconnectClients(NOT_RETAINED.reload);
+        log.warn(
+          { zxid: zxidToString(zxid), last: zxidToString(replica.lastZxid) },
+          'the leader does not have the last transactions of this server: truncating them',
+        );
+        const { progress, leaderHasCommittedWrites: isRedundant } = this.#learner;
+        replica.truncate(zxid, { progress, isRedundant }).then((isDone) => {
+          if (isDone) host.membership.onTruncated(zxid);
+          if (isDone) this.#connection.complete(() => this.#learner.onTruncated());
+          else if (!this.#isOver)
+            this.#learner.end('cannot truncate the history: a snapshot is needed');
+        }, onFailed);
+      },
+      receiveSnapshot: (zxid) => {
+        clients.disconnectClients(NOT_RETAINED.snapshot);
+        log.info({ leader: this.#learner.epoch }, 'receiving a snapshot from the leader');
+        const snapshot = {
+          zxid,
+          epochs: { leader: this.#learner.epoch, current: epochs.current },
+          progress: this.#learner.progress,
+          isRedundant: this.#learner.leaderHasCommittedWrites,
+        };
+        if (memory !== null && !memory.hasSpaceForSecondTree) {
+          replica.release(snapshot.epochs, () => memory.collectGarbage());
+        }
+        this.#snapshot = new DatabaseReceiver(replica, snapshot, (error) => {
+          if (error === null) host.membership.onTruncated(zxid);
+          if (error === null) this.#connection.complete(() => this.#learner.onSnapshotStored());
+          else onFailed(error);
+        });
+        this.#connection.receive(this.#snapshot);
+      },
+      append: (zxid, txn) => {
+        this.#compareLimits(txn.length);
+        const timeMs = this.#times.note(zxid, txn);
+        // During the synchronization, the times of the transactions have no meaning.
+        if (this.#kind === 'follower' && this.#learner.isServing) {
+          metrics.learner_proposal_received_count.add(1);
+          metrics.proposal_latency.add(Math.max(0, clock.recent.wallMs() - timeMs));
+        }
+        this.#members.onProposal(txn);
+        replica.receive(zxid, txn);
+      },
+      commit: (zxid, designatedLeader) => {
+        replica.live.commit(zxid, this);
+        this.#observers?.onCommitted(designatedLeader);
+      },
+      activate: (designatedLeader) => this.#endFor(this.#members.onActivated(designatedLeader)),
+      configure: (text) => this.#members.onNewLeader(text),
+      serve: () => this.#serve(),
+      isMemoryLow: () => memory?.isLowSoon === true,
+      diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
+      takeTouched: () => this.#running.sessions.takeTouched(),
+      onReported: () => this.#running.sessions.lease.ask(),
+      onLeased: (ageMs) => this.#running.sessions.lease.onAnswer(ageMs),
+      onRevalidated: (sessionId, isValid) => {
+        if (this.#observers?.onRevalidated(sessionId, isValid) === true) return;
+        this.#running.sessions.onRevalidated(sessionId, isValid);
+      },
+      onSynced: () => this.#running.forwarder.onSynced(),
+      onHandOver: (next) => this.#onHandOver(next),
+      onCapabilities: () => {
+        clients.keeper?.follow(this.#learner.leaderCapabilities);
+        this.#observers?.onCapabilities();
+      },
+      onProfile: (data) => {
+        const reply = this.#parts.directory.onLeaderNote(data);
+        if (reply === null) return;
+        this.#isProfileWanted = true;
+        this.#learner.tell('PROFILE', reply);
+      },
+      onSecrets: (data) => this.#secrets.onSecrets(data),
+      onClientBalance: (target) => {
+        if (target !== null) clients.moves.balance(target);
+        else this.#learner.tell('CLIENTS', encodeInt(clients.moves.balancedCount));
+      },
+      onMoved: (sessionId) => {
+        this.#running.sessions.onMoved(sessionId);
+        this.#observers?.onMoved(sessionId);
+      },
+      rejected: (why) => host.rejected(why),
+      ended: (why) => this.#end(why),
+    };
+  }
+
+  /** As in LearnerEffects. The reply follows the requests that were forwarded before. */
+  #onHandOver(next: Int64 | null): void {
+    const { clients, host } = this.#parts;
+    const leader = next === null ? undefined : serverIdFromInt64(next);
+    if (next === null) {
+      clients.deferRequests();
+      this.#learner.tell('HANDOVER', encodeInt(host.canTakeOver ? 1 : 0));
+    } else if (leader === undefined) {
+      clients.resumeRequests();
+    } else {
+      host.handedOver(leader);
+      this.#end(`the leader has handed over to server ${leader}`);
+    }
+  }
+
+  /** Warns once if the leader has accepted a longer transaction than this server would have. */
+  #compareLimits(txnBytes: number): void {
+    const { juteMaxBufferBytes, juteMaxBufferExtraBytes } = this.#parts.config;
+    if (this.#hasWarnedOfLimits || txnBytes <= juteMaxBufferBytes + juteMaxBufferExtraBytes) return;
+    // It can be a large multi of ClickHouse.
+    if (this.#parts.config.keeper !== null) return;
+    this.#hasWarnedOfLimits = true;
+    this.#parts.log.warn(
+      { juteMaxBuffer: juteMaxBufferBytes, txnBytes },
+      'this server has accepted a longer transaction than its own clients could write: a leader had ' +
+        'a larger jute.maxbuffer, or clickhouse.enabled; set both keys alike on all servers',
+    );
+  }
+
+  onCommitted(txn: EncodedTxn, result: TxnResult): void {
+    const { metrics, clock } = this.#parts;
+    if (this.#service === null || this.#isOver) return;
+    const tookMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
+    metrics.learner_commit_received_count.add(1);
+    metrics.commit_propagation_latency.add(Math.max(0, tookMs));
+    this.#service.committed(txn, result);
+    if (txn.type === OpCode.closeSession) this.#observers?.onSessionClosed(txn.header.clientId);
+  }
+
+  #serve(): void {
+    const { replica, serviceParts, host, metrics, clock, ensemble } = this.#parts;
+    const { epoch } = this.#learner;
+    const syncTime =
+      this.#kind === 'follower' ? metrics.follower_sync_time : metrics.observer_sync_time;
+    syncTime.add(Math.round(clock.monotonicMs() - this.#connection.connectedMs));
+    // As on the leader: clients that were connected to it have seen the first zxid of the epoch.
+    replica.database.beginEpoch(firstZxidOf(epoch));
+    this.#endSnapshot();
+    this.#endFor(this.#members.onUpToDate(replica.database.lastProcessedZxid));
+    if (this.#isOver) return;
+    this.#secrets.onUpToDate();
+    this.#parts.clients.keeper?.follow(this.#learner.leaderCapabilities);
+    this.#service = new LearnerService(this.#kind, serviceParts(), {
+      ...this.#learner.leaderCapabilities,
+      // Requests of clients whose connections are being closed are not forwarded.
+      request: (request, ids) => {
+        if (this.#learner.isServing) this.#learner.request(request, ids);
+      },
+      revalidate: (sessionId, timeoutMs) => {
+        if (!this.#learner.isServing) return;
+        this.#observers?.onRevalidating(sessionId, null);
+        this.#learner.revalidate(sessionId, timeoutMs);
+      },
+      askForLease: () => {
+        if (this.#learner.isServing) this.#learner.askForLease();
+      },
+      stayed: (sessions) => this.#learner.tell('STAYED', encodeTouched(sessions)),
+    });
+    const port = this.#kind === 'follower' ? ensemble.observerMasterPort : null;
+    if (port !== null) {
+      this.#observers = new ObserverMasterPort(this.#parts, port, {
+        learner: this.#learner,
+        service: this.#service,
+        toLeader: this.#connection,
+        secrets: this.#secrets,
+      });
+    }
+    host.serve(this.#service.service, epoch);
+    this.#observers?.start();
+  }
+
+  /**
+   * Marks the database as consistent after a snapshot. The leader has committed everything that it
+   * had applied while it sent the snapshot before it sends UPTODATE, so that no transaction is
+   * incomplete now.
+   */
+  #endSnapshot(): void {
+    const { replica, log } = this.#parts;
+    replica.markCommitted();
+    if (this.#snapshot !== null) logLostAcls(replica.database.tree, log);
+    this.#snapshot = null;
+  }
+
+  /** Ends this role if there is a reason; null if there is none. */
+  #endFor(why: string | null): void {
+    if (why !== null) this.#end(why);
+  }
+
+  /** @param why null if the host has stopped this role, and expects no call */
+  #end(why: string | null): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#connection.close();
+    this.#observers?.stop();
+    this.#learner.end(why ?? 'stopped');
+    this.#parts.replica.unsubscribe(this);
+    this.#parts.replica.restore();
+    if (why !== null) this.#parts.host.ended(why);
+  }
+}

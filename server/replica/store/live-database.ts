@@ -1,0 +1,159 @@
+import type { CommittedLog } from '../../../election/zab/committed-log.ts';
+import { compareInt64 } from '../../../protocol/int64.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
+import type { Database } from '../../../storage/database.ts';
+import type { TxnResult } from '../../../storage/tree/txn-result.ts';
+import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
+import { checkDigest } from './digest-check.ts';
+import type { ReplicaPorts } from './replica-ports.ts';
+import { isWrite, type UncommittedTxn, UncommittedTxns } from './uncommitted-txns.ts';
+
+/** The role of a learner, which replies to the requests of committed transactions. */
+export interface CommitListener {
+  /** Called after `txn` was applied with `result`. */
+  onCommitted(txn: EncodedTxn, result: TxnResult): void;
+}
+
+/** Follows every transaction, also while the server has no leader. */
+export interface ApplyListener {
+  /** Called while the database still lacks `txn`. */
+  onApplying(txn: EncodedTxn): void;
+  onApplied(txn: EncodedTxn, result: TxnResult): void;
+}
+
+/**
+ * The database of a running server, whatever its role is, and the transactions in the log that are
+ * not in the database yet, because they are not known to be committed.
+ */
+export class LiveDatabase {
+  /** The last committed transactions, for learners that were disconnected for a short time. */
+  readonly window: CommittedLog;
+  /**
+   * Whether everything in the database is known to be committed. A member applies its whole log at
+   * the start, and a new leader applies everything that it has received. The next leader may
+   * truncate some of that, for which older snapshots, checkpoints and logs are needed.
+   */
+  isCommitted: boolean;
+  /** Receives the zxids of committed writes. */
+  commitRecorder: { advance(zxid: Zxid): void } | null = null;
+  /** Called for each transaction after which the tree lacks the digest of its leader. */
+  onDigestMismatch: ((zxid: Zxid) => void) | null = null;
+  readonly #ports: Pick<ReplicaPorts, 'metrics' | 'log'>;
+  readonly #uncommitted = new UncommittedTxns();
+  #database: Database;
+  #listener: ApplyListener | null = null;
+
+  constructor(
+    start: { readonly database: Database; readonly isCommitted: boolean },
+    window: CommittedLog,
+    ports: ReplicaPorts,
+  ) {
+    this.#database = start.database;
+    this.isCommitted = start.isCommitted;
+    this.window = window;
+    this.#ports = ports;
+  }
+
+  get database(): Database {
+    return this.#database;
+  }
+
+  /** There is one listener. */
+  subscribe(listener: ApplyListener): void {
+    this.#listener = listener;
+  }
+
+  /** As `History.hasZnodes`. */
+  get hasZnodes(): boolean {
+    return this.#database.hasZnodes || this.#uncommitted.mayMakeZnodes;
+  }
+
+  /** Adds a logged transaction, which `commit` applies. */
+  add(txn: UncommittedTxn): void {
+    this.#uncommitted.add(txn);
+  }
+
+  /**
+   * Adds the proposals that this server has not committed when it no longer leads, oldest first.
+   * They are in the log; the next leader commits or truncates them.
+   */
+  addUncommitted(proposals: Iterable<UncommittedTxn>): void {
+    for (const { zxid, packet } of proposals) this.#uncommitted.add({ zxid, packet });
+  }
+
+  /** Commits the received transactions up to `zxid`; null commits all of them. */
+  commit(zxid: Zxid | null, listener?: CommitListener): void {
+    const uncommitted = this.#uncommitted;
+    if (zxid === null && !uncommitted.isEmpty) this.isCommitted = false;
+    for (let next = uncommitted.take(zxid); next !== null; next = uncommitted.take(zxid)) {
+      const result = this.apply(next.txn, next.packet);
+      listener?.onCommitted(next.txn, result);
+    }
+  }
+
+  /**
+   * Applies a committed transaction. Every transaction enters the database of a running server
+   * here, whatever its role is.
+   *
+   * @param packet encoded PROPOSAL, for the window; empty on a server that never has learners
+   */
+  apply(txn: EncodedTxn, packet: Buffer): TxnResult {
+    this.#listener?.onApplying(txn);
+    const { digest } = txn;
+    const { ttlTotals } = this.#database.tree;
+    const { added, deleted } = ttlTotals;
+    const result = this.#database.apply(txn);
+    this.#ports.metrics.ttl_node_created_count.add(ttlTotals.added - added);
+    this.#ports.metrics.ttl_node_deleted_count.add(ttlTotals.deleted - deleted);
+    if (packet.length > 0) this.window.add({ zxid: txn.header.zxid, packet });
+    if (digest !== null && this.#database.tree.digestEnabled) {
+      const differs = checkDigest(this.#database, txn, digest, this.#ports);
+      if (differs) this.onDigestMismatch?.(txn.header.zxid);
+    }
+    if (this.isCommitted && isWrite(txn.type)) this.#advanceMark(txn.header.zxid);
+    this.#listener?.onApplied(txn, result);
+    return result;
+  }
+
+  /** Records that a quorum has everything in the database. */
+  markCommitted(): void {
+    this.isCommitted = true;
+    this.#advanceMark(this.#database.lastTxnZxid);
+  }
+
+  /** The start of an epoch is no txn, and a history without znodes may be discarded. */
+  #advanceMark(zxid: Zxid): void {
+    if (this.commitRecorder === null || zxid.lo === 0) return;
+    if (this.#database.hasZnodes) this.commitRecorder.advance(zxid);
+  }
+
+  /**
+   * Marks the database as consistent, because everything that is committed is applied. If a
+   * leader's snapshot contained parts of later transactions, these are complete now.
+   */
+  markConsistent(): void {
+    this.#database.isConsistent = true;
+  }
+
+  // -- truncation and replacement -----------------------------------------------------------------
+
+  /** Whether the database, which `forgetAbove` does not change, has transactions after `zxid`. */
+  isAfter(zxid: Zxid): boolean {
+    return compareInt64(this.#database.lastTxnZxid, zxid) > 0;
+  }
+
+  /** Forgets the transactions after `zxid` that are not applied, and those in the window. */
+  forgetAbove(zxid: Zxid): void {
+    this.#uncommitted.removeAbove(zxid);
+    this.window.removeAbove(zxid);
+  }
+
+  /** Forgets all transactions that are not applied. */
+  forgetUncommitted(): void {
+    this.#uncommitted.clear();
+  }
+
+  replace(database: Database): void {
+    this.#database = database;
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * Observers that connect to followers (`observerMasterPort`). One of the two servers is Apache's.
+ */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { skipWithoutApache } from '../../support/apache-server.ts';
+import { Ensemble, type MemberKind } from '../../support/ensemble.ts';
+import { freePort } from '../../support/free-port.ts';
+import { create, type Operation, onPath, read, setData } from '../../support/vectors/requests.ts';
+import { LONG_SESSION, WireSession } from '../../support/wire-client.ts';
+import { assertFeatures } from '../clients/raised-numbers.ts';
+
+const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = [
+  ['okapi', 'apache'],
+  ['apache', 'okapi'],
+  ['okapi', 'okapi'],
+];
+
+function errorOf(session: WireSession, operation: Operation): Promise<number> {
+  return session.ask(operation).then(({ err }) => err);
+}
+
+describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
+  for (const [master, observer] of PAIRS) {
+    it(`${observer} at ${master}: clients can write, sync, and move to the observer and back`, async (t) => {
+      const ensemble = await Ensemble.make({
+        1: { kind: master },
+        2: { kind: master },
+        3: { kind: master },
+        4: { kind: observer, role: 'observer' },
+      });
+      t.after(() => ensemble.remove());
+      const config = { observerMasterPort: String(await freePort()) };
+      await ensemble.startAll([2, 3]);
+      await ensemble.start(1, { config });
+      const before = await WireSession.open(at(3), LONG_SESSION);
+      for (let i = 0; i < 20; i++) {
+        assert.equal(await errorOf(before, create(`/before-${i}`)), ErrorCode.OK);
+      }
+      await ensemble.start(4, { config });
+      assert.equal(await ensemble.member(1).figure('zk_synced_observers'), '1');
+      assert.equal(await ensemble.member(3).figure('zk_synced_observers'), '0');
+
+      await assertFeatures(
+        ensemble.member(4),
+        '/raised',
+        master === 'okapi' && observer === 'okapi',
+      );
+
+      const there = await WireSession.open(at(4), LONG_SESSION);
+      assert.equal(await errorOf(there, read(OpCode.exists, '/before-19')), ErrorCode.OK);
+      assert.equal(await errorOf(there, create('/mine', { flags: 1 })), ErrorCode.OK);
+      for (let i = 0; i < 20; i++) {
+        assert.equal(await errorOf(before, create(`/later-${i}`)), ErrorCode.OK);
+        assert.equal(await errorOf(there, onPath(OpCode.sync, '/')), ErrorCode.OK);
+        assert.equal(await errorOf(there, read(OpCode.exists, `/later-${i}`)), ErrorCode.OK);
+      }
+      let session = there;
+      for (const sid of [1, 4, 3, 4]) {
+        const moved = await WireSession.open(at(sid), session.identity);
+        assert.equal(await errorOf(moved, setData('/mine', `on ${sid}`)), ErrorCode.OK);
+        session.disconnect();
+        session = moved;
+      }
+      // A write that the observer forwards after the client has left must be returned to it.
+      // Otherwise the observer stops answering.
+      const left = session;
+      session = await WireSession.open(at(1), left.identity);
+      await errorOf(left, setData('/mine', 'late')).catch(() => undefined);
+      const beside = await WireSession.open(at(4), LONG_SESSION);
+      assert.equal(await errorOf(beside, create('/beside')), ErrorCode.OK);
+      beside.disconnect();
+      left.disconnect();
+      await session.close();
+      // On Apache's leader, a sync can overtake a commit that a follower has already applied.
+      const barrier = master === 'okapi' ? onPath(OpCode.sync, '/') : create('/after-close');
+      assert.equal(await errorOf(before, barrier), ErrorCode.OK);
+      assert.equal(await errorOf(before, read(OpCode.exists, '/mine')), ErrorCode.NONODE);
+      for (const member of ensemble.running) {
+        assert.equal(await member.figure('zk_digest_mismatches_count'), '0', `${member.sid}`);
+      }
+      before.disconnect();
+
+      function at(sid: number): { readonly host: string; readonly port: number } {
+        return { host: '127.0.0.1', port: ensemble.member(sid).ports.client };
+      }
+    });
+  }
+});

@@ -1,11 +1,12 @@
 import { AgentServices, type ServicePorts } from './agent-services.ts';
 import type { VipConfig, VirtualServer } from './config/model.ts';
+import { canAskPeers } from './config/okapi-settings.ts';
 import { ownServices } from './config/own-services.ts';
 import { settingsKey } from './config/settings-key.ts';
 import { unitFence } from './kernel/unit-fence.ts';
 import { freeRecords } from './lease/free-records.ts';
 import type { LeaseState } from './lease/lease-events.ts';
-import { requestPath } from './lease/lease-paths.ts';
+import { leasePath, requestPath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import { NamedLease } from './lease/named-lease.ts';
 import { type LeaseUnit, leaseNodesOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
@@ -13,7 +14,6 @@ import { reportPath } from './report/machine-report.ts';
 import { StaticNetwork } from './routing/static-network.ts';
 import type { UnitStart } from './start-report.ts';
 import { UnitAgent, type UnitPorts } from './unit-agent.ts';
-import { unitSettings } from './unit-settings.ts';
 import type { VipFacts } from './vip-facts.ts';
 
 export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers'> &
@@ -278,4 +278,26 @@ export class VipAgent {
       if (this.#running.size === 0) this.#onStopped?.();
     });
   }
+}
+
+/** Returns the settings of a unit's lease for the machine `self`. */
+function unitSettings(
+  unit: LeaseUnit,
+  { okapi }: VipConfig,
+  self: Pick<LeaseSettings, 'machine' | 'name'>,
+): LeaseSettings {
+  const { instances } = unit;
+  const [first] = instances;
+  return {
+    ...self,
+    paths: leaseNodesOf(unit).map((node) => leasePath(okapi.site, node)),
+    leaseMs: Math.max(...instances.map(({ leaseMs }) => leaseMs)),
+    startsAsMaster: instances.some(({ startsAsMaster }) => startsAsMaster),
+    nopreempt: instances.some(({ nopreempt }) => nopreempt),
+    preemptDelayMs: Math.max(...instances.map(({ preemptDelayMs }) => preemptDelayMs)),
+    onEnsembleLoss:
+      okapi.onEnsembleLoss === 'ask_peers' && canAskPeers(first!) ? 'askPeers' : 'release',
+    self: first!.unicastSourceIp ?? '',
+    peers: first!.unicastPeers,
+  };
 }

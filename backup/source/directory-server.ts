@@ -1,6 +1,7 @@
 import { epochIdsUpTo } from '../../election/membership/lineage.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import type { Database } from '../../storage/database.ts';
 import {
   checkpointDirectory,
   type DataDirectories,
@@ -18,12 +19,13 @@ import {
   startCandidates,
 } from '../../storage/recovery/starting-point.ts';
 import { DEFAULT_HOLD_MS, RetentionHold } from '../../storage/retention/retention-hold.ts';
+import { SnapshotCut } from '../../storage/snapshot/snapshot-cut.ts';
+import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import { BackupError, unlessDamaged } from '../backup-error.ts';
 import { recordBackup } from '../backup-reports.ts';
 import type { BackupReport, Currency, ServerFiles, ServerSurvey, SourceServer } from '../ports.ts';
 import { readEpochIds } from '../restore/new-history.ts';
-import { MemorySnapshot } from './memory-snapshot.ts';
 
 export type DirectoryOptions = {
   readonly dataDir: string;
@@ -43,6 +45,9 @@ export type DirectoryPorts = Omit<LoadPorts, 'checkpoints'> & {
   /** Finds out whether the directory has all that is committed now. */
   askCurrency(): Promise<Currency>;
 };
+
+const CHUNK_BYTES = 1 << 20;
+const STEP_NODES = 1024;
 
 /** Errors of a disk on which this process cannot write: no permission, or no free space. */
 const WRITE_REFUSALS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT'];
@@ -243,4 +248,35 @@ class DirectoryFiles implements ServerFiles {
 async function checkpointIn(store: CheckpointStore | null): Promise<StartCandidate | null> {
   const { candidates } = await startCandidates({ logs: [], snapshots: [] }, store);
   return candidates.find(({ kind }) => kind === 'checkpoint') ?? null;
+}
+
+/** A snapshot file of a database, for a reader that must not write to the server's directory. */
+export class MemorySnapshot implements ReadableFile {
+  readonly file: ZxidFile;
+  readonly bytes: number;
+  readonly #chunks: Buffer[] = [];
+
+  /** @param path names it in messages and in the manifest */
+  constructor(database: Database, path: string) {
+    const options = { namesLastZxid: database.tree.digestEnabled, chunkBytes: CHUNK_BYTES };
+    const cut = new SnapshotCut(database, (chunk) => void this.#chunks.push(chunk), options);
+    while (!cut.step(STEP_NODES));
+    const { zxid } = cut.facts;
+    this.file = { name: snapshotFileName({ zxid, compression: 'none' }), path, zxid };
+    this.bytes = this.#chunks.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  async read(target: Buffer, offset: number, length: number, position: number): Promise<number> {
+    let [start, count] = [0, 0];
+    for (const chunk of this.#chunks) {
+      const from = position + count - start;
+      if (count < length && from < chunk.length) {
+        count += chunk.subarray(from, from + length - count).copy(target, offset + count);
+      }
+      start += chunk.length;
+    }
+    return count;
+  }
+
+  async close(): Promise<void> {}
 }

@@ -1,3 +1,4 @@
+import path from 'node:path';
 import type { Diagnostic } from '../../vip/config/diagnostic.ts';
 import { type LoadedConfig, loadConfig } from '../../vip/config/load-config.ts';
 import type { Machine } from '../../vip/forecast/candidates.ts';
@@ -8,7 +9,6 @@ import { type Declaration, defineCommand, JSON_OPTION } from '../command/command
 import type { VipPorts } from '../command/vip-ports.ts';
 import { ensembleOption } from './ensemble-option.ts';
 import { diagnosticLines, forecastText, groupDiagnostics, verdictText } from './lint-text.ts';
-import { nameMachines } from './machine-names.ts';
 import { DEFAULT_FILE } from './site.ts';
 
 /** Name of the machines that a file with the lines of only one machine also serves. */
@@ -165,4 +165,17 @@ function hasSeverity(
   severity: Diagnostic['severity'],
 ): boolean {
   return diagnostics.some((diagnostic) => diagnostic.severity === severity);
+}
+
+/**
+ * Returns a name for the machine of each configuration file: `ka1` for `ka1.conf` and for
+ * `ka1/keepalived.conf`, or the whole path if these names are not unique.
+ */
+export function nameMachines(files: readonly string[]): readonly string[] {
+  const names = files.map((file) => {
+    const name = path.basename(file).replace(/\.[^.]*$/, '');
+    const folder = path.basename(path.dirname(file));
+    return name === 'keepalived' && !['', '.', '..', '/'].includes(folder) ? folder : name;
+  });
+  return new Set(names).size === names.length ? names : files;
 }

@@ -1,8 +1,10 @@
+import { endpoint } from '../../vip/balancer/ipvs/ipvs-rules.ts';
+import { serverName, tunnelText } from '../../vip/balancer/service.ts';
+import type { MachineReport } from '../../vip/report/machine-report.ts';
 import { type MachineStatus, readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
 import { type Declaration, defineCommand, JSON_OPTION } from '../command/command.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 import type { WallClock } from '../output/output.ts';
-import { downServers, virtualServersText } from './server-text.ts';
 import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 
 const EXIT = { allHeld: 0, notHeld: 1 } as const;
@@ -84,4 +86,30 @@ function machineRows(
     return [[name, 'silent', '', `since ${time.format(reportedMs)}, was ${state}`], ...problemRows];
   }
   return [[name, state, `priority ${priority}`, changes[0]?.why ?? ''], ...problemRows];
+}
+
+/** Returns the lines about the virtual servers of the machine that holds their addresses. */
+function virtualServersText({
+  virtualServers,
+}: Pick<MachineReport, 'virtualServers'>): readonly string[] {
+  return virtualServers.flatMap((service) => {
+    const { protocol, scheduler, forwarding, persistenceSeconds, servers } = service;
+    const name =
+      service.fwmark === undefined
+        ? `${protocol} ${endpoint(service)}`
+        : serverName(service, service);
+    const words = [name, scheduler, forwarding, ...tunnelText(service.tunnel)];
+    if (persistenceSeconds !== null) words.push('persistent', `${persistenceSeconds}`);
+    const rows = servers.map((it) => [endpoint(it), `weight ${it.weight}`, it.state, it.why]);
+    return [`  ${words.join(' ')}`, ...fittedTable(rows, { indent: '    ' })];
+  });
+}
+
+/** Returns a line for each real server that a machine cannot use. */
+function downServers({ virtualServers }: Pick<MachineReport, 'virtualServers'>): readonly string[] {
+  return virtualServers.flatMap((service) =>
+    service.servers
+      .filter(({ state }) => state === 'down')
+      .map((server) => `${serverName(server, service)}: ${server.why}`),
+  );
 }

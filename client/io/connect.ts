@@ -1,3 +1,5 @@
+import os from 'node:os';
+import { performance } from 'node:perf_hooks';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { AbortError } from '../abort-error.ts';
 import { isRecord } from '../argument-checks.ts';
@@ -12,13 +14,27 @@ import type { SaslOptions } from '../sasl-options.ts';
 import { loginHostOf, SaslDialer } from '../session/sasl-dialer.ts';
 import { sessionTiming } from '../session/session-timing.ts';
 import { isZkError, ZkError } from '../zk-error.ts';
-import { elapsedTime } from './elapsed-time.ts';
 import { nodePorts } from './node-ports.ts';
 import { openLogin } from './open-login.ts';
 import { clearTimeout, setTimeout } from './real-timers.ts';
 import { lookUp } from './resolve.ts';
 import type { Sockets } from './sockets.ts';
 import { socketsOf } from './tls-sockets.ts';
+
+/** A difference between two clocks that rounding does not explain. */
+const JUMP_MS = 50;
+
+const MACHINE_CLOCKS: MachineClocks = {
+  monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  uptimeMs: () => {
+    try {
+      return os.uptime() * 1000;
+    } catch {
+      return Number.NaN;
+    }
+  },
+};
 
 /** Longest wait for a Kerberos ticket in one attempt to connect. */
 const MAX_TICKET_TIMEOUT_MS = 5000;
@@ -179,4 +195,35 @@ function authenticatedClient(
     if (isFinal(state) && client.hasEnded) closed.abort();
   });
   return client;
+}
+
+/** The clocks of a machine, in ms. */
+type MachineClocks = {
+  /** Precise, but on Linux it stands still while the machine is suspended. */
+  monotonicMs(): number;
+  /** Continues during a suspend, but can be set. */
+  wallMs(): number;
+  /** Continues during a suspend, but is coarse and slow to read. NaN if it cannot be read. */
+  uptimeMs(): number;
+};
+
+/**
+ * Returns a monotonic clock that includes the time for which the machine was suspended. A jump of
+ * the wall clock is the hint, and the uptime is the measure, so setting the date has no effect.
+ */
+export function elapsedTime(clocks: MachineClocks = MACHINE_CLOCKS): () => number {
+  const startMs = clocks.monotonicMs();
+  const uptimeLeadMs = clocks.uptimeMs() - startMs;
+  let wallLeadMs = clocks.wallMs() - startMs;
+  let suspendedMs = 0;
+  return () => {
+    const nowMs = clocks.monotonicMs();
+    const jumpMs = clocks.wallMs() - nowMs - wallLeadMs;
+    if (Math.abs(jumpMs) > JUMP_MS) {
+      wallLeadMs += jumpMs;
+      const totalMs = clocks.uptimeMs() - clocks.monotonicMs() - uptimeLeadMs;
+      suspendedMs = Math.max(suspendedMs, Number.isNaN(totalMs) ? suspendedMs + jumpMs : totalMs);
+    }
+    return nowMs + suspendedMs;
+  };
 }

@@ -1,26 +1,33 @@
+import type { QuorumConfig } from '../../election/membership/quorum-config.ts';
 import { listenHost } from '../../election/membership/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
-import { chooseMembers, type MemberSources } from '../choose-members.ts';
-import type { Config } from '../config-type.ts';
+import { validatePath } from '../../protocol/path.ts';
+import { type ChosenMembers, chooseMembers, type MemberSources } from '../choose-members.ts';
+import type { AuditConfig, Config, EnsembleConfig, HttpConfig } from '../config-type.ts';
 import { FOUR_LETTER_WORDS, wordsAllowed } from '../four-letter-words.ts';
 import type { GivenSetting } from '../given-settings.ts';
 import { UNKNOWN_PORT } from '../myid.ts';
 import type { Members } from '../read-members.ts';
 import { readWitnesses } from '../read-witnesses.ts';
+import { readPeerSasl } from '../sasl/peer-sasl.ts';
 import { withSecurePort } from '../secure-port.ts';
 import type { Settings } from '../settings.ts';
 import { readAccess } from './build-access.ts';
-import { readAudit } from './build-audit.ts';
-import { readEnsemble } from './build-ensemble.ts';
-import { readHttp } from './build-http.ts';
+import { readAdmin, readAdminRestriction } from './build-admin.ts';
 import { readKeeper, readLimits } from './build-limits.ts';
-import { readClientTls, readStandbyTls } from './build-tls.ts';
+import { readClientTls, readPeerTls, readStandbyTls } from './build-tls.ts';
 
 /** Sources of a Config. */
 export type ConfigSources = MemberSources & {
   readonly settings: Settings;
   readonly given: readonly GivenSetting[];
 };
+
+/** `*`, a host name with or without a dot before it, or an IPv6 address. */
+const ALLOWED_HOST = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
+
+/** Apache ZooKeeper's own classes, whose lines Okapi writes. */
+const OWN_CLASS = /^org\.apache\.zookeeper\.audit\.(Slf4j|Log4j)AuditLogger$/;
 
 /** Builds a Config from the settings. If their `findings` then has errors, the result is invalid. */
 export function buildConfig(sources: ConfigSources): Config {
@@ -148,4 +155,101 @@ function readFourLetterWords(settings: Settings): ReadonlySet<string> {
     settings.warn('UNKNOWN_KEY', key, `${word} is not a four-letter word; ${hint}`);
   }
   return words;
+}
+
+/** Reads where the audit log is written; null if there is none. */
+function readAudit(settings: Settings): AuditConfig | null {
+  if (!settings.value('audit.enable')) return null;
+  const logger = settings.value('audit.impl.class');
+  if (logger !== null && !OWN_CLASS.test(logger)) {
+    const text = `audit.impl.class=${logger}: Okapi cannot load this class, which would receive no audit events; remove it, and read the events from the server's log or from log.dir`;
+    settings.error('NOT_IN_THIS_RELEASE', 'audit.impl.class', text);
+  }
+  const directory = settings.value('log.dir');
+  const excludedSetData = readExcluded(settings);
+  return excludedSetData.length === 0 ? { directory } : { directory, excludedSetData };
+}
+
+function readExcluded(settings: Settings): readonly string[] {
+  const key = 'audit.excludeSetData';
+  const paths = settings.value(key).map((it) => it.replace(/(?<=.)\/$/, ''));
+  const invalid = paths.find((path) => validatePath(path) !== null);
+  if (invalid !== undefined) {
+    const text = `${key}: ${invalid} is not the path of a znode; write paths such as /okapi-vip, separated by commas`;
+    settings.error('BAD_VALUE', key, text);
+  }
+  return paths;
+}
+
+/** Reads the keys that apply to the members of an ensemble. */
+function readEnsemble(
+  members: ChosenMembers & { readonly quorum: QuorumConfig },
+  settings: Settings,
+): EnsembleConfig {
+  const { quorum, proposed, stored, overridden, damagedMembers, declared = null } = members;
+  const initLimitTicks = readLimit('initLimit', 10, settings);
+  const queueLimit = 'learnerQueueLimitInKb';
+  const wins = settings.has('observer.syncEnabled');
+  return {
+    ...settings.fields('ensemble.'),
+    quorum,
+    proposed,
+    hasServerLinesInFile: settings.value('dynamicConfigFile') === null,
+    stored,
+    overridden,
+    ...(damagedMembers !== undefined && { damagedMembers }),
+    ...(members.replacedVoters && { replacedVoters: members.replacedVoters }),
+    declared,
+    witnesses: readWitnesses(quorum, settings),
+    initLimitTicks,
+    syncLimitTicks: readLimit('syncLimit', 5, settings),
+    connectLimitTicks: settings.value('connectToLearnerMasterLimit') ?? initLimitTicks,
+    tls: readPeerTls(settings),
+    sasl: readPeerSasl(settings),
+    learnerQueueLimitBytes: settings.has(queueLimit) ? settings.value(queueLimit) : null,
+    observerLogs: settings.value(wins ? 'observer.syncEnabled' : 'syncEnabled'),
+  };
+}
+
+/** Reads a limit that has no default in Apache ZooKeeper either. */
+function readLimit(key: 'initLimit' | 'syncLimit', example: number, settings: Settings): number {
+  const value = settings.value(key);
+  if (!settings.has(key)) {
+    const text = `${key} is missing, and a member of an ensemble needs it`;
+    settings.missing(key, settings.placeOf(key), text, `add ${key}=${example}`);
+  } else if (value === 0) {
+    const text = `${key}=0 is not accepted for a member of an ensemble; write ${key}=${example}`;
+    settings.error('BAD_VALUE', key, text);
+  }
+  return value ?? example;
+}
+
+/** Reads the keys of HTTP; null if it is disabled. */
+function readHttp(settings: Settings): HttpConfig | null {
+  checkAllowedHosts(settings);
+  if (!settings.value('http.enabled')) return null;
+  const provider = settings.value('metricsProvider.className');
+  const hasPrometheusProvider = provider.endsWith('.PrometheusMetricsProvider');
+  const [host, port] = ['metricsProvider.httpHost', 'metricsProvider.httpPort'] as const;
+  const hasMetrics = hasPrometheusProvider || settings.has(host) || settings.has(port);
+  return {
+    ...settings.fields('http.'),
+    ...readAdmin(settings),
+    isAdminKeySet: settings.has('admin.enableServer'),
+    adminRestriction: readAdminRestriction(settings),
+    hasPrometheusProvider,
+    metrics: hasMetrics ? { host: settings.value(host), port: settings.value(port) } : null,
+    isSnapshotKeySet: settings.has('admin.snapshot.enabled'),
+  };
+}
+
+/** An entry of `http.allowedHosts` that no `Host` header can match is an error. */
+function checkAllowedHosts(settings: Settings): void {
+  const key = 'http.allowedHosts';
+  const invalid = settings.value(key).find((name) => !ALLOWED_HOST.test(name));
+  if (invalid === undefined) return;
+  const remedy =
+    'write names without port or quotes, separated by commas; .example.org for all names below it, * for all';
+  const message = `${key}=${settings.get(key)!.text} is not accepted: ${invalid} is no host name; ${remedy}`;
+  settings.error('BAD_VALUE', key, message);
 }

@@ -14,8 +14,9 @@ import {
   type OutgoingNotification,
   type PeerState,
 } from '../../protocol/notification.ts';
+import { zxidToString } from '../../protocol/zxid.ts';
 import { formatLineage } from '../membership/lineage.ts';
-import type { QuorumConfig } from '../membership/quorum-config.ts';
+import { type QuorumConfig, QuorumConfigError } from '../membership/quorum-config.ts';
 import { QuorumView } from '../membership/quorum-view.ts';
 import { type ServerId, serverIdFromInt64, serverIdToInt64 } from '../membership/server-id.ts';
 import type { Millis, Trace } from '../ports.ts';
@@ -28,13 +29,12 @@ import type {
 } from './election-events.ts';
 import { FIRST_PROBE_ID } from './election-probe.ts';
 import type { ElectionState, Settled } from './election-state.ts';
-import { NewerConfigs } from './newer-configs.ts';
+import { isEarlierConfig, laterConfig } from './notified-config.ts';
 import { OtherHistories } from './other-histories.ts';
 import { OtherLists } from './other-lists.ts';
 import { RecoveryFence } from './recovery-fence.ts';
 import { RunningElection } from './running-election.ts';
 import { type Candidate, type CastVote, compareHistories, type Vote } from './vote.ts';
-import { notificationFacts, voteFacts } from './vote-facts.ts';
 import { type Outcome, VoteTracker } from './vote-tracker.ts';
 
 /**
@@ -631,4 +631,76 @@ export class FastLeaderElection {
 /** Returns whether the sender looks for a leader and proposes none, not even itself. */
 function hasNoCandidate({ state, leader }: Notification): boolean {
   return state === 'LOOKING' && equalInt64(leader, NO_PROPOSAL);
+}
+
+/** Compares the members that servers know, which reconfig may have changed. */
+class NewerConfigs {
+  readonly #options: ElectionOptions;
+  readonly #histories: OtherHistories;
+  readonly #trace: Trace;
+  /** Time of the last reply to each server that had an older configuration. */
+  readonly #toldAtMs = new Map<ServerId, Millis>();
+
+  constructor(options: ElectionOptions, histories: OtherHistories, trace: Trace) {
+    this.#options = options;
+    this.#histories = histories;
+    this.#trace = trace;
+  }
+
+  /**
+   * Returns the configuration in a notification if it is newer than that of this server; otherwise
+   * null. The vote in the notification does not count then.
+   */
+  newerIn({ config }: Notification, from: ServerId, committed: QuorumConfig): QuorumConfig | null {
+    if (!this.#options.reconfigEnabled) return null;
+    // deviates: Apache's servers also take over the members of a foreign ensemble.
+    const conflict = this.#histories.conflictWith(from);
+    if (conflict === 'another ensemble' || conflict === 'lost writes') return null;
+    try {
+      return laterConfig(config, committed);
+    } catch (error) {
+      if (!(error instanceof QuorumConfigError)) throw error;
+      // As in Apache's server, the vote counts nevertheless.
+      this.#trace.warn(
+        { from, reason: error.message },
+        'cannot parse the configuration in a notification; its vote still counts',
+      );
+      return null;
+    }
+  }
+
+  /**
+   * Whether to reply to a server because it would take over the configuration of this one, even if
+   * this server has no vote: while the other was not running, all servers that it knows may have
+   * lost theirs.
+   */
+  mustTell(now: Millis, to: ServerId, { config }: Notification, committed: QuorumConfig): boolean {
+    const { reconfigEnabled, minNotificationIntervalMs } = this.#options;
+    if (!reconfigEnabled || !isEarlierConfig(config, committed)) return false;
+    // An Apache server without reconfigEnabled keeps its configuration, and replies at once.
+    const lastMs = this.#toldAtMs.get(to) ?? Number.NEGATIVE_INFINITY;
+    if (now - lastMs < minNotificationIntervalMs) return false;
+    this.#toldAtMs.set(to, now);
+    return true;
+  }
+}
+
+/** Returns a vote as the log shows it; null if this server proposes no candidate. */
+function voteFacts(candidate: Candidate | null, round: Int64): object {
+  if (candidate === null) return { leader: null, round: int64ToNumber(round) };
+  const { leader, zxid, peerEpoch } = candidate;
+  const epoch = int64ToNumber(peerEpoch);
+  return { leader, zxid: zxidToString(zxid), epoch, round: int64ToNumber(round) };
+}
+
+/** Returns a notification as the log shows it. */
+function notificationFacts(body: Notification): object {
+  const { state, leader, zxid, electionEpoch, peerEpoch } = body;
+  return {
+    state,
+    leader: int64ToNumber(leader),
+    zxid: zxidToString(zxid),
+    round: int64ToNumber(electionEpoch),
+    epoch: int64ToNumber(peerEpoch),
+  };
 }

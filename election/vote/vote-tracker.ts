@@ -4,9 +4,15 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import { isOneOfTwo, type Oracle } from '../membership/oracle.ts';
 import type { QuorumView } from '../membership/quorum-view.ts';
 import type { ServerId } from '../membership/server-id.ts';
-import { Ballots } from './ballots.ts';
 import type { OtherLists } from './other-lists.ts';
-import { type Candidate, type CastVote, compareHistories, outranks, type Vote } from './vote.ts';
+import {
+  agree,
+  type Candidate,
+  type CastVote,
+  compareHistories,
+  outranks,
+  type Vote,
+} from './vote.ts';
 
 /** A leader and the voters that support it. */
 export type Outcome = { readonly vote: Vote; readonly supporters: ReadonlySet<ServerId> };
@@ -238,4 +244,32 @@ export class VoteTracker {
 
 function isUnknown(zxid: Zxid): boolean {
   return equalInt64(zxid, INT64_MINUS_ONE);
+}
+
+/** The last vote of each voter: either of one round, or of servers whose election is over. */
+class Ballots {
+  readonly #votes = new Map<ServerId, CastVote>();
+
+  cast(from: ServerId, vote: CastVote): void {
+    this.#votes.set(from, vote);
+  }
+
+  of(id: ServerId): CastVote | undefined {
+    return this.#votes.get(id);
+  }
+
+  remove(from: ServerId): void {
+    this.#votes.delete(from);
+  }
+
+  clear(): void {
+    this.#votes.clear();
+  }
+
+  /** Returns the voters whose vote agrees with `vote`. */
+  supportersOf(vote: CastVote): ReadonlySet<ServerId> {
+    const supporters = new Set<ServerId>();
+    for (const [id, own] of this.#votes) if (agree(vote, own)) supporters.add(id);
+    return supporters;
+  }
 }

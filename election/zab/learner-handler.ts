@@ -35,10 +35,8 @@ import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { formatLineage, type Lineage } from '../membership/lineage.ts';
 import { type ServerId, serverIdFromInt64 } from '../membership/server-id.ts';
-import { AwaitedAcks } from './awaited-acks.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { type LearnerItem, LearnerQueue } from './learner-queue.ts';
-import { LearnerTraffic } from './learner-traffic.ts';
 
 /** Content of a learner's first packet. */
 export type LearnerInfo = {
@@ -568,3 +566,62 @@ export class LearnerHandler {
 const MAX_REPORT_BYTES = 200;
 const PROGRESS: Buffer = encodePacket(PacketType.PROGRESS, INT64_MINUS_ONE, null);
 const EMPTY_PING: Buffer = encodePacket(PacketType.PING, INT64_MINUS_ONE, null);
+
+/** What a follower has acknowledged, and for how long its leader has waited for the rest. */
+class AwaitedAcks {
+  /** Zxids of the last proposal and of the last ACK; −1 if there was none. */
+  lastProposed: Zxid = INT64_MINUS_ONE;
+  acknowledged: Zxid = INT64_MINUS_ONE;
+  /** The proposal whose ACK is timed; null if all are acknowledged. */
+  awaited: Zxid | null = null;
+  /** Time for which it has been awaited, in steps of the leader and in half ticks. */
+  steps = 0;
+  halfTicks = 0;
+  /** Number of these half ticks since the follower has last made progress. */
+  stalledHalfTicks = 0;
+
+  onProposed(zxid: Zxid): void {
+    this.lastProposed = zxid;
+    this.awaited ??= zxid;
+  }
+
+  onAck(zxid: Zxid): void {
+    if (compareInt64(zxid, this.acknowledged) <= 0) return;
+    this.acknowledged = zxid;
+    this.stalledHalfTicks = 0;
+    if (this.awaited === null || compareInt64(zxid, this.awaited) < 0) return;
+    this.awaited = compareInt64(this.lastProposed, zxid) > 0 ? this.lastProposed : null;
+    this.steps = 0;
+    this.halfTicks = 0;
+  }
+
+  onStep(): void {
+    if (this.awaited !== null) this.steps++;
+  }
+
+  onHalfTick(): void {
+    if (this.awaited === null) return;
+    this.halfTicks++;
+    this.stalledHalfTicks++;
+  }
+}
+
+/** Counts the packets of one learner since it connected, or since the last reset. */
+class LearnerTraffic {
+  receivedCount = 0;
+  /** Number of received requests of clients. */
+  requestCount = 0;
+  /** Number of packets added to the queue, and possibly sent. */
+  queuedCount = 0;
+
+  onReceived({ type }: QuorumPacket): void {
+    this.receivedCount++;
+    if (type === PacketType.REQUEST) this.requestCount++;
+  }
+
+  reset(): void {
+    this.receivedCount = 0;
+    this.requestCount = 0;
+    this.queuedCount = 0;
+  }
+}

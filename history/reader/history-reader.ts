@@ -1,9 +1,19 @@
 import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { canRepeat, RepeatFolder } from '../../lib/text/repeats.ts';
-import { equalInt64, incrementInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { AuthorReader } from '../../storage/authors/authors.ts';
-import type { Action, ChangesQuery, Row, StoredHistory } from '../../storage/history-types.ts';
+import type {
+  Action,
+  Change,
+  ChangesQuery,
+  Gap,
+  Moment,
+  Point,
+  Row,
+  StoredHistory,
+} from '../../storage/history-types.ts';
 import { ApiError } from '../../subtree/api/api-error.ts';
 import {
   fromHex,
@@ -25,12 +35,13 @@ import {
   parseMoment,
 } from '../../subtree/api/api-query.ts';
 import type * as Api from '../../subtree/api/api-types.ts';
+import type { ActivityQuery, ApiActivity } from '../../subtree/api/api-types.ts';
 import { foldCase, nameContains } from '../../subtree/tree/sort-names.ts';
 import { HistoryError } from '../files/history-error.ts';
 import { previousZxid } from '../files/old-values.ts';
-import { rows as foldRows, isFolded, MAX_PAUSE_MS } from '../files/rows.ts';
+import { rows as foldRows, isFolded, isOfEphemeral, MAX_PAUSE_MS } from '../files/rows.ts';
 import { ActionFinder } from './actions/action-finder.ts';
-import { countActivity } from './activity.ts';
+import { unlessRefused } from './history.ts';
 import {
   ALL_RIGHTS,
   type HistoryRights,
@@ -40,7 +51,6 @@ import {
 } from './history-rights.ts';
 import { AS_ADMINISTRATOR, NAMED_ONLY } from './omissions.ts';
 import { cutPage, hasKind } from './page-filter.ts';
-import { subtreePoint } from './subtree-point.ts';
 
 export type HistoryReaderParts = {
   /** Called at most once, and only for a query that needs the logs. */
@@ -49,6 +59,11 @@ export type HistoryReaderParts = {
   /** Default: all, for a user who can read the files. */
   readonly rights?: HistoryRights;
 };
+
+/** Changes that one request reads, which bounds its time. */
+const MAX_CHANGES = 50_000;
+const MAX_INTERVALS = 1000;
+const FIRST_INTERVAL_MS = 250;
 
 const DEFAULT_ROWS = 50;
 /** Characters of JSON at which a page ends. */
@@ -411,4 +426,85 @@ function rethrow(error: unknown): never {
     } satisfies Api.ApiTimeChoices);
   }
   throw new ApiError(code === 'FILES_CHANGED' ? 'UNAVAILABLE' : code, error.reason, error.remedy);
+}
+
+type Interval = { startMs: number; changes: number; deletes: number };
+
+/** Counts changes, which come newest first, in the shortest intervals that keep a reply small. */
+export async function countActivity(
+  changes: AsyncIterable<Change | Gap> | Iterable<Change | Gap>,
+  query: ActivityQuery,
+): Promise<Omit<ApiActivity, 'elections' | 'reach'>> {
+  const session = query.session === undefined ? null : fromHex(query.session);
+  const intervals = new Map<number, Interval>();
+  let intervalMs = FIRST_INTERVAL_MS;
+  const add = (ms: number, count: number, deletes: number): void => {
+    const startMs = Math.floor(ms / intervalMs) * intervalMs;
+    const interval = intervals.get(startMs) ?? { startMs, changes: 0, deletes: 0 };
+    interval.changes += count;
+    interval.deletes += deletes;
+    intervals.set(startMs, interval);
+  };
+  let read = 0;
+  let countedFromMs: number | null = null;
+  for await (const change of changes) {
+    if (change.kind === 'gap') continue;
+    if (++read > MAX_CHANGES) {
+      countedFromMs = change.wallMs;
+      break;
+    }
+    if (session !== null && !equalInt64(change.session, session)) continue;
+    if (query.kinds?.includes(change.op) === false) continue;
+    if (query.ephemerals === false && change.path !== query.path && isOfEphemeral(change)) continue;
+    add(change.wallMs, 1, change.op === 'delete' ? 1 : 0);
+    while (intervals.size > MAX_INTERVALS) {
+      const shorter = [...intervals.values()];
+      intervals.clear();
+      intervalMs *= 2;
+      for (const it of shorter) add(it.startMs, it.changes, it.deletes);
+    }
+  }
+  const sorted = [...intervals.values()].sort((a, b) => a.startMs - b.startMs);
+  return { intervals: sorted, intervalMs, countedFromMs };
+}
+
+type View = { readonly storedHistory: StoredHistory; readonly rights: HistoryRights };
+
+/**
+ * Returns the point of a moment for one subtree. An ambiguous time is accepted if the choice makes
+ * no difference to the subtree, nor to its ancestors, which an undo can restore with it.
+ *
+ * @throws as `Timeline.resolve`
+ */
+async function subtreePoint(path: string, moment: Moment, view: View): Promise<Point> {
+  const { storedHistory } = view;
+  try {
+    return await storedHistory.resolve(moment);
+  } catch (error) {
+    if (!(error instanceof HistoryError) || error.problem.code !== 'AMBIGUOUS_TIME') throw error;
+    const zxids = await storedHistory.zxidsOf(moment);
+    const range = { first: zxids[0]!, last: zxids.at(-1)! };
+    if ((await unlessRefused(isUnchanged(path, range, view))) !== true) throw error;
+    return storedHistory.resolve({ kind: 'zxid', zxid: range.last });
+  }
+}
+
+/** Only what the caller may see counts, or the answer would reveal hidden changes. */
+async function isUnchanged(
+  top: string,
+  { first, last }: { readonly first: Zxid; readonly last: Zxid },
+  { storedHistory, rights }: View,
+): Promise<boolean> {
+  if (compareInt64(first, INT64_ZERO) < 0) return false;
+  for (let path = top; ; path = parentPath(path)) {
+    const changes = rights.changes(storedHistory, {
+      path,
+      isRecursive: path === top,
+      since: { kind: 'zxid', zxid: first },
+      until: { kind: 'zxid', zxid: last },
+      needsAll: true,
+    });
+    for await (const _changeOrGap of changes) return false;
+    if (path === ROOT_PATH) return true;
+  }
 }

@@ -1,20 +1,21 @@
 /** An undo from its target to the check of its result, for the command and for the console. */
 
 import { ApiError } from '../../subtree/api/api-error.ts';
-import type { ApiWhole, Hex } from '../../subtree/api/api-types.ts';
+import type { ApiAuthor, ApiWhole, Hex } from '../../subtree/api/api-types.ts';
 import type {
   ApiBySession,
   ApiMissing,
   ApiMissingSince,
+  ApiSessionShare,
   ApiUnchecked,
 } from '../../subtree/api/undo-types.ts';
 import { withoutAbort } from '../../subtree/tree/tree-walk.ts';
 import type { WriterOptions } from '../../subtree/write/node-writer.ts';
-import { addToHex, compareHex } from '../reader/history.ts';
+import { AuthorFinder } from '../reader/author-finder.ts';
+import { addToHex, compareHex, type History, unlessRefused } from '../reader/history.ts';
 import { type Baseline, findBaseline } from './baseline.ts';
 import { Comparison } from './comparison.ts';
 import { sendUndo, type UndoResult } from './send-undo.ts';
-import { SessionClients } from './session-clients.ts';
 import { type Planned, planDeletes, planToMoment, type UndoPorts } from './undo-goals.ts';
 import { planMissing } from './undo-missing.ts';
 import { planRow } from './undo-row.ts';
@@ -42,6 +43,9 @@ export type CheckedUndo = {
   send(onStep: WriterOptions['onStep']): Promise<UndoResult & { readonly missing: Missing }>;
   close(): Promise<void>;
 };
+
+/** Owners of ephemeral znodes whose clients are looked up, with one query each. */
+const NAMED_OWNERS = 20;
 
 /** A comparison that fails does not prevent the undo. @throws as {@link planRow} */
 export async function planChecked(target: Target, ports: UndoPorts): Promise<CheckedUndo> {
@@ -105,4 +109,65 @@ function largerThan(planned: Planned, missing: Missing): ApiWhole | undefined {
 function toUnchecked(error: unknown): ApiUnchecked {
   const why = error instanceof ApiError ? error.problem.message : (error as Error).message;
   return { unchecked: [`the comparison has failed: ${why}`] };
+}
+
+/** Adds the client of each session to the report of an undo, if the user may see authors. */
+class SessionClients {
+  readonly #history: History;
+  readonly #finder: AuthorFinder;
+  readonly #known = new Map<Hex | null, ApiAuthor>();
+
+  constructor(history: History) {
+    this.#history = history;
+    this.#finder = new AuthorFinder(history);
+  }
+
+  get note(): string | null {
+    return this.#finder.note;
+  }
+
+  async ofDeleters(part: ApiBySession): Promise<ApiBySession> {
+    await this.#learn(part.sessions.map(({ session, last }) => ({ session, lastZxid: last.zxid })));
+    return this.#fill(part);
+  }
+
+  async ofAll(missing: ApiMissing): Promise<ApiMissing> {
+    for (const name of ['lost', 'excepted', 'other', 'emptied', 'ephemeral'] as const)
+      await this.ofDeleters(missing[name]);
+    const unknown = missing.ephemeral.sessions.filter(({ session }) => !this.#known.has(session));
+    for (const it of this.#finder.isDenied ? [] : unknown.slice(0, NAMED_OWNERS))
+      await unlessRefused(this.#learnOwner(it));
+    return this.withKnown(missing);
+  }
+
+  withKnown(missing: ApiMissing): ApiMissing {
+    const { lost, ephemeral, excepted, other, emptied } = missing;
+    return {
+      ...{ ...missing, lost: this.#fill(lost), ephemeral: this.#fill(ephemeral) },
+      ...{ excepted: this.#fill(excepted), other: this.#fill(other), emptied: this.#fill(emptied) },
+    };
+  }
+
+  /** Authors are recorded by transaction, and an owner may not have written for a long time. */
+  async #learnOwner({ session, example: path }: ApiSessionShare): Promise<void> {
+    for await (const it of this.#history.api.changes({ path, session: session! })) {
+      if (it.kind === 'change') return this.#learn([{ session, lastZxid: it.zxid }]);
+    }
+  }
+
+  async #learn(txns: readonly { session: Hex | null; lastZxid: Hex }[]): Promise<void> {
+    const open = txns.flatMap(({ session, lastZxid }) =>
+      session === null || this.#known.has(session) ? [] : [{ session, lastZxid }],
+    );
+    for (const [{ session }, author] of await this.#finder.find(open))
+      this.#known.set(session, author);
+  }
+
+  #fill(part: ApiBySession): ApiBySession {
+    const sessions = part.sessions.map((it) => ({
+      ...it,
+      author: this.#known.get(it.session) ?? null,
+    }));
+    return { ...part, sessions };
+  }
 }

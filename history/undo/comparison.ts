@@ -6,17 +6,22 @@
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { parentPath } from '../../protocol/path.ts';
 import type { Hex } from '../../subtree/api/api-types.ts';
-import type { ApiBySession, ApiMissing, ApiMissingSince } from '../../subtree/api/undo-types.ts';
+import type {
+  ApiBySession,
+  ApiMissing,
+  ApiMissingSince,
+  ApiSessionShare,
+} from '../../subtree/api/undo-types.ts';
 import { Pace } from '../../subtree/tree/pace.ts';
 import type { TreeEntry, Unread } from '../../subtree/tree/tree-port.ts';
 import { comparePaths } from '../files/path-filter.ts';
+import { commonAncestor } from '../files/rows.ts';
 import { compareHex } from '../reader/history.ts';
 import type { Baseline } from './baseline.ts';
 import type { DeletedPath, Incarnation } from './deletions.ts';
 import { type Judged, judgeTree } from './judge-tree.ts';
 import { readLater, readVanished } from './read-deletions.ts';
 import { excepts, Selection } from './selection.ts';
-import { SessionTally } from './session-tally.ts';
 import type { Planned, UndoPorts } from './undo-goals.ts';
 
 type Reason = 'lost' | 'ephemeral' | 'excepted' | 'other';
@@ -29,6 +34,9 @@ type Presence = 'missing' | 'empty' | 'present';
 
 /** Returns what a plan makes of a path; null if it stays as it is. */
 type Forecast = (it: DeletedPath, candidate: Candidate) => Promise<Presence | null>;
+
+/** Znodes, and sessions, that a tally names. */
+const NAMED = 100;
 
 /** Znodes that the tree is asked for at a time. */
 const READ_PATHS = 1000;
@@ -255,4 +263,46 @@ function isWanted({ goal, verdict }: Judged): boolean {
 function presenceOf(node: TreeEntry | Unread): Presence {
   if (typeof node === 'string') return node === 'missing' ? node : 'present';
   return node.stat.dataLength === 0 && node.stat.version === 0 ? 'empty' : 'present';
+}
+
+type Share = { count: number; path: string; first: Deleted; last: Deleted; example: string };
+type Deleted = Pick<Incarnation, 'deleted' | 'wallMs'>;
+
+/** Counts deleted znodes by a session: the one that has deleted them, or their owner. */
+class SessionTally {
+  readonly #shares = new Map<Hex | null, Share>();
+  readonly #paths: string[] = [];
+  #count = 0;
+
+  add(session: Hex | null, path: string, { deleted, wallMs }: Incarnation): void {
+    if (this.#count++ < NAMED) this.#paths.push(path);
+    const when = { deleted, wallMs };
+    const share = this.#shares.get(session);
+    if (share === undefined) {
+      this.#shares.set(session, { count: 1, path, first: when, last: when, example: path });
+      return;
+    }
+    share.count += 1;
+    share.path = commonAncestor(share.path, path);
+    if (deleted < share.first.deleted) share.first = when;
+    if (deleted > share.last.deleted) share.last = when;
+  }
+
+  /** The authors are null. */
+  toJson(): ApiBySession {
+    const pointOf = ({ deleted, wallMs }: Deleted) => ({
+      zxid: `0x${deleted.toString(16)}`,
+      wallMs,
+    });
+    const sessions = [...this.#shares]
+      .sort(([, a], [, b]) => b.count - a.count)
+      .slice(0, NAMED)
+      .map(
+        ([session, { first, last, ...rest }]): ApiSessionShare => ({
+          ...{ session, author: null, ...rest },
+          ...{ first: pointOf(first), last: pointOf(last) },
+        }),
+      );
+    return { count: this.#count, paths: this.#paths, sessions, sessionCount: this.#shares.size };
+  }
 }

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { createHmac, timingSafeEqual } from 'node:crypto';
-import { BLOCK_BYTES, decryptCts, encryptCts } from './aes-cts.ts';
+import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
 import { type EncryptionType, encryptionTypeName, findEncryptionType } from './encryption-types.ts';
 import { KerberosError } from './kerberos-error.ts';
-import { nFold } from './n-fold.ts';
 
 /**
  * A long-term key, session key or subkey. All functions of this file throw a KerberosError for a
@@ -13,6 +11,8 @@ export type EncryptionKey = { readonly type: number; readonly bytes: Buffer };
 
 /** Returns `count` unpredictable bytes, as `randomBytes` of `node:crypto`. */
 export type RandomBytes = (count: number) => Buffer;
+
+const BLOCK_BYTES = 16;
 
 /** Key usage numbers (RFC 4120, section 7.5.1; RFC 4121, section 2). */
 export const KeyUsage = {
@@ -113,4 +113,83 @@ function deriveKey(key: EncryptionKey, usage: number, purpose: number): Buffer {
   const input = Buffer.concat([Buffer.of(0, 0, 0, 1), constant, Buffer.alloc(5)]);
   input.writeUInt32BE(length * 8, input.length - 4);
   return createHmac(type.hash, key.bytes).update(input).digest().subarray(0, length);
+}
+
+/**
+ * Encrypts with AES in CBC mode with ciphertext stealing and an IV of zeros (RFC 3962, section 5).
+ * The last two blocks are always swapped, and the result is as long as `plain`.
+ *
+ * @param key 16 or 32 bytes
+ * @param plain at least one block
+ */
+export function encryptCts(key: Buffer, plain: Buffer): Buffer {
+  const lastStart = startOfLastBlock(plain);
+  const padded = Buffer.concat([plain], lastStart + BLOCK_BYTES);
+  const blocks = createCipheriv(cbcOf(key), key, Buffer.alloc(BLOCK_BYTES))
+    .setAutoPadding(false)
+    .update(padded);
+  if (lastStart === 0) return blocks;
+  const previousStart = lastStart - BLOCK_BYTES;
+  return Buffer.concat(
+    [
+      blocks.subarray(0, previousStart),
+      blocks.subarray(lastStart),
+      blocks.subarray(previousStart, lastStart),
+    ],
+    plain.length,
+  );
+}
+
+/** Reverses {@link encryptCts}. `cipher` has at least one block. */
+export function decryptCts(key: Buffer, cipher: Buffer): Buffer {
+  const lastStart = startOfLastBlock(cipher);
+  if (lastStart === 0) return decryptCbc(key, cipher);
+  const previousStart = lastStart - BLOCK_BYTES;
+  const swapped = cipher.subarray(previousStart, lastStart);
+  const shortened = cipher.subarray(lastStart);
+  // The padding was zeros, so the last block of CBC decrypts to the bytes that were left out.
+  const stolen = decryptCbc(key, swapped).subarray(shortened.length);
+  const blocks = Buffer.concat([cipher.subarray(0, previousStart), shortened, stolen, swapped]);
+  return decryptCbc(key, blocks).subarray(0, cipher.length);
+}
+
+function startOfLastBlock(bytes: Buffer): number {
+  assert(bytes.length >= BLOCK_BYTES, 'ciphertext stealing has at least one block');
+  return Math.floor((bytes.length - 1) / BLOCK_BYTES) * BLOCK_BYTES;
+}
+
+function decryptCbc(key: Buffer, blocks: Buffer): Buffer {
+  return createDecipheriv(cbcOf(key), key, Buffer.alloc(BLOCK_BYTES))
+    .setAutoPadding(false)
+    .update(blocks);
+}
+
+function cbcOf(key: Buffer): string {
+  return `aes-${key.length * 8}-cbc`;
+}
+
+/** Stretches or folds `input`, which is not empty, to `length` bytes (RFC 3961, section 5.1). */
+export function nFold(input: Buffer, length: number): Buffer {
+  const sums = new Array<number>(length).fill(0);
+  const bitCount = input.length * 8;
+  // Copies of the input, each rotated 13 bits further to the right, until one ends with a block.
+  let offset = 0;
+  do {
+    const rotation = (13 * (offset / input.length)) % bitCount;
+    for (let index = 0; index < input.length; index++, offset++) {
+      const firstBit = (index * 8 + bitCount - rotation) % bitCount;
+      const pair = (input[firstBit >> 3]! << 8) | input[((firstBit >> 3) + 1) % input.length]!;
+      sums[offset % length]! += (pair >> (8 - (firstBit & 7))) & 0xff;
+    }
+  } while (offset % length !== 0);
+  // Addition in ones' complement: the carry of the first byte goes to the last.
+  let carry = 0;
+  do {
+    for (let index = length - 1; index >= 0; index--) {
+      const sum = sums[index]! + carry;
+      sums[index] = sum & 0xff;
+      carry = sum >> 8;
+    }
+  } while (carry !== 0);
+  return Buffer.from(sums);
 }

@@ -1,8 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { performance } from 'node:perf_hooks';
+import {
+  constants,
+  type PerformanceEntry,
+  PerformanceObserver,
+  performance,
+} from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
-import type { Timer } from '../../lib/clock.ts';
+import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
   type Labels,
@@ -13,10 +18,25 @@ import {
 import type { SystemFacts } from '../ops/backend/status-reporter.ts';
 import type { ProcessMetrics } from '../ops/prometheus/prometheus.ts';
 import { loadDefaultMetrics } from './default-metrics.ts';
-import { EventLoopMonitor } from './event-loop-monitor.ts';
-import { GarbageCollections } from './garbage-collections.ts';
 
 type Values = readonly (readonly [Labels, number])[];
+
+/** Kinds of garbage collections by the names that dashboards show. */
+const KINDS: ReadonlyMap<number, string> = new Map([
+  [constants.NODE_PERFORMANCE_GC_MINOR, 'minor'],
+  [constants.NODE_PERFORMANCE_GC_MAJOR, 'major'],
+  [constants.NODE_PERFORMANCE_GC_INCREMENTAL, 'incremental'],
+  [constants.NODE_PERFORMANCE_GC_WEAKCB, 'weakcb'],
+]);
+
+/** Interval between measurements. A pause is found up to this much too short. */
+const INTERVAL_MS = 25;
+/** The same while the loop is idle, when the short interval would be most of its CPU time. */
+const IDLE_INTERVAL_MS = 250;
+/** The loop is idle if it has waited for events for more than this part of such an interval. */
+const IDLE_PART = 0.98;
+/** Shorter delays are normal: timers are late while requests are processed. */
+const MIN_PAUSE_MS = 10;
 
 /** States of threads in /proc, under Java's names. */
 const THREAD_STATES: ReadonlyMap<string, string> = new Map([
@@ -211,4 +231,78 @@ function threadStates(): readonly string[] | null {
 function setUnrefTimer(delayMs: number, fire: () => void): Timer {
   const timer = setTimeout(fire, delayMs).unref();
   return { cancel: () => clearTimeout(timer) };
+}
+
+type EventLoopMonitorPorts = {
+  readonly clock: MonotonicClock;
+  /** Returns the total time for which the loop has waited for events, in ms. */
+  readonly idleMs: () => number;
+  readonly onPause: (ms: number) => void;
+};
+
+/** Measures pauses of the event loop, during which the server replies to nobody. */
+export class EventLoopMonitor {
+  readonly #ports: EventLoopMonitorPorts;
+  #timer: Timer | null = null;
+  #intervalMs = INTERVAL_MS;
+  /** The times when the interval was last chosen. */
+  #chosen: { readonly nowMs: number; readonly idleMs: number };
+
+  constructor(ports: EventLoopMonitorPorts) {
+    this.#ports = ports;
+    this.#chosen = { nowMs: ports.clock.monotonicMs(), idleMs: ports.idleMs() };
+  }
+
+  start(): void {
+    const { clock, onPause } = this.#ports;
+    const dueMs = clock.monotonicMs() + this.#intervalMs;
+    this.#timer = clock.setTimer(this.#intervalMs, () => {
+      const nowMs = clock.monotonicMs();
+      this.#chooseInterval(nowMs);
+      this.start();
+      if (nowMs - dueMs >= MIN_PAUSE_MS) onPause(nowMs - dueMs);
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #chooseInterval(nowMs: number): void {
+    const elapsedMs = nowMs - this.#chosen.nowMs;
+    if (this.#intervalMs === INTERVAL_MS && elapsedMs < IDLE_INTERVAL_MS) return;
+    const idleMs = this.#ports.idleMs();
+    const isIdle = idleMs - this.#chosen.idleMs > IDLE_PART * elapsedMs;
+    this.#intervalMs = isIdle ? IDLE_INTERVAL_MS : INTERVAL_MS;
+    this.#chosen = { nowMs, idleMs };
+  }
+}
+
+/** The types of Node.js lack the field. */
+type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
+
+type CollectionTotals = { count: number; seconds: number };
+
+/** Counts the garbage collections of this process, and the time for which each stopped it. */
+class GarbageCollections {
+  readonly totals: ReadonlyMap<string, CollectionTotals> = new Map(
+    [...KINDS.values()].map((kind) => [kind, { count: 0, seconds: 0 }]),
+  );
+  readonly #observer: PerformanceObserver = new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { detail } = entry as GcEntry;
+      const totals = this.totals.get(KINDS.get(detail.kind) ?? '');
+      if (totals === undefined) continue;
+      totals.count += 1;
+      totals.seconds += entry.duration / 1000;
+    }
+  });
+
+  start(): void {
+    this.#observer.observe({ entryTypes: ['gc'] });
+  }
+
+  stop(): void {
+    this.#observer.disconnect();
+  }
 }

@@ -9,8 +9,12 @@ import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.t
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import type { DataTreeOptions } from '../tree/data-tree.ts';
+import type { DataTree, DataTreeOptions } from '../tree/data-tree.ts';
 import { hasLostAcls, logLostAcls } from '../tree/lost-acls.ts';
+import type { NodeImage } from '../tree/node-image.ts';
+import { PersistedOffset, pathOf } from '../tree/node-record.ts';
+import type { CutSink } from '../tree/tree-cut.ts';
+import { longAt } from '../txn/long-view.ts';
 import {
   checkContinuity,
   checkpointMismatch,
@@ -19,7 +23,6 @@ import {
 } from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
 import { checkSeam, type EpochBases, readEpochBases } from './epoch-bases.ts';
-import { findLaterNode } from './node-ahead.ts';
 import { outvotedError } from './outvoted.ts';
 import { hasOtherState } from './same-state.ts';
 import {
@@ -33,6 +36,8 @@ import {
   startCandidates,
   unavailableCheckpoint,
 } from './starting-point.ts';
+
+const STEP_NODES = 4096;
 
 /** Memory that the replay may free before it is collected, in bytes. */
 const GARBAGE_BYTES = 16 << 20;
@@ -468,5 +473,47 @@ function warn(skipped: readonly SkippedFile[], start: StartCandidate, { log }: L
         'the checkpoint is outdated: the logs do not prove that they continue it, as after a run of another server or a change by hand',
       );
     }
+  }
+}
+
+/**
+ * A node that was created or changed, or whose children were changed, by a transaction above some
+ * zxid.
+ */
+type LaterNode = { readonly path: string; readonly zxid: Int64 };
+
+/**
+ * Returns the node with the highest zxid above `zxid`; null if there is none. Visits every node.
+ */
+function findLaterNode(tree: DataTree, zxid: Int64): LaterNode | null {
+  const sink = new LaterNodeSink(zxid);
+  const cut = tree.beginCut('all', sink);
+  while (!cut.step(STEP_NODES));
+  cut.keep();
+  return sink.path === null ? null : { path: sink.path, zxid: sink.zxid };
+}
+
+class LaterNodeSink implements CutSink {
+  zxid: Int64;
+  path: string | null = null;
+
+  constructor(zxid: Int64) {
+    this.zxid = zxid;
+  }
+
+  node(image: NodeImage): void {
+    const { stat, statAt } = image;
+    // Compare czxid, mzxid and pzxid.
+    for (const at of [statAt, statAt + 8, statAt + PersistedOffset.PZXID]) {
+      if (stat.getInt32(at) < this.zxid.hi) continue;
+      const zxid = longAt(stat, at);
+      if (compareInt64(zxid, this.zxid) <= 0) continue;
+      this.zxid = zxid;
+      this.path = pathOf(image) || '/';
+    }
+  }
+
+  removed(): void {
+    // Never called, because a cut of the whole tree has no removed nodes.
   }
 }

@@ -3,22 +3,20 @@ import { escapeUnprintable } from '../../lib/client-text.ts';
 import { STOP_APPLICATION } from '../../lib/text/partial-tree.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { parentPath } from '../../protocol/path.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { ApiError } from '../api/api-error.ts';
-import type { Finding } from '../tree/findings.ts';
-import { Findings } from '../tree/findings.ts';
+import { type Finding, Findings } from '../tree/findings.ts';
 import type { TreePort, WriteSession } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { refusalOf } from '../write/multis.ts';
-import type { NodeCreation } from '../write/node-change.ts';
-import { opsOf } from '../write/node-change.ts';
+import { type NodeCreation, opsOf } from '../write/node-change.ts';
 import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
 import type { BehindReason } from '../write/raising.ts';
 import type { AclRemark } from './copy-acls.ts';
-import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
-import { copySteps } from './copy-steps.ts';
-import { fallingTokens, UNKNOWN_TOKENS } from './falling-tokens.ts';
+import { type CopyJob, type CopyObstacle, type CopyStep, copySteps } from './copy-steps.ts';
 import type { Originals } from './originals.ts';
 
 export type CopyOptions = {
@@ -43,6 +41,12 @@ export type CopyResult = {
 
 /** Is awaited for each znode. It throws to end the pass. */
 export type OnCopyStep = (step: CopyStep) => Promise<void> | void;
+
+const DANGER =
+  'A resource that checks tokens then rejects every new lock holder. If the application uses them, see "Fencing tokens" in docs/znodes.md before you start it.';
+
+/** The warning for an import. An export has no zxids, so that equal subtrees give equal files. */
+export const UNKNOWN_TOKENS: string = `The file does not record the zxids of its source. If it comes from another ensemble, fencing tokens can fall. ${DANGER}`;
 
 /** The warning before a copy or a move that is not atomic. */
 const IN_PARTS = `This takes several transactions. ${STOP_APPLICATION}`;
@@ -198,4 +202,21 @@ export function aboutFirst({ count, named }: Finding<unknown>, text: string): st
 async function hasKind(tree: TreePort, { path, lifetime }: NodeCreation): Promise<boolean> {
   const ops = opsOf({ kind: 'create', path, data: null, acl: OPEN_ACL_UNSAFE, lifetime });
   return (await refusalOf(tree, ops)) !== ErrorCode.UNIMPLEMENTED;
+}
+
+/**
+ * A fencing token is a zxid, and no copy keeps zxids.
+ *
+ * Resolves with a warning if the destination can give a token that the source has passed. Locks are
+ * not looked for: one that nobody holds leaves no znode.
+ */
+async function fallingTokens(destination: TreePort, source: Zxid): Promise<string | null> {
+  const isLower = (): boolean => compareInt64(destination.lastZxid(), source) < 0;
+  if (!isLower()) return null;
+  // Both can be one ensemble, of which this session has seen less.
+  await destination.sync();
+  await destination.read([ROOT_PATH], 'stat');
+  if (!isLower()) return null;
+  const zxids = `${zxidToString(destination.lastZxid())} < ${zxidToString(source)} of epoch ${source.hi}`;
+  return `The zxids of the destination are lower than those of the source (${zxids}), so fencing tokens fall. ${DANGER}`;
 }

@@ -1,5 +1,5 @@
 import { median } from '../../cli/bench/figures.ts';
-import { readThreadName, readThreadTimes } from '../../cli/bench/io/thread-times.ts';
+import { readThreadName, readThreadTimes } from '../../cli/bench/io/usage-meter.ts';
 
 /** A period of a warm-up. */
 export type Period = {

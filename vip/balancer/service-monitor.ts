@@ -5,10 +5,8 @@ import type { NotifyFifos } from '../notify/notify-fifos.ts';
 import { NotifyScripts } from '../notify/notify-scripts.ts';
 import type { CheckPorts } from './checks/check-loop.ts';
 import { ServerHealth } from './checks/server-health.ts';
-import { type Candidate, serviceOf } from './pool.ts';
-import { hasQuorum } from './quorum.ts';
 import { checkText, quorumMail, quorumText, realServerMail } from './server-texts.ts';
-import { type Service, serverName } from './service.ts';
+import { type PoolServer, type Service, serverName } from './service.ts';
 import { reportOf, type ServiceReport } from './service-report.ts';
 
 export type MonitorPorts = CheckPorts & {
@@ -260,4 +258,63 @@ function startsAlive({ checks }: RealServer): boolean {
 function notifiesStartWithoutQuorum(server: VirtualServer): boolean {
   const assumed = server.realServers.filter(startsAlive).reduce((sum, it) => sum + it.weight, 0);
   return server.sorryServer !== null || hasQuorum(false, assumed, server);
+}
+
+/** A real server with its present state. */
+type Candidate = PoolServer & {
+  readonly isAlive: boolean;
+  readonly inhibitOnFailure: boolean;
+};
+
+/**
+ * Returns a virtual server with the servers that it has now: the living ones, or the sorry server
+ * while they lack the quorum. A failed one with `inhibit_on_failure` keeps its clients.
+ */
+export function serviceOf(
+  config: VirtualServer,
+  candidates: readonly Candidate[],
+  isQuorate: boolean,
+): Service {
+  const { ip, port, protocol, scheduler, persistenceSeconds, sorryServer } = config;
+  const { fwmark, schedulerFlags, isOnePacket, persistenceMask, persistenceEngine } = config;
+  const facts = {
+    ...{ ip, port, protocol, scheduler, ...methodOf(config), persistenceSeconds },
+    ...(fwmark !== undefined && { fwmark }),
+    ...(schedulerFlags !== undefined && { schedulerFlags }),
+    ...(isOnePacket !== undefined && { isOnePacket }),
+    ...(persistenceMask !== undefined && { persistenceMask }),
+    ...(persistenceEngine !== undefined && { persistenceEngine }),
+  };
+  const isSorry = !isQuorate && sorryServer !== null;
+  const pool = candidates.flatMap((candidate): readonly PoolServer[] => {
+    const serves = candidate.isAlive && !isSorry;
+    if (!serves && !candidate.inhibitOnFailure) return [];
+    const server = { ip: candidate.ip, port: candidate.port, ...methodOf(candidate) };
+    return [{ ...server, weight: serves ? candidate.weight : 0 }];
+  });
+  if (!isSorry) return { ...facts, pool };
+  // It can also be one of the real servers.
+  const others = pool.filter((it) => it.ip !== sorryServer.ip || it.port !== sorryServer.port);
+  return { ...facts, pool: [...others, { ...sorryServer, ...methodOf(config), weight: 1 }] };
+}
+
+type Method = Pick<PoolServer, 'forwarding' | 'tunnel'>;
+
+function methodOf({ forwarding, tunnel }: Method): Method {
+  return tunnel === undefined ? { forwarding } : { forwarding, tunnel };
+}
+
+/**
+ * Returns whether the living real servers suffice, with keepalived's arithmetic: the quorum is
+ * gained above `quorum` plus `hysteresis`, and lost below `quorum` minus `hysteresis`.
+ *
+ * @param weight sum of the weights of the healthy servers
+ */
+function hasQuorum(
+  hadQuorum: boolean,
+  weight: number,
+  { quorum, hysteresis }: Pick<VirtualServer, 'quorum' | 'hysteresis'>,
+): boolean {
+  if (hadQuorum) return weight > 0 && weight >= quorum - hysteresis;
+  return weight >= quorum + hysteresis;
 }

@@ -1,4 +1,5 @@
-import type { MonotonicClock } from '../../lib/clock.ts';
+import path from 'node:path';
+import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { Reading } from '../config/effective-priority.ts';
 import type {
   FileCheck,
@@ -10,11 +11,7 @@ import type {
 import { settingsKey } from '../config/settings-key.ts';
 import { definitionKey } from '../config/values/read-trackers.ts';
 import { endText, isGoodCheck, type Programs } from '../programs.ts';
-import { matchesProcess } from './matches-process.ts';
-import type { Observer } from './observer.ts';
-import { ProcessQuorum } from './process-quorum.ts';
-import { Repeater } from './repeater.ts';
-import { ScriptCounter } from './script-counter.ts';
+import type { Observer, ProcessFacts } from './observer.ts';
 
 export type CheckPorts = {
   readonly clock: MonotonicClock;
@@ -46,6 +43,9 @@ type ActiveCheck = Pick<Tracker, 'kind' | 'name'> & {
   /** What was found when `reading` changed last. */
   detail: string;
 };
+
+/** Length to which the kernel cuts the name of a process. */
+const MAX_NAME_LENGTH = 15;
 
 /** Polling interval for files and interfaces, which are cheap to read. */
 const LOOK_MS = 200;
@@ -205,5 +205,136 @@ export class Checks {
   /** Returns a round that polls one tracked object. If that fails, the last result stays. */
   #look(look: (report: Report) => Promise<void>): Round {
     return (report, onDone) => void look(report).then(onDone, onDone);
+  }
+}
+
+/** Returns whether a process is one of those that a `vrrp_track_process` counts. */
+export function matchesProcess(
+  check: Pick<ProcessCheck, 'process' | 'args' | 'match'>,
+  { name, commandLine }: ProcessFacts,
+): boolean {
+  const [program = '', ...args] = commandLine;
+  return matchesProgram(check.process, name, program) && matchesArgs(check, args);
+}
+
+function matchesProgram(wanted: string, name: string, program: string): boolean {
+  // Two programs can have the same name in different folders. Programs such as nginx replace their
+  // command line by a title, and then only the name is left.
+  if (wanted.startsWith('/') && program.startsWith('/')) return program === wanted;
+  const base = path.posix.basename(wanted);
+  return name === base.slice(0, MAX_NAME_LENGTH) || path.posix.basename(program) === base;
+}
+
+function matchesArgs(
+  { args: wanted, match }: Pick<ProcessCheck, 'args' | 'match'>,
+  args: readonly string[],
+): boolean {
+  if (match === 'name') return true;
+  if (match === 'exact' && args.length !== wanted.length) return false;
+  return wanted.every((text, at) => {
+    const isCut = match === 'partial' && at === wanted.length - 1;
+    return isCut ? args[at]?.startsWith(text) === true : args[at] === text;
+  });
+}
+
+/**
+ * Compares the number of processes of a `vrrp_track_process` with its limits. A change counts only
+ * after its delay, so that a restart of the program moves nothing.
+ */
+class ProcessQuorum {
+  readonly #check: ProcessCheck;
+  #isGood: boolean | null = null;
+  /** Time since which the number has spoken against `isGood`; null if it does not. */
+  #contrarySinceMs: number | null = null;
+
+  constructor(check: ProcessCheck) {
+    this.#check = check;
+  }
+
+  /** Returns whether the check is good after a count. */
+  add(nowMs: number, count: number): boolean {
+    const { quorum, quorumMax, terminateDelayMs, forkDelayMs } = this.#check;
+    const isWithin = count >= quorum && count <= quorumMax;
+    if (this.#isGood === null || isWithin === this.#isGood) {
+      this.#isGood = isWithin;
+      this.#contrarySinceMs = null;
+      return isWithin;
+    }
+    this.#contrarySinceMs ??= nowMs;
+    const delayMs = isWithin ? forkDelayMs : terminateDelayMs;
+    if (nowMs - this.#contrarySinceMs < delayMs) return this.#isGood;
+    this.#isGood = isWithin;
+    this.#contrarySinceMs = null;
+    return isWithin;
+  }
+}
+
+/**
+ * Repeats an action at a fixed interval, the first time at once, and never twice at the same time:
+ * a turn that comes while the action still runs is left out.
+ */
+class Repeater {
+  readonly #clock: MonotonicClock;
+  readonly #intervalMs: number;
+  readonly #act: (onDone: () => void) => void;
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  /** @param act begins the action, and calls `onDone` when it has ended */
+  constructor(clock: MonotonicClock, intervalMs: number, act: (onDone: () => void) => void) {
+    this.#clock = clock;
+    this.#intervalMs = intervalMs;
+    this.#act = act;
+  }
+
+  start(): void {
+    const startMs = this.#clock.monotonicMs();
+    this.#act(() => {
+      if (this.#isStopped) return;
+      const takenMs = this.#clock.monotonicMs() - startMs;
+      const turnCount = Math.max(1, Math.ceil(takenMs / this.#intervalMs));
+      const delayMs = Math.max(0, turnCount * this.#intervalMs - takenMs);
+      this.#timer = this.#clock.setTimer(delayMs, () => this.start());
+    });
+  }
+
+  /** Does not begin the action again. One that runs is not interrupted. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+}
+
+/**
+ * Counts the results of a `vrrp_script`: `fall` failures in a row make it bad, `rise` successes in
+ * a row make it good again. Without `init_fail` the first result counts at once.
+ */
+class ScriptCounter {
+  readonly #limits: Pick<ScriptCheck, 'fall' | 'rise'>;
+  #isGood: boolean | null;
+  /** Number of results in a row that speak against `isGood`. */
+  #contraryCount = 0;
+
+  constructor(check: Pick<ScriptCheck, 'fall' | 'rise' | 'initFail'>) {
+    this.#limits = check;
+    this.#isGood = check.initFail ? false : null;
+  }
+
+  /** Null before the first result. */
+  get isGood(): boolean | null {
+    return this.#isGood;
+  }
+
+  add(hasSucceeded: boolean): void {
+    if (this.#isGood === null || hasSucceeded === this.#isGood) {
+      this.#isGood = hasSucceeded;
+      this.#contraryCount = 0;
+      return;
+    }
+    this.#contraryCount += 1;
+    const limit = hasSucceeded ? this.#limits.rise : this.#limits.fall;
+    if (this.#contraryCount < limit) return;
+    this.#isGood = hasSucceeded;
+    this.#contraryCount = 0;
   }
 }

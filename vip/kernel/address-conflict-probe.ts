@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
+import { withZone } from '../config/ip-address.ts';
 import type { VirtualAddress, VrrpInstance } from '../config/model.ts';
 import { decodeRecord } from '../lease/lease-record.ts';
 import type { Ensemble } from '../lease/ports.ts';
 import { addressCommands, hasAddress } from './address-commands.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
 import { type AddressConflict, ConflictPolicy, type Responder } from './conflict-policy.ts';
-import { findNeighbour } from './neighbour-probe.ts';
 import type { Network } from './network.ts';
 import { masterDownMs, VrrpWatch } from './vrrp-watch.ts';
 
@@ -24,6 +24,9 @@ export type ConflictProbeOptions = {
   /** See `OkapiSettings.conflictWaitMs`. */
   readonly waitMs: number | 'forever' | null;
 };
+
+/** Time within which a neighbour answers. */
+const ANSWER_MS = 200;
 
 /** Time between two probes. */
 const INTERVAL_MS = 250;
@@ -166,4 +169,24 @@ export class AddressConflictProbe {
     const hardwareAddress = await findNeighbour(address, this.#ports);
     return hardwareAddress === null ? null : { ip: address.ip, hardwareAddress };
   }
+}
+
+/**
+ * Returns the hardware address of another machine that answers for a virtual address; null if there
+ * is none. The kernel asks, with ARP or neighbour discovery.
+ */
+export async function findNeighbour(
+  { ip, device }: VirtualAddress,
+  ports: {
+    readonly clock: MonotonicClock;
+    readonly network: Pick<Network, 'sendDatagram'>;
+    readonly ip: CommandShell;
+  },
+): Promise<string | null> {
+  // What the kernel knows can be old. `neighbour del` would end the program if it knows nothing.
+  await runLine(ports.ip, `neighbour replace ${ip} dev ${device} nud failed`);
+  await ports.network.sendDatagram(null, withZone({ ip, device }));
+  await new Promise<void>((resolve) => ports.clock.setTimer(ANSWER_MS, resolve));
+  const found = (await runLine(ports.ip, `neighbour show to ${ip} dev ${device}`)) ?? '';
+  return / lladdr (\S+)/.exec(found)?.[1] ?? null;
 }

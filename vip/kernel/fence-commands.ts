@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { isLinkLocal } from '../config/ip-address.ts';
 import { PERMIT_MS } from '../lease/lease-timing.ts';
 import { advertisementRules } from './neighbour-advertisement.ts';
-import { parseTableListing } from './table-listing.ts';
 
 export type FencedAddress = {
   /** Canonical text without the prefix length. */
@@ -29,6 +28,14 @@ type OpenSet = { readonly table: string; readonly set: string; readonly family: 
 
 /** A table: the commands that create its sets and chains, and its rules, each after its chain. */
 type Table = { readonly parts: readonly string[]; readonly rules: readonly string[] };
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
+};
 
 /** Interval at which `listRivals` is to be asked. */
 export const RIVAL_INTERVAL_MS = 1000;
@@ -331,4 +338,38 @@ function addOpenSet(table: string, set: string, family: 4 | 6): string {
 /** Returns a name that nft accepts: other characters become `.` and their code. */
 function nftName(text: string): string {
   return text.replace(/[^\w-]/gu, (character) => `.${character.codePointAt(0)!.toString(16)}`);
+}
+
+/** What `nft list table` shows of a fence's table. */
+type TableListing = {
+  /** Whether the table is switched off. */
+  readonly isDormant: boolean;
+  /** The text of each rule. */
+  readonly rules: readonly string[];
+  /** The elements of the sets `open4` and `open6`. */
+  readonly open: readonly { readonly ip: string; readonly remainingMs: number }[];
+};
+
+/** Reads the reply to `list table`. An error reads as a table without rules. */
+export function parseTableListing(text: string): TableListing {
+  const blocks = [...text.matchAll(/^\t(chain|set) (\S+) \{\n(.*?)^\t\}/gms)];
+  const rules = blocks
+    .filter(([, kind]) => kind === 'chain')
+    .flatMap(([, , , body = '']) => body.split('\n').map((line) => line.trim()))
+    .filter((line) => line !== '' && !line.startsWith('type '));
+  const open = blocks
+    .filter(([, kind, name]) => kind === 'set' && (name === 'open4' || name === 'open6'))
+    .flatMap(([, , , body = '']) => /elements = \{(.*?)\}/s.exec(body)?.[1]?.split(',') ?? [])
+    .map((element) => {
+      return { ip: element.trim().split(/\s/)[0]!, remainingMs: remainingMsOf(element) };
+    });
+  return { isDormant: /^\tflags .*dormant/m.test(text), rules, open };
+}
+
+function remainingMsOf(element: string): number {
+  if (!element.includes(' timeout ')) return Number.POSITIVE_INFINITY;
+  // In its last millisecond, an element is listed without `expires`.
+  const [, time = ''] = / expires (\S+)/.exec(element) ?? [];
+  const parts = [...time.matchAll(/(\d+)(ms|[dhms])/g)];
+  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!, 0);
 }

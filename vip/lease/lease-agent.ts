@@ -1,17 +1,21 @@
 import assert from 'node:assert';
 import { FenceOrders } from './fence-orders.ts';
-import { HandOverRequests } from './hand-over-requests.ts';
-import type { Health, LeaseInput, LeaseOutput, LeaseState } from './lease-events.ts';
+import type { Health, LeaseInput, LeaseOutput, LeaseProblem, LeaseState } from './lease-events.ts';
 import { requestPath } from './lease-paths.ts';
 import { freedRecord, type LeaseRecord } from './lease-record.ts';
 import { LeaseRecords } from './lease-records.ts';
-import { LeaseReports } from './lease-reports.ts';
 import type { LeaseSettings } from './lease-settings.ts';
-import { priorityDelayMs, renewalIntervalMs } from './lease-timing.ts';
+import { guardMs, priorityDelayMs, renewalIntervalMs } from './lease-timing.ts';
 import { decodeRequest, encodeRequest, type MoveRequest, NO_REQUEST } from './move-request.ts';
-import { PeerGrants } from './peer-grants.ts';
 import type { GrantRequest, ReadResult, WriteResult } from './ports.ts';
-import { boundUntilMs, type Candidate, isMember, mayTakeAtMs, takeReason } from './take-over.ts';
+import {
+  boundUntilMs,
+  type Candidate,
+  claimOn,
+  isMember,
+  mayTakeAtMs,
+  takeReason,
+} from './take-over.ts';
 import { WakeUp } from './wake-up.ts';
 import { type Observed, WatchedNodes } from './watched-nodes.ts';
 
@@ -29,6 +33,9 @@ type Lease = {
 };
 
 type HandOver = { readonly machine: string; readonly name: string; readonly isCommand: boolean };
+
+/** Number of rounds whose grants still count. */
+const MAX_ROUNDS = 8;
 
 /**
  * Decides when this machine answers for the addresses of one instance. Pure: time is an argument of
@@ -449,4 +456,156 @@ function faultReason(health: Health | null): string {
 
 function recoveryReason(before: Health | null): string {
   return before?.kernelFault === undefined ? 'the checks succeed again' : 'the kernel works again';
+}
+
+/** Decides when to ask the holder for the addresses: because of the priority, or by command. */
+class HandOverRequests {
+  readonly #wakeUp: WakeUp;
+  /** Command to ask the holder of this epoch; null without one. */
+  #command: { readonly epoch: number; readonly fromMs: number } | null = null;
+  #askAtMs = 0;
+  /** Whether the present holder has been asked. */
+  #hasAsked = false;
+  /** Time since which a machine of lower priority has held the addresses. */
+  #lowerSinceMs: number | null = null;
+
+  constructor(wakeUp: WakeUp) {
+    this.#wakeUp = wakeUp;
+  }
+
+  /** Schedules a hand-over request to the holder of `epoch` at `fromMs`, regardless of priority. */
+  onCommand(epoch: number, fromMs: number): void {
+    this.#command = { epoch, fromMs };
+    this.#askAtMs = 0;
+    this.#hasAsked = false;
+  }
+
+  /**
+   * Returns the hand-over request that is due; null if none is.
+   *
+   * @param held records that name other machines
+   * @param epoch latest epoch that this machine knows
+   */
+  next(
+    nowMs: number,
+    { held, epoch, me }: HolderFacts,
+  ): Extract<MoveRequest, { kind: 'take' }> | null {
+    const claims = held.map(({ value }) => claimOn(value, me));
+    const isLower = held.length > 0 && !claims.includes('none');
+    this.#lowerSinceMs = isLower ? (this.#lowerSinceMs ?? nowMs) : null;
+    if (!isLower && this.#command?.epoch !== epoch) this.#hasAsked = false;
+    const { machine, name, leaseMs, preemptDelayMs } = me.settings;
+    if (held.length === 0 || !held.every(({ value }) => isMember(value, me.settings))) return null;
+    // On a slow ensemble, one grant follows the other. None forbids taking a freed record.
+    const unbound = { ...me, grantedUntilMs: 0 };
+    const boundMs = Math.max(...held.map(({ value }) => boundUntilMs(value, unbound)));
+    if (!this.#wakeUp.isDue(nowMs, boundMs)) return null;
+    const isCommand = this.#command?.epoch === epoch;
+    const delayMs = claims.includes('after delay') ? preemptDelayMs : 0;
+    let fromMs = Number.POSITIVE_INFINITY;
+    if (this.#lowerSinceMs !== null) fromMs = this.#lowerSinceMs + delayMs;
+    if (isCommand) fromMs = Math.min(fromMs, this.#command?.fromMs ?? fromMs);
+    if (!this.#wakeUp.isDue(nowMs, Math.max(fromMs, this.#askAtMs))) return null;
+    // Each request is a write, which delays the renewals of the holder on a slow disk.
+    this.#askAtMs = nowMs + (this.#hasAsked ? leaseMs : leaseMs / 3);
+    this.#hasAsked = true;
+    this.#wakeUp.at(this.#askAtMs);
+    return { kind: 'take', machine, name, priority: me.health.priority, isCommand };
+  }
+}
+
+type HolderFacts = {
+  readonly held: readonly Observed<LeaseRecord>[];
+  readonly epoch: number;
+  readonly me: Candidate;
+};
+
+/** Reports states and problems of an instance, each only when it changes. */
+class LeaseReports {
+  #state: LeaseState['state'] | null = null;
+  #problem: LeaseProblem | null = null;
+  /** Reason for the next change, as text. */
+  why = 'start';
+  /** Name of the holder before this machine; '' if there was none. */
+  previous = '';
+  /** Whether the addresses were lost, not handed over. */
+  isLate = false;
+
+  /** Null before the first report. */
+  get state(): LeaseState['state'] | null {
+    return this.#state;
+  }
+
+  /** @param epoch latest one that this machine knows */
+  reportState(state: LeaseState['state'], epoch: number, out: LeaseOutput[]): void {
+    if (state === this.#state) return;
+    this.#state = state;
+    if (state !== 'master') out.push({ kind: 'removeAddresses' });
+    const late = this.isLate && state !== 'master' ? ({ isLate: true } as const) : {};
+    this.isLate = false;
+    out.push({ kind: 'state', state, epoch, previous: this.previous, why: this.why, ...late });
+  }
+
+  reportProblem(problem: LeaseProblem | null, out: LeaseOutput[]): void {
+    if (problem === this.#problem) return;
+    this.#problem = problem;
+    out.push({ kind: 'problem', problem });
+  }
+}
+
+type Round = {
+  readonly round: number;
+  readonly sentMs: number;
+  /** Peers that have not granted. */
+  readonly missing: Set<string>;
+};
+
+/**
+ * Extends a lease without the ensemble. By a grant, a peer commits not to take the addresses for
+ * one lease time. A round of requests succeeds only if every peer has granted it.
+ */
+class PeerGrants {
+  readonly #peers: readonly string[];
+  #nextRound: number;
+  #rounds: Round[] = [];
+  /** Time before which no new round starts. */
+  askAtMs = 0;
+  /** End of the grants that this machine has given. */
+  givenUntilMs = 0;
+
+  /** @param firstRound a number that no earlier agent has reached: its grants may still arrive */
+  constructor(peers: readonly string[], firstRound: number) {
+    this.#peers = peers;
+    this.#nextRound = firstRound;
+  }
+
+  /** Grants a peer the addresses for its lease time and a guard. */
+  give(
+    nowMs: number,
+    { peer, request }: { readonly peer: string; readonly request: GrantRequest },
+    out: LeaseOutput[],
+  ): void {
+    assert(this.#peers.includes(peer), 'only a listed peer gets a grant');
+    const untilMs = nowMs + request.leaseMs + guardMs(request.leaseMs);
+    this.givenUntilMs = Math.max(this.givenUntilMs, untilMs);
+    out.push({ kind: 'grant', peer, round: request.round });
+  }
+
+  ask(nowMs: number, leaseMs: number, out: LeaseOutput[]): void {
+    this.askAtMs = nowMs + leaseMs / 15;
+    const round = this.#nextRound;
+    this.#nextRound = (round + 1) >>> 0;
+    this.#rounds = [
+      ...this.#rounds.slice(1 - MAX_ROUNDS),
+      { round, sentMs: nowMs, missing: new Set(this.#peers) },
+    ];
+    out.push({ kind: 'ask', request: { round, leaseMs } });
+  }
+
+  /** Returns when the round was sent, if this grant completes it; otherwise null. */
+  onGrant(peer: string, round: number): number | null {
+    const asked = this.#rounds.find((each) => each.round === round);
+    if (asked === undefined || !asked.missing.delete(peer) || asked.missing.size > 0) return null;
+    return asked.sentMs;
+  }
 }

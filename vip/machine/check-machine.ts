@@ -1,10 +1,11 @@
+import { nftDifferences } from '../balancer/nft/nft-differences.ts';
+import { serverName } from '../balancer/service.ts';
 import type { Diagnostic } from '../config/diagnostic.ts';
 import { Diagnostics } from '../config/diagnostics.ts';
+import { isLinkLocal } from '../config/ip-address.ts';
 import type { Command, VipConfig } from '../config/model.ts';
-import { checkAddresses } from './check-addresses.ts';
-import { checkBalancer } from './check-balancer.ts';
 import { checkKeepalivedUses, findUsesOf } from './check-keepalived-uses.ts';
-import type { MachineFacts } from './machine-facts.ts';
+import type { InterfaceAddress, MachineFacts } from './machine-facts.ts';
 import {
   DEFAULT_USER,
   findInterpreterProblem,
@@ -153,5 +154,64 @@ async function checkForwarding(
       instead: 'clients get no answers from virtual servers with lb_kind NAT',
       remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
     });
+  }
+}
+
+/** Warns of virtual addresses that the machine needs for itself. */
+export function checkAddresses(
+  { instances }: VipConfig,
+  present: readonly InterfaceAddress[],
+  diagnostics: Diagnostics,
+): void {
+  const virtual = instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const own = present.filter(({ ip }) => !virtual.includes(ip) && !isLinkLocal(ip));
+  for (const instance of instances) {
+    for (const { ip, family, device, place } of instance.addresses) {
+      if (!present.some((it) => it.ip === ip) || isLinkLocal(ip)) continue;
+      // VRRP for IPv4 needs a source on its interface. Other interfaces may well have no address.
+      const needsSource =
+        family === 4 && device === instance.interface && instance.unicastSourceIp === null;
+      const hasSource = own.some((it) => it.device === device && !it.ip.includes(':'));
+      if (own.length > 0 && (hasSource || !needsSource)) continue;
+      diagnostics.warn(place, {
+        what: `${ip} is the only address of ${own.length === 0 ? 'this machine' : device}`,
+        instead:
+          'it is silenced at the start, and connections that need it fail, also to the ensemble',
+        keepalived: 'removes it at the start, and is in FAULT',
+        remedy: `give ${device} an address of its own, or choose another virtual address`,
+      });
+    }
+    const { unicastSourceIp, places, place } = instance;
+    if (unicastSourceIp === null || !virtual.includes(unicastSourceIp)) continue;
+    diagnostics.warn(places.get('unicast_src_ip') ?? place, {
+      what: `unicast_src_ip ${unicastSourceIp} is a virtual address`,
+      instead: 'with ask_peers, the machines cannot ask each other',
+      remedy: 'write an address that only this machine has',
+    });
+  }
+}
+
+/** Reports what the virtual servers lose if this machine has to run them with nftables. */
+async function checkBalancer(
+  { virtualServers }: VipConfig,
+  { facts, searchPath }: { readonly facts: MachineFacts; readonly searchPath: string },
+  diagnostics: Diagnostics,
+): Promise<void> {
+  if (virtualServers.length === 0) return;
+  const folders = [...searchPath.split(':'), '/usr/sbin', '/sbin'];
+  const programs = await Promise.all(folders.map((it) => facts.realPath(`${it}/ipvsadm`)));
+  const hasProgram = programs.some((it) => it !== null);
+  if (hasProgram && (await facts.sysctl('net.ipv4.vs.am_droprate')) !== null) return;
+  // `ipvsadm` loads the module if the kernel has it, which cannot be known without loading it.
+  const why = hasProgram ? 'if modprobe ip_vs fails' : 'because ipvsadm is not installed';
+  for (const server of virtualServers) {
+    for (const { text, isLoss } of nftDifferences(server)) {
+      diagnostics[isLoss && !hasProgram ? 'warn' : 'note'](server.place, {
+        what: `${serverName(server, server)}: ${text}`,
+        instead: `nftables divides the connections, ${why}`,
+        keepalived: 'uses IPVS',
+        remedy: hasProgram ? null : 'install ipvsadm',
+      });
+    }
   }
 }

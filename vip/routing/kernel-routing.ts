@@ -1,13 +1,19 @@
+import assert from 'node:assert/strict';
 import type { RoutingEntry } from '../config/model.ts';
 import { ipError } from '../kernel/address-commands.ts';
 import { type CommandShell, runLine } from '../kernel/command-shell.ts';
-import { ROUTING_PROTOCOL, routingCommand, routingText } from './routing-commands.ts';
 
 /**
  * `ip -4 -batch -` and `ip -6 -batch -`. A rule takes its family from the process, and `ip` exits
  * on a name that it does not know, which must not delay the addresses.
  */
 export type RoutingShells = Readonly<Record<4 | 6, CommandShell>>;
+
+/**
+ * Marks the routes and rules of `okapi vip`; `ip route` shows `proto 181`. The kernel deletes only
+ * an entry whose protocol matches, so that an equal entry of another program stays.
+ */
+const ROUTING_PROTOCOL = 181;
 
 const REMOVAL_ATTEMPTS = 3;
 
@@ -113,4 +119,17 @@ export class KernelRouting {
   #run(family: 4 | 6, line: string): Promise<string | null> {
     return runLine(this.#shells[family], line);
   }
+}
+
+/** Returns the line for `ip -batch` that adds or deletes a route or a rule. */
+export function routingCommand(entry: RoutingEntry, verb: RoutingEntry['verb'] | 'del'): string {
+  const { kind, selector, nexthops } = entry;
+  const line = [kind, verb, selector, 'protocol', ROUTING_PROTOCOL, ...nexthops].join(' ');
+  assert.match(line, /^[\w .:/@+-]+$/, 'a route or rule is a single command');
+  return line;
+}
+
+/** Returns a text that is the same for equal entries, and names them in the log. */
+export function routingText({ kind, family, selector, nexthops }: RoutingEntry): string {
+  return [`IPv${family}`, kind, selector.replace(/^unicast /, ''), ...nexthops].join(' ');
 }

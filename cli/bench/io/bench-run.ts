@@ -10,12 +10,15 @@ import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
 import { type BenchCase, CLICKHOUSE_CASE, rowsOf } from '../cases.ts';
 import type { Sample } from '../figures.ts';
 import { BenchTable, type ResultRow, remarksOf, rowJson, threadRemarksOf } from '../report.ts';
+import type { SourceOptions } from '../request-source.ts';
 import { SkippedCaseError } from '../skipped-case-error.ts';
 import { resultsSvg } from '../svg.ts';
 import { askMember, type BenchAccess, BenchTarget } from './bench-target.ts';
 import type { LoadContext } from './load-context.ts';
-import { measureCase } from './measure-case.ts';
+import { runRequestLoad } from './request-load.ts';
+import { runSessionLoad } from './session-load.ts';
 import { readCpuTimeMs } from './usage-meter.ts';
+import { runWatchLoad } from './watch-load.ts';
 
 /** A higher load average means that other programs compete for the processors. */
 const HIGH_LOAD = 1;
@@ -206,6 +209,31 @@ export class BenchRun {
           `${target.root} remains on ${target.server.address} until the next run deletes it: ${(error as Error).message}`,
         );
       }
+    }
+  }
+}
+
+/**
+ * Runs the load of a case once, and resolves with a sample for each of its rows.
+ *
+ * @throws SkippedCaseError
+ */
+export async function measureCase(
+  benchCase: BenchCase,
+  sources: SourceOptions,
+  context: LoadContext,
+): Promise<readonly Sample[]> {
+  switch (benchCase.kind) {
+    case 'requests':
+      return runRequestLoad(benchCase.groups, sources, context);
+    case 'watches':
+      return [await runWatchLoad(benchCase.watcherCount, sources.root, context)];
+    case 'sessions': {
+      const { groups, connectionCount } = benchCase;
+      if (groups.length === 0) return [await runSessionLoad(connectionCount, context)];
+      return runRequestLoad(groups, sources, { ...context, process: null }, () =>
+        runSessionLoad(connectionCount, { ...context, process: null, rate: null }),
+      );
     }
   }
 }

@@ -1,7 +1,10 @@
 import type { JobOptions } from '../../../backup/backup-job.ts';
+import { BACKUP_PATH, SILENCE_MS } from '../../../backup/network/messages.ts';
+import { NetworkServer } from '../../../backup/network/network-server.ts';
+import type { SourceServer } from '../../../backup/ports.ts';
 import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
 import { isGiven } from '../../command/arguments.ts';
-import type { Context } from '../../command/context.ts';
+import type { Context, Target } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { InvocationError } from '../../command/exit.ts';
 import { SESSION_OPTIONS } from '../../connect/client-options.ts';
@@ -10,7 +13,6 @@ import { claimFrom } from './backup-claim.ts';
 import { isUrl, openStore } from './backup-location.ts';
 import type { BackupArguments } from './backup-text.ts';
 import { localServer } from './local-server.ts';
-import { networkServers } from './network-servers.ts';
 
 /** What a command line of `okapi backup` asks for. */
 export type BackupPlan = JobOptions & {
@@ -111,4 +113,21 @@ function atLeastOne(args: BackupArguments, name: 'keep' | 'keep-days' | 'every')
   const count = args[name];
   if (count === 0) throw new InvocationError(`--${name} 0: the minimum is 1`);
   return count;
+}
+
+/**
+ * Returns a function that finds the servers of a target, as sources of a backup. Each call
+ * resolves their names again; a server is recognized by its `name`.
+ *
+ * @throws InvocationError
+ */
+async function networkServers(target: Target): Promise<() => Promise<readonly SourceServer[]>> {
+  const links = await target.openLinks();
+  return async () =>
+    [...(await links())].map(
+      ([name, link]) =>
+        new NetworkServer(name, ({ action, query }) =>
+          link.post(`${BACKUP_PATH}${action}?${new URLSearchParams(query)}`, SILENCE_MS),
+        ),
+    );
 }

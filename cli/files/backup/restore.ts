@@ -12,6 +12,7 @@ import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import {
   type Arguments,
+  type CommonArguments,
   type Declaration,
   defineCommand,
   JSON_OPTION,
@@ -22,10 +23,10 @@ import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
 import { firstWithQuorum } from '../../connect/with-quorum.ts';
 import { hexText } from '../../output/value-text.ts';
-import { DATA_SOURCE_WORD } from '../data-source.ts';
+import { DATA_SOURCE_WORD, findDataSource, namesIn } from '../data-source.ts';
 import { pathFrom } from '../path-option.ts';
+import { isBackup } from './backup-location.ts';
 import { CLIENTS_STOPPED } from './clients-stopped-option.ts';
-import { directoriesFrom } from './restore-directories.ts';
 import { targetFrom } from './restore-point.ts';
 import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 
@@ -327,4 +328,33 @@ function myidLine({ myid, copied, directory }: Restored): string {
     return `there is no myid; for a member of an ensemble, write its id into ${directory}/myid`;
   if (!copied.includes('myid')) return `myid is ${myid}`;
   return 'myid is that of the original server; change it for another one';
+}
+
+/** Where a restore writes. `dataLogDir` is null if it is not separate. */
+type RestoreDirectories = { readonly directory: string; readonly dataLogDir: string | null };
+
+/** @throws CommandError, InvocationError, ConfigError */
+async function directoriesFrom(
+  args: CommonArguments & { readonly directory: string; readonly 'data-log-dir': string | null },
+  ports: DiskPorts,
+): Promise<RestoreDirectories> {
+  const place = args.directory;
+  const dataLogDir = args['data-log-dir'];
+  if (await isBackup(place, ports)) {
+    throw new CommandError(
+      `cannot restore into ${place}: it is the place of a backup; name the backup first, and then the data directory`,
+    );
+  }
+  if (!place.endsWith('.cfg') || (await namesIn(place, ports)) !== null)
+    return { directory: place, dataLogDir };
+  if (dataLogDir !== null) {
+    throw new InvocationError(
+      `--data-log-dir is only for a directory, and ${place} names its dataLogDir; omit it`,
+    );
+  }
+  const named = await findDataSource(place, { systemProperties: args.systemProperties }, ports);
+  return {
+    directory: named.dataDir,
+    dataLogDir: named.dataLogDir === named.dataDir ? null : named.dataLogDir,
+  };
 }

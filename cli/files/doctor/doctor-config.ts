@@ -1,11 +1,11 @@
 import { type Config, ConfigError, warningsOfMember, withMyid } from '../../../config/config.ts';
+import type { ClientKerberos, EnsembleConfig } from '../../../config/config-type.ts';
 import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
+import type { LoginErrorCode } from '../../../security/kerberos/login-error.ts';
+import type { DiskPorts, ToolMachine } from '../../command/disk-ports.ts';
 import { type DataSource, type DataSourceOptions, findDataSource } from '../data-source.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { examineKeeperSettings } from './doctor-keeper.ts';
-import { examineKeytab } from './doctor-keytab.ts';
-import { examinePeerTickets } from './doctor-tickets.ts';
 
 /** The examined configuration, with `myid`. */
 export type ExaminedConfig = {
@@ -13,6 +13,12 @@ export type ExaminedConfig = {
   /** First line of `myid`; null if there is no such file. */
   readonly myid: string | null;
 };
+
+/**
+ * Failures of the server's own login that clients will meet, too. The others prove nothing: the
+ * server needs no KDC, and Active Directory does not let every service principal log in.
+ */
+const CERTAIN: readonly LoginErrorCode[] = ['WRONG_KEY', 'ENCRYPTION_TYPE', 'CLOCK'];
 
 const TOPIC = 'configuration';
 
@@ -108,5 +114,35 @@ async function examineMyid(
 function preventedBy({ problems }: Pick<ConfigError, 'problems'>, diagnosis: Diagnosis): void {
   for (const { message } of problems) {
     diagnosis.prevents({ topic: TOPIC, what: message, remedy: null });
+  }
+}
+
+/** Compares the keytab for clients, and the clock, with the KDC. */
+async function examineKeytab(
+  kerberos: ClientKerberos,
+  machine: Pick<ToolMachine, 'serviceKeyProblem'>,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const problem = await machine.serviceKeyProblem(kerberos);
+  if (problem === null) return;
+  const facts = { topic: 'Kerberos', remedy: null };
+  if ('code' in problem && !CERTAIN.includes(problem.code)) {
+    const what = `cannot compare ${kerberos.path} with the KDC: ${problem.message}`;
+    diagnosis.warn({ ...facts, what });
+  } else diagnosis.error({ ...facts, what: `clients cannot log in: ${problem.message}` });
+}
+
+/** Logs in at the KDC as a member does, and asks for a ticket for each member. */
+async function examinePeerTickets(
+  ensemble: EnsembleConfig,
+  machine: Pick<ToolMachine, 'peerTicketProblems'>,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  if ((ensemble.sasl?.kerberos ?? null) === null) return;
+  for (const { code, message } of await machine.peerTicketProblems(ensemble)) {
+    const what = `cannot get a ticket for the members: ${message}`;
+    // The server starts without a KDC, and joins when it is back.
+    const severity = code === 'KDC_UNREACHABLE' ? 'warn' : 'error';
+    diagnosis[severity]({ topic: 'Kerberos', what, remedy: null });
   }
 }

@@ -1,23 +1,29 @@
 import { toPlural } from '../../../lib/text/quantities.ts';
-import { INT64_ZERO } from '../../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { Repair } from '../../../server/replica/store/repair.ts';
+import { checkStandaloneCommits } from '../../../server/replica/store/standalone-commits.ts';
+import { LogReplay, type Seam } from '../../../storage/log/log-replay.ts';
 import { EpochFileError, type Epochs } from '../../../storage/metadata/epoch-files.ts';
-import { readEpochs } from '../../../storage/metadata/replica-metadata.ts';
+import { readEpochs, readMetadata } from '../../../storage/metadata/replica-metadata.ts';
+import { validValue } from '../../../storage/metadata/stored.ts';
+import { loadDatabase } from '../../../storage/recovery/load-database.ts';
+import { type FoundData, lacksLogDir } from '../../../storage/recovery/recovery.ts';
 import { readPlan } from '../../../storage/recovery/replace-history.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
+import { listFileSizes } from '../../../storage/retention/file-listing.ts';
+import { retryOnPurge } from '../../../storage/retention/retry-on-purge.ts';
 import { findLostAcls, LOST_ACL_REMEDY } from '../../../storage/tree/lost-acls.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
-import { dataDirectoriesOf, type LoadedData, loadData } from '../load-data.ts';
+import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
 import { NO_LOGS_TEXT, orphansText } from '../origin-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
-import { examineCompleteness } from './doctor-completeness.ts';
 import { examineStoredKeeper } from './doctor-keeper.ts';
 import { examineLargeTxns } from './doctor-large-txns.ts';
 import { examineLimits } from './doctor-limits.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
 import { examinePurge, historyText } from './doctor-purge.ts';
-import { examineRepair } from './doctor-repair.ts';
 
 /** The state that a server would start with, and what it needs. */
 export type ExaminedState = {
@@ -33,6 +39,9 @@ export type ExaminedState = {
   /** How far back the files reach; null if they have no history. */
   readonly history: string | null;
 };
+
+const REPAIRS =
+  'the member has no vote until it has repaired itself, which it does if a quorum of the others is up; check its disk, and follow the repair with okapi status --watch';
 
 /**
  * Loads and examines what a start would load. Null if it cannot be loaded; the diagnosis then
@@ -227,4 +236,104 @@ async function examineEpochs(
     });
   }
   return epochs;
+}
+
+/** Reports data that only the checkpoint has. */
+async function examineCompleteness(
+  loaded: LoadedData,
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  if (loaded.start.kind !== 'checkpoint') return;
+  let reason = '';
+  try {
+    if (await retryOnPurge(() => isComplete(loaded, source, ports))) return;
+  } catch (error) {
+    if ((error as { code?: unknown }).code === undefined) throw error;
+    reason = ` (${error instanceof RecoveryError ? `${error.file}: ${error.problem}` : error})`;
+  }
+  diagnosis.error({
+    topic: 'data',
+    what: `the snapshots and logs are incomplete${reason}: only the checkpoint has all data, and neither backups nor Apache ZooKeeper read it`,
+    remedy:
+      'keep the checkpoint, run Okapi until it has written a snapshot, and replace cleanup jobs with autopurge',
+  });
+}
+
+async function isComplete(
+  { start, database }: LoadedData,
+  source: DataSource,
+  ports: DiskPorts,
+): Promise<boolean> {
+  const directories = dataDirectoriesOf(source);
+  const { logs, snapshots } = await listFileSizes(directories, ports.disk);
+  const afterZxid = snapshots.findLast(({ isWhole }) => isWhole)?.zxid ?? INT64_ZERO;
+  if (compareInt64(afterZxid, start.zxid) >= 0) return true;
+  let seamCount = 0;
+  const onSeam = ({ beginsFile }: Seam): void => {
+    if (beginsFile) seamCount++;
+  };
+  const replay = new LogReplay(
+    { logs, afterZxid, upTo: start.zxid, mayBeginWith: 'the next txn', onSeam },
+    ports,
+    () => {},
+  );
+  await replay.run();
+  if (!equalInt64(replay.lastZxid, start.zxid)) return false;
+  // A second tree takes memory, so it is loaded only if the zxids cannot decide.
+  if (seamCount === 0) return true;
+  const options = { directories, tree: treeOptionsOf(source, ports), trustEmptySnapshot: false };
+  const other = await loadDatabase(
+    { ...options, upTo: database.lastProcessedZxid },
+    { ...ports, checkpoints: null },
+  );
+  return other.database.tree.nodeCount === database.tree.nodeCount;
+}
+
+/**
+ * Reports lost writes, a pending repair, and what a member would do about damage. Resolves with
+ * whether it has reported damage; `loaded.error` is left to the caller if the start would fail with
+ * it.
+ *
+ * @param loaded null if a running server writes the files, which then need not fit together
+ */
+async function examineRepair(
+  loaded: FoundData | null,
+  source: DataSource,
+  { disk, time, log }: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<boolean> {
+  const { config } = source;
+  if (!config) return false;
+  const directories = dataDirectoriesOf(source);
+  const found = loaded && { ...loaded, isLogDirNew: await lacksLogDir(directories, disk) };
+  if (found !== null) {
+    try {
+      await checkStandaloneCommits(config, found, { disk, log });
+    } catch (error) {
+      diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+      return true;
+    }
+  }
+  if (!config.ensemble) return false;
+  const { repairs } = await readMetadata(directories.snapDir, disk, ['repairs']);
+  const pending = validValue(repairs)?.pending ?? null;
+  const clock = { wallMs: () => time.nowMs() };
+  const repair = new Repair(config, { disk, clock, log });
+  try {
+    if (found !== null) await repair.judge(found);
+  } catch (error) {
+    if (error === found?.error) return false;
+    diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+    return true;
+  }
+  const damage = repair.damage?.text ?? pending;
+  if (damage === null) return false;
+  const state = pending === null ? 'the data is damaged' : 'a repair is pending';
+  const facts = { topic: 'repair', what: `${state}: ${damage}`, remedy: REPAIRS };
+  // Scripts detect damaged data by the exit code, although the member would start.
+  if (pending === null) diagnosis.error(facts);
+  else diagnosis.warn(facts);
+  return true;
 }

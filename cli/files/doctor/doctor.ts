@@ -1,25 +1,34 @@
+import type { Config } from '../../../config/config.ts';
+import { expectedServers } from '../../../config/expected-servers.ts';
+import { OTHER_REMEDY, remedyFor } from '../../../election/tls-remedy.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
+import { isWildcard } from '../../../protocol/election-handshake.ts';
 import type { Finding } from '../../../server/ops/startup/finding.ts';
 import { openAccessText } from '../../../server/ops/startup/open-access.ts';
 import { checkStart } from '../../../server/ops/startup/start-checks.ts';
 import { planThreads, type ThreadPlan } from '../../../server/ops/startup/thread-plan.ts';
+import { restoreCommand } from '../../../storage/files/replaced-folder.ts';
+import { measureReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
 import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
-import { Exit } from '../../command/exit.ts';
+import type { DiskPorts, ToolMachine } from '../../command/disk-ports.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { DATA_SOURCE_WORD } from '../data-source.ts';
+import { DATA_SOURCE_WORD, type DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
+import { readReplacedFacts } from '../replaced-facts.ts';
 import { Diagnosis } from './diagnosis.ts';
-import { examineCheckpoints } from './doctor-checkpoints.ts';
 import { type ExaminedConfig, examineConfig } from './doctor-config.ts';
 import { examineFiles, examineRunning } from './doctor-directories.ts';
 import { examineMembers } from './doctor-members.ts';
 import { spaceAt } from './doctor-needs.ts';
-import { examinePeers } from './doctor-peers.ts';
-import { examineReplaced } from './doctor-replaced.ts';
 import { type ExaminedState, examineState } from './doctor-state.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const HOUR_MS = 3_600_000;
+
+const HANDSHAKE_TIMEOUT_MS = 2000;
 
 const TEXT = {
   name: 'doctor',
@@ -223,4 +232,99 @@ function count(items: Iterable<unknown>): number {
   let number = 0;
   for (const _ of items) number++;
   return number;
+}
+
+/** Checks whether a server can make checkpoints. */
+async function examineCheckpoints(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const { snapDir } = dataDirectoriesOf(source);
+  const refusal = await ports.machine.checkpointRefusal(snapDir);
+  if (refusal === null) return;
+  const { path, problem, remedy } = refusal;
+  diagnosis.warn({
+    topic: 'checkpoints',
+    what: `${path}: checkpoints are unavailable: ${problem}; the server works without them, but starts more slowly`,
+    remedy,
+  });
+}
+
+/**
+ * Makes a TLS handshake with the election port of each other member that runs, as this server
+ * would, and reports those that fail. Nothing is sent after the handshake.
+ */
+async function examinePeers(
+  config: Config | null,
+  machine: Pick<ToolMachine, 'electionNetworks'>,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const ensemble = config?.ensemble;
+  if (ensemble?.tls?.dialsTls !== true) return;
+  const warn = ({ peer, reason }: { peer?: string; reason?: string }): void => {
+    if (peer === undefined || reason === undefined) return;
+    const what = `this server would not connect to the member at ${peer}: ${reason}`;
+    const remedy = remedyFor(reason);
+    if (remedy === OTHER_REMEDY) diagnosis.warn({ topic: 'TLS', what, remedy });
+    else diagnosis.error({ topic: 'TLS', what, remedy });
+  };
+  const log = { debug: ignore, info: ignore, warn, error: ignore };
+  const networks = await machine
+    .electionNetworks({ ...ensemble, sasl: null }, log)
+    .catch((error) => {
+      // The checks of the start report files that cannot be used.
+      if (error instanceof CommandError) return null;
+      throw error;
+    });
+  if (networks === null) return;
+  const { servers } = expectedServers(ensemble, { serverId: null });
+  const others = [...servers.values()].filter(({ id }) => id !== config?.serverId);
+  const handshakes = others
+    .flatMap(({ addresses }) => addresses)
+    .filter(({ host }) => !isWildcard(host))
+    .map(
+      ({ host, electionPort: port }) =>
+        new Promise<void>((resolve) => {
+          const link = networks.secured.dial({ host, port }, HANDSHAKE_TIMEOUT_MS, {
+            onOpen: () => {
+              link.destroy();
+              resolve();
+            },
+            onData: ignore,
+            onClosed: () => resolve(),
+          });
+        }),
+    );
+  await Promise.all(handshakes);
+}
+
+function ignore(): void {}
+
+/** Reports the folders of replaced files, with their age and size. */
+async function examineReplaced(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const folders = await measureReplacedFolders(dataDirectoriesOf(source), ports.disk);
+  for (const folder of folders) {
+    const facts = await readReplacedFacts(folder.path, ports);
+    const age = ageText(ports.time.nowMs() - folder.madeMs);
+    const size = folder.bytes === 0 ? 'uses no additional space' : toBytesText(folder.bytes);
+    const why = facts?.reason === undefined ? '' : `: ${facts.reason}`;
+    const fate = folder.isRedundant
+      ? 'the server removes the directory after replacedRetainDays'
+      : 'they may be the only copy of committed writes, so the directory stays until you remove it';
+    diagnosis.note({
+      topic: 'replaced files',
+      what: `${folder.path} (${age} old, ${size}) contains files that are no longer used${why}`,
+      remedy: `to restore them, run ${restoreCommand(folder)}; ${fate}`,
+    });
+  }
+}
+
+function ageText(ms: number): string {
+  const days = Math.floor(Math.max(0, ms) / DAY_MS);
+  return days > 0 ? toPlural(days, 'day') : toPlural(Math.floor(Math.max(0, ms) / HOUR_MS), 'hour');
 }

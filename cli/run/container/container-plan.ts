@@ -1,9 +1,16 @@
-import type { SystemProperties } from '../../../config/config.ts';
+import {
+  ConfigError,
+  type ConfigProblem,
+  parseConfig,
+  type SystemProperties,
+  withMyid,
+} from '../../../config/config.ts';
 import { flagsOfVariable, flagVariablesOf } from '../../../config/flags/jvm-flags.ts';
 import { parseProperties } from '../../../config/properties.ts';
 import { isUndecodable } from '../../../lib/decode-text.ts';
+import { DIGEST_MODULE } from '../../../security/jaas-file.ts';
+import { quoted } from '../../../security/sasl/digest-md5/digest-directives.ts';
 import { LOG_LEVELS } from '../../../server/ops/admin/log-level.ts';
-import { checkZooCfg, type ServerId } from './check-zoo-cfg.ts';
 import {
   checkLayout,
   chooseLayout,
@@ -12,11 +19,10 @@ import {
   type Volumes,
 } from './data-layout.ts';
 import { imageConfig } from './image-config.ts';
-import { isYes, VariableError, type Variables } from './image-variables.ts';
-import { clientNamesOf, jaasFileOf } from './sasl-users.ts';
+import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 import { type ActualConfig, checkVariables, isEnsemble } from './unused-variables.ts';
 import { type ImageKind, namesOf } from './variable-table.ts';
-import type { ZooCfgLine } from './zoo-cfg.ts';
+import type { ZooCfg, ZooCfgLine } from './zoo-cfg.ts';
 
 /** What is known of a container before its server starts. */
 export type ContainerFacts = {
@@ -51,6 +57,8 @@ export type ContainerPlan = {
   /** Lines about variables that have no effect. */
   readonly warnings: readonly string[];
 };
+
+const SEPARATOR = /[;,\s]+/;
 
 const ID_VARIABLES: Readonly<Record<ImageKind, string>> = {
   official: 'ZOO_MY_ID',
@@ -307,4 +315,99 @@ function logLevelOf(variables: Variables, warnings: string[]): string | null {
     else warnings.push(`${name} has no effect: ${word} is not a log level; write INFO or DEBUG`);
   }
   return level;
+}
+
+/** Number of the server for a new `myid`, and the variable that sets it, or could. */
+type ServerId = { readonly value: string; readonly variable: string };
+
+/**
+ * Checks a new zoo.cfg before it is written, so that the messages name variables.
+ *
+ * @param id number of the server for a new `myid`; null if the volume has one
+ * @throws VariableError
+ */
+function checkZooCfg(
+  config: ZooCfg,
+  systemProperties: SystemProperties,
+  id: ServerId | null,
+): void {
+  // Its file has the server lines, and is read at the start.
+  if (config.lines.some(({ key }) => key === 'dynamicConfigFile')) return;
+  try {
+    const parsed = parseConfig(config.toString(), { file: 'zoo.cfg', systemProperties });
+    if (id !== null) withMyid(parsed.config, id.value);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    throw new VariableError(
+      error.problems.map((it) => describe(it, config, id?.variable ?? null)).join('\n'),
+    );
+  }
+}
+
+function describe(
+  { key, line, text, message }: ConfigProblem,
+  config: ZooCfg,
+  idVariable: string | null,
+): string {
+  const ofLine = line === null ? null : (config.lines[line - 1]?.variable ?? null);
+  const variable = key === 'myid' ? idVariable : ofLine;
+  return variable === null ? message : `${variable}: ${text}`;
+}
+
+/** Returns the names of the users among the clients; none if clients do not authenticate. */
+function clientNamesOf(variables: Variables): readonly string[] {
+  const hasClients = isYes(variables.get('ZOO_ENABLE_AUTH'));
+  return hasClients ? wordsOf(variables.get('ZOO_SERVER_USERS'), SEPARATOR) : [];
+}
+
+/**
+ * Returns the JAAS file of Bitnami's image, with the users of clients (`ZOO_ENABLE_AUTH`) and of
+ * servers (`ZOO_ENABLE_QUORUM_AUTH`).
+ *
+ * @throws VariableError if a user or password is missing
+ */
+function jaasFileOf(variables: Variables): string {
+  const hasClients = isYes(variables.get('ZOO_ENABLE_AUTH'));
+  const clients = hasClients ? usersOf('ZOO_SERVER', 'ZOO_ENABLE_AUTH', variables) : [];
+  const sections = hasClients ? [sectionOf('Server', clients)] : [];
+  const enable = 'ZOO_ENABLE_QUORUM_AUTH';
+  if (isYes(variables.get(enable))) {
+    const own = ['username', 'password'].map((option): Option => {
+      const name = `ZOO_QUORUM_LEARNER_${option === 'username' ? 'USER' : 'PASSWORD'}`;
+      const value = variables.get(name);
+      if (value === undefined) throw new VariableError(`${enable}=yes: ${name} is missing; set it`);
+      return [option, value];
+    });
+    sections.push(
+      sectionOf('QuorumServer', usersOf('ZOO_QUORUM_SERVER', enable, variables)),
+      sectionOf('QuorumLearner', own),
+    );
+  }
+  return sections.join('');
+}
+
+type Option = readonly [name: string, value: string];
+
+/** Returns an option for each user, with the password. */
+function usersOf(prefix: string, enable: string, variables: Variables): readonly Option[] {
+  const users = wordsOf(variables.get(`${prefix}_USERS`), SEPARATOR);
+  const passwords = wordsOf(variables.get(`${prefix}_PASSWORDS`), SEPARATOR);
+  if (users.length === 0) {
+    throw new VariableError(
+      `${enable}=yes: nobody could authenticate, because ${prefix}_USERS is missing; set it, and ` +
+        `${prefix}_PASSWORDS`,
+    );
+  }
+  if (users.length !== passwords.length) {
+    throw new VariableError(
+      `${prefix}_PASSWORDS has ${passwords.length} passwords for ${users.length} users; ` +
+        'separate them by commas, which no password can contain, and write no comments among them',
+    );
+  }
+  return users.map((user, i): Option => [`user_${user}`, passwords[i]!]);
+}
+
+function sectionOf(name: string, options: readonly Option[]): string {
+  const lines = options.map(([option, value]) => `\n  ${quoted(option)}=${quoted(value)}`);
+  return `${name} {\n  ${DIGEST_MODULE}${lines.join('')};\n};\n`;
 }

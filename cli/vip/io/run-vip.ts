@@ -1,4 +1,9 @@
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { hostname } from 'node:os';
+import path from 'node:path';
 import type { ClientOptions } from '../../../client/index.ts';
 import { removeLeftServers } from '../../../vip/balancer/nft/left-servers.ts';
 import type { VipConfig } from '../../../vip/config/model.ts';
@@ -11,14 +16,20 @@ import { removeLeftFences } from '../../../vip/kernel/left-fences.ts';
 import { leaseUnitsOf } from '../../../vip/lease-unit.ts';
 import { readSite } from '../../../vip/report/io/read-site.ts';
 import { missingAddresses } from '../../../vip/report/missing-addresses.ts';
+import type { VipStatus } from '../../../vip/report/vip-status.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import { removeLeftRouting } from '../../../vip/routing/left-routing.ts';
+import { reportStart, type StartReport, type UnitStart } from '../../../vip/start-report.ts';
 import { VipAgent } from '../../../vip/vip-agent.ts';
+import type { VipFacts } from '../../../vip/vip-facts.ts';
 import { type Arguments, defineCommand } from '../../command/command.ts';
 import { NO_TARGET } from '../../command/context.ts';
 import { findLogin } from '../../connect/login/io/find-login.ts';
 import { AUTH_VARIABLE, TOKEN_VARIABLE } from '../../connect/login/login.ts';
 import { closeUnaskedDebugger } from '../../io/close-debugger.ts';
+import { START_SOCKET_VARIABLE } from '../../run/service/vip-unit.ts';
+import { dataText, statsText } from '../dump-text.ts';
+import { stateLines, statisticsLines } from '../fact-lines.ts';
 import { missingOptionLines } from '../keepalived-options.ts';
 import { vipLint } from '../lint.ts';
 import { vipFamilies } from '../vip-families.ts';
@@ -27,11 +38,9 @@ import { AgentAccess } from './agent-access.ts';
 import { AgentLog } from './agent-log.ts';
 import { type AgentPorts, identifyMachine, openAgentPorts } from './agent-ports.ts';
 import { dryRun } from './dry-run.ts';
-import { dumpOnSignals } from './dump-files.ts';
 import { DEFAULT_PID_FILE, KeepalivedPidFile, takeKeepalivedName } from './keepalived-pid-file.ts';
 import { type AgentConfig, loadForAgent } from './load-for-agent.ts';
 import { MetricsPort } from './metrics-port.ts';
-import { serveStartReports } from './start-socket.ts';
 
 const EXIT = { stopped: 0, cannotStart: 2 } as const;
 
@@ -204,4 +213,88 @@ function removeRestoredFences(agent: VipAgent, locks: InstanceLocks, ports: Agen
       for (const table of tables) ports.log(`removed the tables ${table} of a former instance`);
     });
   });
+}
+
+/** Answers keepalived's signals: SIGUSR1 with the state, and SIGUSR2 with the statistics. */
+function dumpOnSignals(
+  read: () => { readonly config: VipConfig; readonly facts: VipFacts },
+  log: (line: string) => void,
+): void {
+  const dump = (name: string, text: string): void => {
+    const file = path.join(process.env['TMPDIR'] || '/tmp', name);
+    void replaceFile(file, text).then(
+      () => log(`wrote ${file}; okapi vip status shows all machines`),
+      ({ message }: Error) => log(`cannot write ${file}: ${message}; use okapi vip status`),
+    );
+  };
+  process.on('SIGQUIT', () => stateLines(read().facts).forEach(log));
+  process.on('SIGUSR1', () => {
+    const { config, facts } = read();
+    stateLines(facts).forEach(log);
+    dump('keepalived.data', dataText(config, facts, dateText));
+  });
+  process.on('SIGUSR2', () => {
+    const { facts } = read();
+    statisticsLines(facts).forEach(log);
+    dump('keepalived.stats', statsText(facts));
+  });
+}
+
+/**
+ * Writes a file that only this user can read, in a folder that every user can write. A link with
+ * its name is replaced and not followed, and a reader never sees a part of the text.
+ */
+export async function replaceFile(file: string, text: string): Promise<void> {
+  const draft = path.join(path.dirname(file), `.okapi-${randomUUID()}`);
+  try {
+    await writeFile(draft, text, { flag: 'wx', mode: 0o600 });
+    await rename(draft, file);
+  } finally {
+    await rm(draft, { force: true });
+  }
+}
+
+/** Returns the local time as in `Sat Dec  5 12:23:37.042000 2026`. */
+function dateText(wallMs: number): string {
+  const date = new Date(wallMs);
+  const [weekday, month, , year, time] = date.toString().split(' ');
+  const fraction = `${date.getMilliseconds()}`.padStart(3, '0');
+  return `${weekday} ${month} ${`${date.getDate()}`.padStart(2)} ${time}.${fraction}000 ${year}`;
+}
+
+/** What a running agent knows about its start. */
+type StartSources = {
+  /** Name of this machine. */
+  readonly name: string;
+  readonly units: () => readonly UnitStart[];
+  readonly readSite: () => Promise<readonly VipStatus[]>;
+  readonly log: (line: string) => void;
+};
+
+/**
+ * Replies to `okapi vip install` with a {@link StartReport} on the socket that the unit names. Does
+ * nothing without such a unit. The socket does not keep the process alive.
+ */
+function serveStartReports(sources: StartSources): void {
+  const path = process.env[START_SOCKET_VARIABLE];
+  if (path === undefined) return;
+  // Scripts inherit the environment.
+  delete process.env[START_SOCKET_VARIABLE];
+  rmSync(path, { force: true });
+  const server = createServer((socket) => {
+    socket.on('error', () => socket.destroy());
+    void report(sources).then((it) => socket.end(JSON.stringify(it)));
+  });
+  server.on('error', ({ message }) => sources.log(`cannot listen on ${path}: ${message}`));
+  server.listen(path).unref();
+}
+
+async function report({ name, units, readSite }: StartSources): Promise<StartReport> {
+  const hasBackup = units().some(({ state }) => state === 'backup');
+  // Without the ensemble no holder is known, which the report says.
+  const site = hasBackup ? await readSite().catch(() => []) : [];
+  const holders = site.flatMap(({ addresses, holder }) =>
+    holder === null || holder === name ? [] : addresses.map((it) => [it, holder] as const),
+  );
+  return reportStart(units(), new Map(holders));
 }

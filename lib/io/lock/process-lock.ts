@@ -2,16 +2,22 @@
  * Named locks of this machine that end with their process, even if it is killed. Node.js has no
  * file locks, so each is a listening socket. On Linux, names must be ASCII without `@`.
  */
+
+import { closeSync, constants, openSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { hasCode } from '../../error-code.ts';
 import { ABSTRACT_LOCK } from './abstract-lock.ts';
 import {
+  ask,
+  bind,
+  digestOf,
   isForbidden,
   type LockHolder,
   type LockMethod,
   type LockOptions,
   type OwnLock,
 } from './lock-socket.ts';
-import { PIPE_LOCK } from './pipe-lock.ts';
 import { SOCKET_FILE_LOCK } from './socket-file-lock.ts';
 
 export type TakeOptions = Partial<LockOptions> & {
@@ -20,6 +26,13 @@ export type TakeOptions = Partial<LockOptions> & {
   /** Whether to continue with a warning if the system forbids locks, and no holder can be seen. */
   readonly isOptional?: boolean;
 };
+
+/** libuv's flags for a share mode of 0, and for deletion when the file is closed. */
+const UV_FS_O_EXLOCK = 0x1000_0000;
+const UV_FS_O_TEMPORARY = 0x40;
+const UNKNOWN_HOLDER: LockHolder = { kind: 'holder', pid: null };
+
+const PIPE_LOCK: LockMethod = { take, findHolder };
 
 /**
  * Takes a lock, or returns its holder, which can be this process. Release it at most once.
@@ -74,4 +87,52 @@ function failure(what: string, cause: unknown): Error {
   // The system's message would show the zero bytes of an address.
   const why = `${syscall}${file === undefined ? '' : ` ${file}`} fails with ${code}`;
   return Object.assign(new Error(`${what}: ${why}; ${remedy}`, { cause }), { code: 'ENOLCK' });
+}
+
+/**
+ * Locks on Windows: a named pipe, which only one process can create. Wine 8 ignores
+ * FILE_FLAG_FIRST_PIPE_INSTANCE, so the holder also keeps a file open without sharing it. That file
+ * alone would not suffice, because each user has a temporary folder of their own.
+ */
+async function take(name: string, { answer }: LockOptions): Promise<OwnLock | LockHolder> {
+  const file = openUnshared(path.join(tmpdir(), `okapi-lock-${digestOf(name)}`));
+  let pipe: OwnLock | null = null;
+  try {
+    if (file !== null) pipe = await bind({ path: pipeOf(name) }, answer);
+  } finally {
+    if (file !== null && pipe === null) closeSync(file);
+  }
+  if (file === null || pipe === null) return (await findHolder(name)) ?? UNKNOWN_HOLDER;
+  const release = (): void => {
+    pipe.release();
+    closeSync(file);
+  };
+  return { kind: 'own', release };
+}
+
+async function findHolder(name: string): Promise<LockHolder | null> {
+  try {
+    return await ask(pipeOf(name));
+  } catch (error) {
+    // The pipe belongs to another user.
+    if (hasCode(error, 'EPERM', 'EACCES')) return UNKNOWN_HOLDER;
+    throw error;
+  }
+}
+
+function pipeOf(name: string): string {
+  return `\\\\.\\pipe\\okapi-lock-${digestOf(name)}`;
+}
+
+/** Returns null if another process has the file open. */
+function openUnshared(file: string): number | null {
+  try {
+    return openSync(
+      file,
+      constants.O_CREAT | constants.O_RDWR | UV_FS_O_EXLOCK | UV_FS_O_TEMPORARY,
+    );
+  } catch (error) {
+    if (hasCode(error, 'EBUSY')) return null;
+    throw error;
+  }
 }

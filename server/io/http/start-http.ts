@@ -1,11 +1,16 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
-import type { Config, HttpConfig } from '../../../config/config-type.ts';
+import type { AdminTls, Config, HttpConfig } from '../../../config/config-type.ts';
 import { possibleClientTls } from '../../../config/secure-port.ts';
 import type { FirstRun } from '../../../history/files/first-run.ts';
 import type { Horizon } from '../../../history/reader/recent-history.ts';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { Log } from '../../../lib/log.ts';
+import { readCertificate } from '../../../security/tls/certificate.ts';
+import { loadRevocation, loadTls } from '../../../security/tls/io/load-tls.ts';
+import { RevocationCheck } from '../../../security/tls/io/revocation-check.ts';
+import type { RevocationSettings, StoreFile } from '../../../security/tls/tls-settings.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { memoryBytes } from '../../../storage/io/memory-size.ts';
 import { ApiError } from '../../../subtree/api/api-error.ts';
@@ -22,7 +27,6 @@ import type { HttpRequest } from '../../ops/http/http-message.ts';
 import { HttpRouter } from '../../ops/http/http-router.ts';
 import type { TlsFamilies } from '../../ops/prometheus/tls-families.ts';
 import { SystemClock } from '../system-clock.ts';
-import { isTrustedAsClient } from './client-trust.ts';
 import { consoleFiles } from './console-files.ts';
 import { HISTORY_THREAD_TIMES, HistoryThread } from './history-thread.ts';
 import { HttpPort, type HttpPortOptions } from './http-port.ts';
@@ -167,4 +171,50 @@ function readToken(file: string | null, log: Log): string | null {
   if ('token' in facts) return facts.token;
   log.error({ file, reason: facts.problem }, 'cannot use the token file; no token is valid');
   return null;
+}
+
+/**
+ * Returns whether a certificate that the port of the AdminServer has verified with the trust store
+ * of the members is also that of a client. Only then is its subject an identity of the scheme
+ * `x509`, as in Apache's `X509AuthenticationProvider`. Reads both trust stores, and the revocation
+ * lists of clients. With such lists, the issuer itself must be in the trust store of clients.
+ *
+ * @param certificate in DER
+ * @throws KeyStoreError
+ */
+export async function isTrustedAsClient(
+  certificate: Uint8Array,
+  tls: AdminTls,
+  clientRevocation?: RevocationSettings,
+): Promise<boolean> {
+  const { settings, clientTrustStore } = tls;
+  if (clientTrustStore === null) return true;
+  const read = async (trustStore: StoreFile | null): Promise<readonly X509Certificate[]> => {
+    const { ca = [] } = await loadTls({ ...settings, keyStore: null, trustStore });
+    return ca.map((pem) => new X509Certificate(pem));
+  };
+  const [ofMembers, ofClients] = await Promise.all([
+    read(settings.trustStore),
+    read(clientTrustStore),
+  ]);
+  const isListed = ({ raw }: X509Certificate): boolean =>
+    ofClients.some((it) => it.raw.equals(raw));
+  const own = new X509Certificate(certificate);
+  const isIssuer = (it: X509Certificate): boolean =>
+    it.ca && own.checkIssued(it) && own.verify(it.publicKey);
+  const issuer = ofClients.find(isIssuer);
+  const path = isListed(own) ? [own] : issuer && [own, issuer];
+  if (clientRevocation === undefined) {
+    // The handshake has verified the chain up to one of `ofMembers`.
+    return path !== undefined || (ofMembers.length > 0 && ofMembers.every(isListed));
+  }
+  if (path === undefined) return false;
+  const lists = await loadRevocation(clientRevocation);
+  const distrust = await new RevocationCheck({ ...lists, allowSha1: settings.allowSha1 }).check({
+    // There is no connection to watch, as each request is checked.
+    socket: Object.assign(new EventEmitter(), { destroyed: true }),
+    path: path.map(({ raw }) => readCertificate(raw)),
+    onRevoked: () => {},
+  });
+  return distrust === null;
 }

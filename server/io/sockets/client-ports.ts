@@ -4,6 +4,8 @@ import type { ClientTls, Config } from '../../../config/config-type.ts';
 import { UNKNOWN_PORT } from '../../../config/myid.ts';
 import { possibleClientTls } from '../../../config/secure-port.ts';
 import type { ClientAddress } from '../../../election/membership/server-line.ts';
+import { addressesOf, setBackgroundTimer } from '../../../lib/io/listening-sockets.ts';
+import { type ListenAddress, ListeningSet } from '../../../lib/listening-set.ts';
 import type { Log } from '../../../lib/log.ts';
 import { openTls } from '../../../security/tls/io/open-tls.ts';
 import { HANDSHAKE_QUOTA } from '../../../security/tls/io/tls-acceptor.ts';
@@ -11,10 +13,8 @@ import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import type { TlsFamilies } from '../../ops/prometheus/tls-families.ts';
 import type { ClientPortKind } from '../../replica/role/member-host.ts';
 import { StartError } from '../../start-error.ts';
-import type { SocketOwner } from './client-listener.ts';
-import { MovableListener } from './movable-listener.ts';
-import { openClientListener } from './open-client-listener.ts';
-import type { ListenerTls } from './socket-listener.ts';
+import type { ClientListener, SocketOwner } from './client-listener.ts';
+import type { ListenerTls, SocketListenerOptions } from './socket-listener.ts';
 
 /** Ports that clients can connect to; null if there is no such port. */
 export type OpenPorts = { readonly port: number | null; readonly securePort: number | null };
@@ -147,5 +147,97 @@ function listenerTls(tls: ClientTls, context: TlsContext, maxClientCnxns: number
     // All ports and threads count together.
     handshakeCount: new SharedArrayBuffer(4),
     ...(maxHandshakes === null ? {} : { maxHandshakes }),
+  };
+}
+
+/** Accepts client connections at an address that can change while the server runs; null is none. */
+export class MovableListener {
+  readonly #open: (address: ClientAddress) => ClientListener;
+  #address: ClientAddress | null;
+  #current: ClientListener | null;
+  /** Listeners of earlier addresses, whose clients stay connected. */
+  readonly #former: ClientListener[] = [];
+  #isClosed = false;
+  #port: number | null = null;
+
+  /** @param open creates the listener of an address */
+  constructor(address: ClientAddress | null, open: (address: ClientAddress) => ClientListener) {
+    this.#open = open;
+    this.#address = address;
+    this.#current = address && open(address);
+  }
+
+  /** The address at which it listens now, with the port that the system may have chosen. */
+  get open(): ClientAddress | null {
+    if (this.#isClosed || this.#address === null || this.#port === null) return null;
+    return { host: this.#address.host, port: this.#port };
+  }
+
+  async listen(): Promise<number | null> {
+    this.#port = null;
+    this.#port = (await this.#current?.listen()) ?? null;
+    return this.#port;
+  }
+
+  /**
+   * Listens at another address instead, and resolves with its port. If that is impossible, listens
+   * at the former address again, and rejects. Resolves with null after `close`. The previous
+   * move must have ended, so that the former address is one that has worked.
+   */
+  async move(address: ClientAddress | null): Promise<number | null> {
+    const before = this.#address;
+    try {
+      return await this.#replace(address);
+    } catch (error) {
+      await this.#replace(before);
+      throw error;
+    }
+  }
+
+  updateTls(context: TlsContext): void {
+    // A revocation also concerns the clients that have connected at a former address.
+    for (const listener of [this.#current, ...this.#former]) listener?.updateTls(context);
+  }
+
+  async #replace(address: ClientAddress | null): Promise<number | null> {
+    if (this.#isClosed) return null;
+    this.#current?.close();
+    if (this.#current !== null) this.#former.push(this.#current);
+    this.#address = address;
+    this.#current = address && this.#open(address);
+    return this.listen();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#current?.close();
+  }
+}
+
+/** Creates the listener of one port, for every address of the host. Port 0 means any port. */
+function openClientListener(
+  config: Config,
+  { host, port, tls }: ListenAddress & Pick<SocketListenerOptions, 'tls'>,
+  owner: SocketOwner,
+): ClientListener {
+  const { listenBacklog: backlog, tcpKeepAlive: keepAlive } = config;
+  const acceptor = owner.createAcceptor({ tls, backlog, keepAlive });
+  let set: ListeningSet | null = null;
+  return {
+    listen: () =>
+      new Promise((onListening, onFailed) => {
+        set = new ListeningSet(
+          [{ host, port }],
+          {
+            resolve: addressesOf,
+            open: (address, asked) => acceptor.open(address, asked),
+            setTimer: setBackgroundTimer,
+          },
+          { onListening, onFailed },
+        );
+        set.start();
+      }),
+    updateTls: (context) => acceptor.updateTls(context),
+    close: () => set?.close(),
   };
 }

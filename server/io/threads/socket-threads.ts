@@ -1,10 +1,13 @@
 import assert from 'node:assert';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { fourLetterWordOfCode } from '../../../config/four-letter-words.ts';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import type { GarbagePolicy } from '../../../storage/garbage-policy.ts';
+import type { Transport, TransportHandler } from '../../ports.ts';
 import { claimPort } from '../sockets/claim-port.ts';
+import { ClientEvents } from '../sockets/client-events.ts';
 import type { ClientListenerParts, PortAcceptor, SocketOwner } from '../sockets/client-listener.ts';
 import type { SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { AcceptWindow } from './accept-window.ts';
@@ -12,7 +15,6 @@ import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
 import { encodeDeadline } from './deadline-record.ts';
 import { KeptWriteIndex } from './kept-writes.ts';
-import { Marks } from './marks.ts';
 import { decodePeer, type Peer } from './peer-record.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
@@ -23,11 +25,9 @@ import type {
   SocketThreadMessage,
   TreeMessage,
 } from './socket-thread-messages.ts';
-import { CHECK_MS, StallWatchdog } from './stall-watchdog.ts';
 import { ThreadConnection } from './thread-connection.ts';
 import { ThreadLink } from './thread-link.ts';
 import type { ReaderThread, ThreadReaders } from './thread-readers.ts';
-import { WordAfterReports } from './word-after-reports.ts';
 
 export type SocketThreadParts = ClientListenerParts & {
   /** Null if the main thread answers all reads. */
@@ -35,6 +35,15 @@ export type SocketThreadParts = ClientListenerParts & {
   /** The policy of the main thread, on which the records of all threads cause garbage. */
   readonly garbage: GarbagePolicy;
 };
+
+const WORD_BYTES = 4;
+
+/** Interval at which the main thread sends each socket thread a MARK, and looks at its progress. */
+export const CHECK_MS: number = 1000;
+/** Time for which a thread may neither take nor send a record, nor begin a handshake. */
+const STILL_MS: number = 5000;
+/** Time in which a thread that moves records must return a MARK. */
+const MARK_MS: number = 60_000;
 
 /** Capacity of a ring. More waits in the memory of the thread that sends it. */
 const RING_BYTES = 1 << 20;
@@ -312,4 +321,144 @@ class ThreadHandle implements ReaderThread {
       () => this.#all.whenRead(),
     );
   }
+}
+
+/** A MARK, and those who wait for it. */
+type Mark = { readonly returned: Promise<void>; readonly resolve: () => void };
+
+/**
+ * The MARKs of one socket thread. One is on its way at a time, and all who ask meanwhile share the
+ * next one, so that a flood of connections cannot fill the rings with them.
+ */
+export class Marks {
+  readonly #send: () => void;
+  #sent: Mark | null = null;
+  #next: Mark | null = null;
+  /** Number of MARKs that have returned. */
+  returnedCount = 0;
+
+  constructor(send: () => void) {
+    this.#send = send;
+  }
+
+  /** Resolves when a MARK has returned that was sent after this call began. */
+  whenReturned(): Promise<void> {
+    this.#next ??= createMark();
+    const { returned } = this.#next;
+    if (this.#sent === null) this.#sendNext();
+    return returned;
+  }
+
+  onReturned(): void {
+    this.returnedCount += 1;
+    // The end of a connection before the mark is handled at the end of the turn.
+    if (this.#sent !== null) setImmediate(this.#sent.resolve);
+    this.#sendNext();
+  }
+
+  #sendNext(): void {
+    this.#sent = this.#next;
+    this.#next = null;
+    if (this.#sent !== null) this.#send();
+  }
+}
+
+function createMark(): Mark {
+  let resolve = (): void => {};
+  const returned = new Promise<void>((own) => {
+    resolve = own;
+  });
+  return { returned, resolve };
+}
+
+/** Numbers that change while a socket thread works. */
+export type ThreadProgress = {
+  /** Changes with each record that either thread takes from the other, and with each handshake. */
+  readonly position: number;
+  readonly returnedMarkCount: number;
+};
+
+/**
+ * Decides whether a socket thread stands still. The expiry of sessions and four-letter words wait
+ * for every thread, and the system keeps giving it new clients.
+ *
+ * It counts checks instead of reading a clock. So a pause of the main thread or of the whole
+ * process counts as one interval, however long it was.
+ */
+export class StallWatchdog {
+  #last: ThreadProgress | null = null;
+  #stillMs = 0;
+  #markMs = 0;
+
+  /** Called every `CHECK_MS`. Returns what is wrong with the thread; null if it works. */
+  check(progress: ThreadProgress): string | null {
+    const last = this.#last;
+    this.#last = progress;
+    const hasReturnedMark = progress.returnedMarkCount !== last?.returnedMarkCount;
+    const hasMoved = hasReturnedMark || progress.position !== last?.position;
+    this.#stillMs = hasMoved ? 0 : this.#stillMs + CHECK_MS;
+    this.#markMs = hasReturnedMark ? 0 : this.#markMs + CHECK_MS;
+    if (this.#stillMs >= STILL_MS) return `it has done nothing for ${STILL_MS / 1000} s`;
+    return this.#markMs >= MARK_MS ? `it is more than ${MARK_MS / 1000} s behind` : null;
+  }
+}
+
+/**
+ * The events of a connection on a socket thread. A four-letter word is passed on when all threads
+ * have reported their reads and closed connections, so that its reply includes them.
+ */
+export class WordAfterReports extends ClientEvents {
+  /** Null after the first bytes. */
+  #whenReported: (() => Promise<void>) | null;
+  #word: Buffer | null = null;
+  /** Whether the client has closed its side after the waiting word. */
+  #hasEnded = false;
+
+  /** @param whenReported resolves when all threads have reported what has happened until now */
+  constructor(
+    transport: Transport,
+    handler: TransportHandler,
+    handOver: ((firstBytes: Buffer) => void) | null,
+    whenReported: () => Promise<void>,
+  ) {
+    super(transport, handler, handOver);
+    this.#whenReported = whenReported;
+  }
+
+  override onData(chunk: Buffer): void {
+    const whenReported = this.#whenReported;
+    this.#whenReported = null;
+    if (whenReported !== null && beginsWithWord(chunk)) {
+      this.#word = Buffer.from(chunk);
+      void whenReported().then(() => this.#passWord());
+      return;
+    }
+    // Further bytes end the wait, so that they cannot accumulate here.
+    this.#passWord();
+    super.onData(chunk);
+  }
+
+  override onEnd(): void {
+    if (this.#word === null) super.onEnd();
+    else this.#hasEnded = true;
+  }
+
+  override onClose(): void {
+    // No reply can arrive. Clients that reset at once pass all limits of connections, and their
+    // words would delay all records behind them.
+    this.#word = null;
+    super.onClose();
+  }
+
+  #passWord(): void {
+    const word = this.#word;
+    if (word === null) return;
+    this.#word = null;
+    super.onData(word);
+    if (this.#hasEnded) super.onEnd();
+  }
+}
+
+function beginsWithWord(bytes: Buffer): boolean {
+  return bytes.length >= WORD_BYTES && fourLetterWordOfCode(bytes.readInt32BE(0)) !== undefined;
 }

@@ -1,16 +1,28 @@
+import type { Int64 } from 'jute-ts';
 import type { FourLetterWord } from '../../../config/four-letter-words.ts';
+import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { NOT_SERVING } from '../../../protocol/admin-words.ts';
-import { int64ToHex } from '../../../protocol/int64.ts';
+import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
 import { ALL_NAMES, type ShownNames } from '../../metrics/shown-names.ts';
-import type { NotServingStatus, ServerStatus, ServingStatus } from '../../server-status.ts';
-import { confWord, dirsWord } from './conf-word.ts';
-import { dumpWord } from './dump-word.ts';
-import { int64ToDecimal } from './java-format.ts';
-import { hashWord, mntrWord } from './mntr-word.ts';
+import type {
+  ConfStatus,
+  ConnectionStatus,
+  ExpiryBucket,
+  NotServingStatus,
+  ServerStatus,
+  ServingStatus,
+  WatchStatus,
+} from '../../server-status.ts';
+import { int64ToDecimal, javaDate, javaDouble, javaSocketAddress } from './java-format.ts';
 import { consWord, srvrWord, statWord } from './stat-word.ts';
-import { wchcWord, wchpWord, wchsWord } from './watch-word.ts';
 
 type Reply<Status> = (status: Status, names: ShownNames) => string;
+
+/**
+ * Folder of snapshots and logs below the configured directories (on-disk format 2), for both
+ * servers.
+ */
+const VERSION_DIR = 'version-2';
 
 /** The reply to each word of `config/four-letter-words.ts`. */
 const REPLIES: Readonly<Record<FourLetterWord, Reply<ServerStatus>>> = {
@@ -74,4 +86,167 @@ function positionWord({ position }: NotServingStatus): string {
 function enviWord(status: ServerStatus): string {
   const lines = status.environment.map(([name, value]) => `${name}=${value}\n`);
   return `Environment:\n${lines.join('')}`;
+}
+
+/** Renders `conf`: the configuration of the running server. */
+function confWord(conf: ConfStatus): string {
+  const lines = [
+    `clientPort=${conf.clientPort}`,
+    `secureClientPort=${conf.secureClientPort ?? -1}`,
+    `dataDir=${conf.dataDir}/${VERSION_DIR}`,
+    `dataDirSize=${conf.dataDirBytes}`,
+    `dataLogDir=${conf.dataLogDir}/${VERSION_DIR}`,
+    `dataLogSize=${conf.dataLogDirBytes}`,
+    `tickTime=${conf.tickTimeMs}`,
+    `maxClientCnxns=${conf.maxClientCnxns}`,
+    `minSessionTimeout=${conf.minSessionTimeoutMs}`,
+    `maxSessionTimeout=${conf.maxSessionTimeoutMs}`,
+    `clientPortListenBacklog=${conf.listenBacklog ?? -1}`,
+    `serverId=${conf.serverId}`,
+  ];
+  const { ensemble } = conf;
+  if (ensemble === null) return `${lines.join('\n')}\n`;
+  lines.push(
+    `initLimit=${ensemble.initLimitTicks}`,
+    `syncLimit=${ensemble.syncLimitTicks}`,
+    // FastLeaderElection, the only remaining algorithm.
+    'electionAlg=3',
+    `electionPort=${ensemble.electionPort}`,
+    `quorumPort=${ensemble.quorumPort}`,
+    `peerType=${ensemble.isObserver ? 1 : 0}`,
+  );
+  const text = `${lines.join('\n')}\n`;
+  // As in Apache's reply, the text of the configuration has no final line feed.
+  return ensemble.membership === null ? text : `${text}membership: \n${ensemble.membership}`;
+}
+
+/** Renders `dirs`: the size of the data directories in bytes. */
+function dirsWord(conf: ConfStatus): string {
+  return `datadir_size: ${conf.dataDirBytes}\nlogdir_size: ${conf.dataLogDirBytes}\n`;
+}
+
+/** Renders `dump`: sessions by expiry, ephemeral nodes by session, connections by expiry. */
+function dumpWord(status: ServingStatus): string {
+  return (
+    `SessionTracker dump:\n${sessions(status)}` +
+    `ephemeral nodes dump:\n${ephemerals(status.ephemerals)}` +
+    `Connections dump:\nConnections ${sets(status.connectionExpiry, connection)}`
+  );
+}
+
+/** A learner does not expire the sessions of the ensemble, and only lists them. */
+function sessions({ sessionExpiry, localSessionExpiry, globalSessions }: ServingStatus): string {
+  const local = localSessionExpiry === null ? '' : `Local Session ${sets(localSessionExpiry, hex)}`;
+  if (sessionExpiry !== null) {
+    const name = localSessionExpiry === null ? 'Session' : 'Global Session';
+    return `${local}${name} ${sets(sessionExpiry, hex)}`;
+  }
+  const known = [...globalSessions].sort((a, b) => compareInt64(a.id, b.id));
+  const lines = known.map(({ id, timeoutMs }) => `${hex(id)}\t${timeoutMs}ms\n`);
+  return `${local}Global Sessions(${known.length}):\n${lines.join('')}`;
+}
+
+function sets<T>(buckets: readonly ExpiryBucket<T>[], show: (member: T) => string): string {
+  const memberCount = buckets.reduce((count, bucket) => count + bucket.members.length, 0);
+  const lines = [`Sets (${buckets.length})/(${memberCount}):\n`];
+  for (const { expiresAtMs, members } of buckets) {
+    lines.push(`${members.length} expire at ${javaDate(expiresAtMs)}:\n`);
+    for (const member of members) lines.push(`\t${show(member)}\n`);
+  }
+  return lines.join('');
+}
+
+function ephemerals(owners: ServingStatus['ephemerals']): string {
+  let ownerCount = 0;
+  const lines: string[] = [];
+  for (const { session, paths } of owners) {
+    ownerCount += 1;
+    lines.push(`${hex(session)}:\n`);
+    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
+  }
+  return `Sessions with Ephemerals (${ownerCount}):\n${lines.join('')}`;
+}
+
+function connection(status: ConnectionStatus): string {
+  const remote = javaSocketAddress(status.remoteAddress, status.remotePort);
+  return `ip: ${remote} sessionId: ${hex(status.session?.id ?? INT64_ZERO)}`;
+}
+
+function hex(id: Int64): string {
+  return `0x${int64ToHex(id)}`;
+}
+
+/**
+ * Renders `mntr`: one line for each value, for monitoring. The order of the lines has no meaning.
+ */
+function mntrWord(status: ServingStatus, names: ShownNames): string {
+  const lines = [`zk_version\t${status.version}\n`, `zk_server_state\t${status.mode}\n`];
+  const { member } = status;
+  if (member !== null) lines.push(`zk_peer_state\t${member.peerState}\n`);
+  if (member !== null && member.observerMasterId !== null) {
+    lines.push(`zk_observer_master_id\t${member.observerMasterId}\n`);
+  }
+  const keys = new Set<string>();
+  status.metrics.dump((name, value, kind) => {
+    let key = plainKey(name);
+    // The name of a znode can equal the escaped name of another znode.
+    while (keys.has(key)) key = `_${key}`;
+    keys.add(key);
+    lines.push(`zk_${key}\t${kind === 'double' ? javaDouble(value) : value}\n`);
+  }, names);
+  return lines.join('');
+}
+
+/**
+ * Returns the name of a metric as one word that collectors accept: letters, digits and `_`, and
+ * after the first character also `.` and `-`. Other characters become `_` and their hexadecimal
+ * code.
+ *
+ * deviates: Apache's server copies the names of znodes as they are. Telegraf then reports nothing.
+ */
+function plainKey(name: string): string {
+  return name.replace(/^\W|[^\w.-]/g, (character) => `_${character.charCodeAt(0).toString(16)}`);
+}
+
+/** Renders `hash`: digests of the tree at zxids divisible by 128, for comparing two servers. */
+function hashWord(status: ServingStatus): string {
+  const lines: string[] = [];
+  for (const { zxid, digest } of status.digests) {
+    lines.push(`${int64ToHex(zxid)}: ${int64ToDecimal(digest)}\n`);
+  }
+  return lines.join('');
+}
+
+/** Renders `wchs`: the number of watches. */
+function wchsWord(watches: WatchStatus): string {
+  return (
+    `${watches.connectionCount} connections watching ${watches.pathCount} paths\n` +
+    `Total watches:${watches.totalCount}\n`
+  );
+}
+
+/**
+ * Renders `wchc`: the watched paths of each session. Its length grows with the number of watches.
+ */
+function wchcWord(watches: WatchStatus): string {
+  if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
+  const lines: string[] = [];
+  for (const { session, paths } of watches.bySession) {
+    lines.push(`0x${int64ToHex(session)}\n`);
+    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
+  }
+  return `${lines.join('')}\n`;
+}
+
+/**
+ * Renders `wchp`: the watching sessions of each path. Its length grows with the number of watches.
+ */
+function wchpWord(watches: WatchStatus): string {
+  if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
+  const lines: string[] = [];
+  for (const { path, sessions } of watches.byPath) {
+    lines.push(`${escapeUnprintable(path)}\n`);
+    for (const session of sessions) lines.push(`\t0x${int64ToHex(session)}\n`);
+  }
+  return `${lines.join('')}\n`;
 }

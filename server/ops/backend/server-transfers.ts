@@ -24,7 +24,6 @@ import type {
   SnapshotDownload,
   TransferRefusal,
 } from '../admin/command-host.ts';
-import { RateLimiter } from './rate-limiter.ts';
 
 /** A standalone server, whose data can be replaced while it runs. */
 export type RestorableServer = {
@@ -206,5 +205,28 @@ async function* fileBytes(path: string, disk: Disk): AsyncGenerator<Uint8Array> 
     for await (const chunk of fileChunks(file)) yield Buffer.from(chunk);
   } finally {
     await file.close();
+  }
+}
+
+/** Permits one operation in each interval, as Apache's RateLimiter. */
+class RateLimiter {
+  readonly #intervalMs: number;
+  #startMs: number;
+  #isFree = true;
+
+  constructor(intervalMs: number, nowMs: number) {
+    this.#intervalMs = intervalMs;
+    this.#startMs = nowMs;
+  }
+
+  /** Returns whether an operation may begin now, and counts it. */
+  allows(nowMs: number): boolean {
+    if (nowMs > this.#startMs + this.#intervalMs) {
+      this.#startMs = nowMs;
+      this.#isFree = true;
+    }
+    const isFree = this.#isFree;
+    this.#isFree = false;
+    return isFree;
   }
 }

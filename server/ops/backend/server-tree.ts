@@ -2,10 +2,13 @@ import { JuteReader, JuteWriter } from 'jute-ts';
 import type { Config } from '../../../config/config-type.ts';
 import { lifetimeOf } from '../../../history/files/replay.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
+import { viewOf } from '../../../lib/view-of.ts';
+import { isSequential } from '../../../protocol/create-mode.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
 import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
-import { readStat, type Stat } from '../../../protocol/generated/data.ts';
+import { type Id, readStat, type Stat } from '../../../protocol/generated/data.ts';
 import { withoutHash } from '../../../protocol/masked-acl.ts';
-import { nameOf } from '../../../protocol/path.ts';
+import { nameOf, parentPath } from '../../../protocol/path.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -16,6 +19,7 @@ import type { ApiNode } from '../../../subtree/api/api-types.ts';
 import { userOfIds } from '../../../subtree/tree/acls.ts';
 import { delay, Pace } from '../../../subtree/tree/pace.ts';
 import type * as Port from '../../../subtree/tree/tree-port.ts';
+import type { WriteOp, WriteSession } from '../../../subtree/tree/tree-port.ts';
 import { aclBytes, walkIfPresent } from '../../../subtree/tree/tree-walk.ts';
 import type { AccessControl } from '../../clients/auth/access-control.ts';
 import { canForward } from '../../clients/connection/authenticator.ts';
@@ -24,8 +28,6 @@ import type { Service } from '../../clients/connection/service.ts';
 import type { Clock } from '../../ports.ts';
 import { nearestAncestor, permitsCaller, type ZnodeCaller } from '../http/caller-access.ts';
 import { CallerSession, type CallerSessionParts } from './caller-session.ts';
-import { decodeNames, type EncodedNames } from './child-names.ts';
-import { namedWrites } from './named-writes.ts';
 
 export type ServerTreeParts = Pick<CallerSessionParts, 'accept'> & {
   readonly config: Pick<Config, 'juteMaxBufferBytes'>;
@@ -41,6 +43,18 @@ type EncodedList = Port.ChildList & EncodedNames;
 
 /** The present tree, or a view of an earlier one. */
 type Nodes = Pick<DataTree, 'find' | 'data' | 'acl' | 'ephemeralOwner' | 'writeStat'>;
+
+/** The permissions that the leader checks: on the parent for a create or delete. */
+const NEEDED: Readonly<Record<WriteOp['kind'], number>> = {
+  create: Permission.CREATE,
+  delete: Permission.DELETE,
+  setData: Permission.WRITE,
+  check: Permission.READ,
+  raise: Permission.CREATE,
+};
+
+/** Names that are decoded in a step. */
+const STEP_NAMES = 1024;
 
 /** Children that are listed between two looks at the clock. */
 const STEP_CHILDREN = 1024;
@@ -279,4 +293,91 @@ function whileKept(view: ReadView, path: string): ReadView {
   if (!view.isOver) return view;
   const problem = `cannot read one state of ${path}: clients have changed too much data meanwhile`;
   throw new ApiError('UNAVAILABLE', problem, 'try again, or use okapi backup');
+}
+
+/** A list of children as on the wire, `vector<ustring>`, and its names. */
+type EncodedNames = { readonly bytes: Buffer; readonly names: readonly string[] };
+
+/**
+ * Decodes a list of children in steps. Both lists have the oldest child first, so the strings of
+ * `earlier` are found in one pass: that is much faster than decoding, and they compare at once.
+ */
+export function* decodeNames(bytes: Buffer, earlier?: EncodedNames): Generator<void, string[]> {
+  const names: string[] = [];
+  const old = earlier ?? { bytes, names: [] };
+  const [view, oldView] = [viewOf(bytes), viewOf(old.bytes)];
+  let at = 4;
+  for (let [index, oldAt] = [0, 4]; index < old.names.length && at < bytes.length; index++) {
+    const size = 4 + oldView.getInt32(oldAt);
+    if (isSame(view, at, oldView, oldAt, size)) {
+      names.push(old.names[index]!);
+      at += size;
+    }
+    oldAt += size;
+    if (index % STEP_NAMES === 0) yield;
+  }
+  while (at < bytes.length) {
+    const start = at + 4;
+    at = start + view.getInt32(at);
+    if (names.push(bytes.toString('utf8', start, at)) % STEP_NAMES === 0) yield;
+  }
+  return names;
+}
+
+/** Compares two strings of `size` bytes with their lengths, which come first. */
+function isSame(a: DataView, aAt: number, b: DataView, bAt: number, size: number): boolean {
+  for (let at = 0; at < size; at += 4) {
+    const offset = Math.min(at, size - 4);
+    if (a.getInt32(aAt + offset) !== b.getInt32(bAt + offset)) return false;
+  }
+  return true;
+}
+
+type Tree = Pick<DataTree, 'find' | 'acl'>;
+
+type NamedWritesParts = {
+  /** Resolves with the present tree. */
+  readonly tree: () => Promise<Tree>;
+  readonly access: AccessControl;
+  readonly ids: readonly Id[];
+};
+
+/**
+ * Returns a session whose writes also need an ACL entry that names the caller. The leader cannot
+ * check that, because it takes the session for that of a client, to which `world:anyone` applies.
+ */
+function namedWrites(session: WriteSession, parts: NamedWritesParts): WriteSession {
+  const { access, ids } = parts;
+  // The caller has chosen the ACLs of the znodes that the same request creates.
+  const created = new Set<string>();
+  const codeOf = (tree: Tree, path: string, permission: number): number => {
+    if (created.has(path)) return ErrorCode.OK;
+    const node = tree.find(path);
+    const acl = tree.acl(node >= 0 ? node : nearestAncestor(tree, path));
+    if (!access.permitsByName(acl, node >= 0 ? permission : Permission.ALL, ids)) {
+      return ErrorCode.NOAUTH;
+    }
+    return node >= 0 ? ErrorCode.OK : ErrorCode.NONODE;
+  };
+  return {
+    id: session.id,
+    async multi(ops) {
+      const tree = await parts.tree();
+      const creates = new Set<string>();
+      for (const [index, op] of ops.entries()) {
+        const path = op.kind === 'create' || op.kind === 'delete' ? parentPath(op.path) : op.path;
+        const code = creates.has(path) ? ErrorCode.OK : codeOf(tree, path, NEEDED[op.kind]);
+        if (code !== ErrorCode.OK) return { kind: 'refused', code, index };
+        if (op.kind === 'create' && !isSequential(op.mode)) creates.add(op.path);
+      }
+      const outcome = await session.multi(ops);
+      if (outcome.kind === 'done') for (const path of creates) created.add(path);
+      return outcome;
+    },
+    async setAcl(path, acl, aversion, minAversion) {
+      const code = codeOf(await parts.tree(), path, Permission.ADMIN);
+      if (code !== ErrorCode.OK) return { kind: 'refused', code, index: 0 };
+      return session.setAcl(path, acl, aversion, minAversion);
+    },
+  };
 }

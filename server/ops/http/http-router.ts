@@ -42,7 +42,6 @@ import {
 import { healthReply } from './health.ts';
 import type { HttpBackend } from './http-backend.ts';
 import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
-import { logLevelReply } from './log-level-route.ts';
 import { CONSOLE_PATH, consoleReply, isForConsole, type StaticFiles } from './static.ts';
 import { vitalsReply } from './vitals-route.ts';
 
@@ -330,4 +329,17 @@ function notFound({ path }: HttpRequest): HttpReply {
     ? 'the console is on the client ports, unless the server has http.console=false'
     : '/ lists what there is';
   return textReply(404, `there is nothing at ${path}; ${remedy}\n`);
+}
+
+/** GET returns the level of the log, POST with `?level=debug` changes it. */
+function logLevelReply({ method, query }: HttpRequest, control: LogLevelControl): HttpReply {
+  if (method === 'GET') return textReply(200, `${control.level}\n`);
+  const level = query.get('level');
+  if (level === null) return textReply(400, 'the level is missing, as in ?level=debug\n');
+  try {
+    control.setLevel(level);
+  } catch (error) {
+    return textReply(400, `${(error as Error).message}\n`);
+  }
+  return textReply(200, `${control.level}\n`);
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert';
 import type { Registry } from 'prom-client';
 import { BucketHistogram } from '../../metrics/bucket-histogram.ts';
+import type { Histogram, HistogramMark } from '../../metrics/histogram.ts';
 import { Counter, Gauge, GaugeSet, type Metric, MetricSet } from '../../metrics/metric.ts';
 import {
   type Labels,
@@ -12,7 +13,6 @@ import { OWN_NAMES } from '../../metrics/metric-table.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import { ALL_NAMES, isShown, type ShownNames } from '../../metrics/shown-names.ts';
 import { PercentileSummary, Summary } from '../../metrics/summary.ts';
-import { RecentQuantiles } from './recent-quantiles.ts';
 import { METRICS_CONTENT_TYPE, renderFamilies } from './render-families.ts';
 
 /** Metrics of the process, whatever the server does. */
@@ -32,6 +32,9 @@ export type PrometheusExpositionParts = {
   readonly stored?: () => Promise<readonly MetricFamily[]>;
   readonly processMetrics?: ProcessMetrics | undefined;
 };
+
+/** The window moves by this time, so that it covers the last five to ten minutes. */
+const STEP_MS = 5 * 60_000;
 
 /** The quantiles of Apache's Prometheus provider, for summaries without and with percentiles. */
 const MEDIAN = [0.5];
@@ -109,4 +112,42 @@ function withNewerName(family: MetricFamily): readonly MetricFamily[] {
       ? name.replace(/(_total)?$/, '_total')
       : name.replace(/^(jvm_memory\w*)_bytes(_[a-z]+)$/, '$1$2_bytes');
   return newer === name ? [family] : [family, { ...family, name: newer }];
+}
+
+/**
+ * Quantiles of the last minutes, from a summary that counts since the start of the server. Apache
+ * ZooKeeper's provider forgets observations after ten minutes.
+ *
+ * It subtracts what was counted before the window. An observation costs nothing more.
+ */
+class RecentQuantiles {
+  readonly #summary: Summary;
+  #histogram: Histogram | null = null;
+  /** Counts at the beginning of the window; null if it began with the first observation. */
+  #older: HistogramMark | null = null;
+  #newer: HistogramMark | null = null;
+  #movedMs: number = -Infinity;
+
+  constructor(summary: Summary) {
+    this.#summary = summary;
+  }
+
+  /** Returns the values of `quantiles`, which ascend; NaN without observations in the window. */
+  read(quantiles: readonly number[], nowMs: number): readonly number[] {
+    const { histogram } = this.#summary;
+    if (histogram === null) return quantiles.map(() => Number.NaN);
+    if (histogram !== this.#histogram) {
+      // The summary was reset.
+      this.#histogram = histogram;
+      this.#older = null;
+      this.#newer = null;
+      this.#movedMs = -Infinity;
+    }
+    if (nowMs - this.#movedMs >= STEP_MS) {
+      this.#older = this.#newer;
+      this.#newer = histogram.mark();
+      this.#movedMs = nowMs;
+    }
+    return histogram.quantilesSince(this.#older, quantiles);
+  }
 }

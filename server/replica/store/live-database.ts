@@ -1,12 +1,18 @@
+import type { Int64 } from 'jute-ts';
 import type { CommittedLog } from '../../../election/zab/committed-log.ts';
+import { Fifo } from '../../../lib/fifo.ts';
+import type { Log } from '../../../lib/log.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
-import type { Zxid } from '../../../protocol/zxid.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { dataEndOf, dataOfPacket, PACKET_HEAD_BYTES } from '../../../protocol/quorum-packet.ts';
+import { type Zxid, zxidToString } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import { checkDigest } from './digest-check.ts';
+import { typeOfTxn } from '../../../storage/txn/txn-codec.ts';
+import { TxnScanner } from '../../../storage/txn/txn-scanner.ts';
+import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { ReplicaPorts } from './replica-ports.ts';
-import { isWrite, type UncommittedTxn, UncommittedTxns } from './uncommitted-txns.ts';
 
 /** The role of a learner, which replies to the requests of committed transactions. */
 export interface CommitListener {
@@ -156,4 +162,89 @@ export class LiveDatabase {
   replace(database: Database): void {
     this.#database = database;
   }
+}
+
+/**
+ * Compares the digest of the tree after a transaction with that of the leader. Once they are equal,
+ * the database is consistent. Returns whether there is a mismatch.
+ */
+function checkDigest(
+  database: Database,
+  { header, type }: EncodedTxn,
+  digest: Int64,
+  { metrics, log }: { readonly metrics: ServerMetrics; readonly log: Log },
+): boolean {
+  if (database.tree.hasDigest(digest)) {
+    database.isConsistent = true;
+    database.differsFromLog = false;
+    return false;
+  }
+  // After a leader's snapshot, the database can contain parts of later transactions.
+  if (!database.isConsistent) return false;
+  database.differsFromLog = true;
+  if (metrics.digest_mismatches_count.value === 0) {
+    log.error(
+      { zxid: zxidToString(header.zxid), type },
+      'the digest of the tree differs from that of the leader: one of the servers has applied a txn differently; further differences are only counted',
+    );
+  }
+  metrics.digest_mismatches_count.add(1);
+  return true;
+}
+
+/** A transaction in the log that is not known to be committed. */
+type UncommittedTxn = {
+  readonly zxid: Zxid;
+  /** Encoded PROPOSAL. */
+  readonly packet: Buffer;
+};
+
+type ScannedTxn = { readonly txn: EncodedTxn; readonly packet: Buffer };
+
+/** Transactions in the log that are not known to be committed, and so are not in the database. */
+class UncommittedTxns {
+  readonly #txns = new Fifo<UncommittedTxn>();
+  readonly #scanner: TxnScanner = new TxnScanner();
+
+  get isEmpty(): boolean {
+    return this.#txns.count === 0;
+  }
+
+  /** Whether one of them can create a znode. */
+  get mayMakeZnodes(): boolean {
+    for (const { packet } of this.#txns) {
+      if (isWrite(typeOfTxn(dataOfPacket(packet)))) return true;
+    }
+    return false;
+  }
+
+  add(txn: UncommittedTxn): void {
+    this.#txns.push(txn);
+  }
+
+  /** Removes and returns the oldest transaction; null if there is none up to `zxid`. */
+  take(zxid: Zxid | null): ScannedTxn | null {
+    const { first } = this.#txns;
+    if (first === undefined || (zxid !== null && compareInt64(first.zxid, zxid) > 0)) return null;
+    const { packet } = first;
+    this.#txns.shift();
+    return { txn: this.#scanner.scan(packet, PACKET_HEAD_BYTES, dataEndOf(packet)), packet };
+  }
+
+  removeAbove(zxid: Zxid): void {
+    for (;;) {
+      const { last } = this.#txns;
+      if (last === undefined || compareInt64(last.zxid, zxid) <= 0) return;
+      this.#txns.pop();
+    }
+  }
+
+  clear(): void {
+    this.#txns.clear();
+  }
+}
+
+/** Returns whether a type of txn is neither that of a session nor that of a failed request. */
+function isWrite(type: number): boolean {
+  return type !== OpCode.createSession && type !== OpCode.closeSession && type !== OpCode.error;
 }

@@ -12,9 +12,14 @@ import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { AuthorWriter } from '../../../storage/authors/author-writer.ts';
 import { Database } from '../../../storage/database.ts';
-import { type DataDirectories, dataDirectories } from '../../../storage/files/data-directories.ts';
-import type { LoggedNeighbours } from '../../../storage/log/log-search.ts';
-import { SILENT_PROGRESS } from '../../../storage/ports.ts';
+import { reportingReads } from '../../../storage/disk/reported-reads.ts';
+import {
+  type DataDirectories,
+  dataDirectories,
+  findDataFiles,
+} from '../../../storage/files/data-directories.ts';
+import { type LoggedNeighbours, lastLogged } from '../../../storage/log/log-search.ts';
+import { type Disk, type Progress, SILENT_PROGRESS } from '../../../storage/ports.ts';
 import { type HistoryTrace, keepTrace } from '../../../storage/recovery/continues-from.ts';
 import type { LoadedDatabase } from '../../../storage/recovery/load-database.ts';
 import { recoveredCheckpoint } from '../../../storage/recovery/recovery.ts';
@@ -35,7 +40,6 @@ import { type ReplacementReport, ReplicaFiles, type SyncChange } from './replica
 import { ReplicaLog } from './replica-log.ts';
 import type { ReplicaPorts, ReplicaStart } from './replica-ports.ts';
 import { ShutdownDeadline } from './shutdown-deadline.ts';
-import { truncationPoint } from './truncation-point.ts';
 
 /** Epochs of a server that receives the history of a leader. */
 export type LeaderEpochs = {
@@ -627,4 +631,30 @@ export function isLogging(config: Config): boolean {
   if (isWitness(config)) return false;
   if (ensemble === null || ensemble.observerLogs || serverId === null) return true;
   return ensemble.quorum.servers.get(toServerId(serverId))?.role !== 'observer';
+}
+
+/**
+ * Returns the zxid of the last transaction that remains if everything after `zxid` is truncated.
+ * Null if it is unknown, because neither the log nor a state on disk has that zxid.
+ *
+ * An Apache leader that has just started sends TRUNC with the first zxid of its epoch, which is in
+ * no log.
+ *
+ * @param checkpoint zxid of the checkpoint; null if there is none
+ */
+async function truncationPoint(
+  zxid: Zxid,
+  checkpoint: Zxid | null,
+  directories: DataDirectories,
+  { disk, progress }: { readonly disk: Disk; readonly progress: Progress },
+): Promise<Zxid | null> {
+  const { logs, snapshots } = await findDataFiles(directories, disk);
+  const places = snapshots.map((file) => file.zxid);
+  if (checkpoint !== null) places.push(checkpoint);
+  const logged = await lastLogged(logs, zxid, reportingReads(disk, progress, 'searching'));
+  if (logged !== null) places.push(logged);
+  const last = places
+    .filter((place) => compareInt64(place, zxid) <= 0)
+    .reduce<Zxid | null>((a, b) => (a !== null && compareInt64(a, b) > 0 ? a : b), null);
+  return last !== null && (zxid.lo === 0 || equalInt64(last, zxid)) ? last : null;
 }

@@ -1,4 +1,3 @@
-import { ScratchMemory } from './scratch-memory.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 import { ZnodeField, type ZnodeTable } from './znode-table.ts';
 
@@ -320,4 +319,31 @@ export class PathIndex {
 /** Returns the second number of a bucket whose first slot has `hash`, and `next` after it. */
 function tagOf(hash: number, next: number): number {
   return next < 0 ? hash & ~MORE : hash | MORE;
+}
+
+/// <reference lib="es2024.arraybuffer" />
+
+/**
+ * Large arrays for a short time. The memory of usual ones stays in the process after they were
+ * collected, because the C library keeps it. That of a resizable buffer has pages of its own.
+ */
+class ScratchMemory {
+  readonly #memory: ArrayBuffer;
+  readonly #length: number;
+
+  /** Allocates `count` arrays of `length` int32s. */
+  constructor(count: number, length: number) {
+    const bytes = 4 * count * length;
+    this.#memory = new ArrayBuffer(bytes, { maxByteLength: bytes });
+    this.#length = length;
+  }
+
+  array(index: number): Int32Array {
+    return new Int32Array(this.#memory, 4 * index * this.#length, this.#length);
+  }
+
+  /** Returns the memory to the system. The arrays are empty afterwards. */
+  free(): void {
+    this.#memory.resize(0);
+  }
 }

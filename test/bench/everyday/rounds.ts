@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { readThreadTimes } from '../../../cli/bench/io/thread-times.ts';
+import { readThreadTimes } from '../../../cli/bench/io/usage-meter.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { WireSession } from '../../support/wire-client.ts';
 import { Load, type LoadOptions, type LoadResult } from '../at-size/open-loop.ts';

@@ -2,9 +2,9 @@ import { type BenchPlan, windowOf } from '../../../cli/bench/bench-plan.ts';
 import type { BenchCase } from '../../../cli/bench/cases.ts';
 import { type Figures, figuresOf, type Sample } from '../../../cli/bench/figures.ts';
 import { Histogram } from '../../../cli/bench/histogram.ts';
+import { measureCase } from '../../../cli/bench/io/bench-run.ts';
 import type { BenchTarget } from '../../../cli/bench/io/bench-target.ts';
 import type { LoadAddress } from '../../../cli/bench/io/load-connection.ts';
-import { measureCase } from '../../../cli/bench/io/measure-case.ts';
 
 /** A standalone server or an ensemble, with the znodes of the run. */
 export type Contestant = {

@@ -6,7 +6,7 @@ import { LogSegment } from '../../../backup/copy/log-segment.ts';
 import { Shipment } from '../../../backup/copy/shipment.ts';
 import { BackupWriter } from '../../../backup/store/backup-writer.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
-import { RestoreWait } from '../../../server/clients/session/restore-wait.ts';
+import { RestoreWait } from '../../../server/clients/session/leader-sessions.ts';
 import { ServerBackups } from '../../../server/ops/backend/server-backups.ts';
 import { Database } from '../../../storage/database.ts';
 import { NeededFiles } from '../../../storage/retention/needed-files.ts';

@@ -6,8 +6,7 @@ import { ClientConnection } from '../../../server/clients/connection/client-conn
 import { MemoryBudget } from '../../../server/clients/connection/memory-budget.ts';
 import { ByteWindow } from '../../../server/clients/request/byte-window.ts';
 import { ReadyDelay } from '../../../server/ops/http/readiness.ts';
-import { LeadingRole } from '../../../server/replica/role/leader/leading-role.ts';
-import { Resignation } from '../../../server/replica/role/leader/resignation.ts';
+import { LeadingRole, Resignation } from '../../../server/replica/role/leader/leading-role.ts';
 import { Member } from '../../../server/replica/role/member.ts';
 import { ProgressWatchdog } from '../../../server/replica/store/progress-watchdog.ts';
 import { ReplicaStore } from '../../../server/replica/store/replica-store.ts';

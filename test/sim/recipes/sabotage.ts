@@ -11,7 +11,7 @@ import {
 import { TreeReader } from '../../../client/recipes/cache/tree-reader.ts';
 import { Barrier, Counter, type Held, Lock, Queue } from '../../../client/recipes/index.ts';
 import { HolderLease } from '../../../client/recipes/locks/holder-lease.ts';
-import { ReleasedItems } from '../../../client/recipes/queue/released-items.ts';
+import { ReleasedItems } from '../../../client/recipes/queue/queue.ts';
 import type { RecipesProfile } from './recipes-profile.ts';
 
 export type Sabotage = {

@@ -11,7 +11,7 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify, stripVTControlCharacters } from 'node:util';
-import { lendClient } from '../../../cli/data/shell/lend-client.ts';
+import { lendClient } from '../../../cli/data/shell/okapi-commands.ts';
 import { digestId } from '../../../client/digest-id.ts';
 import { connect } from '../../../client/io/connect.ts';
 import { skipUnless } from '../../support/program.ts';

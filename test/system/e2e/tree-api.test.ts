@@ -15,7 +15,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
 import { toApiAcl, toHex } from '../../../subtree/api/api-json.ts';
 import type { ApiAuthors, ApiLastLine } from '../../../subtree/api/api-types.ts';
 import type * as Api from '../../../subtree/api/tree-types.ts';
-import { UNKNOWN_TOKENS } from '../../../subtree/transfer/falling-tokens.ts';
+import { UNKNOWN_TOKENS } from '../../../subtree/transfer/tree-copy.ts';
 import { ApiCaller, RefusedError, refusalOf } from '../../support/api-caller.ts';
 import { Ensemble } from '../../support/ensemble.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';

@@ -4,7 +4,7 @@ import type { BackupReport, ServerFiles, SourceServer } from '../../../backup/po
 import { readBackup } from '../../../backup/read/backup-reader.ts';
 import { type BackupState, loadState } from '../../../backup/read/load-state.ts';
 import { type Verification, verifyBackup } from '../../../backup/read/verify-backup.ts';
-import { MemorySnapshot } from '../../../backup/source/memory-snapshot.ts';
+import { MemorySnapshot } from '../../../backup/source/directory-server.ts';
 import { BucketStore } from '../../../backup/store/bucket-store.ts';
 import { newestRestorable } from '../../../backup/store/manifest.ts';
 import { compareInt64, incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';

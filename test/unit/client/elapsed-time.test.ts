@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { elapsedTime } from '../../../client/io/elapsed-time.ts';
+import { elapsedTime } from '../../../client/io/connect.ts';
 
 /** Returns what the clock measures for each step of the monotonic clock, date and uptime. */
 function measure(steps: readonly (readonly number[])[], uptimeMs = 9000): number[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unmetNeeds } from '../../../scripts/release/debian-depends.ts';
+import { unmetNeeds } from '../../../scripts/release/debian-package.ts';
 
 test('unmetNeeds finds libraries that the Debian package does not depend on', () => {
   const lines = ['libc.so.6', 'libatomic.so.1', 'ld-linux-aarch64.so.1'].map(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Diagnostics } from '../../../vip/config/diagnostics.ts';
-import { checkAddresses } from '../../../vip/machine/check-addresses.ts';
+import { checkAddresses } from '../../../vip/machine/check-machine.ts';
 import { loadText } from '../../support/config-files.ts';
 
 /** The virtual address, the addresses of the machine, the warning, and more of the instance. */

@@ -1,6 +1,7 @@
 import type { Service } from '../service.ts';
 import { type NftContext, type NftService, protocolMatch } from './nft-parts.ts';
-import { nftService } from './nft-service.ts';
+import { routedService } from './nft-routed.ts';
+import { translatedService } from './nft-translated.ts';
 
 /** A table of nftables, by the names of its parts. */
 export type NftRules = {
@@ -122,4 +123,15 @@ function errorRules(entries: readonly Entry[], { ip }: NftContext): readonly str
     return built.errorReceivers.map((to) => `${LOCAL} ${target} ${match} dup to ${to}`);
   });
   return [...new Set(rules)];
+}
+
+/** Returns the rules of a virtual server. Their names begin with `nameOf`. */
+function nftService(service: Service, context: NftContext): NftService {
+  const pool = service.pool.filter((it) => {
+    return it.forwarding !== 'TUN' && it.forwarding === service.forwarding;
+  });
+  const usable = { ...service, pool };
+  return service.forwarding === 'DR'
+    ? routedService(usable, context)
+    : translatedService(usable, context);
 }

@@ -5,8 +5,6 @@ import { type Service, serverName } from '../service.ts';
 import type { Tool } from '../tool.ts';
 import { nftDifferences } from './nft-differences.ts';
 import { type NftRules, nftRules } from './nft-rules.ts';
-import { foundRules, hasRules, nftUpdate } from './nft-update.ts';
-import { staleFlows } from './stale-flows.ts';
 
 export type NftPorts = {
   /** `nft -i -t`, which lists sets without their elements. */
@@ -16,6 +14,12 @@ export type NftPorts = {
   /** Changes what the kernel knows of connections. */
   readonly conntrack: Tool;
 };
+
+/** Number of clients or connections that a set remembers. Later ones are not remembered. */
+const SET_SIZE = 1_048_576;
+
+/** A rule that no table needs, so that the chain is written again. */
+const UNKNOWN = '';
 
 /** Name of the tables, and of the lock of the process that writes them. */
 export const SERVERS_TABLE = 'okapi-servers';
@@ -130,4 +134,87 @@ export class NftTable implements KernelTable {
 
 function errorIn(reply: string): string | null {
   return /Error: (.*)/.exec(reply)?.[1] ?? null;
+}
+
+/** Returns the parts of a table by what nft lists of it, without the content of the rules. */
+function foundRules(listing: string): NftRules {
+  const names = (kind: 'chain' | 'set'): readonly string[] =>
+    [...listing.matchAll(new RegExp(`^\\t${kind} (\\S+) \\{`, 'gm'))].map(([, name = '']) => name);
+  return {
+    sets: new Map(names('set').map((name) => [name, UNKNOWN])),
+    chains: new Map(names('chain').map((name) => [name, { hook: null, rules: [UNKNOWN] }])),
+  };
+}
+
+/**
+ * Returns the line for `nft` that replaces the rules of a table, in one transaction; null if they
+ * are the same. Sets that stay keep their elements.
+ *
+ * @param table with its family, as in `ip okapi-servers`
+ */
+function nftUpdate(table: string, before: NftRules, { sets, chains }: NftRules): string | null {
+  const isSame = (name: string): boolean => {
+    const [known, wanted] = [before.chains.get(name)?.rules, chains.get(name)?.rules];
+    return known?.join('\n') === wanted?.join('\n');
+  };
+  const stale = [...before.chains.keys()].filter((name) => !isSame(name));
+  const gone = (known: ReadonlyMap<string, unknown>, wanted: ReadonlyMap<string, unknown>) =>
+    [...known.keys()].filter((name) => !wanted.has(name));
+  const added = [...chains].filter(([name]) => !before.chains.has(name));
+  const changes = [
+    // Nothing refers to a chain or a set any more when it is deleted.
+    ...stale.map((name) => `flush chain ${table} ${name}`),
+    ...gone(before.chains, chains).map((name) => `delete chain ${table} ${name}`),
+    ...gone(before.sets, sets).map((name) => `delete set ${table} ${name}`),
+    ...[...sets]
+      .filter(([name]) => !before.sets.has(name))
+      .map(([name, type]) => {
+        const options = `type ${type}; size ${SET_SIZE}; flags dynamic,timeout;`;
+        return `add set ${table} ${name} { ${options} }`;
+      }),
+    ...added.map(([name, { hook }]) => {
+      return `add chain ${table} ${name}${hook === null ? '' : ` { ${hook} }`}`;
+    }),
+    ...[...chains]
+      .filter(([name]) => !isSame(name))
+      .flatMap(([name, { rules }]) => rules.map((rule) => `add rule ${table} ${name} ${rule}`)),
+  ];
+  return changes.length === 0 ? null : [`add table ${table}`, ...changes].join('; ');
+}
+
+/** Returns whether a table has all of these rules, by what nft lists of it. */
+function hasRules(listing: string, { chains }: NftRules): boolean {
+  const found = new Map(
+    [...listing.matchAll(/^\tchain (\S+) \{\n(.*?)^\t\}$/gms)].map(([, name = '', body = '']) => {
+      return [name, body.split('\n').length - 1];
+    }),
+  );
+  return [...chains].every(([name, { hook, rules }]) => {
+    return (found.get(name) ?? -1) >= rules.length + (hook === null ? 0 : 1);
+  });
+}
+
+/**
+ * Returns the arguments with which `conntrack` forgets the clients of UDP servers that are gone.
+ * The kernel keeps a client on its server as long as it sends from the same port, as name servers
+ * and syslog do. A connection over TCP ends by itself, or continues with a server that was only
+ * slow.
+ */
+function staleFlows(
+  before: readonly Service[],
+  now: readonly Service[],
+): readonly (readonly string[])[] {
+  const left = new Set(now.flatMap((service) => flowsOf(service)));
+  return before
+    .flatMap((service) => flowsOf(service))
+    .filter((flow) => !left.has(flow))
+    .map((flow) => flow.split(' '));
+}
+
+function flowsOf({ ip, port, protocol, fwmark, forwarding, pool }: Service): readonly string[] {
+  if ((protocol !== 'UDP' && fwmark === undefined) || forwarding !== 'NAT') return [];
+  const ofPort = port === 0 ? '' : ` --orig-port-dst ${port}`;
+  const family = ip.includes(':') ? 'ipv6' : 'ipv4';
+  const target = fwmark === undefined ? `--orig-dst ${ip}${ofPort}` : '--dst-nat';
+  return pool.map((server) => `-D -f ${family} -p udp ${target} --reply-src ${server.ip}`);
 }

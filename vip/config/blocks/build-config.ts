@@ -1,5 +1,14 @@
+import { nearestName } from '../../../lib/nearest-name.ts';
 import type { Diagnostics } from '../diagnostics.ts';
-import type { SyncGroup, VipConfig, VirtualServer, VrrpInstance } from '../model.ts';
+import { withZone } from '../ip-address.ts';
+import type {
+  StaticSettings,
+  SyncGroup,
+  VipConfig,
+  VirtualAddress,
+  VirtualServer,
+  VrrpInstance,
+} from '../model.ts';
 import { canAskPeers, readOkapiSettings } from '../okapi-settings.ts';
 import { Section } from '../section.ts';
 import type { SourceLine } from '../source-lines.ts';
@@ -7,15 +16,20 @@ import { locationText, type SourceLocation } from '../source-location.ts';
 import type { Statement } from '../statement.ts';
 import { RoutingReader } from '../values/read-routing.ts';
 import { readServiceGroups } from '../values/read-service-targets.ts';
-import { type Definition, type Definitions, definitionKey } from '../values/read-trackers.ts';
+import {
+  type Definition,
+  type Definitions,
+  definitionKey,
+  readTrackers,
+} from '../values/read-trackers.ts';
+import { isAddress, readVirtualAddress } from '../values/read-virtual-address.ts';
 import { buildFileCheck, buildProcessCheck, buildScriptCheck } from './build-checks.ts';
 import { buildGlobal, type GlobalDefaults } from './build-global.ts';
-import { buildInstance } from './build-instance.ts';
-import { buildStatic } from './build-static.ts';
-import { buildSyncGroup } from './build-sync-group.ts';
+import { buildInstance, readNotify } from './build-instance.ts';
 import { buildVirtualServers } from './build-virtual-server.ts';
-import { withoutConflicts } from './instance-conflicts.ts';
-import { replaceVmacInterfaces } from './vmac-interfaces.ts';
+
+/** Words that are followed by the name of an interface. */
+const BEFORE_INTERFACE = /^(?:interface|dev|iif|oif)$/;
 
 /** Returns what the statements of a configuration say, and reports what they cannot mean. */
 export function buildConfig(
@@ -201,4 +215,176 @@ function usedChecks(
     }
   }
   return checks;
+}
+
+/** Returns the addresses, routes and rules of the top level, which need no lease. */
+function buildStatic(
+  top: Section,
+  options: {
+    /** The value of `default_interface`; null if there is none. */
+    readonly device: string | null;
+    readonly instances: readonly VrrpInstance[];
+    readonly routing: RoutingReader;
+  },
+): StaticSettings {
+  const { diagnostics } = top;
+  const leased = options.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const addresses = top.items('static_ipaddress', isAddress).flatMap((line) => {
+    // The block `track_group` has a warning of its own.
+    const values = line.values.filter((it, at, all) => ![it, all[at - 1]].includes('track_group'));
+    // keepalived's default.
+    const address = readVirtualAddress({ ...line, values }, options.device ?? 'eth0', diagnostics);
+    if (address === null || !leased.includes(address.ip)) return address ?? [];
+    diagnostics.warn(line.place, {
+      what: `${address.ip} is both static and virtual`,
+      instead: 'only the holder of the lease has it',
+      remedy: 'remove this line',
+    });
+    return [];
+  });
+  return { addresses, routing: options.routing.read(top, 'static') };
+}
+
+/** Returns the group of a block `vrrp_sync_group`; null if none of its instances exists. */
+function buildSyncGroup(
+  section: Section,
+  options: {
+    readonly defaults: GlobalDefaults;
+    readonly definitions: Definitions;
+    readonly index: number;
+    readonly instances: readonly VrrpInstance[];
+  },
+): SyncGroup | null {
+  const { diagnostics, place } = section;
+  const { defaults, definitions, index, instances } = options;
+  const [name = ''] = section.values;
+  const names = instances.map((it) => it.name);
+  const members: string[] = [];
+  for (const { text: word, place: at } of section.listWords('group')) {
+    if (names.includes(word)) {
+      members.push(word);
+      continue;
+    }
+    const meant = nearestName(word, names);
+    diagnostics.warn(at, {
+      what: `vrrp_sync_group ${name} contains ${word}, which is no instance that runs`,
+      instead: 'the group has only the others',
+      remedy: meant === undefined ? 'remove it' : `did you mean ${meant}?`,
+    });
+  }
+  if (members.length === 0) {
+    diagnostics.warn(place, {
+      what: `vrrp_sync_group ${name} has no instance`,
+      instead: 'there is no such group',
+      remedy: 'list its instances in group { }',
+    });
+    return null;
+  }
+  return {
+    name,
+    members,
+    trackers: readTrackers(section, { definitions, index, diagnostics }),
+    notify: readNotify(section, defaults.scriptUser),
+    smtpAlert: section.flag('smtp_alert') ?? defaults.smtpAlertVrrp,
+    notifiesPriority: section.flag('notify_priority_changes'),
+    place,
+  };
+}
+
+/** Leaves out instances whose name or address an earlier one has. */
+function withoutConflicts(
+  instances: readonly VrrpInstance[],
+  diagnostics: Diagnostics,
+): readonly VrrpInstance[] {
+  const byName = new Map<string, VrrpInstance>();
+  const byIp = new Map<string, { readonly owner: string; readonly address: VirtualAddress }>();
+  const byRouterId = new Map<string, VrrpInstance>();
+  for (const instance of instances) {
+    const { name, place, addresses, virtualRouterId } = instance;
+    const twin = byName.get(name);
+    if (twin !== undefined) {
+      diagnostics.warn(place, {
+        what: `the instance ${name} exists already, at ${locationText(twin.place)}`,
+        instead: 'this one does not start',
+        remedy: 'give it another name, or remove it',
+      });
+      continue;
+    }
+    const shared = addresses.map((it) => byIp.get(withZone(it))).find((it) => it !== undefined);
+    if (shared !== undefined) {
+      const { owner, address } = shared;
+      diagnostics.warn(place, {
+        what: `${address.ip} belongs to the instance ${owner}, too, at ${locationText(address.place)}`,
+        instead: `${name} does not start`,
+        keepalived: 'runs both, which take the address from each other',
+        remedy: 'remove the address from one of them',
+      });
+      continue;
+    }
+    const id = `${instance.interface} ${addresses[0]?.family} ${virtualRouterId}`;
+    const neighbour = byRouterId.get(id);
+    if (neighbour !== undefined && virtualRouterId !== null) {
+      diagnostics.warn(instance.places.get('virtual_router_id') ?? place, {
+        what: `${neighbour.name} has virtual_router_id ${virtualRouterId}, too`,
+        instead: 'both run; okapi vip does not need the number',
+        keepalived: 'does not start',
+        remedy: 'give each instance of an interface its own number',
+      });
+    }
+    byName.set(name, instance);
+    byRouterId.set(id, instance);
+    for (const address of addresses) byIp.set(withZone(address), { owner: name, address });
+  }
+  return [...byName.values()];
+}
+
+/**
+ * Returns the statements with each interface that keepalived creates for `use_vmac` or
+ * `use_ipvlan`, such as `vrrp.51`, replaced by the interface below it. `okapi vip` creates none,
+ * and an instance that waited for one would never hold its addresses.
+ */
+function replaceVmacInterfaces(
+  statements: readonly Statement[],
+  diagnostics: Diagnostics,
+): readonly Statement[] {
+  const parents = parentInterfaces(statements);
+  const replace = (statement: Statement, owner: string): Statement => {
+    const written = [statement.word, ...statement.values];
+    const words = written.map((name, at) => {
+      const parent = parents.get(name);
+      const isInterface =
+        owner === 'track_interface' || BEFORE_INTERFACE.test(written[at - 1] ?? '');
+      if (parent === undefined || !isInterface) return name;
+      diagnostics.warn(statement.place, {
+        what: `okapi vip does not create the interface ${name}`,
+        instead: `${parent} counts`,
+        keepalived: 'creates it',
+        remedy: `write ${parent}`,
+      });
+      return parent;
+    });
+    const block = statement.block?.map((it) => replace(it, statement.word)) ?? null;
+    if (words.every((word, at) => word === written[at])) return { ...statement, block };
+    const [word = '', ...values] = words;
+    return { word, values, rest: values.join(' '), block, place: statement.place };
+  };
+  return parents.size === 0 ? statements : statements.map((it) => replace(it, ''));
+}
+
+/** Returns the interface of each instance by the name of the one that keepalived creates on it. */
+function parentInterfaces(statements: readonly Statement[]): ReadonlyMap<string, string> {
+  const blocksOf = (word: string): readonly (readonly Statement[])[] =>
+    statements.filter((it) => it.word === word).map(({ block }) => block ?? []);
+  const valuesOf = (block: readonly Statement[], word: string): readonly string[] | undefined =>
+    block.findLast((it) => it.word === word)?.values;
+  const [prefix = 'vrrp'] = valuesOf(blocksOf('global_defs').flat(), 'vmac_prefix') ?? [];
+  const parents = new Map<string, string>();
+  for (const block of blocksOf('vrrp_instance')) {
+    const vmac = valuesOf(block, 'use_vmac') ?? valuesOf(block, 'use_ipvlan');
+    const [parent] = valuesOf(block, 'interface') ?? [];
+    if (vmac === undefined || parent === undefined) continue;
+    const name = vmac[0] ?? `${prefix}.${valuesOf(block, 'virtual_router_id')?.[0]}`;
+    if (name !== parent) parents.set(name, parent);
+  }
+  return parents;
 }

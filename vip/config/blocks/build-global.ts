@@ -1,7 +1,13 @@
 import { parseIp } from '../ip-address.ts';
-import type { Announcements, GlobalSettings, ScriptUser, VrrpInstance } from '../model.ts';
+import type {
+  Announcements,
+  FifoSettings,
+  GlobalSettings,
+  ScriptUser,
+  VrrpInstance,
+} from '../model.ts';
 import type { Section } from '../section.ts';
-import { buildFifos } from './build-fifos.ts';
+import { readCommand } from '../values/read-command.ts';
 
 /** Settings of the whole file, with the defaults for its other blocks. */
 export type GlobalDefaults = {
@@ -14,6 +20,12 @@ export type GlobalDefaults = {
   /** Whether real servers mail their changes. */
   readonly smtpAlertChecker: boolean;
 };
+
+const WORDS = [
+  ['notify_fifo', 'all'],
+  ['vrrp_notify_fifo', 'vrrp'],
+  ['lvs_notify_fifo', 'lvs'],
+] as const;
 
 const PAUSE = { min: 0, max: 3600, otherwise: 0, refused: (seconds: number) => seconds === 0 };
 const DELAY = { min: 0, max: 4294, otherwise: 0 };
@@ -109,4 +121,39 @@ export function reportStrict(section: Section, word: 'vrrp_strict' | 'strict_mod
       'drops every packet to the address, and ignores state MASTER, the password and preempt_delay',
     remedy: 'remove the line',
   });
+}
+
+/** Returns the FIFOs of `global_defs`. @param scriptUser the user of `script_user` */
+function buildFifos(section: Section, scriptUser: ScriptUser | null): readonly FifoSettings[] {
+  const { diagnostics } = section;
+  const fifos: FifoSettings[] = [];
+  for (const [word, events] of WORDS) {
+    const path = section.text(word);
+    const script = readCommand(section.last(`${word}_script`), {
+      user: scriptUser,
+      takesUser: true,
+      diagnostics,
+    });
+    if (path === null) {
+      if (script === null) continue;
+      diagnostics.warn(script.place, {
+        what: `${word}_script has no FIFO to read`,
+        instead: 'it is not run',
+        remedy: `add a line such as ${word} /run/${word}`,
+      });
+      continue;
+    }
+    const { values, place } = section.last(word)!;
+    if (fifos.some((it) => it.path === path && it.events === 'all')) {
+      diagnostics.warn(place, {
+        what: `${word} names the same file as notify_fifo`,
+        instead: 'only notify_fifo and its script count',
+        remedy: 'remove the line, or name another file',
+      });
+      continue;
+    }
+    const [, user, group = null] = values;
+    fifos.push({ path, events, owner: user === undefined ? scriptUser : { user, group }, script });
+  }
+  return fifos;
 }

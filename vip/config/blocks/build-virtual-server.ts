@@ -1,3 +1,4 @@
+import type { Diagnostics } from '../diagnostics.ts';
 import { parseIp } from '../ip-address.ts';
 import type { Forwarding, RealServer, VirtualServer } from '../model.ts';
 import type { Section } from '../section.ts';
@@ -12,7 +13,6 @@ import {
 import type { GlobalDefaults } from './build-global.ts';
 import type { CheckDefaults } from './build-health-checks.ts';
 import { buildRealServer, readCheckDefaults, readMethod, WEIGHT } from './build-real-server.ts';
-import { fitPort, fitRealServers } from './fit-real-servers.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'] as const;
 const DEFAULT_PERSISTENCE_SECONDS = 360;
@@ -209,4 +209,51 @@ function readPersistence(section: Section, isRequired: boolean): number | null {
   }
   const range = { min: 1, max: 2_678_400, otherwise: DEFAULT_PERSISTENCE_SECONDS };
   return section.integer('persistence_timeout', range);
+}
+
+type Service = {
+  readonly family: 4 | 6;
+  readonly port: number;
+  /** Whether another port of a server is replaced without a warning. */
+  readonly mayDiffer: boolean;
+  readonly diagnostics: Diagnostics;
+};
+
+/** Returns the real servers that a virtual server can have, with the ports that they must have. */
+function fitRealServers(servers: readonly RealServer[], service: Service): readonly RealServer[] {
+  const known = new Set<string>();
+  return servers.flatMap((server) => {
+    const { ip, forwarding, place } = server;
+    const skip = (what: string, remedy: string): [] => {
+      service.diagnostics.warn(place, { what, instead: 'it is skipped', remedy });
+      return [];
+    };
+    if (forwarding !== 'TUN' && parseIp(ip)?.family !== service.family) {
+      return skip(
+        `real_server ${ip} and its virtual server mix IPv4 and IPv6`,
+        'use addresses of one family',
+      );
+    }
+    const port = fitPort(server, { ...service, title: `real_server ${ip}` });
+    const key = `${ip} ${port}`;
+    if (known.has(key)) return skip(`real_server ${ip} ${port} is there twice`, 'remove one');
+    known.add(key);
+    return [{ ...server, port }];
+  });
+}
+
+/** Returns the port that a server must have: only NAT can change the one of a packet. */
+function fitPort(
+  server: Pick<RealServer, 'port' | 'forwarding' | 'place'>,
+  service: Omit<Service, 'family'> & { readonly title: string },
+): number {
+  const { port, forwarding, place } = server;
+  if (forwarding === 'NAT' || port === service.port) return port;
+  if (service.mayDiffer) return service.port;
+  service.diagnostics.warn(place, {
+    what: `${service.title} has port ${port}, but ${forwarding} cannot change ports`,
+    instead: `port ${service.port} of the virtual server counts`,
+    remedy: `write port ${service.port}, or use NAT`,
+  });
+  return service.port;
 }

@@ -1,8 +1,12 @@
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
 import { isSrvName, parseConnectString } from '../../../../client/connect-string.ts';
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
 import { examineMember } from '../../../../health/member-answer.ts';
@@ -22,7 +26,6 @@ import { runUntil } from '../../write/io/lasting-session.ts';
 import { CODE_MINUTES, ConsoleAccess } from '../console-access.ts';
 import { ConsoleRouter } from '../console-router.ts';
 import { KeptSession } from '../kept-session.ts';
-import { openInBrowser } from './browser.ts';
 import { openRoutes } from './open-routes.ts';
 
 const TEXT = {
@@ -208,4 +211,50 @@ function logOf(note: (text: string) => void): Log {
   const error = (fields: object, message: string): void =>
     note(`${message}; please report it: ${JSON.stringify(fields)}`);
   return { debug: ignore, info: ignore, warn: ignore, error };
+}
+
+/**
+ * Opens a link that has a secret in the user's browser. Every user of a machine can read the
+ * arguments of a process, so the browser gets a file that only this user can read, and that
+ * redirects to the link.
+ *
+ * @param link needs no escaping in HTML
+ * @returns a function that removes the file
+ */
+function openInBrowser(link: string, onFailure: (reason: string) => void): () => void {
+  const program = browserProgram();
+  if (program === null) return () => {};
+  let folder: string | null = null;
+  const remove = (): void => {
+    if (folder !== null) rmSync(folder, { recursive: true, force: true });
+    process.off('exit', remove);
+  };
+  process.once('exit', remove);
+  try {
+    folder = mkdtempSync(join(tmpdir(), 'okapi-console-'));
+    const file = join(folder, 'open.html');
+    const page =
+      `<!doctype html><meta charset="utf-8"><meta http-equiv="refresh" content="0;url=${link}">` +
+      `<title>Okapi</title><a href="${link}">Open the console</a>\n`;
+    writeFileSync(file, page, { mode: 0o600 });
+    // A browser can run for weeks, and shows its environment to its extensions and children.
+    const { OKAPI_AUTH: _auth, OKAPI_TOKEN: _token, ...env } = process.env;
+    // In its own process group, the browser survives the Ctrl-C that ends the command.
+    spawn(program, [pathToFileURL(file).href], { env, detached: true, stdio: 'ignore' })
+      .on('error', (error) => onFailure(error.message))
+      .unref();
+  } catch (error) {
+    onFailure((error as Error).message);
+  }
+  return remove;
+}
+
+/** Returns null if the user has no screen on this machine. */
+function browserProgram(): string | null {
+  const { BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
+  if (BROWSER === 'none') return null;
+  if (BROWSER) return BROWSER;
+  if (process.platform === 'darwin') return SSH_CONNECTION ? null : 'open';
+  if (process.platform === 'win32') return 'explorer.exe';
+  return DISPLAY || WAYLAND_DISPLAY ? 'xdg-open' : null;
 }

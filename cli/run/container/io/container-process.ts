@@ -1,4 +1,5 @@
-import { rm, symlink } from 'node:fs/promises';
+import { lchown, lstat, mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { ConfigError } from '../../../../config/config-error.ts';
 import { JVM_FLAG_VARIABLES } from '../../../../config/flags/jvm-flags.ts';
 import { hasSecret } from '../../../../config/given-settings.ts';
@@ -6,7 +7,7 @@ import { JAAS_FILE } from '../../../../config/sasl/build-sasl.ts';
 import { exists } from '../../../../lib/io/exists.ts';
 import { ProcessMemory } from '../../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
-import { makeDirectoryForOther } from '../../../../storage/io/file-access.ts';
+import { makeDirectoryForOther, PARENT_MODE } from '../../../../storage/io/file-access.ts';
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
 import { type Arguments, defineCommand } from '../../../command/command.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
@@ -24,7 +25,6 @@ import { containerAction, containerStartText } from '../container-start.ts';
 import { isUneditedDraft, toDraft } from '../draft-config.ts';
 import { heapMib } from '../heap-size.ts';
 import { isYes, readVariables, VariableError, type Variables } from '../image-variables.ts';
-import { giveTo, writeNewFile } from './container-files.ts';
 import { findContainer } from './find-container.ts';
 
 /** The scripts of the image. */
@@ -205,4 +205,39 @@ async function becomeUser(configFile: string, plan: ContainerPlan): Promise<void
   process.setgroups?.([user.gid]);
   process.setgid?.(user.gid);
   process.setuid?.(user.uid);
+}
+
+/**
+ * Writes a text file that does not exist yet, with its directory. A container that is killed
+ * meanwhile leaves no incomplete file.
+ *
+ * @param isSecret whether only its owner can read it; otherwise its group can, too
+ * @throws Error that names the file and the remedy
+ */
+export async function writeNewFile(
+  file: string,
+  text: string,
+  { isSecret }: { readonly isSecret: boolean } = { isSecret: false },
+): Promise<void> {
+  try {
+    await mkdir(path.dirname(file), { recursive: true, mode: PARENT_MODE });
+    await rm(`${file}.new`, { force: true });
+    await writeFile(`${file}.new`, text, { flag: 'wx', mode: isSecret ? 0o600 : 0o640 });
+    await rename(`${file}.new`, file);
+  } catch (error) {
+    const user = process.getuid?.() ?? 'of the server';
+    const remedy = `mount a directory there that user ${user} can write`;
+    throw new Error(`cannot write ${file}: ${(error as Error).message}; ${remedy}`);
+  }
+}
+
+/**
+ * Gives a directory and everything below it to a user. Links are not followed, so that they cannot
+ * name files outside.
+ */
+async function giveTo(uid: number, file: string): Promise<void> {
+  const stats = await lstat(file);
+  if (stats.uid !== uid) await lchown(file, uid, -1);
+  if (!stats.isDirectory()) return;
+  for (const name of await readdir(file)) await giveTo(uid, path.join(file, name));
 }

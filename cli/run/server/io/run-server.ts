@@ -1,11 +1,16 @@
+import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { ConfigError } from '../../../../config/config.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
+import { pastedWord } from '../../../../lib/text/shell-word.ts';
+import { adminTokenFile } from '../../../../server/clients/secrets/secret-store.ts';
+import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import { limitExit } from '../../../../server/io/limit-exit.ts';
-import { openLog } from '../../../../server/io/log/log.ts';
+import { openLog, type ServerLog } from '../../../../server/io/log/log.ts';
 import {
   ExitCode,
   type Preparation,
@@ -15,7 +20,9 @@ import {
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { SystemMachine } from '../../../../server/io/system-machine.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/ops/admin/log-level.ts';
+import { consoleAddress } from '../../../../server/ops/startup/console-address.ts';
 import { ensureStart } from '../../../../server/ops/startup/ensure-start.ts';
+import { hasOnlyLocalClients } from '../../../../server/ops/startup/open-access.ts';
 import {
   ShutdownDeadline,
   shutdownDeadlineMsOf,
@@ -26,9 +33,11 @@ import { closeUnaskedDebugger } from '../../../io/close-debugger.ts';
 import { serverVersion } from '../../../io/version.ts';
 import { printError } from '../../../output/io/print-error.ts';
 import type { ServerOptions } from '../server-arguments.ts';
+import { loginLink } from './login-link.ts';
 import { readServerConfig } from './server-config.ts';
 import { stateListener } from './state-listener.ts';
-import { welcome } from './welcome.ts';
+
+const DEFAULT_PORT = 2181;
 
 /** Limit for writing the last lines of the log after the server has stopped. */
 const LOG_FLUSH_MS = 500;
@@ -186,4 +195,51 @@ function readLogLevel(): LogLevel | null {
     printError(`okapi: OKAPI_LOG_LEVEL: ${(error as Error).message}`);
     return null;
   }
+}
+
+/** Prints what a person who has started the server needs next. */
+async function welcome(
+  { port, openPorts }: RunningServer,
+  { config, options }: { readonly config: Config; readonly options: ServerOptions },
+  { log, output }: ServerLog,
+): Promise<void> {
+  const main = process.argv[1] ?? 'okapi';
+  const program = basename(main) === 'okapi' ? 'okapi' : `node ${relative('', main)}`;
+  if (openPorts.length > 0) {
+    const ports = `${openPorts.length === 1 ? 'port' : 'ports'} ${openPorts.join(', ')}`;
+    const hint = detailsHint(options, program);
+    log.warn({}, `other machines get answers on ${ports} without credentials; ${hint}`);
+  }
+  const state =
+    config.ensemble === null
+      ? `Okapi serves clients on port ${port}.`
+      : `Okapi is a member of an ensemble, and serves clients on port ${port} when there is a leader.`;
+  const server = port === DEFAULT_PORT ? '' : ` --server localhost:${port}`;
+  // The output of a server with a configuration is a log, which others may read.
+  const link = options.source.kind === 'quickStart' ? await consoleLine(config, port) : '';
+  output.write(`
+${state} Its data is in ${resolve(config.dataDir)}.
+${link}In another terminal:  ${program} create /hello world${server}
+                      ${program} get /hello${server}
+Ctrl-C stops it.
+
+`);
+}
+
+/**
+ * Returns the line with the console's address; empty without a plaintext console. It logs a browser
+ * in only if no other machine could use it, since the output may end up in a log.
+ */
+async function consoleLine(config: Config, port: number): Promise<string> {
+  const page = consoleAddress(config, { port, securePort: null });
+  if (page === null || config.clientPort < 0) return '';
+  const facts = readTokenFile(adminTokenFile(config));
+  return `The console is at ${'token' in facts && hasOnlyLocalClients(config) ? await loginLink(page, facts) : page}\n`;
+}
+
+/** Returns how to see what is open. `okapi doctor` needs a file with the server's settings. */
+function detailsHint({ source, systemProperties }: ServerOptions, program: string): string {
+  return source.kind !== 'file' || systemProperties.size > 0
+    ? 'OKAPI_LOG_LEVEL=debug lists what is open, as okapi doctor does for a zoo.cfg'
+    : `to see what is open, run ${program} doctor ${pastedWord(source.path)}`;
 }

@@ -1,14 +1,12 @@
 import type { Int64 } from 'jute-ts';
-import { compareInt64, INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
+import { compareInt64, INT64_MINUS_ONE, int64Key } from '../../../../protocol/int64.ts';
+import { parentPath } from '../../../../protocol/path.ts';
 import { encodePath, type PathBytes, pathText } from '../../../../protocol/path-bytes.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { DigestSum, isExcluded, nodeDigestOf } from '../../../../storage/tree/digest.ts';
 import type { EncodedOp } from '../../../../storage/txn/encoded-txn.ts';
 import { NodeState } from './node-state.ts';
-import { PendingChildren } from './pending-children.ts';
 import { PendingCreates } from './pending-creates.ts';
-import { PendingOwners } from './pending-owners.ts';
-import { PendingUsage } from './pending-usage.ts';
 
 /** Number of nodes without pending changes that are kept, because they are often written again. */
 const MAX_APPLIED = 2048;
@@ -339,4 +337,135 @@ function copyOfPath(create: EncodedOp): PathBytes {
 function withDescendants(paths: string[], children: PendingChildren): readonly string[] {
   for (const path of paths) for (const child of children.of(path)) paths.push(child);
   return paths;
+}
+
+type Child = { readonly path: string; readonly node: NodeState };
+
+/**
+ * The pending creates by their parents, for the recursive removes of one transaction. It is filled
+ * only when one of them needs it, so that creates pay nothing for it.
+ */
+class PendingChildren {
+  readonly #creates: PendingCreates;
+  readonly #byParent = new Map<string, Child[]>();
+  /** Number of the first create that is not in the Map. */
+  #end = 0;
+
+  constructor(creates: PendingCreates) {
+    this.#creates = creates;
+  }
+
+  /** Adds the creates since the last call, and returns their number. */
+  update(): number {
+    let count = 0;
+    for (const op of this.#creates.from(this.#end)) {
+      const path = pathText(op);
+      const parent = parentPath(path);
+      const children = this.#byParent.get(parent) ?? [];
+      children.push({ path, node: op.known as NodeState });
+      this.#byParent.set(parent, children);
+      count += 1;
+    }
+    this.#end = this.#creates.end;
+    return count;
+  }
+
+  /** Returns the paths of the children that will exist, and that the tree does not have yet. */
+  of(parent: string): readonly string[] {
+    const children = this.#byParent.get(parent)?.filter(({ node }) => node.exists && node.slot < 0);
+    if (children === undefined) return [];
+    this.#byParent.set(parent, children);
+    return children.map(({ path }) => path);
+  }
+}
+
+/**
+ * The pending creates of nodes with an owner, by owner. When many sessions expire together, this
+ * index avoids a search through the creates of all others for each of them.
+ */
+class PendingOwners {
+  readonly #byOwner = new Map<string, Set<EncodedOp>>();
+
+  /** Returns the creates of an owner, the oldest first. */
+  createsOf(owner: Int64): Iterable<EncodedOp> {
+    return this.#byOwner.get(int64Key(owner)) ?? [];
+  }
+
+  /** Adds a create, if its node has an owner. */
+  add(create: EncodedOp): void {
+    if (!hasOwner(create)) return;
+    const key = int64Key(create.owner);
+    this.#byOwner.set(key, (this.#byOwner.get(key) ?? new Set<EncodedOp>()).add(create));
+  }
+
+  remove(create: EncodedOp): void {
+    if (!hasOwner(create)) return;
+    const key = int64Key(create.owner);
+    const creates = this.#byOwner.get(key);
+    creates?.delete(create);
+    if (creates?.size === 0) this.#byOwner.delete(key);
+  }
+}
+
+function hasOwner({ owner }: EncodedOp): boolean {
+  return owner.hi !== 0 || owner.lo !== 0;
+}
+
+/** Znodes and bytes of data; negative if they are freed. */
+type Usage = { count: number; bytes: number };
+
+/** What one transaction adds, by the path of the quota. */
+type TxnUsage = { readonly zxid: Int64; readonly byQuota: Map<string, Usage> };
+
+/**
+ * What pending transactions add to the usage of quotas. The current transaction counts only once
+ * the next one begins, so the operations of a multi do not see each other, as in Apache's server.
+ *
+ * deviates: Apache's server checks only the applied usage, so a client exceeds a hard limit by as
+ * many writes as it can have in flight.
+ */
+class PendingUsage {
+  readonly #earlier: TxnUsage[] = [];
+  /** The sums of `#earlier`. */
+  readonly #totals = new Map<string, Usage>();
+  #current: TxnUsage | null = null;
+
+  /** Returns what earlier transactions add to the quota on `prefix`. */
+  of(prefix: string): Readonly<Usage> | undefined {
+    return this.#totals.get(prefix);
+  }
+
+  add(prefix: string, usage: Usage, zxid: Int64): void {
+    this.#current ??= { zxid, byQuota: new Map() };
+    addTo(this.#current.byQuota, prefix, usage, 1);
+  }
+
+  begin(): void {
+    if (this.#current === null) return;
+    for (const [prefix, usage] of this.#current.byQuota) addTo(this.#totals, prefix, usage, 1);
+    this.#earlier.push(this.#current);
+    this.#current = null;
+  }
+
+  rollBack(): void {
+    this.#current = null;
+  }
+
+  /** Called when the tree has counted all transactions up to `zxid`. */
+  applied(zxid: Int64): void {
+    const earlier = this.#earlier;
+    while (earlier.length > 0 && compareInt64(earlier[0]!.zxid, zxid) <= 0) {
+      for (const [prefix, usage] of earlier.shift()!.byQuota)
+        addTo(this.#totals, prefix, usage, -1);
+    }
+    if (this.#current !== null && compareInt64(this.#current.zxid, zxid) <= 0) this.#current = null;
+  }
+}
+
+function addTo(sums: Map<string, Usage>, prefix: string, usage: Usage, sign: 1 | -1): void {
+  const sum = sums.get(prefix) ?? { count: 0, bytes: 0 };
+  sum.count += sign * usage.count;
+  sum.bytes += sign * usage.bytes;
+  if (sum.count === 0 && sum.bytes === 0) sums.delete(prefix);
+  else sums.set(prefix, sum);
 }

@@ -1,11 +1,22 @@
 /** The replies about the process and its configuration. None contains a secret. */
 import type { Int64 } from 'jute-ts';
-import type { ServingStatus } from '../../../server-status.ts';
+import { PARSED } from '../../../../config/apache-value.ts';
+import type { GivenSetting } from '../../../../config/given-settings.ts';
+import type { Environment, ServingStatus } from '../../../server-status.ts';
 import type { CommandHost } from '../../admin/command-host.ts';
 import type { HttpRequest } from '../http-message.ts';
 import type { CommandOutcome } from './command-reply.ts';
-import { exportedProperties } from './exported-properties.ts';
 import { JsonNumber, type JsonObject } from './json-text.ts';
+
+/**
+ * Keys of zoo.cfg that Apache's server uses itself, besides `PARSED`. It exports every other one as
+ * a system property `zookeeper.<key>`.
+ */
+const USED_FAMILY =
+  /^(metricsProvider\.|quorum\.|jvm\.pause\.|multiAddress\.(enabled|reachabilityCheck(Enabled|TimeoutMs))$)/;
+
+/** Properties in `envi` that are no system properties of Java. */
+const NO_PROPERTY = /^(zookeeper|host|os\.memory|node)\./;
 
 export function readOnlyFields({ mode }: ServingStatus): JsonObject {
   return { read_only: mode === 'read-only' };
@@ -71,4 +82,29 @@ function readLong(text: string): Int64 | null {
   const value = BigInt(text.replace('+', ''));
   if (BigInt.asIntN(64, value) !== value) return null;
   return { hi: Number(value >> 32n), lo: Number(BigInt.asIntN(32, value)) };
+}
+
+/**
+ * Returns the system properties that Apache's server would have with these settings, sorted by
+ * name: facts about the machine, `-D`, and the keys of zoo.cfg that it exports.
+ */
+function exportedProperties(
+  settings: readonly GivenSetting[],
+  environment: Environment,
+): readonly (readonly [name: string, value: string])[] {
+  const facts = environment.filter(([name, value]) => !NO_PROPERTY.test(name) && value !== '<NA>');
+  const given = settings.filter(({ isInFile }) => !isInFile);
+  const exported = settings.filter(
+    ({ name, isInFile }) => isInFile && !PARSED.has(name) && !USED_FAMILY.test(name),
+  );
+  const properties = new Map<string, string>([
+    ...facts,
+    ...given.map(({ name, value }) => [name, value] as const),
+    ...exported.map(({ name, value }) => [prefixed(name), value] as const),
+  ]);
+  return [...properties].sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+function prefixed(name: string): string {
+  return name.startsWith('zookeeper.') ? name : `zookeeper.${name}`;
 }

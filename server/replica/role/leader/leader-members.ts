@@ -2,6 +2,8 @@ import { OracleVerifier } from '../../../../election/membership/oracle.ts';
 import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
 import type { QuorumVerifier } from '../../../../election/membership/quorum-verifier.ts';
 import type { ServerId } from '../../../../election/membership/server-id.ts';
+import type { ServerLine } from '../../../../election/membership/server-line.ts';
+import type { Clock, Network } from '../../../../election/ports.ts';
 import type { Leader } from '../../../../election/zab/leader.ts';
 import type { EnsembleChange } from '../../../../election/zab/quorum-in-force.ts';
 import { equalInt64, INT64_ZERO, int64ToHex } from '../../../../protocol/int64.ts';
@@ -10,12 +12,14 @@ import { firstZxidOf } from '../../../../protocol/zxid.ts';
 import type { Request } from '../../../clients/request/request.ts';
 import type { ChangeableEnsemble } from '../../../clients/request/write/prepare-context.ts';
 import { ENSEMBLE_CHANGED, type RoleParts } from '../role.ts';
-import { haveSameQuorumAddresses } from './same-addresses.ts';
 
 type LeaderMembersParts = Pick<
   RoleParts,
   'serverId' | 'ensemble' | 'host' | 'oracle' | 'log' | 'network' | 'clock'
 >;
+
+/** Time limit for resolving the names, in ms. No write is committed meanwhile. */
+const RESOLVE_LIMIT_MS = 1000;
 
 /** Members of the ensemble as its leader changes them; see LearnedMembers for the learners. */
 export class LeaderMembers implements ChangeableEnsemble {
@@ -129,4 +133,42 @@ export class LeaderMembers implements ChangeableEnsemble {
       [...this.#leader().learners].some((it) => it.isForwarding && !it.isObserver);
     return new OracleVerifier(verifier, () => !hasFollower() && oracle());
   }
+}
+
+/**
+ * Resolves with whether learners reach the same quorum ports by two server lines, however the hosts
+ * are spelled: each address of one line has an IP address and the port in common with one of the
+ * other line. False if a name is not resolved in time. Never rejects.
+ */
+export function haveSameQuorumAddresses(
+  a: ServerLine,
+  b: ServerLine,
+  ports: {
+    readonly network: Pick<Network, 'addressesOf'>;
+    readonly clock: Pick<Clock, 'setTimer'>;
+  },
+): Promise<boolean> {
+  const endpointsOf = ({ addresses }: ServerLine): Promise<string[][]> =>
+    Promise.all(
+      addresses.map(async ({ host, port }) =>
+        (await ports.network.addressesOf(host)).map((address) => `${address} ${port}`),
+      ),
+    );
+  return new Promise((resolve) => {
+    const timer = ports.clock.setTimer(RESOLVE_LIMIT_MS, () => resolve(false));
+    void Promise.all([endpointsOf(a), endpointsOf(b)])
+      .then(
+        ([ofA, ofB]) => isCovered(ofA, ofB) && isCovered(ofB, ofA),
+        () => false,
+      )
+      .then((areSame) => {
+        timer.cancel();
+        resolve(areSame);
+      });
+  });
+}
+
+function isCovered(addresses: readonly string[][], by: readonly string[][]): boolean {
+  const known = new Set(by.flat());
+  return addresses.every((endpoints) => endpoints.some((endpoint) => known.has(endpoint)));
 }

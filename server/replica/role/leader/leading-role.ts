@@ -10,6 +10,7 @@ import {
   HAND_OVER_REFUSALS,
   type HandOverRefusal,
   type LeaderEffects,
+  type LeaderProposal,
   type QuorumFailure,
 } from '../../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
@@ -29,11 +30,13 @@ import { encodePacket } from '../../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { BalancedClients } from '../../../clients/connection/client-moves.ts';
 import { FollowersMemory } from '../../../clients/memory/followers-memory.ts';
+import { ByteWindow } from '../../../clients/request/byte-window.ts';
 import { bytesOfIds, type Request, type SessionOwner } from '../../../clients/request/request.ts';
 import { CombinedGrowthLimits } from '../../../clients/request/write/combined-growth-limits.ts';
 import type { Quorum } from '../../../clients/write-path/proposer.ts';
 import { BufferStats } from '../../../metrics/buffer-stats.ts';
 import type { Gauges } from '../../../metrics/server-metrics.ts';
+import type { Clock } from '../../../ports.ts';
 import type { ObserverStatus } from '../../../server-status.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { LogListener } from '../../store/replica-store.ts';
@@ -41,13 +44,21 @@ import { ClientBalance } from '../client-balance.ts';
 import { type Role, type RoleParts, whenEpochStored, whenStored } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { ForwardedRequests } from './forwarded-requests.ts';
+import { hasSuccessor } from './has-successor.ts';
 import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
-import { LeaderPace } from './leader-pace.ts';
 import { LeaderSecrets } from './leader-secrets.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
-import { Resignation } from './resignation.ts';
+
+/** Committed bytes in the queue of a learner from which on it lags. */
+const LAG_BYTES = 4 << 20;
+/** Rate of proposals while a learner lags: 16 MiB/s. A slower learner is left behind. */
+const CATCH_UP_BYTES_PER_MS = (16 << 20) / 1000;
+/** Time by which a proposal may be late without lowering that rate, in ms. */
+const SLACK_MS = 20;
+/** More than the buffers of a TCP connection hold. */
+const THROTTLED_WINDOW_BYTES = 16 << 20;
 
 /** Largest number of connections on the quorum port, including those of observers. */
 const MAX_LEARNERS = 1000;
@@ -606,5 +617,109 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#parts.replica.unsubscribe(this);
     this.#parts.replica.live.addUncommitted(this.#leader.outstanding());
     if (why !== null) this.#parts.host.ended(why, failure);
+  }
+}
+
+type LeaderPaceParts = {
+  readonly clock: Clock;
+  readonly replica: { readonly isLogBehind: boolean };
+  readonly leader: {
+    readonly longestQueueBytes: number;
+    readonly needsThrottled: boolean;
+    readonly handOver: { readonly isPreparing: boolean };
+  };
+};
+
+/**
+ * Decides whether a leader may propose more. It keeps pace with its quorum and with its own log,
+ * and slows down for other learners so that they can catch up.
+ */
+export class LeaderPace {
+  readonly #parts: LeaderPaceParts;
+  readonly #window = new ByteWindow();
+  /** Monotonic time in ms from which on the next proposal may follow; null if no learner lags. */
+  #dueMs: number | null = null;
+
+  constructor(parts: LeaderPaceParts) {
+    this.#parts = parts;
+  }
+
+  get hasRoom(): boolean {
+    const { clock, replica, leader } = this.#parts;
+    const isEarly = this.#dueMs !== null && clock.monotonicMs() < this.#dueMs;
+    // A hand-over admits no new requests, and must complete the others even if this log hangs.
+    if ((isEarly || replica.isLogBehind) && !leader.handOver.isPreparing) return false;
+    if (this.#window.hasRoom) return true;
+    // The ACKs of a throttled follower wait behind its requests, in the buffers of its connection.
+    return this.#window.bytes < THROTTLED_WINDOW_BYTES && leader.needsThrottled;
+  }
+
+  onProposed(bytes: number): void {
+    const nowMs = this.#parts.clock.recent.monotonicMs();
+    this.#window.add(bytes, nowMs);
+    if (this.#dueMs === null) return;
+    this.#dueMs = Math.max(this.#dueMs, nowMs - SLACK_MS) + bytes / CATCH_UP_BYTES_PER_MS;
+  }
+
+  onCommitted(bytes: number): void {
+    const { clock, leader } = this.#parts;
+    const nowMs = clock.recent.monotonicMs();
+    this.#window.commit(bytes, nowMs);
+    if (leader.longestQueueBytes - this.#window.bytes < LAG_BYTES) this.#dueMs = null;
+    else this.#dueMs ??= nowMs - SLACK_MS;
+  }
+}
+
+type ResigningRole = {
+  readonly leader: Pick<Leader<LeaderProposal>, 'learners' | 'isLeaving' | 'handOver' | 'end'>;
+  handOver(to: null): HandOverRefusal | null;
+};
+
+/**
+ * Makes another server lead when the disk of an established leader is stalled. A hand-over keeps
+ * the clients connected. If it fails, as with Apache's followers, an election follows.
+ */
+export class Resignation {
+  readonly #parts: RoleParts;
+  readonly #role: ResigningRole;
+  /** Whether a hand-over was tried during the present stall. */
+  #hasTried = false;
+
+  constructor(parts: RoleParts, role: ResigningRole) {
+    this.#parts = parts;
+    this.#role = role;
+  }
+
+  /** Called at each step of `ProgressWatchdog`. */
+  step(): void {
+    const { progress, host, log } = this.#parts;
+    const { leader } = this.#role;
+    if (!progress.isDiskStalled) {
+      this.#hasTried = false;
+      return;
+    }
+    if (leader.isLeaving || leader.handOver.isPreparing || !this.#hasSuccessor) return;
+    if (!this.#hasTried) {
+      this.#hasTried = true;
+      log.warn(
+        { ms: Math.round(progress.diskWaitMs) },
+        'giving up the leadership: the disk of this server is stalled or full',
+      );
+      if (this.#role.handOver(null) === null) return;
+    }
+    host.cannotLead();
+    leader.end('its disk is stalled or full');
+  }
+
+  get #hasSuccessor(): boolean {
+    const { progress, replica, host, clock } = this.#parts;
+    const { committed, proposed } = host.membership;
+    return hasSuccessor({
+      nowMs: clock.monotonicMs(),
+      limitMs: progress.limitMs,
+      durable: replica.lastDurable,
+      verifiers: [committed.verifier, proposed.verifier],
+      learners: this.#role.leader.learners,
+    });
   }
 }

@@ -1,12 +1,14 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
+import type { SnapshotReceiver } from '../../../../election/zab/leader-stream.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
 import { int64ToNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { encodeInt, encodeTouched } from '../../../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
+import { SnapshotLoader } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { logLostAcls } from '../../../../storage/tree/lost-acls.ts';
 import type { TxnResult } from '../../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../../storage/txn/encoded-txn.ts';
@@ -14,7 +16,8 @@ import { NOT_RETAINED } from '../../../clients/connection/retained-clients.ts';
 import type { Gauges } from '../../../metrics/server-metrics.ts';
 import type { ObserverStatus } from '../../../server-status.ts';
 import type { CommitListener } from '../../store/live-database.ts';
-import type { LogListener } from '../../store/replica-store.ts';
+import type { SyncChange } from '../../store/replica-files.ts';
+import type { LeaderEpochs, LogListener, ReplicaStore } from '../../store/replica-store.ts';
 import { type Role, type RoleParts, whenStored } from '../role.ts';
 import { SecretReceiver } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
@@ -22,7 +25,6 @@ import { LeaderConnection, type LearnerMasterAddress } from './leader-connection
 import { LearnedMembers } from './learned-members.ts';
 import { LearnerService } from './learner-service.ts';
 import { ObserverMasterPort } from './observer-master-port.ts';
-import { DatabaseReceiver } from './snapshot-receiver.ts';
 
 /**
  * Role of a follower or observer. It connects the state machine of the learner with the leader, the
@@ -364,5 +366,57 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#parts.replica.unsubscribe(this);
     this.#parts.replica.restore();
     if (why !== null) this.#parts.host.ended(why);
+  }
+}
+
+/**
+ * Creates a database from the snapshot that a leader sends, and then replaces the current one by
+ * it.
+ *
+ * Apache's leader reads its tree while the tree changes, so that the snapshot can contain parts of
+ * transactions that the leader sends afterwards. The database is consistent once everything that
+ * was committed before UPTODATE is applied.
+ */
+class DatabaseReceiver implements SnapshotReceiver {
+  readonly #replica: ReplicaStore;
+  readonly #database: ReturnType<ReplicaStore['emptyDatabase']>;
+  readonly #loader: SnapshotLoader;
+  readonly #epochs: LeaderEpochs;
+  readonly #change: SyncChange;
+  readonly #onStored: (error: Error | null) => void;
+
+  constructor(
+    replica: ReplicaStore,
+    {
+      zxid,
+      epochs,
+      ...change
+    }: SyncChange & { readonly zxid: Zxid; readonly epochs: LeaderEpochs },
+    onStored: (error: Error | null) => void,
+  ) {
+    this.#replica = replica;
+    this.#epochs = epochs;
+    this.#change = change;
+    this.#onStored = onStored;
+    this.#database = replica.emptyDatabase();
+    this.#database.isConsistent = false;
+    const options = { file: 'SNAP of the leader', zxid, form: 'body', logsFollow: true } as const;
+    this.#loader = new SnapshotLoader(this.#database, options);
+  }
+
+  get isDone(): boolean {
+    return this.#loader.isDone;
+  }
+
+  push(chunk: Buffer): number {
+    return this.#loader.push(chunk);
+  }
+
+  store(): void {
+    this.#loader.end();
+    this.#replica.replace(this.#database, this.#epochs, this.#change).then(
+      () => this.#onStored(null),
+      (error: Error) => this.#onStored(error),
+    );
   }
 }

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodePorts } from '../../../../client/io/node-ports.ts';
+import { findNeighbour } from '../../../../vip/kernel/address-conflict-probe.ts';
 import { CommandChild, IP } from '../../../../vip/kernel/io/command-child.ts';
 import { KernelAddresses } from '../../../../vip/kernel/kernel-addresses.ts';
-import { findNeighbour } from '../../../../vip/kernel/neighbour-probe.ts';
 import { AddressNetwork } from './address-network.ts';
 import { VIP, VIP6 } from './vip-programs.ts';
 import { virtualAddress } from './virtual-address.ts';

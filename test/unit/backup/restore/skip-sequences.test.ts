@@ -1,7 +1,7 @@
 /** A restore changes all znodes at once, and must not need their memory twice. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEQUENCE_MARGIN, skipSequences } from '../../../../backup/restore/skip-sequences.ts';
+import { SEQUENCE_MARGIN, skipSequences } from '../../../../backup/restore/new-history.ts';
 import * as make from '../../storage/tree-txns.ts';
 
 const NOTHING = { known: new Map(), lostHistoryCount: 0, replaced: null };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { VipPorts } from '../../../../cli/command/vip-ports.ts';
 import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
-import { nameMachines } from '../../../../cli/vip/machine-names.ts';
+import { nameMachines } from '../../../../cli/vip/lint.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { memoryFiles } from '../../../support/config-files.ts';
 import { KeptOutput, parseOkapi, runVipTool } from '../../../support/tool-run.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { skipSequences } from '../../../../backup/restore/skip-sequences.ts';
+import { skipSequences } from '../../../../backup/restore/new-history.ts';
 import {
   CreateMode,
   ErrorCode,

@@ -7,7 +7,7 @@ import {
   type RunnableLockSide,
   Semaphore,
 } from '../../../../client/recipes/index.ts';
-import { FifoGate } from '../../../../client/recipes/locks/fifo-gate.ts';
+import { FifoGate } from '../../../../client/recipes/locks/local-line.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { stageTest } from './stage.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { contendersOf, holdersOf } from '../../../../health/activity/lock-queue.ts';
+import { contendersOf, holdersOf } from '../../../../health/activity/read-owners.ts';
 
 const named = (prefix: string, number: number): string => prefix + String(number).padStart(10, '0');
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countActivity } from '../../../../history/reader/activity.ts';
+import { countActivity } from '../../../../history/reader/history-reader.ts';
 import type { Change, Gap } from '../../../../storage/history-types.ts';
 
 const deleteAt = (wallMs: number) => ({ kind: 'change', op: 'delete', wallMs }) as Change;

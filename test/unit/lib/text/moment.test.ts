@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { javaDateFormat } from '../../../../cli/data/shell/io/java-date.ts';
+import { javaDateFormat } from '../../../../cli/data/shell/io/run-shell.ts';
 import { parseTime, readMoment } from '../../../../lib/text/moment.ts';
 import { Random } from '../../../support/random.ts';
 

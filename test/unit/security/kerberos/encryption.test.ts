@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { decryptCts, encryptCts } from '../../../../security/kerberos/aes-cts.ts';
-import { checksum, decrypt, encrypt, randomKey } from '../../../../security/kerberos/encryption.ts';
+import {
+  checksum,
+  decrypt,
+  decryptCts,
+  encrypt,
+  encryptCts,
+  nFold,
+  randomKey,
+} from '../../../../security/kerberos/encryption.ts';
 import { ENCRYPTION_TYPES } from '../../../../security/kerberos/encryption-types.ts';
-import { nFold } from '../../../../security/kerberos/n-fold.ts';
 import { Random } from '../../../support/random.ts';
 import { inRepository } from '../../../support/repository.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parseConfig } from '../../../../config/config.ts';
-import { isTrustedAsClient } from '../../../../server/io/http/client-trust.ts';
+import { isTrustedAsClient } from '../../../../server/io/http/start-http.ts';
 import { issue, listOf } from '../../../support/pki.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 

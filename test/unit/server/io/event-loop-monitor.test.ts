@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EventLoopMonitor } from '../../../../server/io/event-loop-monitor.ts';
+import { EventLoopMonitor } from '../../../../server/io/node-process-metrics.ts';
 
 test('an idle loop is woken rarely, and closely watched again after a pause or under load', () => {
   let [nowMs, idleMs] = [0, 0];

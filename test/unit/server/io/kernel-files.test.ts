@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { KernelFiles } from '../../../../server/io/kernel-files.ts';
+import { KernelFiles } from '../../../../server/io/process-memory.ts';
 
 const skip = process.platform !== 'linux' && 'needs /proc';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { RecentTime } from '../../../../server/io/recent-time.ts';
+import { RecentTime } from '../../../../server/io/system-clock.ts';
 
 test('RecentTime reads the clock again after 32 uses, and in the next callback', async () => {
   let nowMs = 1;

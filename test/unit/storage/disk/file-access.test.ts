@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, chown, stat, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { systemEnvironment } from '../../../../cli/command/io/system-environment.ts';
-import { writeNewFile } from '../../../../cli/run/container/io/container-files.ts';
+import { writeNewFile } from '../../../../cli/run/container/io/container-process.ts';
 import { RollingFile } from '../../../../server/io/log/rolling-file.ts';
 import { closeFile, createFile } from '../../../../storage/disk/disk-promises.ts';
 import { replaceFile } from '../../../../storage/disk/replace-file.ts';

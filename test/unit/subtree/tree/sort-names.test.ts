@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import { finish } from '../../../../lib/steps.ts';
-import { decodeNames } from '../../../../server/ops/backend/child-names.ts';
+import { decodeNames } from '../../../../server/ops/backend/server-tree.ts';
 import { foldCase, resortNames, sortNames } from '../../../../subtree/tree/sort-names.ts';
 import { Random } from '../../../support/random.ts';
 

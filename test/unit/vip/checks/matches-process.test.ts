@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { matchesProcess } from '../../../../vip/checks/matches-process.ts';
+import { matchesProcess } from '../../../../vip/checks/checks.ts';
 
 type Match = Parameters<typeof matchesProcess>[0]['match'];
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseTableListing } from '../../../../vip/kernel/table-listing.ts';
+import { parseTableListing } from '../../../../vip/kernel/fence-commands.ts';
 import { Random } from '../../../support/random.ts';
 
 /** As nftables 0.9.8 and 1.0.6 print it. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unusedNeighbour } from '../../../../vip/kernel/announcer.ts';
 import { advertisementTarget } from '../../../../vip/kernel/neighbour-advertisement.ts';
-import { unusedNeighbour } from '../../../../vip/kernel/unused-neighbour.ts';
 
 const ADDRESS = {
   ip: '192.0.2.100',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { readThreadName, readThreadTimes } from '../../../../../cli/bench/io/thread-times.ts';
+import { readThreadName, readThreadTimes } from '../../../../../cli/bench/io/usage-meter.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
 test('readThreadTimes reads schedstat, and has a reason if that is not possible', async (t) => {

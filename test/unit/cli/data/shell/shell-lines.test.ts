@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completeLine } from '../../../../../cli/data/shell/complete-line.ts';
-import { javaDateFormat } from '../../../../../cli/data/shell/io/java-date.ts';
+import { javaDateFormat } from '../../../../../cli/data/shell/io/run-shell.ts';
 import { checkPromptLine } from '../../../../../cli/data/shell/prompt-guards.ts';
 import { splitPromptLine } from '../../../../../cli/data/shell/prompt-words.ts';
 import { maySave } from '../../../../../cli/data/shell/saved-lines.ts';

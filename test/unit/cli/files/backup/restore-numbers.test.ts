@@ -1,8 +1,8 @@
 /** What `okapi restore` takes from the history after the restored state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SEQUENCE_MARGIN } from '../../../../../backup/restore/new-history.ts';
 import { restoreWaitMs } from '../../../../../backup/restore/restore-session.ts';
-import { SEQUENCE_MARGIN } from '../../../../../backup/restore/skip-sequences.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
 import { Database } from '../../../../../storage/database.ts';
 import { loadSnapshotFile } from '../../../../../storage/snapshot/snapshot-loader.ts';

@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { textLogLine } from '../../../../../server/io/log/text-log.ts';
+import { textLogLine } from '../../../../../server/io/log/log.ts';
 
 test('textLogLine shows time, level, message and fields in one line', () => {
   const time = '2026-12-18T06:18:46.123Z';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LastFrame } from '../../../../../server/io/sockets/last-frame.ts';
+import { LastFrame } from '../../../../../server/io/sockets/tcp-transport.ts';
 import { Random } from '../../../../support/random.ts';
 
 const SEED_COUNT = 500;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MovableListener } from '../../../../../server/io/sockets/movable-listener.ts';
+import { MovableListener } from '../../../../../server/io/sockets/client-ports.ts';
 
 /** Returns a listener whose actions are recorded. Port 9 is unavailable. */
 function recorded(): { readonly listener: MovableListener; readonly done: string[] } {

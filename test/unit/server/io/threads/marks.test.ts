@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Marks } from '../../../../../server/io/threads/marks.ts';
+import { Marks } from '../../../../../server/io/threads/socket-threads.ts';
 
 test('all who ask while a mark is on its way wait for one later mark', async () => {
   let sentCount = 0;

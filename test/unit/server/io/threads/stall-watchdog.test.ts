@@ -4,7 +4,7 @@ import {
   CHECK_MS,
   StallWatchdog,
   type ThreadProgress,
-} from '../../../../../server/io/threads/stall-watchdog.ts';
+} from '../../../../../server/io/threads/socket-threads.ts';
 
 /** Returns the time of the first problem, and its text; null if there is none in five minutes. */
 function firstProblem(progressAt: (ms: number) => ThreadProgress): [number, string] | null {

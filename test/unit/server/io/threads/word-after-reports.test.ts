@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WordAfterReports } from '../../../../../server/io/threads/word-after-reports.ts';
+import { WordAfterReports } from '../../../../../server/io/threads/socket-threads.ts';
 import type { Transport } from '../../../../../server/ports.ts';
 
 /** Returns what the handler sees of a word whose connection ends while it waits for the reports. */

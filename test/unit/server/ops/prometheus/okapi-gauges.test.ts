@@ -6,8 +6,8 @@ import { ServerMetrics } from '../../../../../server/metrics/server-metrics.ts';
 import {
   type OkapiGaugeParts,
   showOkapiGauges,
+  TopClients,
 } from '../../../../../server/ops/prometheus/okapi-gauges.ts';
-import { TopClients } from '../../../../../server/ops/prometheus/top-clients.ts';
 import { Trend } from '../../../../../server/ops/prometheus/trend.ts';
 
 const MINUTE_MS = 60_000;

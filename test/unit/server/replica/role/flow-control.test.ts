@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../../protocol/op-code.ts';
-import { LeaderPace } from '../../../../../server/replica/role/leader/leader-pace.ts';
+import { LeaderPace } from '../../../../../server/replica/role/leader/leading-role.ts';
 import { create, read, setData } from '../../../../support/vectors/requests.ts';
 import { EnsembleScript } from '../../ensemble-script.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AttemptCounter } from '../../../../../vip/balancer/checks/attempt-counter.ts';
+import { AttemptCounter } from '../../../../../vip/balancer/checks/check-loop.ts';
 
 test('a check is bad after its retries, and the first result counts at once', () => {
   // Results of the attempts (+ and -), state after each, and delay before the next one.

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ipvsRules, parseIpvsRules } from '../../../../../vip/balancer/ipvs/ipvs-rules.ts';
 import { nftDifferences } from '../../../../../vip/balancer/nft/nft-differences.ts';
-import { serviceOf } from '../../../../../vip/balancer/pool.ts';
+import { serviceOf } from '../../../../../vip/balancer/service-monitor.ts';
 import type { VirtualServer } from '../../../../../vip/config/model.ts';
 import { loadText } from '../../../../support/config-files.ts';
 import { inRepository } from '../../../../support/repository.ts';

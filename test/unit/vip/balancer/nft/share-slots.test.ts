@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mixSlots, shareSlots } from '../../../../../vip/balancer/nft/share-slots.ts';
+import { mixSlots, shareSlots } from '../../../../../vip/balancer/nft/nft-schedule.ts';
 
 test('slots are divided by weight, in lowest terms', () => {
   assert.deepEqual(shareSlots([100, 0, 50]), {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { routingCommand, routingText } from '../../../../../vip/routing/routing-commands.ts';
+import { routingCommand, routingText } from '../../../../../vip/routing/kernel-routing.ts';
 import { loadText } from '../../../../support/config-files.ts';
 import { Random } from '../../../../support/random.ts';
 

@@ -6,7 +6,7 @@ import {
   type ServerLine,
 } from '../../../../../../election/membership/server-line.ts';
 import { addressText } from '../../../../../../health/address.ts';
-import { clientPortsOf } from '../../../../../../server/replica/role/joining/client-ports-of.ts';
+import { clientPortsOf } from '../../../../../../server/replica/role/joining/voter-data.ts';
 
 const PLAIN = { clientPort: 2181 };
 const TLS_ONLY = { clientPort: -1, secureClient: { port: 2281 } };

@@ -4,7 +4,7 @@ import {
   parseServerLine,
   type ServerLine,
 } from '../../../../../../election/membership/server-line.ts';
-import { haveSameQuorumAddresses } from '../../../../../../server/replica/role/leader/same-addresses.ts';
+import { haveSameQuorumAddresses } from '../../../../../../server/replica/role/leader/leader-members.ts';
 import { reconfig, startWith } from '../reconfig-script.ts';
 
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {

@@ -15,8 +15,8 @@ type Row = {
 };
 
 /**
- * Every four-letter word. `server/ops/admin/four-letter-word.ts` has the replies. A word is allowed by
- * default if it only reads, its cost does not grow with the data, and it shows only status
+ * Every four-letter word. `server/ops/admin/four-letter-word.ts` has the replies. A word is allowed
+ * by default if it only reads, its cost does not grow with the data, and it shows only status
  * information: no clients, paths or settings.
  *
  * deviates: the default of Apache ZooKeeper is `srvr` alone, with which the usual probes fail.

@@ -1,4 +1,6 @@
-/** Major versions of Node.js on which test/deploy/package runs a server and the tests of each patch. */
+/**
+ * Major versions of Node.js on which test/deploy/package runs a server and the tests of each patch.
+ */
 export const TESTED_MAJORS: readonly number[] = [20, 22, 23, 24, 26];
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Records what Apache ZooKeeper servers say on their election ports, into test/support/vectors/election:
- * see README.md.
+ * Records what Apache ZooKeeper servers say on their election ports, into
+ * test/support/vectors/election: see README.md.
  *
  *   ZOOKEEPER_CLASSPATH='lib/*' node dist/test/support/vectors/record-election.js
  */

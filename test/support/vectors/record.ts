@@ -1,5 +1,6 @@
 /**
- * Records what Apache ZooKeeper says and writes, into test/support/vectors/apache-<version>: see README.md.
+ * Records what Apache ZooKeeper says and writes, into test/support/vectors/apache-<version>: see
+ * README.md.
  *
  *   ZOOKEEPER_CLASSPATH='lib/*' node dist/test/support/vectors/record.js
  */

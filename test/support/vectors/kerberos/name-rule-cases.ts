@@ -1,6 +1,7 @@
 /**
  * Rules, a principal, and its short name with the default realm OKAPI.TEST; null if it has none.
- * `test/compat/security/kerberos-clients.test.ts` checks each row with Apache ZooKeeper's KerberosName.
+ * `test/compat/security/kerberos-clients.test.ts` checks each row with Apache ZooKeeper's
+ * KerberosName.
  */
 export const NAME_RULE_CASES: readonly (readonly [string, string, string | null])[] = [
   ['DEFAULT', 'alice@OKAPI.TEST', 'alice'],

@@ -1,4 +1,6 @@
-/** Runs of `okapi lock` that start no command. The others are in `system/e2e/lock-command.test.ts`. */
+/**
+ * Runs of `okapi lock` that start no command. The others are in `system/e2e/lock-command.test.ts`.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Lock, ReadWriteLock } from '../../../../../client/recipes/index.ts';

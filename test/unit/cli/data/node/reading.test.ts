@@ -1,4 +1,6 @@
-/** The commands that read znodes. `compat/commands/reading-commands.test.ts` has Apache ZooKeeper. */
+/**
+ * The commands that read znodes. `compat/commands/reading-commands.test.ts` has Apache ZooKeeper.
+ */
 
 import { IN_PROCESS } from '../../../../support/in-process-cli.ts';
 import { readingCases } from './reading-cases.ts';

@@ -140,7 +140,8 @@ test('mntr of a fresh server has the keys that Apache ZooKeeper has, with number
         return `${key} ${/^-?\d+$/.test(value) ? 'integer' : /^\d+\.\d+$/.test(value) ? 'double' : value}`;
       })
       .sort();
-  // The recording is of 3.9. test/compat/monitoring/op-counts.test.ts compares the keys that 3.10 adds.
+  // The recording is of 3.9. test/compat/monitoring/op-counts.test.ts compares the keys that 3.10
+  // adds.
   const shown = kinds(
     fourLetterWord('mntr', serving()).replace(/^zk_(op_count|ttl_node)_.*\n/gm, ''),
   );

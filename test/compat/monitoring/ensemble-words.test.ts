@@ -269,6 +269,8 @@ const BY_CHANCE: ReadonlySet<string> = new Set([
   'startup_snap_load_time',
   // Requests that had to wait there.
   'request_throttle_queue_time_ms',
+  // It is 0 as soon as one request takes less than a millisecond.
+  'min_latency',
 ]);
 
 /** Returns whether the metric has a key. It exists only when a value was counted for the key. */

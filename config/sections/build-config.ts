@@ -2,10 +2,22 @@ import type { QuorumConfig } from '../../election/membership/quorum-config.ts';
 import { listenHost } from '../../election/membership/server-line.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { validatePath } from '../../protocol/path.ts';
+import { incomingTrustStore } from '../../security/tls/tls-settings.ts';
 import { type ChosenMembers, chooseMembers, type MemberSources } from '../choose-members.ts';
-import type { AuditConfig, Config, EnsembleConfig, HttpConfig } from '../config-type.ts';
+import { Findings } from '../config-error.ts';
+import type {
+  AdminRestriction,
+  AdminTls,
+  AuditConfig,
+  Config,
+  ConnectionThrottleConfig,
+  EnsembleConfig,
+  HttpConfig,
+  KeeperConfig,
+} from '../config-type.ts';
 import { FOUR_LETTER_WORDS, wordsAllowed } from '../four-letter-words.ts';
 import type { GivenSetting } from '../given-settings.ts';
+import type { KeyName } from '../keys/keys.ts';
 import { UNKNOWN_PORT } from '../myid.ts';
 import type { Members } from '../read-members.ts';
 import { readWitnesses } from '../read-witnesses.ts';
@@ -13,15 +25,32 @@ import { readPeerSasl } from '../sasl/peer-sasl.ts';
 import { withSecurePort } from '../secure-port.ts';
 import type { Settings } from '../settings.ts';
 import { readAccess } from './build-access.ts';
-import { readAdmin, readAdminRestriction } from './build-admin.ts';
-import { readKeeper, readLimits } from './build-limits.ts';
-import { readClientTls, readPeerTls, readStandbyTls } from './build-tls.ts';
+import { readClientTls, readPeerTls, readStandbyTls, readTlsSettings } from './build-tls.ts';
 
 /** Sources of a Config. */
 export type ConfigSources = MemberSources & {
   readonly settings: Settings;
   readonly given: readonly GivenSetting[];
 };
+
+const INT_MAX = 0x7fff_ffff;
+/** Enough for a block of a KeeperMap, 65,409 rows, with values of 4 KB. */
+const KEEPER_RESPONSE_BYTES = 256 << 20;
+
+const AUTOPURGE_KEYS: readonly KeyName[] = [
+  'autopurge.snapRetainCount',
+  'autopurge.purgeInterval',
+  'autopurge.retainSizeInKb',
+];
+
+/** Keys whose presence shows that somebody wants the port of the AdminServer. */
+const ADMIN_KEYS = ['admin.enableServer', 'admin.serverPort', 'admin.serverAddress'] as const;
+/** Keys that ask for TLS on it. */
+const TLS_KEYS = ['admin.forceHttps', 'admin.portUnification', 'admin.needClientAuth'] as const;
+
+const EVERY_IPV6_ADDRESS = /^\[?[0:]*:[0:]*\]?$/;
+
+const CLOSED: AdminPort = { admin: null, adminTls: null };
 
 /** `*`, a host name with or without a dot before it, or an IPv6 address. */
 const ALLOWED_HOST = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
@@ -252,4 +281,138 @@ function checkAllowedHosts(settings: Settings): void {
     'write names without port or quotes, separated by commas; .example.org for all names below it, * for all';
   const message = `${key}=${settings.get(key)!.text} is not accepted: ${invalid} is no host name; ${remedy}`;
   settings.error('BAD_VALUE', key, message);
+}
+
+type AdminPort = Pick<HttpConfig, 'admin' | 'adminTls'>;
+
+/**
+ * Reads where the AdminServer listens, and how it uses TLS.
+ *
+ * deviates: Apache ZooKeeper opens port 8080 by default. Many other programs use that port, so the
+ * configuration must ask for it. The client ports have its commands, too, unless a setting
+ * restricts them.
+ */
+function readAdmin(settings: Settings): AdminPort {
+  const tlsKey = TLS_KEYS.find((name) => settings.value(name));
+  const isWanted = tlsKey !== undefined || ADMIN_KEYS.some((name) => settings.has(name));
+  if (!isWanted || !settings.value('admin.enableServer')) return CLOSED;
+  const host = settings.value('admin.serverAddress');
+  const admin = { host, port: settings.value('admin.serverPort') };
+  if (tlsKey === undefined) return { admin, adminTls: null };
+  const adminTls = readAdminTls(tlsKey, settings);
+  return adminTls === null ? CLOSED : { admin, adminTls };
+}
+
+/** Reads which setting, if any, disables the AdminServer or limits who reaches it. */
+function readAdminRestriction(settings: Settings): AdminRestriction | null {
+  const strict = (setting: string): AdminRestriction => ({ setting, isMetByTls: false });
+  if (!settings.value('admin.enableServer')) return strict('admin.enableServer=false');
+  const host = settings.value('admin.serverAddress');
+  if (host !== null && !EVERY_IPV6_ADDRESS.test(host)) return strict(`admin.serverAddress=${host}`);
+  // The client ports have another trust store than the AdminServer.
+  if (settings.value('admin.needClientAuth')) return strict('admin.needClientAuth=true');
+  if (!settings.value('admin.forceHttps')) return null;
+  return { setting: 'admin.forceHttps=true', isMetByTls: true };
+}
+
+/**
+ * Returns null, with an error, if a setting is missing or invalid.
+ *
+ * deviates: Apache's server starts then, without the AdminServer.
+ */
+function readAdminTls(cause: KeyName, settings: Settings): AdminTls | null {
+  const own = new Findings();
+  // As in Apache's JettyAdminServer, the separate stores apply only between members.
+  const {
+    clientKeyStore: _,
+    serverTrustStore: __,
+    ...files
+  } = readTlsSettings('ssl.quorum.', settings, own);
+  // deviates: Apache's server ignores this key without one of the other two.
+  const needsCertificate = settings.value('admin.needClientAuth');
+  const missing = [
+    ...(files.keyStore === null ? ['ssl.quorum.keyStore.location'] : []),
+    ...(files.trustStore === null && needsCertificate ? ['ssl.quorum.trustStore.location'] : []),
+  ];
+  const reasons = [
+    ...own.take(() => true).map(({ message }) => message),
+    ...missing.map((name) => `${name} is missing; add it`),
+  ];
+  if (reasons.length > 0) {
+    const text = `${cause}=true: the AdminServer cannot use TLS: ${reasons.join(', and ')}`;
+    settings.error('MISSING_KEY', cause, text);
+    return null;
+  }
+  return {
+    settings: files,
+    // Problems of these keys are reported where the client ports use them.
+    clientTrustStore: incomingTrustStore(readTlsSettings('ssl.', settings, new Findings())),
+    clientAuth: needsCertificate ? 'need' : 'none',
+    acceptsPlainText:
+      settings.value('admin.portUnification') && !settings.value('admin.forceHttps'),
+    reloadsFiles: settings.value('sslQuorumReloadCertFiles'),
+  };
+}
+
+/** Reads the limits whose values or defaults depend on other keys. */
+function readLimits(settings: Settings) {
+  const maxBuffer = settings.value('jute.maxbuffer');
+  const extra = settings.value('jute.maxbuffer.extrasize') ?? Math.max(1024, maxBuffer);
+  // An operator who has configured purging has sized the disk for it, so the default is off then.
+  const hasHistory =
+    settings.has('history.retainHours') || !AUTOPURGE_KEYS.some((name) => settings.has(name));
+  return {
+    // Java adds both values, up to its largest int (BinaryInputArchive).
+    juteMaxBufferExtraBytes: Math.min(extra, INT_MAX - maxBuffer),
+    maxWriteQueuePollMs:
+      settings.value('maxWriteQueuePollTime') ?? Math.floor(settings.value('flushDelay') / 3),
+    historyHours: (hasHistory && settings.value('history.retainHours')) || null,
+    connectionThrottle: readConnectionThrottle(settings),
+  };
+}
+
+/**
+ * Reads the connection throttle. With weights, tokens are multiplied by the weight of global
+ * sessions, and no weight is below that of local ones.
+ */
+function readConnectionThrottle(settings: Settings): ConnectionThrottleConfig {
+  const fields = settings.fields('connectionThrottle.');
+  const local = settings.value('connection_throttle_local_session_weight');
+  const global = Math.max(local, settings.value('connection_throttle_global_session_weight'));
+  const renew = Math.max(local, settings.value('connection_throttle_renew_session_weight'));
+  const perToken = fields.weightEnabled ? global : 1;
+  const tokens = settings.value('connection_throttle_tokens');
+  return {
+    ...fields,
+    tokens: tokens === null ? null : tokens * perToken,
+    fillCount: settings.value('connection_throttle_fill_count') * perToken,
+    globalSessionWeight: global,
+    renewSessionWeight: renew,
+  };
+}
+
+/** Reads what the server offers to ClickHouse, and the keys whose defaults ClickHouse changes. */
+function readKeeper(settings: Settings) {
+  const isEnabled = settings.value('clickhouse.enabled');
+  const isImplied = (name: KeyName): boolean => isEnabled && !settings.has(name);
+  const zone = 'clickhouse.availabilityZone';
+  if (!isEnabled && settings.value(zone) !== null) {
+    const text = `${zone} has no effect: without clickhouse.enabled=true there is no /keeper; set that key, or remove this one`;
+    settings.warn('DISABLED', zone, text);
+  }
+  const keeper: KeeperConfig = {
+    availabilityZone: settings.value(zone),
+    impliesTtl: isImplied('extendedTypesEnabled'),
+  };
+  return {
+    keeper: isEnabled ? keeper : null,
+    extendedTypesEnabled: settings.value('extendedTypesEnabled') || keeper.impliesTtl,
+    multiRead: {
+      // ClickHouse reads all rows of a block with one multiRead.
+      maxOps: isImplied('multiRead.maxOps') ? null : settings.value('multiRead.maxOps'),
+      maxResponseBytes: isImplied('multiRead.maxResponseBytes')
+        ? KEEPER_RESPONSE_BYTES
+        : settings.value('multiRead.maxResponseBytes'),
+    },
+  };
 }

@@ -1,12 +1,14 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { ApiVerdict } from '../../server/ops/http/api/ensemble-types.ts';
-import { canLogIn, isLoginOpen, me, meFailure } from '../api/caller.ts';
+import type { ApiMe } from '../../subtree/api/api-types.ts';
+import { canLogIn, isLoginOpen, me, meFailure, openLogin } from '../api/caller.ts';
 import { lostSinceMs } from '../api/client.ts';
 import { ensemble, isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { notLive } from '../api/events.ts';
 import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
+import { Command } from '../ui/command.tsx';
 import { Confirmations } from '../ui/confirm.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { Loading, Problem, Status, type Tone } from '../ui/notices.tsx';
@@ -14,7 +16,6 @@ import { marked } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { Toasts } from '../ui/toast.tsx';
 import { LoginButton, LoginDialog } from './login.tsx';
-import { LoginNeeded, needsLogin } from './login-needed.tsx';
 import { PathField } from './path-field.tsx';
 import { href, param, route, type Screen } from './router.ts';
 import { ThemeSwitch } from './theme.tsx';
@@ -191,6 +192,33 @@ function NoCaller(): VNode {
           <a href={href('ensemble')}>Show the ensemble</a>
         </p>
       )}
+    </div>
+  );
+}
+
+/** Returns whether the server would refuse everything that a screen shows. */
+function needsLogin(screen: Screen, { znodeAccess, historyAccess }: ApiMe): boolean {
+  return (screen === 'history' ? historyAccess : znodeAccess) === 'none';
+}
+
+/** Takes the place of such a screen. */
+function LoginNeeded(): VNode {
+  return (
+    <div class="page narrow">
+      <h1>Log in to see this</h1>
+      <p>
+        On a server’s machine, as its user or as root, this opens the console as an administrator:
+      </p>
+      <Command args={['console']} />
+      <p>
+        Or run <code>okapi token</code> there, and log in here with the token that it prints.
+      </p>
+      <p class="muted">A user and password give access to the znodes whose ACL names that user.</p>
+      <p>
+        <button type="button" class="button primary" onClick={openLogin}>
+          Log in
+        </button>
+      </p>
     </div>
   );
 }

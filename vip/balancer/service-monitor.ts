@@ -1,11 +1,17 @@
-import type { Command, RealServer, VipConfig, VirtualServer } from '../config/model.ts';
+import type {
+  Command,
+  HealthCheck,
+  RealServer,
+  VipConfig,
+  VirtualServer,
+} from '../config/model.ts';
 import { settingsKey } from '../config/settings-key.ts';
+import type { Mail } from '../notify/mail.ts';
 import type { MailQueue } from '../notify/mail-queue.ts';
 import type { NotifyFifos } from '../notify/notify-fifos.ts';
 import { NotifyScripts } from '../notify/notify-scripts.ts';
-import type { CheckPorts } from './checks/check-loop.ts';
+import type { CheckLoop, CheckPorts } from './checks/check-loop.ts';
 import { ServerHealth } from './checks/server-health.ts';
-import { checkText, quorumMail, quorumText, realServerMail } from './server-texts.ts';
 import { type PoolServer, type Service, serverName } from './service.ts';
 import { reportOf, type ServiceReport } from './service-report.ts';
 
@@ -317,4 +323,76 @@ function hasQuorum(
 ): boolean {
   if (hadQuorum) return weight > 0 && weight >= quorum - hysteresis;
   return weight >= quorum + hysteresis;
+}
+
+/** keepalived's words, for rules that match them in logs and mails. */
+
+/** Describes a new result of a check. @param server see `serverName` */
+function checkText({ check, isGood, detail }: CheckLoop, server: string): string {
+  if (isGood === true) return successText(check, server);
+  const { retry } = check;
+  return `${checkName(check)} on service ${server} failed after ${retry} retries: ${detail}`;
+}
+
+function successText(check: HealthCheck, server: string): string {
+  switch (check.kind) {
+    case 'tcp':
+      return `TCP connection to ${server} success.`;
+    case 'http':
+      return `Remote Web server ${server} succeed on service.`;
+    case 'smtp':
+      return `Remote SMTP server ${server} succeed on service.`;
+    case 'misc':
+      return `Misc check for ${server} by ${check.command.text} succeeded.`;
+  }
+}
+
+function checkName(check: HealthCheck): string {
+  if (check.kind === 'http') return check.isTls ? 'SSL_CHECK' : 'HTTP_CHECK';
+  return `${check.kind.toUpperCase()}_CHECK`;
+}
+
+/**
+ * Describes a gain or a loss of the quorum. @param weight sum of the weights of the healthy servers
+ */
+function quorumText(
+  isQuorate: boolean,
+  weight: number,
+  { quorum, hysteresis }: Pick<VirtualServer, 'quorum' | 'hysteresis'>,
+): string {
+  return isQuorate
+    ? `Gained quorum ${quorum}+${hysteresis}=${quorum + hysteresis} <= ${weight}`
+    : `Lost quorum ${quorum}-${hysteresis}=${quorum - hysteresis} > ${weight}`;
+}
+
+type MailFacts = {
+  readonly config: VipConfig;
+  readonly wallMs: number;
+  readonly isUp: boolean;
+};
+
+/** Returns the mail about a real server that has failed, or serves again. */
+function realServerMail(
+  names: { readonly server: string; readonly service: string },
+  failed: CheckLoop | null,
+  { config, wallMs, isUp }: MailFacts,
+): Mail {
+  const what = `Realserver ${names.server} of virtual server ${names.service}`;
+  return {
+    subject: `[${config.global.routerId}] ${what} - ${isUp ? 'UP' : 'DOWN'}`,
+    lines:
+      failed === null
+        ? ['=> CHECK succeed on service <=']
+        : ['=> CHECK failed on service <=', `Reason: ${failed.detail}`],
+    wallMs,
+  };
+}
+
+/** Returns the mail about a gain or a loss of the quorum. @param text see `quorumText` */
+function quorumMail(service: string, text: string, { config, wallMs, isUp }: MailFacts): Mail {
+  return {
+    subject: `[${config.global.routerId}] Virtualserver ${service} - ${isUp ? 'UP' : 'DOWN'}`,
+    lines: [`=> ${text} <=`],
+    wallMs,
+  };
 }

@@ -1,6 +1,7 @@
 import { access, constants, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
 import path from 'node:path';
+import { performance } from 'node:perf_hooks';
 import type { MemberAnswer } from '../../../health/member-answer.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { systemEnsemblePorts } from '../../connect/members/io/system-ensemble-ports.ts';
@@ -9,16 +10,25 @@ import type { Output } from '../../output/output.ts';
 import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
 import { type BenchCase, CLICKHOUSE_CASE, rowsOf } from '../cases.ts';
 import type { Sample } from '../figures.ts';
+import { Measurement } from '../measurement.ts';
 import { BenchTable, type ResultRow, remarksOf, rowJson, threadRemarksOf } from '../report.ts';
 import type { SourceOptions } from '../request-source.ts';
 import { SkippedCaseError } from '../skipped-case-error.ts';
 import { resultsSvg } from '../svg.ts';
 import { askMember, type BenchAccess, BenchTarget } from './bench-target.ts';
-import type { LoadContext } from './load-context.ts';
+import { callAt } from './call-at.ts';
+import { LoadConnection, SessionRefusedError } from './load-connection.ts';
+import { DRAIN_MS, type LoadContext } from './load-context.ts';
 import { runRequestLoad } from './request-load.ts';
-import { runSessionLoad } from './session-load.ts';
-import { readCpuTimeMs } from './usage-meter.ts';
+import { measureUsage, readCpuTimeMs } from './usage-meter.ts';
 import { runWatchLoad } from './watch-load.ts';
+
+const BUFFER_BYTES = 1024;
+/**
+ * Most sessions of a round. The operating system keeps the port of a closed connection for a
+ * minute, and has about 28,000.
+ */
+const MAX_SESSIONS = 8000;
 
 /** A higher load average means that other programs compete for the processors. */
 const HIGH_LOAD = 1;
@@ -236,4 +246,48 @@ export async function measureCase(
       );
     }
   }
+}
+
+/** Opens and closes sessions, `laneCount` at a time. An operation is both. */
+async function runSessionLoad(laneCount: number, context: LoadContext): Promise<Sample> {
+  const { address, rate, signal } = context;
+  const startMs = performance.now();
+  const measurement = new Measurement(context.windowAt(startMs));
+  const { window } = measurement;
+  let startedCount = 0;
+  const nextStartMs = (nowMs: number): number =>
+    rate === null ? nowMs : startMs + (startedCount * 1000) / rate;
+  const hasNext = (nowMs: number): boolean =>
+    startedCount < MAX_SESSIONS && nextStartMs(nowMs) < window.endMs;
+  const runLane = async (): Promise<void> => {
+    for (;;) {
+      signal.throwIfAborted();
+      const nowMs = performance.now();
+      if (!hasNext(nowMs) || nowMs > window.endMs + DRAIN_MS) return;
+      const sessionMs = nextStartMs(nowMs);
+      startedCount += 1;
+      if (sessionMs > nowMs) await new Promise<void>((resolve) => callAt(sessionMs, resolve));
+      const connection = await LoadConnection.open(address, BUFFER_BYTES);
+      await connection.close();
+      measurement.record(sessionMs, performance.now(), 1);
+    }
+  };
+  const usage = await measureUsage(window, context.process, async () => {
+    const results = await Promise.allSettled(Array.from({ length: laneCount }, runLane));
+    const failed = results.find((result) => result.status === 'rejected');
+    if (failed === undefined) return;
+    if (!(failed.reason instanceof SessionRefusedError)) throw failed.reason;
+    throw new SkippedCaseError('closed a connection instead of opening a session');
+  });
+  const endMs = performance.now();
+  for (; rate !== null && hasNext(endMs); startedCount++) {
+    measurement.abandon(nextStartMs(endMs), endMs);
+  }
+  return {
+    operationCount: measurement.operationCount,
+    elapsedMs: measurement.elapsedMs(startedCount < MAX_SESSIONS),
+    latencies: measurement.latencies,
+    unansweredCount: measurement.unansweredCount,
+    ...usage,
+  };
 }

@@ -1,11 +1,35 @@
-import { type Declaration, defineCommand } from '../../command/command.ts';
+import { isEphemeralNode, type NodeStat } from '../../../client/node-stat.ts';
+import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
+import { nameOf } from '../../../protocol/path.ts';
+import { parseId } from '../../command/arguments.ts';
+import {
+  type Declaration,
+  defineCommand,
+  type Options,
+  type Values,
+} from '../../command/command.ts';
+import { InvocationError } from '../../command/exit.ts';
+import { MOMENT_FORM, parseMoment } from '../../command/moment.ts';
+import type { WallClock } from '../../output/output.ts';
 import { shownPath } from '../../output/visible-text.ts';
-import { FIND_OPTIONS, findFilter } from './find-filter.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
-import { walkEntries } from './read-tree.ts';
+import { globPattern, regularExpression } from './patterns.ts';
+import { type WalkEntry, walkEntries } from './read-tree.ts';
 import { entryJson } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
+
+const FIND_OPTIONS = {
+  name: { value: 'pattern', describe: 'the name matches this glob pattern (*, ? and […])' },
+  iname: { value: 'pattern', describe: 'like --name, but case-insensitive' },
+  regex: { value: 'expression', describe: 'part of the path matches this regular expression' },
+  type: { value: 'kind', choices: ['ephemeral', 'persistent'], describe: 'znode type' },
+  owner: { value: 'session', describe: 'ephemeral znodes of this session' },
+  size: { value: 'bytes', describe: 'data size; +10k means larger, --size=-1M smaller' },
+  empty: { describe: 'no data and no children' },
+  since: { value: 'time', describe: `data last written at or after this time, ${MOMENT_FORM}` },
+  until: { value: 'time', describe: 'data last written at or before this time' },
+} as const satisfies Options;
 
 const TEXT = {
   name: 'find',
@@ -41,3 +65,67 @@ export const find = defineCommand(TEXT, async (args, context) => {
   });
   return visit.end();
 });
+
+/**
+ * Returns the test of {@link FIND_OPTIONS}. A znode that may not be read passes only conditions on
+ * its path.
+ *
+ * @throws InvocationError
+ */
+function findFilter(
+  args: Values<typeof FIND_OPTIONS>,
+  time: WallClock,
+): (entry: WalkEntry) => boolean {
+  const ofPath: ((path: string) => boolean)[] = [];
+  const ofStat: ((stat: NodeStat) => boolean)[] = [];
+  const given = (name: Exclude<keyof typeof args, 'empty'>, add: (text: string) => void): void => {
+    const text = args[name];
+    if (text !== null) add(text);
+  };
+  for (const [name, flags] of [
+    ['name', ''],
+    ['iname', 'i'],
+  ] as const) {
+    given(name, (text) => {
+      const pattern = globPattern(text, flags);
+      ofPath.push((path) => pattern.test(nameOf(path)));
+    });
+  }
+  given('regex', (text) => {
+    const pattern = regularExpression(text, '');
+    ofPath.push((path) => pattern.test(path));
+  });
+  given('type', (text) => ofStat.push((it) => isEphemeralNode(it) === (text === 'ephemeral')));
+  given('owner', (text) => {
+    const session = parseId(text, `--owner ${text}`, 'session id');
+    ofStat.push((it) => equalInt64(it.ephemeralOwner, session));
+  });
+  given('size', (text) => ofStat.push(sizeTest(text)));
+  if (args.empty) ofStat.push((it) => it.dataLength === 0 && it.numChildren === 0);
+  for (const [name, sign] of [
+    ['since', 1],
+    ['until', -1],
+  ] as const) {
+    given(name, (text) => {
+      const moment = parseMoment(text, `--${name}`, time, { allowsFuture: name === 'until' });
+      const order = (it: NodeStat): number =>
+        moment.kind === 'time' ? it.mtimeMs - moment.ms : compareInt64(it.mzxid, moment.zxid);
+      ofStat.push((it) => sign * order(it) >= 0);
+    });
+  }
+  return (entry) =>
+    ofPath.every((test) => test(entry.path)) &&
+    ofStat.every((test) => entry.kind === 'node' && test(entry.stat));
+}
+
+function sizeTest(text: string): (stat: NodeStat) => boolean {
+  const [, sign, number, unit = '', binary] =
+    /^([+-]?)(\d+(?:\.\d+)?)(?:([km])(i)?)?[bc]?$/i.exec(text) ?? [];
+  if (number === undefined) {
+    throw new InvocationError(`--size ${text}: expected bytes, as in 100, +10k or --size=-1M`);
+  }
+  const bytes =
+    Number(number) * (binary ? 1024 : 1000) ** ['', 'k', 'm'].indexOf(unit.toLowerCase());
+  const wanted = Number(`${sign}${sign === '' ? 0 : 1}`);
+  return ({ dataLength }) => Math.sign(dataLength - bytes) === wanted;
+}

@@ -1,9 +1,9 @@
 import type { Config } from '../../../config/config-type.ts';
 import { possibleClientTls } from '../../../config/secure-port.ts';
+import type { Id } from '../../../protocol/generated/data.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
 import { DigestProvider, type DigestProviderOptions } from './digest-provider.ts';
-import { EnsembleProvider } from './ensemble-provider.ts';
 import { IpProvider } from './ip-provider.ts';
 import { SaslProvider } from './sasl-provider.ts';
 import { X509Provider } from './x509-provider.ts';
@@ -54,4 +54,54 @@ export function aclProviders({ digest, x509, sasl }: SchemesConfig): Authenticat
 
 function isListed(name: string, { authProviders }: Config): boolean {
   return authProviders.some(({ scheme }) => scheme === name);
+}
+
+/**
+ * The scheme `ensemble`: a client presents the name of the ensemble that it expects. It proves no
+ * identity, and no ACL entry can have this scheme.
+ */
+class EnsembleProvider implements AuthenticationProvider {
+  readonly scheme = 'ensemble';
+  readonly authenticates = false;
+  readonly #names: readonly string[];
+  readonly #metrics: ServerMetrics;
+
+  /** @param names names of this ensemble; empty if every name is accepted */
+  constructor(names: readonly string[], metrics: ServerMetrics) {
+    this.#names = names;
+    this.#metrics = metrics;
+  }
+
+  expectsOther(data: Uint8Array | null): boolean {
+    if (data === null || data.length === 0 || this.#names.length === 0) {
+      this.#metrics.ensemble_auth_skip.add(1);
+      return false;
+    }
+    if (this.#names.includes(Buffer.from(data).toString('utf8'))) {
+      this.#metrics.ensemble_auth_success.add(1);
+      return false;
+    }
+    this.#metrics.ensemble_auth_fail.add(1);
+    return true;
+  }
+
+  authenticate(): readonly Id[] {
+    return [];
+  }
+
+  isValid(): boolean {
+    return false;
+  }
+
+  matches(): boolean {
+    return false;
+  }
+
+  keysMatching(): readonly string[] {
+    return [];
+  }
+
+  userName(id: string): string {
+    return id;
+  }
 }

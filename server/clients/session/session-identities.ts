@@ -3,7 +3,6 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Int64 } from 'jute-ts';
 import { incrementInt64 } from '../../../protocol/int64.ts';
 import type { SecretStore } from '../secrets/secret-store.ts';
-import { apachePassword } from './apache-password.ts';
 
 export type SessionIdentitiesOptions = {
   /** Top byte of the ids, which identifies this server. */
@@ -13,6 +12,16 @@ export type SessionIdentitiesOptions = {
   readonly keepsApachePasswords: boolean;
   readonly secrets: Pick<SecretStore, 'value' | 'issuesPasswords' | 'hasAllKeys'>;
 };
+
+/** Multiplier and modulus of the generator of java.util.Random, in halves of 24 bits. */
+const MULTIPLIER_HI = 0x5de;
+const MULTIPLIER_LO = 0xece66d;
+const HALF = 0x1000000;
+/**
+ * `superSecret` of ZooKeeperServer. It is public, so a password proves little more than that the
+ * client knows the session id.
+ */
+const SECRET = 0xb3415c00 | 0;
 
 /**
  * Second byte of the id of a session whose password derives from a key. The id is the only part of
@@ -99,4 +108,30 @@ export function firstSessionId(serverId: number, wallMs: number): Int64 {
   const id = { hi: ((serverId & 0xff) << 24) | high24, lo: (low16 << 16) | 0 };
   // ZOOKEEPER-2901: this value marks the owner of a container.
   return id.hi === (0x80000000 | 0) && id.lo === 0 ? { hi: id.hi, lo: 1 } : id;
+}
+
+/**
+ * Returns the 16-byte password that Apache's server gives a session. Everybody can compute it.
+ *
+ * The result is that of `new java.util.Random(id ^ secret).nextBytes`: each step of a 48-bit linear
+ * congruential generator yields one 32-bit word, low byte first. The state is stored in two halves
+ * of 24 bits, because a number cannot hold the product of two 48-bit numbers.
+ */
+export function apachePassword(sessionId: Int64): Buffer {
+  const seedLo = (sessionId.lo ^ SECRET) >>> 0;
+  const seedHi = sessionId.hi & 0xffff;
+  // The low 48 bits of the seed, scrambled with the multiplier.
+  let lo = (seedLo & 0xffffff) ^ MULTIPLIER_LO;
+  let hi = (((seedHi << 8) | (seedLo >>> 24)) & 0xffffff) ^ MULTIPLIER_HI;
+
+  const password = Buffer.alloc(16);
+  for (let offset = 0; offset < 16; offset += 4) {
+    const low = lo * MULTIPLIER_LO + 0xb;
+    const nextLo = low % HALF;
+    hi = (hi * MULTIPLIER_LO + lo * MULTIPLIER_HI + Math.floor(low / HALF)) % HALF;
+    lo = nextLo;
+    // The upper 32 of the 48 bits.
+    password.writeInt32LE((hi << 8) | (lo >>> 16) | 0, offset);
+  }
+  return password;
 }

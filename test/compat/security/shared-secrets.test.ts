@@ -4,7 +4,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../../client/index.ts';
-import { apachePassword } from '../../../server/clients/session/apache-password.ts';
+import { apachePassword } from '../../../server/clients/session/session-identities.ts';
 import { skipWithoutApache } from '../../support/apache-server.ts';
 import { buildRelease, LAST_RELEASE } from '../../support/earlier-release.ts';
 import { Ensemble, type EnsembleMember, type MemberKind } from '../../support/ensemble.ts';

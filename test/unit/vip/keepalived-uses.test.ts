@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findKeepalivedUses } from '../../../vip/machine/keepalived-uses.ts';
+import { findKeepalivedUses } from '../../../vip/machine/check-keepalived-uses.ts';
 
 const LINES: readonly (readonly [script: string, use: string | null])[] = [
   ['systemctl stop keepalived', 'stop unit'],

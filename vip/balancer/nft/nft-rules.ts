@@ -1,7 +1,15 @@
+import type { VirtualServer } from '../../config/model.ts';
 import type { Service } from '../service.ts';
-import { type NftContext, type NftService, protocolMatch } from './nft-parts.ts';
-import { routedService } from './nft-routed.ts';
-import { translatedService } from './nft-translated.ts';
+import {
+  addressType,
+  chainOf,
+  type NftContext,
+  type NftService,
+  nameOf,
+  protocolMatch,
+  rememberClient,
+} from './nft-parts.ts';
+import { scheduleRule } from './nft-schedule.ts';
 
 /** A table of nftables, by the names of its parts. */
 export type NftRules = {
@@ -15,6 +23,15 @@ export type NftChain = {
   readonly hook: string | null;
   readonly rules: readonly string[];
 };
+
+/** Time without a packet after which a connection is forgotten; the same as in IPVS. */
+const IDLE: Readonly<Record<VirtualServer['protocol'], string>> = {
+  TCP: '15m',
+  UDP: '5m',
+  SCTP: '15m',
+};
+/** The same for a connection that has not begun, or ends. */
+const CLOSING = '2m';
 
 /** Addresses that belong to this machine: a router passes on those of the present holder. */
 const LOCAL = 'fib daddr type local';
@@ -134,4 +151,113 @@ function nftService(service: Service, context: NftContext): NftService {
   return service.forwarding === 'DR'
     ? routedService(usable, context)
     : translatedService(usable, context);
+}
+
+/**
+ * DR: each packet is sent on as it is, but to the hardware address of its server, which has the
+ * virtual address, too, and answers the client itself. The kernel cannot track connections of which
+ * it sees one direction, so that a set for each server remembers them.
+ */
+function routedService(service: Service, { ip, isLocal }: NftContext): NftService {
+  const name = nameOf(service);
+  const { persistenceSeconds, protocol, fwmark, pool } = service;
+  const sets = new Map<string, string>();
+  const chains = new Map<string, readonly string[]>();
+  const key = `${ip} saddr . th sport`;
+  const members = pool.map((server) => ({ server, chain: chainOf(name, server) }));
+  const closing = `${name}-closing`;
+  const hasTcp = protocol === 'TCP' || fwmark !== undefined;
+  if (hasTcp) sets.set(closing, `${addressType(ip)} . inet_service`);
+  for (const { server, chain } of members) {
+    const connections = `${chain}-connections`;
+    sets.set(connections, `${addressType(ip)} . inet_service`);
+    if (persistenceSeconds !== null) sets.set(`${chain}-clients`, addressType(ip));
+    const renewFor = (idle: string): string => `update @${connections} { ${key} timeout ${idle} }`;
+    const renew = renewFor(IDLE[protocol]);
+    const renewShortly = renewFor(CLOSING);
+    // A port can be used again soon after its last connection, whose end is in the set `closing`.
+    const tcp = [
+      `tcp flags & (fin | rst) != 0x0 add @${closing} { ${key} timeout ${CLOSING} }`,
+      `tcp flags & (fin | syn | rst) != 0x0 ${renewShortly}`,
+      `tcp flags & syn != 0x0 ${key} @${closing} ${renew}`,
+      `tcp flags & (fin | syn | rst) == 0x0 ${key} != @${closing} ${renew}`,
+    ];
+    chains.set(chain, [
+      ...rememberClient(chain, service, ip),
+      ...(hasTcp ? tcp : [renew]),
+      ...(fwmark === undefined ? [] : [`meta l4proto != tcp ${renewFor(IDLE.UDP)}`]),
+      ...(isLocal(server.ip) ? ['accept'] : [`dup to ${server.ip}`, 'drop']),
+    ]);
+  }
+  const targets = members.map(({ chain }) => chain);
+  const schedule = scheduleRule(service, targets, ip);
+  chains.set(name, [
+    ...targets.map((chain) => `${key} @${chain}-connections goto ${chain}`),
+    ...(persistenceSeconds === null
+      ? []
+      : targets.map((chain) => `${ip} saddr @${chain}-clients goto ${chain}`)),
+    ...(schedule === null ? [] : [schedule]),
+  ]);
+  return {
+    sets,
+    chains,
+    onPacket: name,
+    onConnection: null,
+    isEmpty: schedule === null,
+    errorReceivers: pool.filter((it) => !isLocal(it.ip)).map((it) => it.ip),
+  };
+}
+
+/**
+ * NAT: the first packet of a connection chooses a server, and the kernel translates the later
+ * packets. Each packet of a client renews the time for which it stays on its server.
+ */
+function translatedService(service: Service, { ip }: NftContext): NftService {
+  const name = nameOf(service);
+  const { persistenceSeconds, fwmark, pool } = service;
+  const chains = new Map<string, readonly string[]>();
+  const members = pool.map((server) => ({ server, chain: chainOf(name, server) }));
+  for (const { server, chain } of members) {
+    // The loopback address is none for packets from outside: the virtual one stays.
+    const target = isLoopback(server.ip) ? service.ip : server.ip;
+    const host = target.includes(':') ? `[${target}]` : target;
+    const port = server.port === 0 ? '' : `:${server.port}`;
+    // A mark names no virtual address.
+    const own = port === '' ? 'accept' : `redirect to ${port}`;
+    const isOwn = fwmark !== undefined && isLoopback(server.ip);
+    const verdict = isOwn ? own : `dnat to ${port === '' ? target : host + port}`;
+    chains.set(chain, [
+      ...rememberClient(chain, service, ip),
+      `${protocolMatch(service)} ${verdict}`,
+    ]);
+  }
+  const schedule = scheduleRule(
+    service,
+    members.map(({ chain }) => chain),
+    ip,
+  );
+  const known = members.map(({ chain }) => `${ip} saddr @${chain}-clients`);
+  const isPersistent = persistenceSeconds !== null;
+  const returning = members.map(({ chain }, at) => `${known[at]} goto ${chain}`);
+  chains.set(name, [...(isPersistent ? returning : []), ...(schedule === null ? [] : [schedule])]);
+  if (isPersistent) {
+    chains.set(
+      `${name}-packet`,
+      members.map(({ chain }, at) => `${known[at]} ${rememberClient(chain, service, ip)[0]}`),
+    );
+  }
+  return {
+    sets: new Map(
+      isPersistent ? members.map((it) => [`${it.chain}-clients`, addressType(ip)]) : [],
+    ),
+    chains,
+    onPacket: isPersistent ? `${name}-packet` : null,
+    onConnection: name,
+    isEmpty: schedule === null,
+    errorReceivers: [],
+  };
+}
+
+function isLoopback(ip: string): boolean {
+  return ip.startsWith('127.') || ip === '::1';
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { CLIENT_SASL } from '../../../../protocol/client-sasl.ts';
-import { DigestMd5Client } from '../../../../security/sasl/digest-md5/digest-md5-client.ts';
+import { DigestMd5Client } from '../../../../security/sasl/digest-md5/digest-md5-login.ts';
 import { DigestMd5Server } from '../../../../security/sasl/digest-md5/digest-md5-server.ts';
 import { SaslError } from '../../../../security/sasl-error.ts';
 import { accepts, type Target } from '../target.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RESTORE_SESSION } from '../../../../backup/restore/restore-session.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
-import { apachePassword } from '../../../../server/clients/session/apache-password.ts';
+import { apachePassword } from '../../../../server/clients/session/session-identities.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';

@@ -7,7 +7,7 @@ import { FollowedFile } from '../../../../lib/io/followed-file.ts';
 import { CLIENT_SASL } from '../../../../protocol/client-sasl.ts';
 import { DIGEST_MODULE } from '../../../../security/jaas-file.ts';
 import { KERBEROS_MODULE } from '../../../../security/kerberos/login-options.ts';
-import { DigestMd5Client } from '../../../../security/sasl/digest-md5/digest-md5-client.ts';
+import { DigestMd5Client } from '../../../../security/sasl/digest-md5/digest-md5-login.ts';
 import { SaslExchanges } from '../../../../server/clients/auth/sasl-exchanges.ts';
 import { followSaslCredentials } from '../../../../server/io/sasl-credentials.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDirectives } from '../../../../../security/sasl/digest-md5/digest-directives.ts';
-import { DigestMd5Client } from '../../../../../security/sasl/digest-md5/digest-md5-client.ts';
+import { DigestMd5Client } from '../../../../../security/sasl/digest-md5/digest-md5-login.ts';
 import { DigestMd5Server } from '../../../../../security/sasl/digest-md5/digest-md5-server.ts';
 import { digestResponse } from '../../../../../security/sasl/digest-md5/digest-response.ts';
 import { SaslError } from '../../../../../security/sasl-error.ts';

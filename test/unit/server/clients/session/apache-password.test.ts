@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64FromHex } from '../../../../../protocol/int64.ts';
-import { apachePassword } from '../../../../../server/clients/session/apache-password.ts';
+import { apachePassword } from '../../../../../server/clients/session/session-identities.ts';
 
 /** From a JVM: `new Random(id ^ 0xB3415C00L).nextBytes(new byte[16])`. */
 const VECTORS: readonly (readonly [id: string, password: string])[] = [

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { ConnectResponse } from '../../../../../protocol/client-codec.ts';
 import { int64ToHex } from '../../../../../protocol/int64.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
-import { apachePassword } from '../../../../../server/clients/session/apache-password.ts';
+import { apachePassword } from '../../../../../server/clients/session/session-identities.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../../sim/network-client.ts';
 import { handshakeFrame, requestFrame } from '../../../../support/frames.ts';

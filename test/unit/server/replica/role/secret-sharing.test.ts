@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { LearnerHandler } from '../../../../../election/zab/learner-handler.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
-import { apachePassword } from '../../../../../server/clients/session/apache-password.ts';
+import { apachePassword } from '../../../../../server/clients/session/session-identities.ts';
 import { encodeSessionKeys } from '../../../../../storage/metadata/session-keys.ts';
 import { type Credentials, EnsembleScript } from '../../ensemble-script.ts';
 import { line, reconfig, serve, startWith } from './reconfig-script.ts';

@@ -2,7 +2,7 @@ import { deepEqual } from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { type PeerInstance, PeerSocket } from '../../../../../vip/lease/io/peer-socket.ts';
+import { type PeerInstance, PeerSocket } from '../../../../../vip/lease/io/peer-sockets.ts';
 import { skipWithoutAddresses } from '../../../../support/loopback.ts';
 import { limitOfWine } from '../../../../support/platform.ts';
 

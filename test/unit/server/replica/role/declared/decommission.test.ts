@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { Decommission } from '../../../../../../server/replica/role/declared/decommission.ts';
+import { Decommission } from '../../../../../../server/replica/role/declared/declared-members.ts';
 import { configOf, empty, looking, probeRound, serving, upTo } from '../joining/reports.ts';
 
 test('a stop is a restart if the server is declared, all stop, or the size stays unreadable', () => {

@@ -7,7 +7,7 @@ import {
   type DigestSamples,
   formatSamples,
   parseSamples,
-} from '../../../../../../server/replica/role/digests/digest-samples.ts';
+} from '../../../../../../server/replica/role/digests/digest-comparison.ts';
 import { Random } from '../../../../../support/random.ts';
 
 /** Returns samples from digests by counter. */

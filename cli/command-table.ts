@@ -24,6 +24,12 @@ const NETWORK: SystemNeed = {
   remedy: 'run it on Linux',
 };
 
+// Modules that have several commands.
+const control = () => import('./run/control/io/run-control.ts');
+const service = () => import('./run/service/io/run-service.ts');
+const secure = () => import('./secure/io/run-secure.ts');
+const quota = () => import('./data/write/quota.ts');
+
 /** All commands of `okapi`. */
 export const COMMAND_TABLE: CommandTable = {
   sections: [
@@ -32,47 +38,13 @@ export const COMMAND_TABLE: CommandTable = {
       topic: 'ensemble',
       commands: [
         row('server', 'run a server in the foreground', () => import('./run/io/server-command.ts')),
-        row(
-          'start',
-          'start a server in the background',
-          () => import('./run/control/io/run-control.ts'),
-          SIGNALS,
-        ),
-        row(
-          'stop',
-          'stop a server and wait for it to exit',
-          () => import('./run/control/io/run-control.ts'),
-          SIGNALS,
-        ),
-        row(
-          'restart',
-          'stop a server and start it again',
-          () => import('./run/control/io/run-control.ts'),
-          SIGNALS,
-        ),
-        row(
-          'start-foreground',
-          'like server, for scripts that use zkServer.sh',
-          () => import('./run/control/io/run-control.ts'),
-        ),
-        row(
-          'service install',
-          'install a server as a systemd service',
-          () => import('./run/service/io/run-service.ts'),
-          INSTALLATION,
-        ),
-        row(
-          'service uninstall',
-          'remove the systemd service',
-          () => import('./run/service/io/run-service.ts'),
-          SYSTEMD,
-        ),
-        row(
-          'service check',
-          'check for a conflicting server',
-          () => import('./run/service/io/run-service.ts'),
-          SYSTEMD,
-        ),
+        row('start', 'start a server in the background', control, SIGNALS),
+        row('stop', 'stop a server and wait for it to exit', control, SIGNALS),
+        row('restart', 'stop a server and start it again', control, SIGNALS),
+        row('start-foreground', 'like server, for scripts that use zkServer.sh', control),
+        row('service install', 'install a server as a systemd service', service, INSTALLATION),
+        row('service uninstall', 'remove the systemd service', service, SYSTEMD),
+        row('service check', 'check for a conflicting server', service, SYSTEMD),
         row(
           'status',
           'show whether a server or ensemble is serving clients',
@@ -150,13 +122,9 @@ export const COMMAND_TABLE: CommandTable = {
           () => import('./data/write/io/wait.ts'),
         ),
         row('acl', 'print or replace the ACLs of znodes', () => import('./data/write/acl.ts')),
-        row('quota', 'show the quotas of subtrees', () => import('./data/write/quota.ts')),
-        row(
-          'quota set',
-          'limit the znodes or bytes of a subtree',
-          () => import('./data/write/quota.ts'),
-        ),
-        row('quota delete', 'remove quota limits', () => import('./data/write/quota.ts')),
+        row('quota', 'show the quotas of subtrees', quota),
+        row('quota set', 'limit the znodes or bytes of a subtree', quota),
+        row('quota delete', 'remove quota limits', quota),
         row('delete', 'delete a znode, or a whole subtree', () => import('./data/write/rm.ts')),
         row(
           'auth explain',
@@ -232,31 +200,11 @@ export const COMMAND_TABLE: CommandTable = {
       title: 'Secure an ensemble with TLS',
       topic: 'ensemble',
       commands: [
-        row(
-          'secure',
-          'generate certificates, a token and configuration files',
-          () => import('./secure/io/run-secure.ts'),
-        ),
-        row(
-          'secure add-member',
-          'generate the files for an additional member',
-          () => import('./secure/io/run-secure.ts'),
-        ),
-        row(
-          'secure add-client',
-          'generate the files for a client',
-          () => import('./secure/io/run-secure.ts'),
-        ),
-        row(
-          'secure renew',
-          'rotate certificates before they expire',
-          () => import('./secure/io/run-secure.ts'),
-        ),
-        row(
-          'secure revoke',
-          'revoke the certificates of a member or a client',
-          () => import('./secure/io/run-secure.ts'),
-        ),
+        row('secure', 'generate certificates, a token and configuration files', secure),
+        row('secure add-member', 'generate the files for an additional member', secure),
+        row('secure add-client', 'generate the files for a client', secure),
+        row('secure renew', 'rotate certificates before they expire', secure),
+        row('secure revoke', 'revoke the certificates of a member or a client', secure),
       ],
     },
     {

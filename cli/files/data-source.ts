@@ -7,6 +7,7 @@ import {
   type SystemProperties,
 } from '../../config/config.ts';
 import { type ConfigPorts, loadConfig } from '../../config/load-config.ts';
+import { hasCode } from '../../lib/error-code.ts';
 import { withoutSlash } from '../../lib/file-path.ts';
 import type { DiskPorts } from '../command/disk-ports.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
@@ -51,7 +52,7 @@ export async function findDataSource(
   const names = await namesIn(place, ports);
   if (names !== null) {
     const logs = (await readReplacedFacts(withoutSlash(place), ports))?.dataLogDir ?? null;
-    return fromDirectory(place, names, { ...options, dataLogDir: options.dataLogDir ?? logs });
+    return fromDirectory(place, names, options.dataLogDir ?? logs);
   }
   const text = await readConfigText(place, ports);
   if (options.dataLogDir !== undefined && options.dataLogDir !== null) {
@@ -67,13 +68,8 @@ export async function findDataSource(
   return { dataDir, dataLogDir, config, warnings, notApplicable, startProblems };
 }
 
-function fromDirectory(
-  place: string,
-  names: readonly string[],
-  options: DataSourceOptions,
-): DataSource {
-  const dir = withoutSlash(place);
-  const isVersion = basename(dir) === VERSION_DIRECTORY;
+function fromDirectory(place: string, names: readonly string[], logs: string | null): DataSource {
+  const isVersion = basename(withoutSlash(place)) === VERSION_DIRECTORY;
   if (!isVersion && !names.includes(VERSION_DIRECTORY)) {
     const holdsFiles = names.some((name) => /^(log|snapshot)\./.test(name));
     throw new CommandError(
@@ -82,13 +78,11 @@ function fromDirectory(
         : `${place} is not the data directory of a server: it has no ${VERSION_DIRECTORY}; name dataDir or zoo.cfg`,
     );
   }
-  const dataDir = isVersion ? dirname(dir) : dir;
-  const logs = options.dataLogDir ?? null;
-  const dataLogDir = logs === null ? dataDir : logDirOf(logs);
+  const [dataDir, dataLogDir] = [aboveVersion(place), aboveVersion(logs ?? place)];
   return { dataDir, dataLogDir, config: null, warnings: [], notApplicable: [], startProblems: [] };
 }
 
-function logDirOf(place: string): string {
+function aboveVersion(place: string): string {
   const dir = withoutSlash(place);
   return basename(dir) === VERSION_DIRECTORY ? dirname(dir) : dir;
 }
@@ -102,7 +96,7 @@ export async function namesIn(
     const entries = await disk.listDirectory(place);
     return entries === null ? null : entries.map((entry) => entry.name);
   } catch (error) {
-    if ((error as { code?: unknown }).code === 'ENOTDIR') return null;
+    if (hasCode(error, 'ENOTDIR')) return null;
     throw error;
   }
 }

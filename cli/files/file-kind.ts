@@ -1,3 +1,4 @@
+import { hasCode } from '../../lib/error-code.ts';
 import { withOpenFile } from '../../storage/disk/read-file.ts';
 import type { Disk } from '../../storage/ports.ts';
 import { SNAPPY_MAGIC } from '../../storage/snapshot/snappy-stream.ts';
@@ -13,9 +14,8 @@ export async function fileKindOf(path: string, disk: Disk): Promise<FileKind> {
   try {
     await withOpenFile(disk, path, (file) => file.read(start, 0, start.length, 0));
   } catch (error) {
-    const { code } = error as { code?: unknown };
-    if (code === 'EISDIR') return 'directory';
-    if (code === 'ENOENT' || code === 'ENOTDIR') return 'missing';
+    if (hasCode(error, 'EISDIR')) return 'directory';
+    if (hasCode(error, 'ENOENT', 'ENOTDIR')) return 'missing';
     throw error;
   }
   if (start.toString('latin1', 0, 4) === 'ZKLG') return 'txn log';

@@ -1,13 +1,10 @@
 import type { Int64 } from 'jute-ts';
+import { hasCode } from '../../lib/error-code.ts';
 import { withoutSlash } from '../../lib/file-path.ts';
 import { INT64_ZERO, int64Key } from '../../protocol/int64.ts';
 import type { Database } from '../../storage/database.ts';
 import { checkpointDirectory, type DataDirectories } from '../../storage/files/data-directories.ts';
-import {
-  type LoadedDatabase,
-  type LoadPorts,
-  loadDatabase,
-} from '../../storage/recovery/load-database.ts';
+import { type LoadedDatabase, loadDatabase } from '../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { RetentionHold } from '../../storage/retention/retention-hold.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
@@ -143,8 +140,7 @@ async function placeHold(snapDir: string, ports: DiskPorts): Promise<RetentionHo
   try {
     return await RetentionHold.place(options, ports.disk);
   } catch (error) {
-    const { code } = error as { code?: unknown };
-    if (code === 'EACCES' || code === 'EPERM' || code === 'EROFS') return null;
+    if (hasCode(error, 'EACCES', 'EPERM', 'EROFS')) return null;
     throw error;
   }
 }
@@ -157,7 +153,14 @@ async function loadUntilStable(
   options: LoadDataOptions & { readonly user: string | null },
   ports: DiskPorts,
 ): Promise<LoadedDatabase> {
-  const { user } = options;
+  const { user, withoutDigest, upTo = null } = options;
+  const tree = treeOptionsOf(source, ports);
+  const wanted = {
+    directories: dataDirectoriesOf(source),
+    tree: withoutDigest === true ? { ...tree, digestEnabled: false } : tree,
+    trustEmptySnapshot: source.config?.trustEmptySnapshot ?? false,
+    upTo,
+  };
   let lastProblem = '';
   for (let attempt = 1; ; attempt++) {
     const checkpoints = ports.checkpoints(checkpointDirectory(source.dataDir), {
@@ -165,7 +168,7 @@ async function loadUntilStable(
       isUnused: user === null,
     });
     try {
-      return await loadOnce(source, options, { ...ports, checkpoints });
+      return await loadDatabase(wanted, { ...ports, checkpoints });
     } catch (error) {
       const problem = (error as Error).message;
       const mayPass = user === null ? mayBeChanging(error) : mayBeChanging(error) || isGap(error);
@@ -177,28 +180,13 @@ async function loadUntilStable(
   }
 }
 
-function loadOnce(
-  source: DataSource,
-  { withoutDigest, upTo = null }: LoadDataOptions,
-  ports: LoadPorts & Pick<DiskPorts, 'hashSeed'>,
-): Promise<LoadedDatabase> {
-  const tree = treeOptionsOf(source, ports);
-  const options = {
-    directories: dataDirectoriesOf(source),
-    tree: withoutDigest === true ? { ...tree, digestEnabled: false } : tree,
-    trustEmptySnapshot: source.config?.trustEmptySnapshot ?? false,
-    upTo,
-  };
-  return loadDatabase(options, ports);
-}
-
 /**
  * Whether the error can be due to a log that is being written, or to a purged file. Apache's
  * servers do not lock their directory, so this applies without a known server, too.
  */
 function mayBeChanging(error: unknown): boolean {
   if (error instanceof RecoveryError) return error.code === 'DAMAGED_LOG';
-  return (error as { code?: unknown }).code === 'ENOENT';
+  return hasCode(error, 'ENOENT');
 }
 
 /** Whether a server can have written files between the listing and the read. */

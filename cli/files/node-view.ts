@@ -3,6 +3,7 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { int64Key, int64ToNumber } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import type { Lifetime } from '../../storage/history-types.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
 import {
   dataOf,
   OPEN_ACL_KEY,
@@ -73,6 +74,22 @@ export function treePathOf(node: SnapshotNode): string {
   return node.pathBytes === 0 ? '/' : pathOf(node);
 }
 
+/** Number of nodes between two points at which the output can drain. */
+export const STEP_NODES = 4096;
+
+/** Calls `visit` with each znode of a tree, and its slot. */
+export function visitNodes(
+  tree: DataTree,
+  visit: (node: SnapshotNode, slot: number) => void,
+): void {
+  const cut = tree.beginCut('all', {
+    node: (image) => visit(image, tree.findBytes(image.bytes, image.pathAt, image.pathBytes)),
+    removed: () => {},
+  });
+  while (!cut.step(STEP_NODES));
+  cut.keep();
+}
+
 export type NodeViewOptions = {
   readonly tables: SnapshotTables;
   readonly time: WallClock;
@@ -98,7 +115,8 @@ export function nodeText(node: SnapshotNode, { tables, time, withData }: NodeVie
     `ctime ${time.format(int64ToNumber(stat.ctime))}`,
     `mtime ${time.format(int64ToNumber(stat.mtime))}`,
   ];
-  if (!isOpenAcl(acl)) parts.push(`acl ${aclOrUnknown(acl, node)}`);
+  if (acl === null) parts.push(`acl not in the snapshot (key ${node.aclKey})`);
+  else if (!isOpenAcl(acl)) parts.push(`acl ${aclText(acl)}`);
   if (withData) parts.push(`data ${dataText(data)}`);
   return parts.join('  ');
 }
@@ -144,8 +162,4 @@ export function nodeJson(
     ephemeralOwner: hexText(stat.ephemeralOwner),
     acl: acl === null ? null : aclText(acl),
   };
-}
-
-function aclOrUnknown(acl: readonly ACL[] | null, { aclKey }: SnapshotNode): string {
-  return acl === null ? `not in the snapshot (key ${aclKey})` : aclText(acl);
 }

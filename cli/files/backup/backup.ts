@@ -10,6 +10,7 @@ import {
   newestZxid,
   piecesText,
 } from '../../../backup/store/manifest.ts';
+import { hasCode } from '../../../lib/error-code.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import {
   closeFile,
@@ -59,9 +60,10 @@ async function verify(args: BackupArguments, ports: DiskPorts): Promise<Exit> {
   const ofAuthors =
     store instanceof FolderStore ? await verifyAuthors(store.version, ports.disk) : [];
   const found = { ...ofData, problems: [...ofData.problems, ...ofAuthors] };
-  if (args.json) ports.out.json(verificationJson(found));
+  const { manifest, files, problems } = found;
+  if (args.json) ports.out.json({ files: files.length, pieces: piecesText(manifest), problems });
   else for (const line of verificationLines(found)) ports.out.line(line);
-  return found.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+  return problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
 }
 
 async function once(
@@ -143,7 +145,7 @@ function mayPass(error: unknown, { hasRun }: { readonly hasRun: boolean }): bool
   if (error instanceof RecoveryError) return true;
   if (error instanceof BackupError)
     return error.code !== 'UNUSABLE' && (hasRun || error.code !== 'OTHER_WRITER');
-  return PASSING_ERRORS.includes(String((error as { code?: unknown }).code));
+  return hasCode(error, 'ENOSPC', 'EDQUOT', 'EIO', 'ENOENT', 'ESTALE', 'EROFS');
 }
 
 /**
@@ -152,7 +154,6 @@ function mayPass(error: unknown, { hasRun }: { readonly hasRun: boolean }): bool
 const FIRST_RETRY_MS = 1000;
 /** Keeps runs that outlast their interval from taking a whole CPU. */
 const MIN_PAUSE_MS = 1000;
-const PASSING_ERRORS: readonly string[] = ['ENOSPC', 'EDQUOT', 'EIO', 'ENOENT', 'ESTALE', 'EROFS'];
 
 /** Waits for `ms`. Resolves with whether a signal arrived meanwhile. */
 function isStopped(ms: number, stop: AbortSignal, { clock }: DiskPorts): Promise<boolean> {
@@ -220,8 +221,4 @@ function verificationLines({ manifest, files, problems }: Verification): string[
     '',
     `${toPlural(files.length, 'file')}: ${verdict}`,
   ];
-}
-
-function verificationJson({ manifest, files, problems }: Verification): unknown {
-  return { files: files.length, pieces: piecesText(manifest), problems };
 }

@@ -75,14 +75,8 @@ export async function findPoint(
   if (manifest !== null && newest === null) {
     throw new CommandError(`the backup ${name} is empty; run okapi backup first`);
   }
-  switch (target.kind) {
-    case 'newest':
-      return { zxid: newest, notes: [] };
-    case 'zxid':
-      return { zxid: target.zxid, notes: [] };
-    case 'time':
-      return pointAtTime(target.ms, context);
-  }
+  if (target.kind === 'time') return pointAtTime(target.ms, context);
+  return { zxid: target.kind === 'zxid' ? target.zxid : newest, notes: [] };
 }
 
 /** Finds the last txn that is not later than a time. */

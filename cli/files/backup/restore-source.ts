@@ -207,30 +207,20 @@ async function load(
   { zxid }: RestorePoint,
   ports: DiskPorts,
 ): Promise<LoadedData> {
-  const loaded = await loadUpTo(source, zxid, ports);
+  const loaded = await loadData(source, ports, { placesHold: true, upTo: zxid }).catch((error) => {
+    const isBefore = error instanceof RecoveryError && error.code === 'NO_SNAPSHOT';
+    if (!isBefore || zxid === null) throw error;
+    const { snapDir } = dataDirectoriesOf(source);
+    throw new CommandError(
+      `cannot restore zxid ${hexText(zxid)}: it is before the oldest state in ${snapDir} (${error.problem}); name a later zxid, or another backup`,
+      { cause: error },
+    );
+  });
   const last = loaded.database.lastProcessedZxid;
   if (zxid === null || equalInt64(zxid, last)) return loaded;
   throw new CommandError(
     `${source.dataDir} has no txn ${hexText(zxid)}; the last one before it is ${hexText(last)}; okapi txnlog dump lists all txns`,
   );
-}
-
-async function loadUpTo(
-  source: DataSource,
-  upTo: RestorePoint['zxid'],
-  ports: DiskPorts,
-): Promise<LoadedData> {
-  try {
-    return await loadData(source, ports, { placesHold: true, upTo });
-  } catch (error) {
-    const isBefore = error instanceof RecoveryError && error.code === 'NO_SNAPSHOT';
-    if (!isBefore || upTo === null) throw error;
-    const { snapDir } = dataDirectoriesOf(source);
-    throw new CommandError(
-      `cannot restore zxid ${hexText(upTo)}: it is before the oldest state in ${snapDir} (${error.problem}); name a later zxid, or another backup`,
-      { cause: error },
-    );
-  }
 }
 
 /** Compares the digest of the state with that in the log. @throws CommandError if they differ */

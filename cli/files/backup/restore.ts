@@ -139,11 +139,7 @@ export const restore = defineCommand(TEXT, async (args, context) => {
     );
   }
   const { directory, dataLogDir } = await directoriesFrom(args, ports);
-  const target = {
-    dataDir: directory,
-    dataLogDir: dataLogDir ?? directory,
-    myid: args.myid,
-  };
+  const target = { dataDir: directory, dataLogDir: dataLogDir ?? directory, myid: args.myid };
   const request = requestOf(args);
   if (args.once && (await wasRestored(directory, request, ports.disk))) {
     if (args.json) ports.out.json({ directory, alreadyRestored: true });

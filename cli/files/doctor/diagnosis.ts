@@ -5,7 +5,7 @@ import {
   type Severity,
 } from '../../../server/ops/startup/finding.ts';
 
-type Facts = Pick<Finding, 'topic' | 'what' | 'remedy'>;
+type Facts = Pick<Finding, 'topic' | 'what'> & Partial<Pick<Finding, 'remedy'>>;
 
 /** Collects findings, in the order in which a start would meet them. */
 export class Diagnosis {
@@ -16,19 +16,19 @@ export class Diagnosis {
   }
 
   /** Adds a finding that prevents the start of a server. */
-  prevents({ topic, what, remedy }: Facts): void {
+  prevents({ topic, what, remedy = null }: Facts): void {
     this.findings.push(prevents(topic, what, remedy));
   }
 
-  error({ topic, what, remedy }: Facts): void {
+  error({ topic, what, remedy = null }: Facts): void {
     this.findings.push(finding('error', topic, what, remedy));
   }
 
-  warn({ topic, what, remedy }: Facts): void {
+  warn({ topic, what, remedy = null }: Facts): void {
     this.findings.push(finding('warning', topic, what, remedy));
   }
 
-  note({ topic, what, remedy }: Facts): void {
+  note({ topic, what, remedy = null }: Facts): void {
     this.findings.push(finding('note', topic, what, remedy));
   }
 

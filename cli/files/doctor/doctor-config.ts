@@ -38,21 +38,14 @@ export async function examineConfig(
     place = await ports.defaultConfigFile();
     ports.out.error(`Using config: ${place}`);
   }
-  let source: DataSource;
-  try {
-    source = await findDataSource(place, args, ports);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    preventedBy(error, diagnosis);
-    return null;
-  }
-  preventedBy({ problems: source.startProblems }, diagnosis);
-  for (const { message } of source.warnings) {
-    diagnosis.warn({ topic: TOPIC, what: message, remedy: null });
-  }
+  const source = await findDataSource(place, args, ports).catch((it) => preventedBy(it, diagnosis));
+  if (source === null) return null;
+  for (const { message } of source.startProblems)
+    diagnosis.prevents({ topic: TOPIC, what: message });
+  warnOf(source.warnings, diagnosis);
   if (source.notApplicable.length > 0) {
     const what = `these keys do not apply to Okapi and are ignored: ${source.notApplicable.join(', ')}`;
-    diagnosis.note({ topic: TOPIC, what, remedy: null });
+    diagnosis.note({ topic: TOPIC, what });
   }
   if (source.config?.trustEmptySnapshot === true) {
     diagnosis.warn({
@@ -77,14 +70,10 @@ async function examineSaslUsers(
     const { kerberos } = read.sasl;
     if (kerberos !== null) await examineKeytab(kerberos, ports.machine, diagnosis);
     if (read.ensemble !== null) await examinePeerTickets(read.ensemble, ports.machine, diagnosis);
-    for (const { message } of warnings) {
-      diagnosis.warn({ topic: TOPIC, what: message, remedy: null });
-    }
+    warnOf(warnings, diagnosis);
     return read;
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    preventedBy(error, diagnosis);
-    return null;
+    return preventedBy(error, diagnosis);
   }
 }
 
@@ -100,21 +89,23 @@ async function examineMyid(
   if (source.config === null) return { source, myid };
   try {
     const config = withMyid(source.config, text);
-    for (const { message } of warningsOfMember(withMyid(withLogins ?? source.config, text), text)) {
-      diagnosis.warn({ topic: TOPIC, what: message, remedy: null });
-    }
+    warnOf(warningsOfMember(withMyid(withLogins ?? source.config, text), text), diagnosis);
     return { source: { ...source, config }, myid };
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
     preventedBy(error, diagnosis);
     return { source, myid };
   }
 }
 
-function preventedBy({ problems }: Pick<ConfigError, 'problems'>, diagnosis: Diagnosis): void {
-  for (const { message } of problems) {
-    diagnosis.prevents({ topic: TOPIC, what: message, remedy: null });
-  }
+/** Reports the problems of a ConfigError, and throws any other error. */
+function preventedBy(error: unknown, diagnosis: Diagnosis): null {
+  if (!(error instanceof ConfigError)) throw error;
+  for (const { message } of error.problems) diagnosis.prevents({ topic: TOPIC, what: message });
+  return null;
+}
+
+function warnOf(warnings: DataSource['warnings'], diagnosis: Diagnosis): void {
+  for (const { message } of warnings) diagnosis.warn({ topic: TOPIC, what: message });
 }
 
 /** Compares the keytab for clients, and the clock, with the KDC. */
@@ -125,11 +116,11 @@ async function examineKeytab(
 ): Promise<void> {
   const problem = await machine.serviceKeyProblem(kerberos);
   if (problem === null) return;
-  const facts = { topic: 'Kerberos', remedy: null };
+  const topic = 'Kerberos';
   if ('code' in problem && !CERTAIN.includes(problem.code)) {
     const what = `cannot compare ${kerberos.path} with the KDC: ${problem.message}`;
-    diagnosis.warn({ ...facts, what });
-  } else diagnosis.error({ ...facts, what: `clients cannot log in: ${problem.message}` });
+    diagnosis.warn({ topic, what });
+  } else diagnosis.error({ topic, what: `clients cannot log in: ${problem.message}` });
 }
 
 /** Logs in at the KDC as a member does, and asks for a ticket for each member. */
@@ -143,6 +134,6 @@ async function examinePeerTickets(
     const what = `cannot get a ticket for the members: ${message}`;
     // The server starts without a KDC, and joins when it is back.
     const severity = code === 'KDC_UNREACHABLE' ? 'warn' : 'error';
-    diagnosis[severity]({ topic: 'Kerberos', what, remedy: null });
+    diagnosis[severity]({ topic: 'Kerberos', what });
   }
 }

@@ -18,7 +18,11 @@ export async function examineFiles(
   diagnosis: Diagnosis,
 ): Promise<void> {
   await examineNames(dataDirectoriesOf(source), ports, diagnosis);
-  await examineInitialize(source, ports, diagnosis);
+  const { dataLogDir } = source;
+  if ((await namesIn(dataLogDir, ports))?.includes(METADATA.dataLogDir.initialize) === true) {
+    const what = `${dataLogDir}/initialize allows a start with an empty database; the next start removes it`;
+    diagnosis.note({ topic: 'files', what });
+  }
   await examineModes(source, ports, diagnosis);
 }
 
@@ -60,7 +64,7 @@ async function examineNames(
         });
       } else if (name.startsWith(TEMPORARY_PREFIX)) {
         const what = `${path} is an unfinished file of a stopped server, and is ignored`;
-        diagnosis.note({ topic: 'files', what, remedy: null });
+        diagnosis.note({ topic: 'files', what });
       } else if (isSetAside(name)) {
         diagnosis.note({
           topic: 'files',
@@ -85,17 +89,6 @@ function isSetAside(name: string): boolean {
 function isUnread(name: string): boolean {
   if (name.startsWith('snapshot.')) return parseSnapshotFileName(name) === null;
   return name.startsWith('log.') && zxidOfLogFile(name) === null;
-}
-
-async function examineInitialize(
-  { dataLogDir }: DataSource,
-  ports: DiskPorts,
-  diagnosis: Diagnosis,
-): Promise<void> {
-  const names = await namesIn(dataLogDir, ports);
-  if (names?.includes(METADATA.dataLogDir.initialize) !== true) return;
-  const what = `${dataLogDir}/initialize allows a start with an empty database; the next start removes it`;
-  diagnosis.note({ topic: 'files', what, remedy: null });
 }
 
 /**

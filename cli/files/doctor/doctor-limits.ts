@@ -12,13 +12,12 @@ import {
   dataReplyBytes,
 } from '../../../storage/tree/large-nodes.ts';
 import { pathText } from '../../output/value-text.ts';
-import { treePathOf } from '../node-view.ts';
+import { treePathOf, visitNodes } from '../node-view.ts';
 import { TopList } from '../snapshot/top-list.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
 /** Number of paths that a message names. */
 const NAMED_COUNT = 5;
-const STEP_NODES = 4096;
 const TOPIC = 'limits';
 /** Part of the limit from which on a znode is reported. */
 const NEAR = 0.8;
@@ -44,23 +43,17 @@ export function examineLimits(
   const children = limitOf(maxReplyBytes);
   const full = limitOf(maxChildrenBytes ?? Number.POSITIVE_INFINITY);
   const counters = new TopList<string>(NAMED_COUNT);
-  const cut = tree.beginCut('all', {
-    node: (image) => {
-      const slot = tree.findBytes(image.bytes, image.pathAt, image.pathBytes);
-      measure(data, dataReplyBytes(Math.max(image.dataBytes, 0)), () => treePathOf(image));
-      const created = tree.cversion(slot);
-      if (created >= NEAR_MAX_CVERSION && counters.accepts(created)) {
-        counters.add(created, treePathOf(image));
-      }
-      if (tree.childCount(slot) === 0) return;
-      const replyBytes = childrenReplyBytes(tree.childrenBytes(slot));
-      measure(children, replyBytes, () => treePathOf(image));
-      measure(full, replyBytes, () => treePathOf(image));
-    },
-    removed: () => {},
+  visitNodes(tree, (image, slot) => {
+    measure(data, dataReplyBytes(Math.max(image.dataBytes, 0)), () => treePathOf(image));
+    const created = tree.cversion(slot);
+    if (created >= NEAR_MAX_CVERSION && counters.accepts(created)) {
+      counters.add(created, treePathOf(image));
+    }
+    if (tree.childCount(slot) === 0) return;
+    const replyBytes = childrenReplyBytes(tree.childrenBytes(slot));
+    measure(children, replyBytes, () => treePathOf(image));
+    measure(full, replyBytes, () => treePathOf(image));
   });
-  while (!cut.step(STEP_NODES));
-  cut.keep();
   reportReplies(data, 'getData', diagnosis);
   reportReplies(children, 'getChildren', diagnosis);
   if (maxChildrenBytes !== null) reportCreates(full, diagnosis);
@@ -131,7 +124,7 @@ function reportLargest(
   if (largestPath === '') return;
   const percent = Math.floor((largestBelow * 100) / bytes);
   const what = `the reply to ${request} of ${pathText(largestPath)} is at ${percent} % of ${key}`;
-  diagnosis.note({ topic: TOPIC, what, remedy: null });
+  diagnosis.note({ topic: TOPIC, what });
 }
 
 function namesOf({ above, aboveCount }: Limit): string {

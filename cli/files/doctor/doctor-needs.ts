@@ -66,48 +66,30 @@ export async function examineDisk(
   const checkpoint = `${checkpointDirectory(source.dataDir)}/data.mdb`;
   const paths = [checkpoint, ...[...files.logs, ...files.snapshots].map(({ path }) => path)];
   let usedBytes = 0;
-  for (const path of paths) usedBytes += await bytesOf(path, ports);
+  for (const path of paths) usedBytes += (await fileSize(ports.disk, path)) ?? 0;
   const moreBytes = diskBytes - usedBytes;
-  const lowWater = source.config?.diskLowWaterBytes ?? null;
   const { snapDir, logDir } = dataDirectoriesOf(source);
   for (const dir of new Set([snapDir, logDir])) {
     const space = await spaceAt(dir, ports);
-    if (space !== null) judgeSpace(dir, space, { retainCount, moreBytes, lowWater }, diagnosis);
+    if (space === null) continue;
+    const { freeBytes, totalBytes } = space;
+    const free = `${dir}: ${toBytesText(freeBytes)} free`;
+    const lowWaterBytes = source.config?.diskLowWaterBytes ?? defaultLowWaterBytes(totalBytes);
+    if (freeBytes < lowWaterBytes) {
+      diagnosis.error({
+        topic: 'disk',
+        what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data`,
+        remedy: 'free disk space',
+      });
+    } else if (freeBytes < moreBytes) {
+      diagnosis.warn({
+        topic: 'disk',
+        what: `${free}, but a running server needs about ${toBytesText(moreBytes)} more for the checkpoint, ${toPlural(retainCount, 'snapshot')} and logs`,
+        remedy: 'free disk space, or lower autopurge.snapRetainCount',
+      });
+    }
   }
   return { diskBytes, usedBytes };
-}
-
-function judgeSpace(
-  dir: string,
-  { freeBytes, totalBytes }: DiskSpace,
-  needs: {
-    readonly retainCount: number;
-    readonly moreBytes: number;
-    /** Value in zoo.cfg; null for the default. */
-    readonly lowWater: number | null;
-  },
-  diagnosis: Diagnosis,
-): void {
-  const free = `${dir}: ${toBytesText(freeBytes)} free`;
-  const lowWaterBytes = needs.lowWater ?? defaultLowWaterBytes(totalBytes);
-  if (freeBytes < lowWaterBytes) {
-    diagnosis.error({
-      topic: 'disk',
-      what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data`,
-      remedy: 'free disk space',
-    });
-  } else if (freeBytes < needs.moreBytes) {
-    diagnosis.warn({
-      topic: 'disk',
-      what: `${free}, but a running server needs about ${toBytesText(needs.moreBytes)} more for the checkpoint, ${toPlural(needs.retainCount, 'snapshot')} and logs`,
-      remedy: 'free disk space, or lower autopurge.snapRetainCount',
-    });
-  }
-}
-
-/** Returns the size of a file; 0 if it does not exist. */
-async function bytesOf(path: string, { disk }: DiskPorts): Promise<number> {
-  return (await fileSize(disk, path)) ?? 0;
 }
 
 /** Returns the space of a disk; null if the directory does not exist yet. */

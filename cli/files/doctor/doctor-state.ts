@@ -92,9 +92,7 @@ async function load(
     if (error instanceof RecoveryError) {
       const found = { error, zxid: INT64_ZERO, hasFiles: true };
       if (error.isRepairable && (await examineRepair(found, source, ports, diagnosis))) return null;
-      const { file, offset, problem, remedy } = error;
-      const place = offset === null ? file : `${file} at offset ${offset}`;
-      diagnosis.prevents({ topic, what: `${place}: ${problem}`, remedy });
+      diagnosis.prevents({ topic, what: problemText(error), remedy: error.remedy });
       return null;
     }
     const { code, path, message } = error as Error & { code?: unknown; path?: string };
@@ -112,6 +110,14 @@ async function load(
   }
 }
 
+function problemText({
+  file,
+  offset,
+  problem,
+}: Pick<RecoveryError, 'file' | 'offset' | 'problem'>): string {
+  return `${offset === null ? file : `${file} at offset ${offset}`}: ${problem}`;
+}
+
 /** Reports the states that a start would skip, and an empty data directory. */
 function examineStart(
   { skipped, start, replay }: LoadedData,
@@ -119,8 +125,7 @@ function examineStart(
   diagnosis: Diagnosis,
 ): void {
   for (const { kind, error } of skipped) {
-    const place = error.offset === null ? error.file : `${error.file} at offset ${error.offset}`;
-    const what = `${place}: ${error.problem}; it is skipped without loss of data`;
+    const what = `${problemText(error)}; it is skipped without loss of data`;
     if (kind === 'incomplete') {
       diagnosis.note({ topic: 'start', what, remedy: 'it can be removed' });
     } else if (kind === 'outdated') {
@@ -146,13 +151,12 @@ function examineStart(
   diagnosis.note({
     topic: 'start',
     what: 'there is no data: the server starts with an empty tree',
-    remedy: null,
   });
 }
 
 /** Reports what a start would truncate. */
 function examineEnd({ replay, user, mayLackLogs }: LoadedData, diagnosis: Diagnosis): void {
-  if (mayLackLogs) diagnosis.note({ topic: 'logs', what: NO_LOGS_TEXT, remedy: null });
+  if (mayLackLogs) diagnosis.note({ topic: 'logs', what: NO_LOGS_TEXT });
   // A running server can be in the middle of a write.
   if (user !== null) return;
   const { tornTail, emptyFiles } = replay.uncleanEnd;
@@ -160,12 +164,11 @@ function examineEnd({ replay, user, mayLackLogs }: LoadedData, diagnosis: Diagno
     diagnosis.note({
       topic: 'logs',
       what: `${tornTail.file} ends with an incomplete write at offset ${tornTail.offset}, as after a crash: a start truncates ${toPlural(tornTail.bytes, 'byte')}, which were not acknowledged`,
-      remedy: null,
     });
   }
   for (const file of emptyFiles) {
     const what = `${file} contains no complete txn; a start removes it`;
-    diagnosis.note({ topic: 'logs', what, remedy: null });
+    diagnosis.note({ topic: 'logs', what });
   }
 }
 
@@ -190,7 +193,7 @@ function examineContent(
         'set extendedTypesEnabled=true, as on the server that created the znodes (clickhouse.enabled=true implies it); for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
     });
   } else if (orphans.count > 0) {
-    diagnosis.note({ topic: 'znodes', what: orphansText(orphans), remedy: null });
+    diagnosis.note({ topic: 'znodes', what: orphansText(orphans) });
   }
   const lost = findLostAcls(database.tree);
   if (lost !== null) {
@@ -216,7 +219,7 @@ async function examineEpochs(
     epochs = await readEpochs(snapDir, ports.disk);
   } catch (error) {
     if (!(error instanceof EpochFileError)) throw error;
-    diagnosis.warn({ topic: 'epochs', what: error.message, remedy: null });
+    diagnosis.warn({ topic: 'epochs', what: error.message });
     return null;
   }
   const { accepted, current } = epochs;
@@ -312,7 +315,7 @@ async function examineRepair(
     try {
       await checkStandaloneCommits(config, found, { disk, log });
     } catch (error) {
-      diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+      diagnosis.prevents({ topic: 'data', what: (error as Error).message });
       return true;
     }
   }
@@ -325,7 +328,7 @@ async function examineRepair(
     if (found !== null) await repair.judge(found);
   } catch (error) {
     if (error === found?.error) return false;
-    diagnosis.prevents({ topic: 'data', what: (error as Error).message, remedy: null });
+    diagnosis.prevents({ topic: 'data', what: (error as Error).message });
     return true;
   }
   const damage = repair.damage?.text ?? pending;

@@ -6,7 +6,7 @@ import { isWildcard } from '../../../protocol/election-handshake.ts';
 import type { Finding } from '../../../server/ops/startup/finding.ts';
 import { openAccessText } from '../../../server/ops/startup/open-access.ts';
 import { checkStart } from '../../../server/ops/startup/start-checks.ts';
-import { planThreads, type ThreadPlan } from '../../../server/ops/startup/thread-plan.ts';
+import { planThreads } from '../../../server/ops/startup/thread-plan.ts';
 import { restoreCommand } from '../../../storage/files/replaced-folder.ts';
 import { measureReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
 import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
@@ -60,14 +60,15 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
   const config = await examineConfig(args, ports, diagnosis);
   let state: ExaminedState | null = null;
   if (config !== null) {
-    const isRunning = await examineRunning(config.source, ports, diagnosis);
-    diagnosis.add(await checkStart({ ...config.source, isRunning }, ports));
-    await examineFiles(config.source, ports, diagnosis);
-    await examineReplaced(config.source, ports, diagnosis);
-    await examineCheckpoints(config.source, ports, diagnosis);
-    await examineMembers(config.source.config, ports.machine, diagnosis);
-    await examinePeers(config.source.config, ports.machine, diagnosis);
-    state = await examineState(config.source, ports, diagnosis);
+    const { source } = config;
+    const isRunning = await examineRunning(source, ports, diagnosis);
+    diagnosis.add(await checkStart({ ...source, isRunning }, ports));
+    await examineFiles(source, ports, diagnosis);
+    await examineReplaced(source, ports, diagnosis);
+    await examineCheckpoints(source, ports, diagnosis);
+    await examineMembers(source.config, ports.machine, diagnosis);
+    await examinePeers(source.config, ports.machine, diagnosis);
+    state = await examineState(source, ports, diagnosis);
   }
   const { out } = ports;
   if (args.json) {
@@ -87,7 +88,7 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
 });
 
 /** It is no finding, because it holds for most healthy servers. */
-function closedAdminText({ config }: ExaminedConfig['source']): string | null {
+function closedAdminText(config: Config | null): string | null {
   if (config?.http?.admin !== null || config.http.isAdminKeySet) return null;
   return 'port 8080 is closed, unlike in Apache ZooKeeper up to 3.9; if probes use it, set admin.enableServer=true, or use /commands on the client port';
 }
@@ -101,11 +102,12 @@ async function factRows(
   const rows = [['data', await placeText(snapDir, ports)]];
   if (logDir !== snapDir) rows.push(['logs', await placeText(logDir, ports)]);
   if (myid !== null) rows.push(['myid', myid]);
-  const open = openText(source, state);
+  const { config } = source;
+  const open = config && openAccessText(config, state?.loaded.database.tree ?? null);
   if (open !== null) rows.push(['open', `to everybody: ${open}`]);
-  const admin = closedAdminText(source);
+  const admin = closedAdminText(config);
   if (admin !== null) rows.push(['admin', admin]);
-  const threads = threadsOf(source, ports);
+  const threads = config && planThreads(config, ports.machine.resources());
   if (threads !== null) {
     rows.push(['threads', `${toPlural(threads.count, 'socket thread')} (${threads.reason})`]);
   }
@@ -137,22 +139,6 @@ async function factRows(
   );
   if (state.history !== null) rows.push(['reach', `history ${state.history}`]);
   return rows;
-}
-
-/** Returns the socket threads that a server would start here; null without a configuration. */
-function threadsOf(
-  { config }: ExaminedConfig['source'],
-  { machine }: DiskPorts,
-): ThreadPlan | null {
-  return config === null ? null : planThreads(config, machine.resources());
-}
-
-/** Returns what a server would offer without credentials; null without a configuration. */
-function openText(
-  { config }: ExaminedConfig['source'],
-  state: ExaminedState | null,
-): string | null {
-  return config === null ? null : openAccessText(config, state?.loaded.database.tree ?? null);
 }
 
 async function placeText(dir: string, ports: DiskPorts): Promise<string> {
@@ -194,7 +180,8 @@ function totalJson(
   state: ExaminedState | null,
   ports: DiskPorts,
 ): Record<string, unknown> {
-  const threads = config === null ? null : threadsOf(config.source, ports);
+  const settings = config?.source.config ?? null;
+  const threads = settings && planThreads(settings, ports.machine.resources());
   const loaded = state?.loaded ?? null;
   const tree = loaded?.database.tree ?? null;
   return {
@@ -205,8 +192,8 @@ function totalJson(
     dataDir: config?.source.dataDir ?? null,
     dataLogDir: config?.source.dataLogDir ?? null,
     myid: config?.myid ?? null,
-    adminServer: config ? closedAdminText(config.source) : null,
-    openToEverybody: config === null ? null : openText(config.source, state),
+    adminServer: closedAdminText(settings),
+    openToEverybody: settings && openAccessText(settings, tree),
     runningServer: loaded?.user ?? null,
     from: loaded === null ? null : originText(loaded),
     zxid: loaded === null ? null : hexText(loaded.database.lastProcessedZxid),

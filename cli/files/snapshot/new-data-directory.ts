@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
+import { withoutSlash } from '../../../lib/file-path.ts';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { withOpenFile } from '../../../storage/disk/read-file.ts';
@@ -10,7 +11,6 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
-import { dataDirectoriesOf } from '../load-data.ts';
 
 /** What the file system and the container image put into a new volume. */
 const IN_NEW_VOLUME: readonly string[] = ['lost+found', 'bin'];
@@ -66,25 +66,18 @@ export async function writeDataDirectory(
 async function copySmallFiles(
   source: DataSource,
   target: string,
-  ports: DiskPorts,
+  { disk }: DiskPorts,
 ): Promise<readonly string[]> {
-  const { snapDir } = dataDirectoriesOf(source);
   const { acceptedEpoch, currentEpoch } = METADATA.snapDir;
-  const files: readonly (readonly [from: string, name: string])[] = [
-    [`${source.dataDir}/myid`, 'myid'],
-    ...[acceptedEpoch, currentEpoch].map(
-      (name) => [`${snapDir}/${name}`, `version-2/${name}`] as const,
-    ),
-  ];
+  const names = ['myid', `version-2/${acceptedEpoch}`, `version-2/${currentEpoch}`];
   const copied: string[] = [];
-  for (const [from, name] of files) {
-    if ((await fileKindOf(from, ports.disk)) === 'missing') continue;
-    await copy(from, `${target}/${name}`, ports);
+  for (const name of names) {
+    const from = `${withoutSlash(source.dataDir)}/${name}`;
+    if ((await fileKindOf(from, disk)) === 'missing') continue;
+    await withOpenFile(disk, from, (file) =>
+      writeNewFile(`${target}/${name}`, firstBytes(file, file.bytes), disk),
+    );
     copied.push(basename(name));
   }
   return copied;
-}
-
-async function copy(from: string, to: string, { disk }: DiskPorts): Promise<void> {
-  await withOpenFile(disk, from, (file) => writeNewFile(to, firstBytes(file, file.bytes), disk));
 }

@@ -58,23 +58,33 @@ const TEXT = {
 const DEFAULT_LIMIT = 100;
 
 type Args = Arguments<typeof TEXT>;
+/** Numbers of differences: all, those of znodes by their kind, and those of sessions. */
+type Counts = Record<'all' | 'only in A' | 'only in B' | 'differs' | 'sessions', number>;
 
 export const snapshotCompare = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args);
   const ignored = ignoredFrom(args);
   if (path !== null && path !== '/') ignored.add('sessions');
-  const printer = new DifferencePrinter(args, ports);
+  const limit = args.limit ?? DEFAULT_LIMIT;
   const sourceA = await findSnapshotSource(args.A, args, ports);
   const sourceB = await findSnapshotSource(args.B, args, ports);
   const a = await loadTree(sourceA, ports);
   const options = { ignored, path: path ?? '/', time: ports.time, file: args.B };
-  const differences = new SnapshotDifferences(a.database, options, (it) => printer.print(it));
+  const { out } = ports;
+  const counts: Counts = { all: 0, 'only in A': 0, 'only in B': 0, differs: 0, sessions: 0 };
+  const differences = new SnapshotDifferences(a.database, options, (it) => {
+    counts['path' in it ? it.kind : 'sessions']++;
+    if (++counts.all > limit) return;
+    if (args.json) out.json('path' in it ? it : { ...it, session: hexText(it.session) });
+    else out.line(toText(it));
+  });
   const b = await scanSnapshot(sourceB, ports, differences);
   differences.finish();
-  printer.total();
+  if (args.json) out.json(totalJson(counts));
+  else for (const line of totalLines(counts, limit)) out.line(line);
   const isSound = [checkDigest('A', a.scan, ports), checkDigest('B', b, ports)].every(Boolean);
-  return isSound && printer.count === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+  return isSound && counts.all === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
 });
 
 function ignoredFrom(args: Args): Set<ComparedField> {
@@ -100,74 +110,36 @@ function checkDigest(name: string, scan: SnapshotScan, ports: DiskPorts): boolea
   return false;
 }
 
-class DifferencePrinter {
-  count = 0;
-  readonly #counts: Map<Difference['kind'], number> = new Map();
-  readonly #isJson: boolean;
-  readonly #limit: number;
-  readonly #ports: DiskPorts;
+function totalJson(counts: Counts): object {
+  return {
+    total: true,
+    same: counts.all === 0,
+    differences: counts.all,
+    onlyInA: counts['only in A'],
+    onlyInB: counts['only in B'],
+    different: counts.differs,
+    sessions: counts.sessions,
+  };
+}
 
-  constructor(args: Args, ports: DiskPorts) {
-    this.#isJson = args.json;
-    this.#limit = args.limit ?? DEFAULT_LIMIT;
-    this.#ports = ports;
-  }
-
-  print(difference: Difference): void {
-    this.count++;
-    this.#counts.set(difference.kind, this.#countOf(difference.kind) + 1);
-    if (this.count > this.#limit) return;
-    if (this.#isJson) this.#ports.out.json(toJson(difference));
-    else this.#ports.out.line(toText(difference));
-  }
-
-  total(): void {
-    const { out } = this.#ports;
-    if (this.#isJson) {
-      out.json({
-        total: true,
-        same: this.count === 0,
-        differences: this.count,
-        onlyInA: this.#countOf('only in A'),
-        onlyInB: this.#countOf('only in B'),
-        different: this.#countOf('differs'),
-        sessions: this.#sessionCount(),
-      });
-      return;
-    }
-    if (this.count === 0) {
-      out.line('no difference');
-      return;
-    }
-    const more = this.count - this.#limit;
-    if (more > 0) out.line(`and ${toCountText(more)} more; --limit shows them`);
-    const parts = [
-      `${toPlural(this.#countOf('only in A'), 'znode')} only in A`,
-      `${toCountText(this.#countOf('only in B'))} only in B`,
-      `${toCountText(this.#countOf('differs'))} different`,
-      `${toPlural(this.#sessionCount(), 'session')} different`,
-    ];
-    out.line(`${toPlural(this.count, 'difference')}: ${parts.join(', ')}`);
-  }
-
-  #sessionCount(): number {
-    return (
-      this.#countOf('session only in A') +
-      this.#countOf('session only in B') +
-      this.#countOf('session differs')
-    );
-  }
-
-  #countOf(kind: Difference['kind']): number {
-    return this.#counts.get(kind) ?? 0;
-  }
+function totalLines(counts: Counts, limit: number): string[] {
+  if (counts.all === 0) return ['no difference'];
+  const parts = [
+    `${toPlural(counts['only in A'], 'znode')} only in A`,
+    `${toCountText(counts['only in B'])} only in B`,
+    `${toCountText(counts.differs)} different`,
+    `${toPlural(counts.sessions, 'session')} different`,
+  ];
+  const total = `${toPlural(counts.all, 'difference')}: ${parts.join(', ')}`;
+  const more = counts.all - limit;
+  return more > 0 ? [`and ${toCountText(more)} more; --limit shows them`, total] : [total];
 }
 
 function toText(difference: Difference): string {
   switch (difference.kind) {
     case 'only in A':
     case 'only in B':
-      return `${difference.kind}  ${pathText(difference.path)}  ${sizeText(difference.bytes)}`;
+      return `${difference.kind}  ${pathText(difference.path)}  ${sizeText(difference.dataBytes)}`;
     case 'differs':
       return `differs    ${pathText(difference.path)}  ${fieldsText(difference)}`;
     case 'session only in A':
@@ -182,23 +154,4 @@ type FieldsDiffer = Extract<Difference, { readonly kind: 'differs' | 'session di
 
 function fieldsText({ fields }: FieldsDiffer): string {
   return fields.map(({ field, a, b }) => `${field} ${a} | ${b}`).join('  ');
-}
-
-function toJson(difference: Difference): Record<string, unknown> {
-  switch (difference.kind) {
-    case 'only in A':
-    case 'only in B':
-      return { kind: difference.kind, path: difference.path, dataBytes: difference.bytes };
-    case 'differs':
-      return { kind: difference.kind, path: difference.path, fields: difference.fields };
-    case 'session only in A':
-    case 'session only in B':
-      return { kind: difference.kind, session: hexText(difference.session) };
-    case 'session differs':
-      return {
-        kind: difference.kind,
-        session: hexText(difference.session),
-        fields: difference.fields,
-      };
-  }
 }

@@ -9,7 +9,7 @@ import { SlotBits } from '../../../storage/tree/memory/slot-set.ts';
 import { dataOf, type SnapshotNode, statOf } from '../../../storage/tree/node-record.ts';
 import type { WallClock } from '../../output/output.ts';
 import { aclText, dataText, hexText, sizeText } from '../../output/value-text.ts';
-import { SnapshotTables, treePathOf } from '../node-view.ts';
+import { SnapshotTables, treePathOf, visitNodes } from '../node-view.ts';
 
 /** Kinds of differences that a comparison can ignore. */
 export const COMPARED_FIELDS = [
@@ -38,7 +38,7 @@ export type Difference =
   | {
       readonly kind: 'only in A' | 'only in B';
       readonly path: string;
-      readonly bytes: number | null;
+      readonly dataBytes: number | null;
     }
   | { readonly kind: 'differs'; readonly path: string; readonly fields: readonly FieldDifference[] }
   | { readonly kind: 'session only in A' | 'session only in B'; readonly session: Int64 }
@@ -99,8 +99,7 @@ export class SnapshotDifferences implements SnapshotSink {
     if (!this.#isCompared(path)) return;
     const slot = this.#a.tree.findBytes(bytes, pathAt, pathBytes);
     if (slot < 0) {
-      const size = node.dataBytes < 0 ? null : node.dataBytes;
-      this.#found({ kind: 'only in B', path, bytes: size });
+      this.#found(onlyIn('only in B', path, node));
       return;
     }
     if (!this.#seen.add(slot)) {
@@ -120,18 +119,11 @@ export class SnapshotDifferences implements SnapshotSink {
         this.#found({ kind: 'session only in A', session: id });
       }
     }
-    const cut = tree.beginCut('all', {
-      node: (image) => {
-        const slot = tree.findBytes(image.bytes, image.pathAt, image.pathBytes);
-        const path = treePathOf(image);
-        if (this.#seen.has(slot) || !this.#isCompared(path)) return;
-        const size = image.dataBytes < 0 ? null : image.dataBytes;
-        this.#found({ kind: 'only in A', path, bytes: size });
-      },
-      removed: () => {},
+    visitNodes(tree, (image, slot) => {
+      const path = treePathOf(image);
+      if (this.#seen.has(slot) || !this.#isCompared(path)) return;
+      this.#found(onlyIn('only in A', path, image));
     });
-    while (!cut.step(STEP_NODES));
-    cut.keep();
   }
 
   #isCompared(path: string): boolean {
@@ -177,7 +169,9 @@ export class SnapshotDifferences implements SnapshotSink {
   }
 }
 
-const STEP_NODES = 4096;
+function onlyIn(kind: 'only in A' | 'only in B', path: string, node: SnapshotNode): Difference {
+  return { kind, path, dataBytes: node.dataBytes < 0 ? null : node.dataBytes };
+}
 
 function addLong(
   fields: FieldDifference[],
@@ -194,12 +188,10 @@ function addText(fields: FieldDifference[], field: string, a: string, b: string)
 
 function addData(fields: FieldDifference[], a: Buffer | null, b: Buffer | null): void {
   if (a === null ? b === null : b !== null && a.equals(b)) return;
-  const lengths = [a, b].map((data) => (data === null ? null : data.length));
-  const isShort = lengths.every((length) => (length ?? 0) <= SHOWN_DATA_BYTES);
-  const [textA, textB] = isShort
-    ? [dataText(a), dataText(b)]
-    : lengths.map((length) => sizeText(length));
-  fields.push({ field: 'data', a: textA!, b: textB! });
+  const isShort = [a, b].every((data) => (data?.length ?? 0) <= SHOWN_DATA_BYTES);
+  const textOf = (data: Buffer | null) =>
+    isShort ? dataText(data) : sizeText(data?.length ?? null);
+  fields.push({ field: 'data', a: textOf(a), b: textOf(b) });
 }
 
 /** Limit in bytes up to which data is printed; for larger data only the size is. */

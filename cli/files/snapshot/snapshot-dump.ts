@@ -1,16 +1,6 @@
-import type { Int64 } from 'jute-ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
-import type { ACL } from '../../../protocol/generated/data.ts';
-import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
-import type { SnapshotNode } from '../../../storage/tree/node-record.ts';
-import {
-  type Arguments,
-  type Declaration,
-  defineCommand,
-  JSON_OPTION,
-} from '../../command/command.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
 import { nodeJson, nodeText, SnapshotTables, treePathOf } from '../node-view.ts';
@@ -48,51 +38,31 @@ export const snapshotDump = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args);
   const source = await findSnapshotSource(args.snapshot, args, ports);
-  const printer = new Printer(path, args, ports);
-  const scan = await scanSnapshot(source, ports, printer);
+  const { out, time } = ports;
+  const tables = new SnapshotTables();
+  const view = { tables, time, withData: args.data };
+  let printed = 0;
+  const scan = await scanSnapshot(source, ports, {
+    session(id, timeoutMs) {
+      tables.session(id, timeoutMs);
+      if (path !== null) return;
+      if (args.json) out.json({ session: hexText(id), timeoutMs });
+      else out.line(`session ${hexText(id)}  timeout ${timeoutMs} ms`);
+    },
+    acl: (key, acl) => tables.acl(key, acl),
+    node(node) {
+      if (path !== null && !isBelow(treePathOf(node), path)) return;
+      printed++;
+      if (args.json) out.json(nodeJson(node, view));
+      else out.line(nodeText(node, view));
+    },
+  });
   if (args.json) {
-    ports.out.json({ ...totalJson(scan), printed: printer.printedCount });
+    out.json({ ...totalJson(scan), printed });
   } else {
-    if (path !== null)
-      ports.out.line(`${toCountText(printer.printedCount)} of ${countsText(scan)}`);
-    else ports.out.line(countsText(scan));
-    if (scan.origin !== null) ports.out.line(`from ${scan.origin}`);
-    ports.out.line(`digest ${digestText(scan)}`);
+    out.line(path === null ? countsText(scan) : `${toCountText(printed)} of ${countsText(scan)}`);
+    if (scan.origin !== null) out.line(`from ${scan.origin}`);
+    out.line(`digest ${digestText(scan)}`);
   }
   return scan.verdict === 'different' ? Exit.FOUND_PROBLEM : Exit.FINE;
 });
-
-class Printer implements SnapshotSink {
-  printedCount = 0;
-  readonly #path: string | null;
-  readonly #ports: DiskPorts;
-  readonly #isJson: boolean;
-  readonly #withData: boolean;
-  readonly #tables: SnapshotTables = new SnapshotTables();
-
-  constructor(path: string | null, args: Arguments<typeof TEXT>, ports: DiskPorts) {
-    this.#path = path;
-    this.#ports = ports;
-    this.#isJson = args.json;
-    this.#withData = args.data;
-  }
-
-  session(id: Int64, timeoutMs: number): void {
-    this.#tables.session(id, timeoutMs);
-    if (this.#path !== null) return;
-    if (this.#isJson) this.#ports.out.json({ session: hexText(id), timeoutMs });
-    else this.#ports.out.line(`session ${hexText(id)}  timeout ${timeoutMs} ms`);
-  }
-
-  acl(key: number, acl: readonly ACL[]): void {
-    this.#tables.acl(key, acl);
-  }
-
-  node(node: SnapshotNode): void {
-    if (this.#path !== null && !isBelow(treePathOf(node), this.#path)) return;
-    this.printedCount++;
-    const options = { tables: this.#tables, time: this.#ports.time, withData: this.#withData };
-    if (this.#isJson) this.#ports.out.json(nodeJson(node, options));
-    else this.#ports.out.line(nodeText(node, options));
-  }
-}

@@ -1,18 +1,11 @@
 import { withSlashes } from '../../../lib/file-path.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
-import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
-import {
-  type Arguments,
-  type Declaration,
-  defineCommand,
-  JSON_OPTION,
-} from '../../command/command.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
+import { type Declaration, defineCommand, JSON_OPTION } from '../../command/command.ts';
 import { Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
-import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../data-source.ts';
-import { type LoadedData, loadData } from '../load-data.ts';
+import { DATA_SOURCE_WORD, findDataSource } from '../data-source.ts';
+import { loadData } from '../load-data.ts';
 import { NO_LOGS_TEXT, originText, orphansText } from '../origin-text.ts';
 import { checkIsFree, writeDataDirectory } from './new-data-directory.ts';
 
@@ -62,21 +55,9 @@ export const snapshotExport = defineCommand(TEXT, async (args, context) => {
   const compression = args.compression ?? 'none';
   const options = { target, source, compression };
   const { file, copied } = await writeDataDirectory(loaded.database, options, ports);
-  report({ source, target, loaded, file, copied }, args, ports);
-  return loaded.digestMismatchCount > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
-});
-
-type Exported = {
-  readonly source: DataSource;
-  readonly target: string;
-  readonly loaded: LoadedData;
-  readonly file: SnapshotFile;
-  readonly copied: readonly string[];
-};
-
-function report(exported: Exported, args: Arguments<typeof TEXT>, { out }: DiskPorts): void {
-  const { source, target, loaded, file, copied } = exported;
+  const { out } = ports;
   const { database, user, orphans, digestMismatchCount } = loaded;
+  const exit = digestMismatchCount > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
   if (args.json) {
     out.json({
       directory: target,
@@ -92,7 +73,7 @@ function report(exported: Exported, args: Arguments<typeof TEXT>, { out }: DiskP
       orphans: orphans.count,
       digestMismatches: digestMismatchCount,
     });
-    return;
+    return exit;
   }
   const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(database.sessions.size, 'session')}`;
   out.line(`${file.path}: zxid ${hexText(file.zxid)}, ${content}, ${toBytesText(file.bytes)}`);
@@ -111,4 +92,5 @@ function report(exported: Exported, args: Arguments<typeof TEXT>, { out }: DiskP
     );
   }
   out.line(`to start a server on it, set dataDir=${withSlashes(target)}`);
-}
+  return exit;
+});

@@ -8,13 +8,10 @@ import { OPEN_ACL_KEY, type SnapshotNode } from '../../../storage/tree/node-reco
 import type { TreeLoader } from '../../../storage/tree/tree-loader.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { type LoadedData, loadData } from '../load-data.ts';
-import { treePathOf } from '../node-view.ts';
+import { STEP_NODES, treePathOf } from '../node-view.ts';
 import { originText } from '../origin-text.ts';
 import { UNKNOWN_ACL } from './snapshot-differences.ts';
 import type { SnapshotSource } from './snapshot-source.ts';
-
-/** Number of nodes between two points at which the output can drain. */
-const STEP_NODES = 4096;
 
 /**
  * Reads a snapshot: a file, with one node at a time in memory, or the state that a server would
@@ -28,9 +25,9 @@ export async function scanSnapshot(
   sink: SnapshotSink,
 ): Promise<SnapshotScan> {
   if (source.kind === 'file') return scanSnapshotFile(source, ports, sink);
-  const loaded = await loadData(source.data, ports, { placesHold: false });
-  await scanDatabase(loaded.database, ports, sink);
-  return scanOf(loaded);
+  const { database, scan } = await loadTree(source, ports);
+  await scanDatabase(database, ports, sink);
+  return scan;
 }
 
 /**
@@ -110,7 +107,7 @@ class SnapshotTree implements SnapshotSink {
   readonly database: Database;
   readonly #file: string;
   readonly #loader: TreeLoader;
-  readonly #aclIds: Map<number, number> = new Map();
+  readonly #aclIds = new Map<number, number>([[OPEN_ACL_KEY, OPEN_ACL_KEY]]);
 
   /** @param file path for errors */
   constructor(file: string, hashSeed: number) {
@@ -121,7 +118,6 @@ class SnapshotTree implements SnapshotSink {
       'none',
     );
     this.#loader = this.database.tree.beginLoad();
-    this.#aclIds.set(OPEN_ACL_KEY, OPEN_ACL_KEY);
   }
 
   session(id: Int64, timeoutMs: number): void {

@@ -38,8 +38,8 @@ export async function findSnapshotSource(
   args: DataSourceOptions,
   ports: DiskPorts,
 ): Promise<SnapshotSource> {
-  if ((await namesIn(place, ports)) !== null) return dataSource(place, args, ports);
-  const kind = await fileKindOf(place, ports.disk);
+  const isDirectory = (await namesIn(place, ports)) !== null;
+  const kind = isDirectory ? 'directory' : await fileKindOf(place, ports.disk);
   if (kind === 'snapshot' || kind === 'compressed') {
     const compression = await compressionOf(place, ports);
     return { kind: 'file', path: place, compression, zxid: zxidOfName(place) };
@@ -51,14 +51,6 @@ export async function findSnapshotSource(
   if (kind === 'other' && basename(place).startsWith('snapshot.')) {
     return { kind: 'file', path: place, compression: 'none', zxid: zxidOfName(place) };
   }
-  return dataSource(place, args, ports);
-}
-
-async function dataSource(
-  place: string,
-  args: DataSourceOptions,
-  ports: DiskPorts,
-): Promise<SnapshotSource> {
   return { kind: 'data', path: place, data: await findDataSource(place, args, ports) };
 }
 

@@ -37,11 +37,7 @@ export const snapshotSummary = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const path = pathFrom(args) ?? '/';
   const limit = args.limit ?? DEFAULT_LIMIT;
-  const statistics = new SnapshotStatistics({
-    path,
-    depth: args.depth ?? DEFAULT_DEPTH,
-    limit,
-  });
+  const statistics = new SnapshotStatistics({ path, depth: args.depth ?? DEFAULT_DEPTH, limit });
   const source = await findSnapshotSource(args.snapshot, args, ports);
   const scan = await scanSnapshot(source, ports, statistics);
   if (args.json) {
@@ -66,30 +62,19 @@ function report(
   const lines = fittedTable(rows);
   if (path !== '/') lines[1] += ` (at and below ${pathText(path)})`;
   const largest = statistics.largest.items.filter(({ number }) => number > 0);
-  addTable(
-    lines,
-    'the largest znodes:',
-    largest.map(({ number, item }) => [toBytesText(number), pathText(item)]),
-    [0],
-  );
-  addTable(
-    lines,
-    'the most children (with the size of their list in a reply):',
-    statistics
-      .widest()
-      .items.map(({ number, item }) => [
-        toCountText(number),
-        toBytesText(item.listBytes),
-        pathText(item.path),
-      ]),
-    [0, 1],
-  );
-  addTable(
-    lines,
-    'by path (znodes, data, share of all data):',
-    subtreeRows(statistics, limit),
-    [0, 1, 2],
-  );
+  const widest = statistics.widest().items;
+  const tables = {
+    'the largest znodes:': largest.map(({ number, item }) => [toBytesText(number), pathText(item)]),
+    'the most children (with the size of their list in a reply):': widest.map(
+      ({ number, item }) => [toCountText(number), toBytesText(item.listBytes), pathText(item.path)],
+    ),
+    'by path (znodes, data, share of all data):': subtreeRows(statistics, limit),
+  };
+  for (const [title, table] of Object.entries(tables)) {
+    // All columns but the last, which has the path, are numbers.
+    const right = [...(table[0]?.keys() ?? [])].slice(0, -1);
+    if (table.length > 0) lines.push('', title, ...fittedTable(table, { right, indent: '  ' }));
+  }
   return lines;
 }
 
@@ -166,15 +151,6 @@ function sortedSubtrees({ subtrees }: SnapshotStatistics): [string, SubtreeSize]
   );
 }
 
-function addTable(
-  lines: string[],
-  title: string,
-  rows: readonly (readonly string[])[],
-  right: readonly number[],
-): void {
-  if (rows.length > 0) lines.push('', title, ...fittedTable(rows, { right, indent: '  ' }));
-}
-
 function* jsonOf(
   statistics: SnapshotStatistics,
   scan: SnapshotScan,
@@ -186,10 +162,8 @@ function* jsonOf(
   for (const { number, item } of statistics.widest().items) {
     yield { table: 'widest', path: item.path, children: number, listBytes: item.listBytes };
   }
-  for (const [path, { nodeCount, dataBytes, pathBytes }] of sortedSubtrees(statistics).slice(
-    0,
-    limit,
-  )) {
+  const subtrees = sortedSubtrees(statistics).slice(0, limit);
+  for (const [path, { nodeCount, dataBytes, pathBytes }] of subtrees) {
     yield { table: 'subtrees', path, znodes: nodeCount, dataBytes, pathBytes };
   }
   const { kindCounts } = statistics;

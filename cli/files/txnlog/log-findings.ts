@@ -39,7 +39,6 @@ export class LogInspector {
   /** Last zxid so far; −1 before the first. */
   lastZxid: Int64 = INT64_MINUS_ONE;
   readonly #snapshots: readonly ZxidFile[] | null;
-  #file: LogFinding | null = null;
 
   /**
    * @param snapshots in the data directory, which can replace missing txns; null if they are
@@ -50,7 +49,7 @@ export class LogInspector {
   }
 
   begin(path: string): void {
-    this.#file = {
+    this.files.push({
       path,
       txnCount: 0,
       firstZxid: null,
@@ -60,12 +59,11 @@ export class LogInspector {
       end: null,
       problems: [],
       notes: [],
-    };
-    this.files.push(this.#file);
+    });
   }
 
   entry(entry: ScannedEntry): void {
-    const file = this.#file!;
+    const file = this.files.at(-1)!;
     const { zxid, offset } = entry;
     this.#checkOrder(file, entry);
     file.txnCount++;
@@ -85,7 +83,7 @@ export class LogInspector {
 
   /** @param place position of the file among the others */
   end(end: ScanEnd, place: { readonly isLast: boolean; readonly nameZxid: Int64 | null }): void {
-    const file = this.#file!;
+    const file = this.files.at(-1)!;
     const { path, firstZxid } = file;
     file.end = end;
     if (end.kind === 'damaged') file.problems.push(end.problem);

@@ -1,6 +1,6 @@
-import { type Int64, JuteError, JuteReader } from 'jute-ts';
+import { JuteError, JuteReader } from 'jute-ts';
 import { errorCodeName } from '../../../protocol/error-code.ts';
-import type { TxnDigest } from '../../../protocol/generated/txn.ts';
+import type { TxnDigest, TxnHeader } from '../../../protocol/generated/txn.ts';
 import { int64ToNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import {
@@ -106,15 +106,7 @@ export function opJson(op: TxnOp, withData: boolean): Record<string, unknown> {
 }
 
 /** Returns the fields that each entry has, as JSON. */
-export function headerJson(
-  header: {
-    readonly zxid: Int64;
-    readonly clientId: Int64;
-    readonly cxid: number;
-    readonly type: number;
-  },
-  time: string,
-): Record<string, unknown> {
+export function headerJson(header: TxnHeader, time: string): Record<string, unknown> {
   return {
     time,
     zxid: hexText(header.zxid),

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
+import { hasCode } from '../../../lib/error-code.ts';
 import { folderOf } from '../../../lib/file-path.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
@@ -64,17 +65,13 @@ const TEXT = {
 
 export const txnlogChop = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
-  const path = args.log;
-  const after = args.after;
+  const { log: path, after } = args;
   await checkIsLog(path, ports.disk);
   if (!args['in-place']) {
     const target = args.out ?? beside(path, 'chopped');
-    return report(
-      await chop(path, after, target, ports),
-      { path, target, kept: null },
-      args,
-      ports,
-    );
+    const cut = await findCut(path, after, ports);
+    await copy(path, cut.bytes, target, ports);
+    return report(cut, { path, target, kept: null }, args, ports);
   }
   const directory = dirname(path);
   await lock(directory, ports.disk);
@@ -96,12 +93,6 @@ type Cut = {
   readonly keptCount: number;
   readonly droppedCount: number;
 };
-
-async function chop(path: string, after: Int64, target: string, ports: DiskPorts): Promise<Cut> {
-  const cut = await findCut(path, after, ports);
-  await copy(path, cut.bytes, target, ports);
-  return cut;
-}
 
 /** Finds the end of the txn `after`. */
 async function findCut(path: string, after: Int64, ports: DiskPorts): Promise<Cut> {
@@ -158,7 +149,7 @@ async function lock(directory: string, disk: Disk): Promise<void> {
   try {
     await disk.lockDirectory(directory);
   } catch (error) {
-    if ((error as { code?: unknown }).code !== 'EBUSY') throw error;
+    if (!hasCode(error, 'EBUSY')) throw error;
     throw new CommandError(
       `${directory} is in use by a server (${(error as Error).message}); stop it first, or write a new file with --out`,
     );

@@ -12,14 +12,12 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import type { Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
 import { parseId } from '../../command/arguments.ts';
 import {
-  type Arguments,
   type Declaration,
   defineCommand,
   JSON_OPTION,
   type Options,
   type Values,
 } from '../../command/command.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { MOMENT_FORM, type Moment, parseMoment } from '../../command/moment.ts';
 import type { WallClock } from '../../output/output.ts';
@@ -65,21 +63,61 @@ const TEXT = {
 export const txnlogDump = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openDisk();
   const filter = filterFrom(args, ports.time);
-  const printer = new TxnPrinter(filter, args, ports);
   const { logs } = await findLogFiles(args.log, args, ports);
+  const { out } = ports;
+  let [count, printedCount, fileCount] = [0, 0, 0];
   let exit: Exit = Exit.FINE;
+
+  const print = (path: string, { zxid, bytes, offset }: ScannedEntry): void => {
+    const decoded = decodeEntry(bytes);
+    if (decoded.kind === 'unreadable') {
+      exit = Exit.FOUND_PROBLEM;
+      out.error(
+        `${path} at offset ${offset}: txn ${hexText(zxid)} is intact, but cannot be decoded (${decoded.problem}); ` +
+          `read ${basename(path)} with the version that wrote it`,
+      );
+      return;
+    }
+    const { txn, digest } = decoded;
+    if (!isWanted(filter, txn)) return;
+    printedCount++;
+    const time = ports.time.format(int64ToNumber(txn.header.time));
+    if (!args.json) {
+      out.line(`${headerText(txn.header, time)}  ${opText(txn, args.data)}`.trimEnd());
+      return;
+    }
+    out.json({
+      ...headerJson(txn.header, time),
+      ...opJson(txn, args.data),
+      digest: digest === null ? null : hexText(digest.treeDigest),
+      file: path,
+      offset,
+      bytes: bytes.length,
+    });
+  };
+
   let afterZxid: Int64 = INT64_MINUS_ONE;
   for (const [index, { path }] of logs.entries()) {
     if (isBefore(filter, logs[index + 1]?.zxid) || isAfter(filter, logs[index]?.zxid)) continue;
     const end = await scanLog(path, { afterZxid }, ports, (entry) => {
       if (compareInt64(entry.zxid, afterZxid) > 0) afterZxid = entry.zxid;
-      printer.entry(path, entry);
+      count++;
+      if (isWithin(filter, entry.zxid)) print(path, entry);
     });
-    printer.end(path, end, index === logs.length - 1);
-    if (end.kind === 'damaged') exit = Exit.FOUND_PROBLEM;
+    fileCount++;
+    if (end.kind === 'damaged') {
+      out.error(end.problem);
+      exit = Exit.FOUND_PROBLEM;
+    } else if (end.kind !== 'clean' && !args.json) {
+      out.line(
+        end.kind === 'torn' ? tornText(path, end, index === logs.length - 1) : `${path} is empty`,
+      );
+    }
   }
-  printer.total();
-  return printer.unreadableCount > 0 ? Exit.FOUND_PROBLEM : exit;
+  const all = toPlural(count, 'txn');
+  const shown = printedCount === count ? all : `${printedCount} of ${all}`;
+  if (!args.json) out.line(`${shown} in ${toPlural(fileCount, 'file')}`);
+  return exit;
 });
 
 /**
@@ -93,107 +131,19 @@ function isAfter({ to }: TxnFilter, zxid: Int64 | null | undefined): boolean {
   return to !== null && zxid !== null && zxid !== undefined && compareInt64(zxid, to) > 0;
 }
 
-class TxnPrinter {
-  unreadableCount = 0;
-  readonly #filter: TxnFilter;
-  readonly #ports: DiskPorts;
-  readonly #isJson: boolean;
-  readonly #withData: boolean;
-  #count = 0;
-  #printedCount = 0;
-  #fileCount = 0;
-
-  constructor(filter: TxnFilter, args: Arguments<typeof TEXT>, ports: DiskPorts) {
-    this.#filter = filter;
-    this.#ports = ports;
-    this.#isJson = args.json;
-    this.#withData = args.data;
-  }
-
-  entry(path: string, { zxid, bytes, offset }: ScannedEntry): void {
-    this.#count++;
-    if (!isWithin(this.#filter, zxid)) return;
-    const decoded = decodeEntry(bytes);
-    if (decoded.kind === 'unreadable') {
-      this.#unreadable({ path, zxid, offset, problem: decoded.problem });
-      return;
-    }
-    const { txn, digest } = decoded;
-    if (!isWanted(this.#filter, txn)) return;
-    this.#printedCount++;
-    const time = this.#ports.time.format(int64ToNumber(txn.header.time));
-    if (!this.#isJson) {
-      this.#ports.out.line(
-        `${headerText(txn.header, time)}  ${opText(txn, this.#withData)}`.trimEnd(),
-      );
-      return;
-    }
-    this.#ports.out.json({
-      ...headerJson(txn.header, time),
-      ...opJson(txn, this.#withData),
-      digest: digest === null ? null : hexText(digest.treeDigest),
-      file: path,
-      offset,
-      bytes: bytes.length,
-    });
-  }
-
-  end(path: string, end: ScanEnd, isLast: boolean): void {
-    this.#fileCount++;
-    if (end.kind === 'damaged') {
-      this.#ports.out.error(end.problem);
-    } else if (end.kind === 'torn') {
-      const why = isLast
-        ? 'a write that a crash interrupted, or that is in progress'
-        : 'as after a crash; the next file continues from there';
-      this.#note(
-        `${path} ends with an incomplete write at offset ${end.offset}: ${end.problem} (${why})`,
-      );
-    } else if (end.kind === 'empty') {
-      this.#note(`${path} is empty`);
-    }
-  }
-
-  total(): void {
-    if (this.#isJson) return;
-    const all = toPlural(this.#count, 'txn');
-    const shown = this.#printedCount === this.#count ? all : `${this.#printedCount} of ${all}`;
-    this.#ports.out.line(`${shown} in ${toPlural(this.#fileCount, 'file')}`);
-  }
-
-  #note(text: string): void {
-    if (!this.#isJson) this.#ports.out.line(text);
-  }
-
-  #unreadable(it: {
-    readonly path: string;
-    readonly zxid: Int64;
-    readonly offset: number;
-    readonly problem: string;
-  }): void {
-    this.unreadableCount++;
-    this.#ports.out.error(
-      `${it.path} at offset ${it.offset}: txn ${hexText(it.zxid)} is intact, but cannot be decoded (${it.problem}); ` +
-        `read ${basename(it.path)} with the version that wrote it`,
-    );
-  }
+function tornText(path: string, { offset, problem }: ScanEnd, isLast: boolean): string {
+  const why = isLast
+    ? 'a write that a crash interrupted, or that is in progress'
+    : 'as after a crash; the next file continues from there';
+  return `${path} ends with an incomplete write at offset ${offset}: ${problem} (${why})`;
 }
 
 /** Selects txns; a null field selects all. */
-type TxnFilter = {
-  readonly from: Int64 | null;
-  readonly to: Int64 | null;
-  readonly since: Moment | null;
-  readonly until: Moment | null;
-  readonly path: string | null;
-  readonly session: Int64 | null;
-  readonly types: ReadonlySet<string> | null;
-};
+type TxnFilter = Readonly<ReturnType<typeof filterFrom>>;
 
 /** @throws InvocationError */
-function filterFrom(args: Values<typeof FILTER_OPTIONS>, time: WallClock): TxnFilter {
-  const [since, until] = [args.since, args.until];
-  const session = args.session;
+function filterFrom(args: Values<typeof FILTER_OPTIONS>, time: WallClock) {
+  const { since, until, session } = args;
   return {
     from: args.from,
     to: args.to,

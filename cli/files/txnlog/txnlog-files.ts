@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { withoutSlash } from '../../../lib/file-path.ts';
-import type { DataFiles, ZxidFile } from '../../../storage/files/data-directories.ts';
+import type { ZxidFile } from '../../../storage/files/data-directories.ts';
 import { dataFilesIn } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import type { Operand } from '../../command/command.ts';
@@ -33,7 +33,7 @@ export async function findLogFiles(
 ): Promise<LogFiles> {
   const names = await namesIn(place, ports);
   if (names !== null) {
-    const found = filesIn(place, names);
+    const found = dataFilesIn(withoutSlash(place), names);
     if (found.logs.length > 0) {
       return { ...found, snapshots: found.snapshots.length > 0 ? found.snapshots : null };
     }
@@ -50,25 +50,13 @@ export async function findLogFiles(
       );
     }
   }
-  return fromSource(place, args, ports);
-}
-
-async function fromSource(
-  place: string,
-  args: DataSourceOptions,
-  ports: DiskPorts,
-): Promise<LogFiles> {
   const source = await findDataSource(place, args, ports);
   const logDir = `${source.dataLogDir}/version-2`;
   const snapDir = `${source.dataDir}/version-2`;
-  const { logs } = filesIn(logDir, (await namesIn(logDir, ports)) ?? []);
-  const { snapshots } = filesIn(snapDir, (await namesIn(snapDir, ports)) ?? []);
+  const { logs } = dataFilesIn(logDir, (await namesIn(logDir, ports)) ?? []);
+  const { snapshots } = dataFilesIn(snapDir, (await namesIn(snapDir, ports)) ?? []);
   if (logs.length === 0) throw noLogs(logDir);
   return { logs, snapshots };
-}
-
-function filesIn(dir: string, names: readonly string[]): DataFiles {
-  return dataFilesIn(withoutSlash(dir), names);
 }
 
 function noLogs(dir: string): CommandError {

@@ -237,14 +237,15 @@ function printGap(gap: ApiGap, isJson: boolean, { out, style, time }: Context): 
 /** Tells a znode without changes from a mistyped path, and from one that may not be read. */
 async function checkExists(
   path: string,
-  {
-    history,
-    reach,
-    since,
-    omissions,
-  }: { history: History; reach: ApiReach; since: string | null; omissions: readonly Omission[] },
+  found: {
+    history: History;
+    reach: ApiReach;
+    since: string | null;
+    omissions: readonly Omission[];
+  },
   { time }: Context,
 ): Promise<void> {
+  const { history, reach, since, omissions } = found;
   try {
     await history.api.node({ path });
   } catch (error) {

@@ -22,7 +22,6 @@ import type { Context } from '../../command/context.ts';
 import type { YES_OPTION } from '../../command/question.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
-import type { DRY_RUN_OPTION } from '../write/copy-command.ts';
 import { deleterLines, missingLines } from './missing-text.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
 import type { TextPorts } from './row-text.ts';
@@ -34,8 +33,8 @@ export type Proposal = CheckedUndo & {
   readonly path: string;
   readonly history: History;
   readonly args: Required<UndoArguments> &
-    Values<typeof TARGET_OPTIONS & typeof DRY_RUN_OPTION & typeof YES_OPTION> &
-    JsonArguments;
+    Values<typeof TARGET_OPTIONS & typeof YES_OPTION> &
+    JsonArguments & { readonly 'dry-run': boolean };
   /** The servers that are written, and their last transaction before the past was opened. */
   readonly servers: string;
   readonly startZxid: Hex;
@@ -176,14 +175,10 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
 }
 
 /** Finds what a row leaves out: other changes of its multi, and the time after its files. */
-async function findRest({
-  path,
-  planned,
-  larger,
-  history,
-  args,
-  startZxid,
-}: OfRowProposal): Promise<Printed & { readonly endsEarly: boolean }> {
+async function findRest(
+  proposal: OfRowProposal,
+): Promise<Printed & { readonly endsEarly: boolean }> {
+  const { path, planned, larger, history, args, startZxid } = proposal;
   const { row, reach } = planned;
   const isOneTransaction = isBelow(row.path, path) && row.firstZxid === row.lastZxid;
   const otherCount = isOneTransaction ? await countOthers(planned) : 0;

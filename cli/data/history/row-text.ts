@@ -59,20 +59,17 @@ export function rowLines(
   const { style } = ports;
   const details = detailLines(row, path, style).map((line) => fitted(INDENT + line, style));
   const { repeats, whole } = row;
-  const notes = [
-    repeats &&
-      `The last of ${toCountText(repeats.count)} such changes since ${ports.time.formatLocal(repeats.firstWallMs)}.`,
-  ].flatMap((note) => (note ? noteLines(note, style) : []));
-  return [
-    ...headLines(row, author, ports),
-    ...notes,
-    ...(whole
-      ? [
-          `${INDENT}It may be a part of a larger change. For the whole: ${visibleLine(wholeCommand(whole, ports.args))}`,
-        ]
-      : []),
-    ...details,
-  ];
+  const lines = headLines(row, author, ports);
+  if (repeats) {
+    const since = ports.time.formatLocal(repeats.firstWallMs);
+    const note = `The last of ${toCountText(repeats.count)} such changes since ${since}.`;
+    lines.push(...noteLines(note, style));
+  }
+  if (whole) {
+    const command = visibleLine(wholeCommand(whole, ports.args));
+    lines.push(`${INDENT}It may be a part of a larger change. For the whole: ${command}`);
+  }
+  return [...lines, ...details];
 }
 
 /** Returns when, what and who: in one line, or in two if the terminal is too narrow. */

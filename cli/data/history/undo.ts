@@ -123,17 +123,8 @@ export const undo = defineCommand(TEXT, async (args, context) => {
     );
   });
   try {
-    return await carryOut(
-      {
-        ...checked,
-        path,
-        history,
-        args,
-        servers: target.connectString ?? DEFAULT_SERVER,
-        startZxid,
-      },
-      context,
-    );
+    const servers = target.connectString ?? DEFAULT_SERVER;
+    return await carryOut({ ...checked, path, history, args, servers, startZxid }, context);
   } finally {
     await checked.close();
   }

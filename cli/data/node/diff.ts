@@ -235,15 +235,11 @@ function printChange(
   out.line(paint(`${sign} ${shownPath((right ?? left)!.path, style)}`, colour, style));
   if (args.brief) return;
   const isWhole = left === null || right === null;
-  const lines =
-    isWhole && (right ?? left)!.stat.dataLength === 0
-      ? []
-      : valueDifference(
-          left?.data ?? null,
-          right?.data ?? null,
-          style,
-          isWhole ? { maxLines: SHOWN_LINES } : {},
-        );
+  const isEmpty = isWhole && (right ?? left)!.stat.dataLength === 0;
+  const limit = isWhole ? { maxLines: SHOWN_LINES } : {};
+  const lines = isEmpty
+    ? []
+    : valueDifference(left?.data ?? null, right?.data ?? null, style, limit);
   if (parts.includes('acl')) lines.push(`acl: ${aclText(left!.acl)} -> ${aclText(right!.acl)}`);
   if (parts.includes('counters')) lines.push(...counterLines(left!, right!));
   if (parts.includes('kind')) lines.push(`kind: ${kindText(left!)} -> ${kindText(right!)}`);

@@ -50,11 +50,8 @@ export async function readNode(
 ): Promise<TreeNode> {
   const entry = (await tree.read([path], parts))[0]!;
   if (typeof entry !== 'string') return toEntry(path, 0, entry);
-  throw toZkError(
-    entry,
-    path,
-    parts === 'stat' ? 'exists' : parts === 'head' ? 'getACL' : 'getData',
-  );
+  const operation = parts === 'stat' ? 'exists' : parts === 'head' ? 'getACL' : 'getData';
+  throw toZkError(entry, path, operation);
 }
 
 /** Returns the names of the children, sorted. @throws ZkError NONODE, NOAUTH */
@@ -102,9 +99,6 @@ function toEntry(
 }
 
 function toZkError(why: Unread, path: string, operation: string): ZkError {
-  return new ZkError({
-    code: why === 'missing' ? ErrorCode.NONODE : ErrorCode.NOAUTH,
-    path,
-    operation,
-  });
+  const code = why === 'missing' ? ErrorCode.NONODE : ErrorCode.NOAUTH;
+  return new ZkError({ code, path, operation });
 }

@@ -45,7 +45,9 @@ export async function completeLine(line: string, ports: CompletionPorts): Promis
   const group = `${before.join(' ')} `;
   const members = names.filter((it) => it.startsWith(group)).map((it) => it.slice(group.length));
   const takesPath =
-    before[0] === 'cd' || zkCli?.hasPath === true || text?.operands.some((it) => it.isZnode);
+    before[0] === 'cd' ||
+    (zkCli && zkCli.hasPath !== false) ||
+    text?.operands.some((it) => it.isZnode);
   const named = choose(members);
   return named[0].length > 0 || takesPath !== true ? named : completePath(last.text, typed, ports);
 }

@@ -186,10 +186,8 @@ export class Shell {
       const password = await askPassword(`Password of ${user}: `);
       if (password !== null) return this.#runZkCli([name, scheme, `${user}:${password}`], signal);
     }
-    const adapt = (line: ParsedLine, command: ZkCliCommand): ParsedLine =>
-      this.#inDirectory(line, command);
     try {
-      await untilAborted(zkCli.run(words, adapt, signal), signal);
+      await untilAborted(zkCli.run(words, this.#inDirectory.bind(this), signal), signal);
     } catch (error) {
       const reason = this.#isPrompt && !session.isConnected ? session.client.lastFailure : null;
       const isLoss = error instanceof ZkCliError && error.code === ErrorCode.CONNECTIONLOSS;
@@ -201,7 +199,7 @@ export class Shell {
   }
 
   /** Makes the path of a command of zkCli absolute. `ls` alone lists the working directory. */
-  #inDirectory(line: ParsedLine, { name, hasPath }: ZkCliCommand): ParsedLine {
+  #inDirectory(line: ParsedLine, { name, hasPath = true }: ZkCliCommand): ParsedLine {
     const [word = name === 'ls' ? '.' : '', ...others] = line.operands;
     if (this.#directory === null || !hasPath || word === '') return line;
     const path = resolvePath(word, { workingDirectory: this.#directory });
@@ -324,7 +322,7 @@ function overview(entries: readonly CommandEntry[]): string {
 export function checkPromptLine([name = '', ...words]: readonly string[]): void {
   const command = ZKCLI_COMMANDS.get(name);
   const operands = command === undefined ? words : parseOptions(words, command).operands;
-  const used = OPERANDS.get(name) ?? (command?.hasPath === true ? ['path'] : []);
+  const used = OPERANDS.get(name) ?? (command && command.hasPath !== false ? ['path'] : []);
   const extra = operands.slice(used.length);
   // zkCli still reads the old form `get /path true` as `get -w /path`.
   const isWatch = ['ls', 'get', 'stat'].includes(name) && /^(true|watch)$/.test(extra.join(' '));

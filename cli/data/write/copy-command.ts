@@ -49,17 +49,6 @@ export const OVERWRITE_OPTION = {
   },
 } as const satisfies Options;
 
-export const DRY_RUN_OPTION = {
-  'dry-run': { describe: 'print what would be written without changing anything' },
-} as const satisfies Options;
-
-export const NEW_ACL_OPTION = {
-  acl: {
-    value: 'acl',
-    describe: `give all znodes this ACL instead of their own, ${ACL_FORM}; with parent, new znodes take their parent’s, and existing ones keep theirs`,
-  },
-} as const satisfies Options;
-
 export const MAX_BYTES_OPTION = {
   'max-bytes': {
     value: 'bytes',
@@ -74,8 +63,17 @@ export const WITHOUT_COUNTERS_OPTION = {
   },
 } as const satisfies Options;
 
-export const PERSISTENT_OPTION = {
+/** The options of `cp`, `mv` and `import`, besides those about existing znodes. */
+export const WRITE_OPTIONS = {
+  acl: {
+    value: 'acl',
+    describe: `give all znodes this ACL instead of their own, ${ACL_FORM}; with parent, new znodes take their parent’s, and existing ones keep theirs`,
+  },
+  ...WITHOUT_COUNTERS_OPTION,
   persistent: { describe: 'convert container and TTL znodes to persistent znodes' },
+  ...PARTIAL_OPTION,
+  'dry-run': { describe: 'print what would be written without changing anything' },
+  ...MAX_BYTES_OPTION,
 } as const satisfies Options;
 
 /** What a command says after it has named znodes whose counters it cannot keep. */
@@ -85,12 +83,7 @@ export const COUNTERS_REMEDY: string =
 export const COPY_OPTIONS = {
   ...OVERWRITE_OPTION,
   'skip-existing': { conflicts: 'overwrite', describe: 'skip existing znodes that differ' },
-  ...NEW_ACL_OPTION,
-  ...WITHOUT_COUNTERS_OPTION,
-  ...PERSISTENT_OPTION,
-  ...PARTIAL_OPTION,
-  ...DRY_RUN_OPTION,
-  ...MAX_BYTES_OPTION,
+  ...WRITE_OPTIONS,
 } as const satisfies Options;
 
 /** @throws InvocationError */

@@ -1,6 +1,5 @@
 import type { NodeStat } from '../../../client/node-stat.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
-import { isZkError } from '../../../client/zk-error.ts';
 import { childPath, isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
@@ -13,6 +12,7 @@ import { InvocationError } from '../../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress } from '../../command/znode-path.ts';
 import { chrootOf, isReserved } from '../../connect/chroot.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
+import { nullIf } from '../../connect/null-if.ts';
 import { lineText } from '../../output/value-text.ts';
 import { readNode, requestOn } from '../node/read-tree.ts';
 import {
@@ -119,10 +119,7 @@ export async function overlapOf({
 
 /** Resolves with null if the znode is missing or may not be read. */
 function statOf(client: OkapiClient, path: string): Promise<NodeStat | null> {
-  return client.exists(path).catch((error: unknown) => {
-    if (isZkError(error, ErrorCode.NOAUTH)) return null;
-    throw error;
-  });
+  return client.exists(path).catch(nullIf(ErrorCode.NOAUTH));
 }
 
 /** @throws ZkError if the top of the source cannot be read */

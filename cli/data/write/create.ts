@@ -49,23 +49,18 @@ export const create = defineCommand(TEXT, async (args, context) => {
   // The number of a sequential znode can be its whole name.
   const path = isSequential && word.endsWith('/') && resolved !== '/' ? `${resolved}/` : resolved;
   if (path === '/' && !isSequential) throw new InvocationError('/ exists on every server');
-  const aclOption = args.acl;
-  const stated = aclOption === null ? null : parseAcl(aclOption);
-  const value = args.data;
-  const data = value === null ? null : await valueOperand(value, context);
+  const stated = args.acl === null ? null : parseAcl(args.acl);
+  const data = args.data === null ? null : await valueOperand(args.data, context);
   const client = await connect(args, context);
   const tree = ClientTree.of(client);
   // The server of the session may not have the latest ACL of the parent yet.
   if (stated === null) await tree.sync();
   const aclOf = async (it: string): Promise<readonly ACL[]> => stated ?? inheritedAcl(tree, it);
   const hasParents = args.parents;
-  if (hasParents)
-    await createParents(
-      tree,
-      path,
-      aclOf,
-      isSequential ? [] : [{ path, data: data && asBuffer(data) }],
-    );
+  if (hasParents) {
+    const rest = isSequential ? [] : [{ path, data: data && asBuffer(data) }];
+    await createParents(tree, path, aclOf, rest);
+  }
   const mode = isSequential ? CreateMode.PERSISTENT_SEQUENTIAL : CreateMode.PERSISTENT;
   let created = path;
   try {

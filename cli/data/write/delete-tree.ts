@@ -29,10 +29,7 @@ export async function listSubtree(
   let ephemeralCount = 0;
   const paths: string[] = [];
   progress.begin(`counting ${lineText(top)}`, null, 'znodes');
-  for await (const entry of walkEntries(ClientTree.of(client), {
-    path: top,
-    parts: 'stat',
-  })) {
+  for await (const entry of walkEntries(ClientTree.of(client), { path: top, parts: 'stat' })) {
     const { kind, path } = entry;
     if (kind === 'node' && isKeepersOwn(path, entry.stat)) {
       if (path !== top) continue;

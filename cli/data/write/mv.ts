@@ -5,7 +5,7 @@ import type { TreePort } from '../../../subtree/tree/tree-port.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
-import { PARTIAL_OPTION, partialExit } from '../../command/question.ts';
+import { partialExit } from '../../command/question.ts';
 import { isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { lineText } from '../../output/value-text.ts';
@@ -14,13 +14,9 @@ import {
   CopyCommand,
   type CopyRules,
   copyRules,
-  DRY_RUN_OPTION,
   isExplained,
-  MAX_BYTES_OPTION,
-  NEW_ACL_OPTION,
   OVERWRITE_OPTION,
-  PERSISTENT_OPTION,
-  WITHOUT_COUNTERS_OPTION,
+  WRITE_OPTIONS,
 } from './copy-command.ts';
 import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, openSource, overlapOf } from './copy-ends.ts';
 
@@ -36,12 +32,7 @@ const TEXT = {
   operands: END_OPERANDS,
   options: {
     ...OVERWRITE_OPTION,
-    ...NEW_ACL_OPTION,
-    ...WITHOUT_COUNTERS_OPTION,
-    ...PERSISTENT_OPTION,
-    ...PARTIAL_OPTION,
-    ...DRY_RUN_OPTION,
-    ...MAX_BYTES_OPTION,
+    ...WRITE_OPTIONS,
     ...DESTINATION_OPTIONS,
     ...CLIENT_OPTIONS,
   },

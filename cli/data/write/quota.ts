@@ -28,6 +28,7 @@ import { resolvePath } from '../../command/znode-path.ts';
 import { chrootOf, isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
+import { nullIf } from '../../connect/null-if.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import { walkEntries } from '../node/read-tree.ts';
@@ -236,10 +237,8 @@ async function connectToRoot(
 /** Returns the paths with a quota that are `path`, its ancestors or its descendants. */
 async function relatedQuotas(client: OkapiClient, path: string): Promise<string[]> {
   const found: string[] = [];
-  for await (const entry of walkEntries(ClientTree.of(client), {
-    path: QUOTA_PATH,
-    parts: 'stat',
-  })) {
+  const entries = walkEntries(ClientTree.of(client), { path: QUOTA_PATH, parts: 'stat' });
+  for await (const entry of entries) {
     if (nameOf(entry.path) !== LIMITS_NODE) continue;
     const limited = parentPath(entry.path).slice(QUOTA_PATH.length);
     if (limited !== '' && (isBelow(limited, path) || isBelow(path, limited))) found.push(limited);
@@ -253,11 +252,8 @@ async function changeLimits(
   changes: Partial<Limits>,
 ): Promise<void> {
   const { data, stat } = await client.getData(limitsPath(path));
-  await client.setData(
-    limitsPath(path),
-    limitsData({ ...limitsOf(data), ...changes }),
-    stat.version,
-  );
+  const limits = { ...limitsOf(data), ...changes };
+  await client.setData(limitsPath(path), limitsData(limits), stat.version);
 }
 
 /** Resolves with the strictest kind of limit that the quotas have; null if they have none. */
@@ -273,10 +269,7 @@ async function print(
     const limits = limitsOf((await client.getData(limitsPath(path))).data);
     if (limits.countHardLimit >= 0 || limits.byteHardLimit >= 0) kind = 'hard';
     else if (limits.count >= 0 || limits.bytes >= 0) kind ??= 'soft';
-    const stats = await client.getData(statsPath(path)).catch((error: unknown) => {
-      if (isZkError(error, ErrorCode.NONODE)) return null;
-      throw error;
-    });
+    const stats = await client.getData(statsPath(path)).catch(nullIf(ErrorCode.NONODE));
     const usage = limitsOf(stats?.data ?? null);
     const numbers = Object.entries({
       count: usage.count,

@@ -1,6 +1,5 @@
 import { Chroot } from '../../../client/chroot.ts';
 import { parseConnectString } from '../../../client/connect-string.ts';
-import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { type Address, addressText } from '../../../health/address.ts';
 import { namedServers } from '../../../health/named-servers.ts';
@@ -17,6 +16,7 @@ import { DEFAULT_SERVER, openTargetPorts, type TargetPorts } from '../../command
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { PATH_OPERAND, pathOperand } from '../../command/znode-operands.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { nullIf } from '../../connect/null-if.ts';
 import { accessText, hintsOf, reasonOf } from './access-text.ts';
 import { inferAccess } from './infer-access.ts';
 
@@ -76,7 +76,10 @@ export const authExplain = defineCommand(TEXT, async (args, context) => {
 async function explainOwn(ports: TargetPorts, path: string, chroot: Chroot): Promise<Explanation> {
   const client = await ports.connect();
   try {
-    const report = await askServer(client, path);
+    // A server that makes no report closes the connection.
+    const report = await client
+      .explainAccess(path)
+      .catch(nullIf(ErrorCode.UNIMPLEMENTED, ErrorCode.CONNECTIONLOSS));
     if (report !== null) return { report, isInferred: false };
     const digest = /^digest:(.*)$/s.exec(ports.auth ?? '')?.[1];
     const question = {
@@ -85,7 +88,7 @@ async function explainOwn(ports: TargetPorts, path: string, chroot: Chroot): Pro
       digests: digest === undefined ? [] : [digest],
     };
     const inferred = await inferAccess(client, question).catch((error: unknown) => {
-      // The server closes the connection once after `askServer`, but can answer requests before.
+      // The server closes the connection once after that, but can answer requests before.
       if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
       return inferAccess(client, question);
     });
@@ -124,15 +127,4 @@ async function explainSession(
     }
   }
   throw new CommandError(failures.join('\n'));
-}
-
-/** Returns the server's own report; null if it makes none, and closes the connection. */
-async function askServer(client: OkapiClient, path: string): Promise<AccessReport | null> {
-  try {
-    return await client.explainAccess(path);
-  } catch (error) {
-    const codes = [ErrorCode.UNIMPLEMENTED, ErrorCode.CONNECTIONLOSS];
-    if (!codes.some((code) => isZkError(error, code))) throw error;
-  }
-  return null;
 }

@@ -17,7 +17,6 @@ const config: ZkCliCommand = {
   name: 'config',
   usage: '[-c] [-w] [-s]',
   flags: ['c', 'w', 's'],
-  minOperands: 0,
   hasPath: false,
   async run({ options }, ports) {
     const client = await ports.client('/zookeeper/config');
@@ -34,7 +33,6 @@ const reconfig: ZkCliCommand = {
     '[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]',
   flags: ['s'],
   values: ['v', 'file', 'members', 'add', 'remove'],
-  minOperands: 0,
   hasPath: false,
   async run({ options }, ports) {
     const file = options.get('file');

@@ -1,10 +1,12 @@
 /** The commands of zkCli for quotas, which are znodes below /zookeeper/quota. */
+
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { parentPath, QUOTA_PATH } from '../../../../protocol/path.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../../storage/tree/stats-track.ts';
+import { nullIf } from '../../../connect/null-if.ts';
 import { visitSubtree } from './subtree.ts';
 import { parseInteger } from './syntax.ts';
 import { usageText, type ZkCliCommand, type ZkCliPorts } from './zkcli-command.ts';
@@ -26,7 +28,6 @@ const setquota: ZkCliCommand = {
   values: Object.keys(KEYS),
   isExclusive: true,
   minOperands: 0,
-  hasPath: true,
   async run({ operands: [path], options }, ports) {
     const [[letter, text] = ['', '']] = options;
     if (letter === '') {
@@ -53,8 +54,6 @@ const setquota: ZkCliCommand = {
 const listquota: ZkCliCommand = {
   name: 'listquota',
   usage: 'path',
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''] }, ports) {
     ports.error(`absolute path is ${limitsPath(path)}`);
     const client = await ports.client(limitsPath(path));
@@ -74,8 +73,6 @@ const delquota: ZkCliCommand = {
   usage: '[-n|-b|-N|-B] path',
   flags: Object.keys(KEYS),
   isExclusive: true,
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''], options }, ports) {
     const client = await ports.client(limitsPath(path));
     if ((await client.exists(limitsPath(path))) === null) {
@@ -105,7 +102,7 @@ async function writeQuota(path: string, limit: string, ports: ZkCliPorts): Promi
   await checkNotNested(path, ports);
   const folder = QUOTA_PATH + path;
   if ((await client.exists(folder)) === null) {
-    await client.create(folder, null, { parents: true }).catch(ignoring(ErrorCode.NODEEXISTS));
+    await client.create(folder, null, { parents: true }).catch(nullIf(ErrorCode.NODEEXISTS));
   }
   const isNew = (await client.exists(limitsPath(path))) === null;
   const limits = withLimit(isNew ? NO_LIMITS : await readTrack(client, limitsPath(path)), limit);
@@ -136,7 +133,7 @@ async function checkNotNested(path: string, ports: ZkCliPorts): Promise<void> {
     if (found !== undefined) refuse('child', parentPath(found).slice(QUOTA_PATH.length));
   };
   await visitSubtree(QUOTA_PATH + path, { isWatched: false }, check, ports).catch(
-    ignoring(ErrorCode.NONODE),
+    nullIf(ErrorCode.NONODE),
   );
   const client = await ports.client(path);
   for (let end = path.indexOf('/', 1); end > 0; end = path.indexOf('/', end + 1)) {
@@ -151,10 +148,4 @@ async function readTrack(client: OkapiClient, path: string): Promise<StatsTrack>
 
 function withLimit(limits: StatsTrack | string, limit: string): StatsTrack {
   return new StatsTrack(Buffer.from(`${limits};${limit}`));
-}
-
-function ignoring(code: number): (error: unknown) => void {
-  return (error) => {
-    if (!isZkError(error, code)) throw error;
-  };
 }

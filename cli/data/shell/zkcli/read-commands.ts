@@ -20,7 +20,6 @@ const ls: ZkCliCommand = {
   usage: '[-s] [-w] [-R] path',
   flags: ['s', 'w', 'R', '?'],
   minOperands: 0,
-  hasPath: true,
   async run(line, ports) {
     const { operands, options } = line;
     if (options.has('?')) {
@@ -52,8 +51,6 @@ const get: ZkCliCommand = {
     ' -x   Output data in hexdump format',
   ],
   flags: ['s', 'w', 'b', 'x'],
-  minOperands: 1,
-  hasPath: true,
   async run(line, ports) {
     const { operands, options } = line;
     const path = operands[0]!;
@@ -70,8 +67,6 @@ const stat: ZkCliCommand = {
   name: 'stat',
   usage: '[-w] path',
   flags: ['w'],
-  minOperands: 1,
-  hasPath: true,
   async run(line, ports) {
     const path = line.operands[0]!;
     const watch = watchOf(line, { name: 'stat', usage: '[-w]' }, ports);
@@ -85,8 +80,6 @@ const getAcl: ZkCliCommand = {
   name: 'getAcl',
   usage: '[-s] path',
   flags: ['s'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''], options }, ports) {
     const found = await (await ports.client(path)).getACL(path);
     for (const { id, perms } of found.acl) {
@@ -100,8 +93,6 @@ const getAcl: ZkCliCommand = {
 const getAllChildrenNumber: ZkCliCommand = {
   name: 'getAllChildrenNumber',
   usage: 'path',
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''] }, ports) {
     ports.out(String(await (await ports.client(path)).getAllChildrenNumber(path)));
   },
@@ -111,7 +102,6 @@ const getEphemerals: ZkCliCommand = {
   name: 'getEphemerals',
   usage: 'path',
   minOperands: 0,
-  hasPath: true,
   async run({ operands: [path = '/'] }, ports) {
     ports.out(`[${(await (await ports.client(path)).getEphemerals(path)).join(', ')}]`);
   },
@@ -120,8 +110,6 @@ const getEphemerals: ZkCliCommand = {
 const sync: ZkCliCommand = {
   name: 'sync',
   usage: 'path',
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''] }, ports) {
     try {
       await (await ports.client(path)).sync(path);
@@ -136,7 +124,6 @@ const sync: ZkCliCommand = {
 const whoami: ZkCliCommand = {
   name: 'whoami',
   usage: '',
-  minOperands: 0,
   hasPath: false,
   async run(_, ports) {
     const identities = await (await ports.client(null)).whoAmI();
@@ -150,8 +137,6 @@ const addWatch: ZkCliCommand = {
   usage:
     '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
   values: ['m'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands, options }, ports) {
     const path = operands[0]!;
     const mode = options.get('m')?.toUpperCase();
@@ -178,8 +163,6 @@ const removewatches: ZkCliCommand = {
   name: 'removewatches',
   usage: 'path [-c|-d|-a] [-l]',
   flags: ['c', 'd', 'p', 'r', 'a', 'l'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = ''], options }, ports) {
     const type = WATCHER_TYPES.find(([flag]) => options.has(flag))?.[1] ?? WatcherType.Any;
     await (await ports.client(path)).removeWatches(path, type, { local: options.has('l') });

@@ -18,8 +18,6 @@ const create: ZkCliCommand = {
   usage: '[-s] [-e] [-c] [-t ttl] path [data] [acl]',
   flags: ['s', 'e', 'c'],
   values: ['t'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = '', data, aclText], options }, ports) {
     const kind = createKind(options);
     const acl = aclText === undefined ? OPEN_ACL_UNSAFE : parseAcl(aclText, ports);
@@ -57,7 +55,6 @@ const set: ZkCliCommand = {
   flags: ['s', 'b'],
   values: ['v'],
   minOperands: 2,
-  hasPath: true,
   async run({ operands: [path = '', text = ''], options }, ports) {
     const data = options.has('b') ? fromBase64(text) : text;
     const version = intOrCrash(options.get('v') ?? '-1');
@@ -70,8 +67,6 @@ const deleteOne: ZkCliCommand = {
   name: 'delete',
   usage: '[-v version] path',
   values: ['v'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [path = '', ignored], options }, ports) {
     // zkCli 3.10 ignores the version of the deprecated form.
     if (ignored !== undefined) {
@@ -88,8 +83,6 @@ const deleteall: ZkCliCommand = {
   name: 'deleteall',
   usage: 'path [-b batch size]',
   values: ['b'],
-  minOperands: 1,
-  hasPath: true,
   async run({ operands: [root = ''], options }, ports) {
     const size = Number(parseInteger(options.get('b') ?? '1000', 32) ?? Number.NaN);
     if (Number.isNaN(size)) throw new ZkCliError('-b argument must be an int value');
@@ -118,7 +111,6 @@ const setAcl: ZkCliCommand = {
   flags: ['s', 'R'],
   values: ['v'],
   minOperands: 2,
-  hasPath: true,
   async run({ operands: [root = '', aclText = ''], options }, ports) {
     const acl = parseAcl(aclText, ports);
     const version = intOrCrash(options.get('v') ?? '-1');

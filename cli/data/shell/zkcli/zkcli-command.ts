@@ -11,10 +11,10 @@ export type ZkCliCommand = OptionSet & {
   readonly usage: string;
   /** Lines about the options, which follow the usage if an operand is missing. */
   readonly optionHelp?: readonly string[];
-  /** Number of operands below which the usage is the error. */
-  readonly minOperands: number;
-  /** Whether the first operand is the path of a znode. */
-  readonly hasPath: boolean;
+  /** Number of operands below which the usage is the error. Default: 1 with a path, else 0. */
+  readonly minOperands?: number;
+  /** Whether the first operand is the path of a znode; default true. */
+  readonly hasPath?: boolean;
   /** @throws ZkCliError; ZkError */
   run(line: ParsedLine, ports: ZkCliPorts): Promise<void>;
 };

@@ -111,7 +111,8 @@ export class ZkCli {
     const command = ZKCLI_COMMANDS.get(name);
     if (command === undefined) return;
     const line = adapt(parseOptions(name === 'whoami' ? [] : words, command), command);
-    if (line.operands.length < command.minOperands) throw new ZkCliError(usageText(command));
+    const { hasPath = true, minOperands = hasPath ? 1 : 0 } = command;
+    if (line.operands.length < minOperands) throw new ZkCliError(usageText(command));
     try {
       await command.run(line, this.#ports(signal));
     } catch (error) {

@@ -75,11 +75,7 @@ export const importNodes = defineCommand(TEXT, async (args, context) => {
     if (deniedCount > 0) context.out.error(`${name} ${deniedText(deniedCount)}`);
     const { connectString } = target;
     const tree = ClientTree.of(await target.connect(), target);
-    const source = {
-      read: checked.read,
-      notes: () => checked.notes,
-      from,
-    };
+    const source = { read: checked.read, notes: () => checked.notes, from };
     const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
     const command = new CopyCommand(job, rules, context);
     const result = await command.run();

@@ -34,23 +34,14 @@ export async function runRollingRestart(args: Args, { out, pause }: Context): Pr
   const file = args['client-configuration'];
   const access = await findServerAccess(file);
   const hints = await hintsOf(args, access);
-  const restartsAll = args.all;
-  await rollingRestart(
-    {
-      hints,
-      restartsAll,
-      command,
-      limitMs,
-      ...(file === null ? {} : { clientConfiguration: file }),
-    },
-    {
-      servers: systemEnsemblePorts(access),
-      runShell,
-      pause,
-      nowMs: () => performance.now(),
-      out,
-    },
-  );
+  const options = { hints, restartsAll: args.all, command, limitMs };
+  await rollingRestart(file === null ? options : { ...options, clientConfiguration: file }, {
+    servers: systemEnsemblePorts(access),
+    runShell,
+    pause,
+    nowMs: () => performance.now(),
+    out,
+  });
   return Exit.FINE;
 }
 

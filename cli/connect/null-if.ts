@@ -1,0 +1,9 @@
+import { isZkError } from '../../client/zk-error.ts';
+
+/** For `catch`: returns null for a ZkError with one of these codes, and throws any other error. */
+export function nullIf(...codes: readonly number[]): (error: unknown) => null {
+  return (error) => {
+    if (isZkError(error) && codes.includes(error.code)) return null;
+    throw error;
+  };
+}

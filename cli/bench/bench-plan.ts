@@ -90,10 +90,12 @@ export function benchPlan(args: Args, preset: string | null = null): BenchPlan {
     servers,
     cases: names === null ? CASES : selectCases(names.split(',').filter((name) => name !== '')),
     caseMs: 1000 * (numberOf(args, 'seconds', { least: 0.1, most: 600 }) ?? DEFAULT_SECONDS),
-    roundCount: countOf(args, 'rounds', { least: 1, most: 100 }) ?? defaultRounds,
+    roundCount: inRange('rounds', args.rounds, { least: 1, most: 100 }) ?? defaultRounds,
     rate,
-    znodeCount: countOf(args, 'znodes', { least: MULTI_SIZE, most: MAX_ZNODES }) ?? DEFAULT_ZNODES,
-    dataBytes: countOf(args, 'data-bytes', { least: 0, most: MAX_DATA_BYTES }) ?? DATA_BYTES,
+    znodeCount:
+      inRange('znodes', args.znodes, { least: MULTI_SIZE, most: MAX_ZNODES }) ?? DEFAULT_ZNODES,
+    dataBytes:
+      inRange('data-bytes', args['data-bytes'], { least: 0, most: MAX_DATA_BYTES }) ?? DATA_BYTES,
     acl: acl === null ? null : parseAcl(acl),
     svgFile: args.svg,
     isJson: args.json,
@@ -116,18 +118,10 @@ function serverOf(text: string, pid: number | null): BenchServer {
 }
 
 function pidOf(args: Args, name: 'pid' | 'against-pid'): number | null {
-  return countOf(args, name, { least: 1, most: 2 ** 31 });
+  return inRange(name, args[name], { least: 1, most: 2 ** 31 });
 }
 
 type Range = { readonly least: number; readonly most: number };
-
-function countOf<Name extends string>(
-  args: Record<NoInfer<Name>, number | null>,
-  name: Name,
-  range: Range,
-): number | null {
-  return inRange(name, args[name], range);
-}
 
 function numberOf(args: Args, name: 'rate' | 'seconds', range: Range): number | null {
   const text = args[name];

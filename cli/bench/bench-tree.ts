@@ -4,6 +4,7 @@ import { isZkError } from '../../client/zk-error.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
+import { nullIf } from '../connect/null-if.ts';
 import { OWNER_NAME, ROOT_DATA, ROOT_NAME } from './bench-paths.ts';
 
 /** Most operations in a multi. */
@@ -36,31 +37,23 @@ export async function createParent(
   },
 ): Promise<void> {
   await client.create(parent.path, null, { acl: parent.acl });
-  const dataBytes = children.data?.length || 1;
+  const { names, data, acl } = children;
+  const dataBytes = data?.length || 1;
   const batchSize = Math.min(BATCH_SIZE, Math.floor(BATCH_BYTES / dataBytes));
-  await inBatches(children.names, batchSize, async (batch) => {
-    await client.multi(
-      batch.map(
-        (name): MultiOp => ({
-          kind: 'create',
-          path: `${parent.path}/${name}`,
-          data: children.data,
-          acl: children.acl,
-        }),
-      ),
-    );
+  const create = (name: string): MultiOp => ({
+    kind: 'create',
+    path: `${parent.path}/${name}`,
+    data,
+    acl,
   });
+  await inBatches(names, batchSize, (batch) => client.multi(batch.map(create)));
 }
 
 /** Deletes a znode and everything below it. Does nothing if it does not exist. */
 export async function deleteTree(client: OkapiClient, path: string): Promise<void> {
   try {
-    await inBatches(await client.getChildren(path), BATCH_SIZE, (batch) =>
-      deleteChildren(
-        client,
-        batch.map((name) => `${path}/${name}`),
-      ),
-    );
+    const paths = (await client.getChildren(path)).map((name) => `${path}/${name}`);
+    await inBatches(paths, BATCH_SIZE, (batch) => deleteChildren(client, batch));
     await client.delete(path);
   } catch (error) {
     if (!isZkError(error, ErrorCode.NONODE)) throw error;
@@ -96,24 +89,20 @@ export async function findRootChildren(client: OkapiClient): Promise<RootChildre
 }
 
 async function kindOf(client: OkapiClient, root: string): Promise<keyof RootChildren> {
-  try {
-    const { data } = await client.getData(root);
-    if (data?.toString() !== ROOT_DATA) return 'others';
-  } catch (error) {
-    // Deleted meanwhile, by a run that ends.
-    if (isZkError(error, ErrorCode.NONODE)) return 'active';
-    throw error;
-  }
+  const node = await client.getData(root).catch(nullIf(ErrorCode.NONODE));
+  // Deleted meanwhile, by a run that ends.
+  if (node === null) return 'active';
+  if (node.data?.toString() !== ROOT_DATA) return 'others';
   return (await client.exists(`${root}/${OWNER_NAME}`)) === null ? 'leftovers' : 'active';
 }
 
 async function inBatches(
   names: readonly string[],
   batchSize: number,
-  run: (batch: readonly string[]) => Promise<void>,
+  run: (batch: readonly string[]) => Promise<unknown>,
 ): Promise<void> {
   for (let at = 0; at < names.length; ) {
-    const running: Promise<void>[] = [];
+    const running: Promise<unknown>[] = [];
     for (; at < names.length && running.length < BATCHES_AT_A_TIME; at += batchSize) {
       running.push(run(names.slice(at, at + batchSize)));
     }

@@ -95,14 +95,8 @@ export function ratioOf(
 }
 
 function mapFigures<T>(figureOf: (name: FigureName) => T): Readonly<Record<FigureName, T>> {
-  return {
-    opsPerSecond: figureOf('opsPerSecond'),
-    p50Ms: figureOf('p50Ms'),
-    p99Ms: figureOf('p99Ms'),
-    p999Ms: figureOf('p999Ms'),
-    maxMs: figureOf('maxMs'),
-    cpuMicrosPerOp: figureOf('cpuMicrosPerOp'),
-  };
+  const entries = FIGURE_NAMES.map((name) => [name, figureOf(name)]);
+  return Object.fromEntries(entries) as Record<FigureName, T>;
 }
 
 /** Returns the middle value, or the mean of the two in the middle. */

@@ -19,22 +19,14 @@ export class Measurement {
    * server counts even if it is longer than the window.
    */
   readonly latencies: Histogram = new Histogram();
-  #operationCount = 0;
-  #unansweredCount = 0;
+  /** Number of operations that ended in the window. */
+  operationCount = 0;
+  /** Number of requests that were given up. */
+  unansweredCount = 0;
   #lastMs = 0;
 
   constructor(window: TimeWindow) {
     this.window = window;
-  }
-
-  /** Number of operations that ended in the window. */
-  get operationCount(): number {
-    return this.#operationCount;
-  }
-
-  /** Number of requests that were given up. */
-  get unansweredCount(): number {
-    return this.#unansweredCount;
   }
 
   /**
@@ -46,6 +38,12 @@ export class Measurement {
     return (isComplete ? endMs : Math.max(this.#lastMs, startMs)) - startMs;
   }
 
+  /** Returns these figures as a part of a `Sample`. */
+  result(isComplete: boolean) {
+    const { operationCount, latencies, unansweredCount } = this;
+    return { operationCount, elapsedMs: this.elapsedMs(isComplete), latencies, unansweredCount };
+  }
+
   /**
    * @param startMs time at which the request was due, or, without a pace, at which it was sent
    * @param operationCount number of operations in the request
@@ -53,7 +51,7 @@ export class Measurement {
   record(startMs: number, nowMs: number, operationCount: number): void {
     const { window } = this;
     if (nowMs >= window.startMs && nowMs < window.endMs) {
-      this.#operationCount += operationCount;
+      this.operationCount += operationCount;
       this.#lastMs = nowMs;
     }
     if (startMs < window.endMs && nowMs >= window.startMs) {
@@ -65,6 +63,6 @@ export class Measurement {
   abandon(startMs: number, nowMs: number, requestCount: number = 1): void {
     if (requestCount === 0) return;
     this.latencies.record((nowMs - startMs) * 1000, requestCount);
-    this.#unansweredCount += requestCount;
+    this.unansweredCount += requestCount;
   }
 }

@@ -44,18 +44,7 @@ export class BenchRun {
   readonly #printedReasons = new Set<string>();
   #skippedCount = 0;
 
-  constructor(
-    plan: BenchPlan,
-    {
-      access,
-      out,
-      signal,
-    }: {
-      readonly access: BenchAccess;
-      readonly out: Output;
-      readonly signal: AbortSignal;
-    },
-  ) {
+  constructor(plan: BenchPlan, access: BenchAccess, out: Output, signal: AbortSignal) {
     this.#plan = plan;
     this.#access = access;
     this.#out = out;
@@ -155,9 +144,11 @@ export class BenchRun {
       for (const [i, target] of this.#targets.entries()) {
         this.#signal.throwIfAborted();
         await target.prepareCase(benchCase, this.#plan.znodeCount);
-        const measured = await this.#measure(benchCase, target, {
-          hasKeeperRequests: hasKeeperRequests[i] === true,
-        }).catch((error: unknown) => {
+        const measured = await this.#measure(
+          benchCase,
+          target,
+          hasKeeperRequests[i] === true,
+        ).catch((error: unknown) => {
           if (error instanceof SkippedCaseError) return error;
           throw error;
         });
@@ -183,7 +174,7 @@ export class BenchRun {
   #measure(
     benchCase: BenchCase,
     target: BenchTarget,
-    { hasKeeperRequests }: { readonly hasKeeperRequests: boolean },
+    hasKeeperRequests: boolean,
   ): Promise<readonly Sample[]> {
     const { rate, znodeCount, dataBytes } = this.#plan;
     const { address, root, dataAcl: acl } = target;
@@ -283,11 +274,5 @@ async function runSessionLoad(laneCount: number, context: LoadContext): Promise<
   for (; rate !== null && hasNext(endMs); startedCount++) {
     measurement.abandon(nextStartMs(endMs), endMs);
   }
-  return {
-    operationCount: measurement.operationCount,
-    elapsedMs: measurement.elapsedMs(startedCount < MAX_SESSIONS),
-    latencies: measurement.latencies,
-    unansweredCount: measurement.unansweredCount,
-    ...usage,
-  };
+  return { ...measurement.result(startedCount < MAX_SESSIONS), ...usage };
 }

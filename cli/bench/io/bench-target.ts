@@ -17,6 +17,7 @@ import { CommandError } from '../../command/exit.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { openSession } from '../../connect/io/open-session.ts';
 import type { Login } from '../../connect/login/login.ts';
+import { nullIf } from '../../connect/null-if.ts';
 import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
 import { ask } from '../../connect/words/io/status-client.ts';
 import {
@@ -77,15 +78,9 @@ export class BenchTarget {
 
   private constructor(
     server: BenchServer,
-    {
-      address,
-      access,
-      client,
-    }: {
-      readonly address: LoadAddress;
-      readonly access: BenchAccess;
-      readonly client: OkapiClient;
-    },
+    address: LoadAddress,
+    access: BenchAccess,
+    client: OkapiClient,
   ) {
     this.server = server;
     const { sasl, identity } = access.login;
@@ -108,9 +103,7 @@ export class BenchTarget {
       await client.close();
       throw error;
     });
-    if (root !== null) {
-      return new BenchTarget(server, { address, access, client });
-    }
+    if (root !== null) return new BenchTarget(server, address, access, client);
     await client.close();
     throw new CommandError(
       `${server.chroot} does not exist on ${server.address}; create it first, or omit it`,
@@ -124,14 +117,11 @@ export class BenchTarget {
 
   /** Resolves with whether the server announces the requests of Keeper that an insert uses. */
   async hasKeeperRequests(): Promise<boolean> {
-    try {
-      const { data, stat } = await this.#withoutChroot((it) => it.getData(FEATURE_FLAGS_PATH));
-      // Flags that a client has stored say nothing about the server.
-      return equalInt64(stat.czxid, INT64_ZERO) && hasInsertFlags(data);
-    } catch (error) {
-      if (isZkError(error, ErrorCode.NONODE) || isZkError(error, ErrorCode.NOAUTH)) return false;
-      throw error;
-    }
+    const flags = await this.#withoutChroot((it) => it.getData(FEATURE_FLAGS_PATH)).catch(
+      nullIf(ErrorCode.NONODE, ErrorCode.NOAUTH),
+    );
+    // Flags that a client has stored say nothing about the server.
+    return flags !== null && equalInt64(flags.stat.czxid, INT64_ZERO) && hasInsertFlags(flags.data);
   }
 
   /** Deletes what interrupted runs have left, and creates what all cases need. */
@@ -151,15 +141,7 @@ export class BenchTarget {
     const data = Buffer.alloc(dataBytes, 'x');
     try {
       await createRoot(this.#client, this.#path, this.#acl);
-      await createParent(
-        this.#client,
-        { path: `${this.#path}/${KEYS}`, acl: this.#acl },
-        {
-          names: numbers(KEY_COUNT),
-          data,
-          acl: this.dataAcl,
-        },
-      );
+      await this.#createParent(KEYS, numbers(KEY_COUNT), data, this.dataAcl);
     } catch (error) {
       if (!isZkError(error, ErrorCode.INVALIDACL)) throw error;
       throw new CommandError(
@@ -231,13 +213,14 @@ export class BenchTarget {
     }
   }
 
-  async #createParent(name: string, names: readonly string[]): Promise<void> {
-    const acl = this.#acl;
-    await createParent(
-      this.#client,
-      { path: `${this.#path}/${name}`, acl },
-      { names, data: null, acl },
-    );
+  async #createParent(
+    name: string,
+    names: readonly string[],
+    data: Buffer | null = null,
+    acl = this.#acl,
+  ): Promise<void> {
+    const parent = { path: `${this.#path}/${name}`, acl: this.#acl };
+    await createParent(this.#client, parent, { names, data, acl });
   }
 }
 

@@ -156,15 +156,9 @@ class RunningGroup {
 
   /** Gives up what has no reply, and returns the results. */
   finish(nowMs: number): Omit<Sample, keyof Usage> {
-    const measurement = this.#measurement;
     for (const { lane } of this.lanes) lane.abandon(nowMs);
     const isExhausted = this.lanes.some(({ lane }) => lane.isExhausted);
-    return {
-      operationCount: measurement.operationCount,
-      elapsedMs: measurement.elapsedMs(!isExhausted),
-      latencies: measurement.latencies,
-      unansweredCount: measurement.unansweredCount,
-    };
+    return this.#measurement.result(!isExhausted);
   }
 }
 

@@ -30,11 +30,7 @@ export const bench = defineCommand(benchText, async (args, { out, environmentVar
       () => stop.abort(new CommandError('the run takes longer than it may; a server is too slow')),
       maxRunMs(plan),
     );
-    return await new BenchRun(plan, {
-      access: { ...access, login },
-      out,
-      signal: stop.signal,
-    }).run();
+    return await new BenchRun(plan, { ...access, login }, out, stop.signal).run();
   } catch (error) {
     if (exitCode !== null) return exitCode;
     throw error;

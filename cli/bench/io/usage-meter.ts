@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { cpuTimeMs } from '../../../lib/cpu-time.ts';
+import { hasCode } from '../../../lib/error-code.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { TimeWindow } from '../measurement.ts';
 import {
@@ -33,18 +34,9 @@ export async function measureUsage(
 ): Promise<Usage> {
   let first: Reading | null = null;
   let last: Reading | null = null;
-  const begin = setTimeout(
-    () => {
-      first = read(server);
-    },
-    Math.max(0, window.startMs - performance.now()),
-  );
-  const end = setTimeout(
-    () => {
-      last = read(server);
-    },
-    Math.max(0, window.endMs - performance.now()),
-  );
+  const delayTo = (ms: number): number => Math.max(0, ms - performance.now());
+  const begin = setTimeout(() => (first = read(server)), delayTo(window.startMs));
+  const end = setTimeout(() => (last = read(server)), delayTo(window.endMs));
   try {
     await run();
   } finally {
@@ -159,8 +151,7 @@ function readIfExists(file: string): string | null {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return null;
+    if (hasCode(error, 'ENOENT', 'ESRCH')) return null;
     throw error;
   }
 }

@@ -33,18 +33,12 @@ export function runWatchLoad(
     const { rate } = context;
     const pace = rate === null ? null : { startMs: nowMs, gapMs: (1000 * watcherCount) / rate };
     const rounds = new WatchRounds(watcherCount, measurement, pace);
-    const { window, latencies } = measurement;
+    const { window } = measurement;
     const usage = await measureUsage(window, context.process, () =>
       drive(load, rounds, { endMs: window.endMs, signal: context.signal }),
     );
     rounds.abandon(performance.now());
-    return {
-      operationCount: measurement.operationCount,
-      elapsedMs: measurement.elapsedMs(true),
-      latencies,
-      unansweredCount: measurement.unansweredCount,
-      ...usage,
-    };
+    return { ...measurement.result(true), ...usage };
   });
 }
 

@@ -1,4 +1,4 @@
-import type { SettingDifference, SettingValues } from '../config/shared-settings.ts';
+import type { SettingDifference } from '../config/shared-settings.ts';
 import {
   BOOLEAN,
   INTEGER,
@@ -7,135 +7,98 @@ import {
   objectOf,
   parseShaped,
   recordOf,
-  type Shape,
+  type Shaped,
   TEXT,
 } from '../lib/json-shape.ts';
 
-/**
- * What a member knows of itself and its ensemble: the reply to `memb`, as JSON. Later releases may
- * add fields, and keep the meaning of these.
- */
-export type MemberReport = {
-  readonly id: number;
-  /** Random name of the process; it changes at each start. */
-  readonly instance: string;
-  /** As `Mode:` of `srvr`, also on a leader without clients; null without a leader. */
-  readonly mode: string | null;
-  /** Null without a leader. */
-  readonly leaderId: number | null;
-  /** Ids of the epochs in its history; see `formatEpochIds`. */
-  readonly epochIds: string;
-  /** The committed quorum configuration, as text. */
-  readonly members: string;
-  readonly witnesses: readonly number[];
-  /** Where members have last said that they accept clients. */
-  readonly addresses: readonly MemberAddress[];
-  /** Servers that have its history, and receive transactions from it. */
-  readonly learners: readonly LearnerReport[];
-  /** Null if `conf` is not in `4lw.commands.whitelist`. */
-  readonly settings: SettingValues | null;
-  /** Why it makes no progress; absent if it does. */
-  readonly stall?: string;
-  /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
-  readonly withholdsKeeperFlags?: true;
-  /** Why it does not serve, or not with the declared members, with a remedy. */
-  readonly waitsFor?: string;
-  /** The kind of the reason for which it does not serve, as docs/troubleshooting.md lists it. */
-  readonly reason?: string;
-  /** The repairs of its data in the last 24 hours, the oldest first; absent if there are none. */
-  readonly repairs?: readonly RepairReport[];
-  /** Present if its zoo.cfg has the plaintext address for clients without its server line. */
-  readonly hasClientPortKey?: true;
-  /** Present with `declaredSize`. */
-  readonly declared?: DeclaredReport;
-};
-
-export type RepairReport = { readonly atMs: number; readonly problem: string };
-
-export type DeclaredReport = {
-  /** Null if it cannot be read. */
-  readonly size: number | null;
-  /** If false, `members` has the servers that are expected, and no committed configuration. */
-  readonly knowsMembers: boolean;
-};
+const TRUE = (value: unknown): value is true => value === true;
 
 /** A port for clients. The host is null for all addresses of the machine. */
-export type ListeningPort = { readonly host: string | null; readonly port: number };
-
-/** The ports for clients of a member; null if it has no such port. */
-export type MemberAddress = {
-  readonly id: number;
-  readonly plain: ListeningPort | null;
-  readonly secure: ListeningPort | null;
-};
-
-export type LearnerReport = {
-  readonly id: number;
-  readonly isObserver: boolean;
-  readonly isWitness: boolean;
-  /** Null if it has not sent its profile, as Apache's servers. */
-  readonly instance: string | null;
-  /** Its settings that differ from the leader's. All values are hidden if `settings` is null. */
-  readonly differences: readonly SettingDifference[];
-  /** Present if it has reported that its disk is stalled, or was so a moment ago. */
-  readonly isStalled?: true;
-};
-
-export const LISTENING_PORT: Shape<ListeningPort> = objectOf<ListeningPort>({
+export type ListeningPort = Shaped<typeof LISTENING_PORT>;
+export const LISTENING_PORT = objectOf({
   host: nullable(TEXT),
   port: (value): value is number => INTEGER(value) && value > 0 && value <= 65_535,
 });
 
-export const MEMBER_ADDRESS: Shape<MemberAddress> = objectOf<MemberAddress>({
+/** The ports for clients of a member; null if it has no such port. */
+export type MemberAddress = Shaped<typeof MEMBER_ADDRESS>;
+export const MEMBER_ADDRESS = objectOf({
   id: INTEGER,
   plain: nullable(LISTENING_PORT),
   secure: nullable(LISTENING_PORT),
 });
 
-export const SETTING_DIFFERENCE: Shape<SettingDifference> = objectOf<SettingDifference>({
+export const SETTING_DIFFERENCE = objectOf<SettingDifference>({
   key: TEXT,
   value: TEXT,
   expected: TEXT,
 });
 
-const REMARK = (value: unknown): value is string | undefined => value === undefined || TEXT(value);
-const FLAG = (value: unknown): value is true | undefined => value === undefined || value === true;
+export type LearnerReport = Shaped<typeof LEARNER>;
+const LEARNER = objectOf(
+  {
+    id: INTEGER,
+    isObserver: BOOLEAN,
+    isWitness: BOOLEAN,
+    /** Null if it has not sent its profile, as Apache's servers. */
+    instance: nullable(TEXT),
+    /** Its settings that differ from the leader's. All values are hidden if `settings` is null. */
+    differences: listOf(SETTING_DIFFERENCE),
+  },
+  {
+    /** Present if it has reported that its disk is stalled, or was so a moment ago. */
+    isStalled: TRUE,
+  },
+);
 
-const DECLARED = objectOf<DeclaredReport>({
-  size: nullable(INTEGER),
-  knowsMembers: BOOLEAN,
-});
-
-const REPAIRS = listOf(objectOf<RepairReport>({ atMs: INTEGER, problem: TEXT }));
-
-const MEMBER_REPORT = objectOf<MemberReport>({
-  id: INTEGER,
-  instance: TEXT,
-  mode: nullable(TEXT),
-  leaderId: nullable(INTEGER),
-  epochIds: TEXT,
-  members: TEXT,
-  witnesses: listOf(INTEGER),
-  addresses: listOf(MEMBER_ADDRESS),
-  learners: listOf(
-    objectOf<LearnerReport>({
-      id: INTEGER,
-      isObserver: BOOLEAN,
-      isWitness: BOOLEAN,
-      instance: nullable(TEXT),
-      differences: listOf(SETTING_DIFFERENCE),
-      isStalled: FLAG,
+/**
+ * What a member knows of itself and its ensemble: the reply to `memb`, as JSON. Later releases may
+ * add fields, and keep the meaning of these.
+ */
+export type MemberReport = Shaped<typeof MEMBER_REPORT>;
+const MEMBER_REPORT = objectOf(
+  {
+    id: INTEGER,
+    /** Random name of the process; it changes at each start. */
+    instance: TEXT,
+    /** As `Mode:` of `srvr`, also on a leader without clients; null without a leader. */
+    mode: nullable(TEXT),
+    /** Null without a leader. */
+    leaderId: nullable(INTEGER),
+    /** Ids of the epochs in its history; see `formatEpochIds`. */
+    epochIds: TEXT,
+    /** The committed quorum configuration, as text. */
+    members: TEXT,
+    witnesses: listOf(INTEGER),
+    /** Where members have last said that they accept clients. */
+    addresses: listOf(MEMBER_ADDRESS),
+    /** Servers that have its history, and receive transactions from it. */
+    learners: listOf(LEARNER),
+    /** Null if `conf` is not in `4lw.commands.whitelist`. */
+    settings: nullable(recordOf(TEXT)),
+  },
+  {
+    /** Why it makes no progress; absent if it does. */
+    stall: TEXT,
+    /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
+    withholdsKeeperFlags: TRUE,
+    /** Why it does not serve, or not with the declared members, with a remedy. */
+    waitsFor: TEXT,
+    /** The kind of the reason for which it does not serve, as docs/troubleshooting.md lists it. */
+    reason: TEXT,
+    /** The repairs of its data in the last 24 hours, the oldest first; absent if there are none. */
+    repairs: listOf(objectOf({ atMs: INTEGER, problem: TEXT })),
+    /** Present if its zoo.cfg has the plaintext address for clients without its server line. */
+    hasClientPortKey: TRUE,
+    /** Present with `declaredSize`. */
+    declared: objectOf({
+      /** Null if it cannot be read. */
+      size: nullable(INTEGER),
+      /** If false, `members` has the servers that are expected, and no committed configuration. */
+      knowsMembers: BOOLEAN,
     }),
-  ),
-  settings: nullable(recordOf(TEXT)),
-  stall: REMARK,
-  waitsFor: REMARK,
-  reason: REMARK,
-  repairs: (value) => value === undefined || REPAIRS(value),
-  withholdsKeeperFlags: FLAG,
-  hasClientPortKey: FLAG,
-  declared: (value): value is DeclaredReport | undefined => value === undefined || DECLARED(value),
-});
+  },
+);
 
 /** Parses the reply to `memb`. Returns null if it is no report, as that of any other server. */
 export function parseMemberReport(text: string): MemberReport | null {
@@ -148,9 +111,10 @@ export function listeningPort(host: string | null, port: number | null): Listeni
 }
 
 /** What `/settings` tells an administrator. The words tell it only if the whitelist has `conf`. */
-export type MemberSettings = { readonly dataDir: string; readonly settings: SettingValues };
+export type MemberSettings = Shaped<typeof MEMBER_SETTINGS>;
+const MEMBER_SETTINGS = objectOf({ dataDir: TEXT, settings: recordOf(TEXT) });
 
 /** Parses a reply of `/settings`; null if it is a refusal, or the server is of 0.5.0. */
 export function parseMemberSettings(text: string): MemberSettings | null {
-  return parseShaped(text, objectOf<MemberSettings>({ dataDir: TEXT, settings: recordOf(TEXT) }));
+  return parseShaped(text, MEMBER_SETTINGS);
 }

@@ -1,8 +1,14 @@
 /** Checks that a value from JSON has the type `T`. */
 export type Shape<T> = (value: unknown) => value is T;
 
+/** The type that a shape checks. */
+export type Shaped<S> = S extends Shape<infer T> ? Readonly<T> : never;
+
+type Fields<T> = { readonly [K in keyof T]-?: Shape<T[K]> };
+
 export const TEXT: Shape<string> = (value) => typeof value === 'string';
 export const BOOLEAN: Shape<boolean> = (value) => typeof value === 'boolean';
+export const NUMBER: Shape<number> = (value): value is number => Number.isFinite(value);
 export const INTEGER: Shape<number> = (value): value is number => Number.isSafeInteger(value);
 
 export function nullable<T>(shape: Shape<T>): Shape<T | null> {
@@ -20,9 +26,16 @@ export function recordOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>>
 }
 
 /** Returns the shape of an object with these fields. Further fields are permitted. */
-export function objectOf<T>(fields: { readonly [K in keyof T]-?: Shape<T[K]> }): Shape<T> {
+export function objectOf<T, Optional = unknown>(
+  fields: Fields<T>,
+  optional?: Fields<Optional>,
+): Shape<T & Partial<Optional>> {
   const entries = Object.entries<Shape<unknown>>(fields);
-  return (value): value is T => isObject(value) && entries.every(([key, is]) => is(value[key]));
+  const others = Object.entries<Shape<unknown>>(optional ?? {});
+  return (value): value is T & Partial<Optional> =>
+    isObject(value) &&
+    entries.every(([key, is]) => is(value[key])) &&
+    others.every(([key, is]) => value[key] === undefined || is(value[key]));
 }
 
 /** Parses JSON. Returns null if the text is no JSON, or has another shape. */

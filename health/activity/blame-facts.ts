@@ -1,9 +1,13 @@
 import { parseTime } from '../../lib/text/moment.ts';
-import type { BlameReport, ClientReport, LastWriteReport } from './blame-report.ts';
+import {
+  BLAME,
+  type BlameReport,
+  type ClientReport,
+  type LastWriteReport,
+} from './blame-report.ts';
 import type { AbsentMember, Member, MemberSampler, Members } from './member-sampler.ts';
 import { plainAddress, sessionsOf } from './member-sessions.ts';
 import type { Owner, Owners } from './read-owners.ts';
-import { BLAME } from './report-shapes.ts';
 import { parseGroups } from './word-replies.ts';
 
 /** The client of a session. A field is null if it is unknown. */

@@ -1,101 +1,117 @@
+import {
+  BOOLEAN,
+  INTEGER,
+  listOf,
+  NUMBER,
+  nullable,
+  objectOf,
+  type Shaped,
+  TEXT,
+} from '../../lib/json-shape.ts';
+
 /** The client of a session. */
-export type ClientReport = {
+export type ClientReport = Shaped<typeof CLIENT>;
+const CLIENT = objectOf({
   /** Session id, as in `0x100001b5e2f0000`. */
-  readonly session: string;
+  session: TEXT,
   /** Address, with the port if the client was connected to this server; null if it is unknown. */
-  readonly address: string | null;
+  address: nullable(TEXT),
   /** Users as `scheme:user`; null if they are unknown. */
-  readonly users: readonly string[] | null;
+  users: nullable(listOf(TEXT)),
   /**
    * Where the client is connected, such as `connected to server 2`. A follower knows only which
    * server has created the session of another server's client.
    */
-  readonly place: string;
-};
+  place: TEXT,
+});
 
-export type LastWriteReport = {
+export type LastWriteReport = Shaped<typeof LAST_WRITE>;
+const LAST_WRITE = objectOf({
   /** Operation, such as `setData`; null if only the Stat of the znode is known. */
-  readonly operation: string | null;
+  operation: nullable(TEXT),
   /** UTC, in ISO 8601. */
-  readonly time: string;
-  readonly zxid: string;
+  time: TEXT,
+  zxid: TEXT,
   /** Null if the client is not remembered, or the server itself has written the znode. */
-  readonly client: ClientReport | null;
-};
+  client: nullable(CLIENT),
+});
 
 /** Who has to do with a path. */
-export type BlameReport = {
-  readonly path: string;
-  readonly exists: boolean;
+export type BlameReport = Shaped<typeof BLAME>;
+export const BLAME = objectOf({
+  path: TEXT,
+  exists: BOOLEAN,
   /** Client whose session owns the ephemeral znode; null if there is none. */
-  readonly holder: ClientReport | null;
+  holder: nullable(CLIENT),
   /** The last write, which may have deleted the znode; null if it is not known. */
-  readonly lastWrite: LastWriteReport | null;
+  lastWrite: nullable(LAST_WRITE),
   /** Clients of this server that watch the path, up to 100. */
-  readonly watchers: readonly ClientReport[];
-  readonly watcherCount: number;
-};
+  watchers: listOf(CLIENT),
+  watcherCount: INTEGER,
+});
 
-/** Estimated traffic in the last minute. */
-export type TrafficReport = {
-  readonly reads: number;
-  readonly writes: number;
-  /** Bytes of requests and replies. */
-  readonly bytes: number;
-};
+/** Estimated traffic in the last minute. `bytes` are those of requests and replies. */
+export type TrafficReport = Readonly<Record<keyof typeof TRAFFIC, number>>;
+const TRAFFIC = { reads: NUMBER, writes: NUMBER, bytes: NUMBER };
 
 /** The clients and paths of this server with the most requests, the busiest first. */
 export type TopReport = {
   readonly seconds: number;
   readonly clients: readonly (ClientReport & TrafficReport)[];
-  readonly paths: readonly ({ readonly path: string } & TrafficReport)[];
+  readonly paths: TrafficSlice['paths'];
 };
 
 /** The requests that a server has counted in up to ten seconds. The last slice still grows. */
-export type TrafficSlice = TrafficReport & {
+export type TrafficSlice = Shaped<typeof SLICE>;
+const SLICE = objectOf({
   /** Monotonic time of the server in ms, which identifies the slice. */
-  readonly startMs: number;
+  startMs: NUMBER,
+  ...TRAFFIC,
   /** The busiest sessions, in no order. */
-  readonly clients: readonly ({ readonly session: string } & TrafficReport)[];
-  readonly paths: readonly ({ readonly path: string } & TrafficReport)[];
-};
+  clients: listOf(objectOf({ session: TEXT, ...TRAFFIC })),
+  paths: listOf(objectOf({ path: TEXT, ...TRAFFIC })),
+});
 
 /** The counters of the last minute. Two such reports give the rates between them. */
-export type CountersReport = {
+export type CountersReport = Shaped<typeof COUNTERS>;
+export const COUNTERS = objectOf({
   /** Monotonic time of the server in ms. */
-  readonly nowMs: number;
+  nowMs: NUMBER,
   /** Number of connections with a session. */
-  readonly sessionCount: number;
+  sessionCount: INTEGER,
   /** Oldest first. */
-  readonly slices: readonly TrafficSlice[];
+  slices: listOf(SLICE),
   /** The clients of the sessions in `slices`. */
-  readonly clients: readonly ClientReport[];
-};
+  clients: listOf(CLIENT),
+});
 
 /** A session whose client is connected to this server. */
-export type SessionReport = {
-  readonly session: string;
-  readonly address: string;
+export type SessionReport = Shaped<typeof SESSION>;
+const SESSION = objectOf({
+  session: TEXT,
+  address: TEXT,
   /** Users as `scheme:user`. */
-  readonly users: readonly string[];
-  readonly timeoutMs: number;
+  users: listOf(TEXT),
+  timeoutMs: INTEGER,
   /** Wall-clock time in ms at which the connection was accepted. */
-  readonly connectedAtMs: number;
+  connectedAtMs: INTEGER,
   /** Requests on this connection, with pings. */
-  readonly requestCount: number;
-  readonly ephemeralCount: number;
-  readonly watchCount: number;
-};
+  requestCount: INTEGER,
+  ephemeralCount: INTEGER,
+  watchCount: INTEGER,
+});
 
-export type SessionsReport = { readonly sessions: readonly SessionReport[] };
+export type SessionsReport = Shaped<typeof SESSIONS>;
+export const SESSIONS = objectOf({ sessions: listOf(SESSION) });
 
 /** What a session would lose by its end. Lists are sorted, and have 1,000 paths at most. */
-export type SessionDetailReport = {
-  readonly exists: boolean;
+export type SessionDetailReport = Shaped<typeof SESSION_DETAIL>;
+export const SESSION_DETAIL = objectOf({
+  exists: BOOLEAN,
   /** Whether its client is connected to this server. Only then are its watches known. */
-  readonly isConnected: boolean;
-  readonly ephemerals: readonly string[];
-  readonly ephemeralCount: number;
-  readonly watches: readonly string[] | null;
-  readonly watchCount: number | null;
-};
+  isConnected: BOOLEAN,
+  ephemerals: listOf(TEXT),
+  ephemeralCount: INTEGER,
+  watches: nullable(listOf(TEXT)),
+  watchCount: nullable(INTEGER),
+});

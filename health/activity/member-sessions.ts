@@ -1,5 +1,5 @@
+import { SESSIONS } from './blame-report.ts';
 import type { Member, MemberSampler } from './member-sampler.ts';
-import { SESSIONS } from './report-shapes.ts';
 import { type Connection, parseCons, parseGroups } from './word-replies.ts';
 
 /** A session that is connected to a member. A field is null if the member does not tell it. */

@@ -1,7 +1,7 @@
+import { listOf, NUMBER, nullable, objectOf, parseShaped, TEXT } from '../../lib/json-shape.ts';
 import type { ServiceReport } from '../balancer/service-report.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import { sitePath } from '../lease/lease-paths.ts';
-import { parseObject } from '../lease/lease-record.ts';
 
 /** Status of an instance or sync group, as a machine reports it. Leases do not depend on it. */
 export type MachineReport = {
@@ -48,58 +48,38 @@ export function encodeReport(report: MachineReport): Uint8Array {
   return Buffer.from(JSON.stringify(report));
 }
 
+const SERVICE = objectOf(
+  {
+    ip: TEXT,
+    port: NUMBER,
+    protocol: TEXT,
+    scheduler: TEXT,
+    forwarding: TEXT,
+    persistenceSeconds: nullable(NUMBER),
+    servers: listOf(objectOf({ ip: TEXT, port: NUMBER, weight: NUMBER, state: TEXT, why: TEXT })),
+  },
+  { fwmark: NUMBER, tunnel: (value): value is unknown => value !== null },
+);
+
+const CHANGE = objectOf({ atMs: NUMBER, state: TEXT, epoch: NUMBER, previous: TEXT, why: TEXT });
+
+const REPORT = objectOf(
+  {
+    machine: TEXT,
+    unit: TEXT,
+    addresses: listOf(TEXT),
+    priority: NUMBER,
+    problems: listOf(TEXT),
+    changes: listOf(CHANGE),
+  },
+  // A stored report of release 0.1.0 lacks them.
+  { virtualServers: listOf(SERVICE) },
+);
+
 /** Returns a report; null if it is unreadable. */
 export function decodeReport(data: Uint8Array): MachineReport | null {
-  const found = parseObject(data);
+  const found = parseShaped(Buffer.from(data).toString(), REPORT);
   if (found === null) return null;
-  const { machine, unit, addresses, priority, problems, changes } = found;
-  // A stored report of release 0.1.0 lacks them.
-  const { virtualServers = [] } = found;
-  const isValid =
-    typeof machine === 'string' &&
-    typeof unit === 'string' &&
-    isTexts(addresses) &&
-    typeof priority === 'number' &&
-    isTexts(problems) &&
-    Array.isArray(virtualServers) &&
-    virtualServers.every(isService) &&
-    Array.isArray(changes) &&
-    changes.every(isChange);
-  return isValid ? { machine, unit, addresses, priority, problems, virtualServers, changes } : null;
-}
-
-function isTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((it) => typeof it === 'string');
-}
-
-function isService(value: unknown): value is ServiceReport {
-  const { ip, port, protocol, scheduler, forwarding, persistenceSeconds, servers } =
-    fieldsOf(value);
-  const { fwmark = 0, tunnel = {} } = fieldsOf(value);
-  return (
-    [ip, protocol, scheduler, forwarding].every((it) => typeof it === 'string') &&
-    typeof port === 'number' &&
-    typeof fwmark === 'number' &&
-    tunnel !== null &&
-    (persistenceSeconds === null || typeof persistenceSeconds === 'number') &&
-    Array.isArray(servers) &&
-    servers.every((server) => {
-      const { ip, port, weight, state, why } = fieldsOf(server);
-      const isNumeric = typeof port === 'number' && typeof weight === 'number';
-      return isNumeric && [ip, state, why].every((it) => typeof it === 'string');
-    })
-  );
-}
-
-function isChange(value: unknown): value is ReportedChange {
-  const { atMs, state, epoch, previous, why } = fieldsOf(value);
-  return (
-    typeof atMs === 'number' &&
-    typeof epoch === 'number' &&
-    [state, previous, why].every((it) => typeof it === 'string')
-  );
-}
-
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return (value ?? {}) as Readonly<Record<string, unknown>>;
+  const { machine, unit, addresses, priority, problems, virtualServers = [], changes } = found;
+  return { machine, unit, addresses, priority, problems, virtualServers, changes } as MachineReport;
 }

@@ -1,5 +1,5 @@
+import { COUNTERS } from '../../../health/activity/blame-report.ts';
 import type { AbsentMember, Member, Members } from '../../../health/activity/member-sampler.ts';
-import { COUNTERS } from '../../../health/activity/report-shapes.ts';
 import {
   type Reading,
   type Sample,

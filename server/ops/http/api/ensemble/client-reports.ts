@@ -3,6 +3,7 @@ import {
   type BlameFacts,
   joinBlame,
 } from '../../../../../health/activity/blame-facts.ts';
+import { COUNTERS, SESSION_DETAIL } from '../../../../../health/activity/blame-report.ts';
 import { type Member, membersOf } from '../../../../../health/activity/member-sampler.ts';
 import {
   type MemberSession,
@@ -12,7 +13,6 @@ import {
   withCounts,
 } from '../../../../../health/activity/member-sessions.ts';
 import { readOwners } from '../../../../../health/activity/read-owners.ts';
-import { COUNTERS, SESSION_DETAIL } from '../../../../../health/activity/report-shapes.ts';
 import { type Reading, type Sample, topView } from '../../../../../health/activity/top-report.ts';
 import { parseCons, parseGroups } from '../../../../../health/activity/word-replies.ts';
 import { ACL_REMEDY } from '../../../../../lib/text/acl-remedy.ts';

@@ -91,20 +91,13 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const withoutService = blocked ? BLOCKED[blocked] : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
   const parts = [
     servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
-    ...(witnesses.size > 0 && servingCount > 0
-      ? [`the data is on ${toPlural(copies, 'serving voter')}`]
-      : []),
-    ...(absent.length + unknown.length === 0 ? ['no member is missing'] : []),
-    ...(absent.length > 0
-      ? [
-          `${absent.length} of ${toPlural(members.length, 'member')} ${isOrAre(absent)} missing: ${absent.join(', ')}`,
-        ]
-      : []),
-    ...(unknown.length > 0 ? [`the state of ${unknown.join(', ')} is unknown`] : []),
-    ...(outside.length > 0
-      ? [`${outside.join(', ')} ${isOrAre(outside)} not known to be in this ensemble`]
-      : []),
-  ];
+    witnesses.size > 0 && servingCount > 0 && `the data is on ${toPlural(copies, 'serving voter')}`,
+    absent.length + unknown.length === 0 && 'no member is missing',
+    absent.length > 0 && missingText(absent, members.length),
+    unknown.length > 0 && `the state of ${unknown.join(', ')} is unknown`,
+    outside.length > 0 &&
+      `${outside.join(', ')} ${isOrAre(outside)} not known to be in this ensemble`,
+  ].filter((part) => part !== false);
   const missing = [...absent, ...unknown, ...outside];
   return {
     exitCode: exitCodeOf(servingCount, serving.size + missing.length, {
@@ -197,38 +190,27 @@ function judgeServers(servers: readonly ProbeResult[]): Verdict {
   const missing = servers.filter((it) => !saysItServes(it)).map(nameAt);
   const standalone = servers.filter((it) => roleOf(it) === 'standalone').map(nameAt);
   const mayCommit = servers.some(logsDespiteStall);
+  const severalText = (): string => {
+    if (standalone.length > 0) {
+      return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
+    }
+    const absent = missingText(missing, servers.length);
+    if (missing.length === servers.length && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
+    const unknown =
+      'It is unknown how many failures the ensemble tolerates, because no server reports its members';
+    return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
+  };
   return {
     exitCode: exitCodeOf(servers.length - missing.length, servers.length, { mayCommit }),
     toleratedFailureCount: standalone.length > 0 ? 0 : null,
     missing,
     unknown: [],
-    text:
-      servers.length === 1
-        ? singleText(servers[0]!)
-        : severalText(servers.length, { missing, standalone, mayCommit }),
+    text: servers.length === 1 ? singleText(servers[0]!) : severalText(),
   };
 }
 
-function severalText(
-  count: number,
-  {
-    missing,
-    standalone,
-    mayCommit,
-  }: {
-    readonly missing: readonly string[];
-    readonly standalone: readonly string[];
-    readonly mayCommit: boolean;
-  },
-): string {
-  if (standalone.length > 0) {
-    return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
-  }
-  const absent = `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
-  if (missing.length === count && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
-  const unknown =
-    'It is unknown how many failures the ensemble tolerates, because no server reports its members';
-  return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
+function missingText(missing: readonly string[], count: number): string {
+  return `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
 }
 
 function singleText(seen: ProbeResult): string {

@@ -41,12 +41,7 @@ export async function askSrvr(ask: Ask): Promise<SrvrAnswer> {
 
 /** Returns whether some server has taken the question, and neither serves nor loads its data. */
 export function runsWithoutServing({ kind }: SrvrAnswer): boolean {
-  return (
-    kind === 'notServing' ||
-    kind === 'notWhitelisted' ||
-    kind === 'closed' ||
-    kind === 'unrecognized'
-  );
+  return ['notServing', 'notWhitelisted', 'closed', 'unrecognized'].includes(kind);
 }
 
 /** The message of zkServer.sh, for scripts that search for it. */

@@ -70,46 +70,34 @@ export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): S
   };
 }
 
+const OTHER_STATES = {
+  duplicate: 'serves',
+  unproven: 'unknown',
+  foreign: 'missing',
+  unavailable: 'missing',
+} as const;
+
 function rowOfOther(
   { probeResult, kind, problem }: OtherAddress,
   ensemble: LearnedEnsemble,
 ): StatusRow {
   const facts = factsOf(probeResult);
-  const name = addressText(probeResult.address);
+  const row = { name: addressText(probeResult.address), id: null };
+  const told = { ...waitingOf(probeResult, problem), ...toldIn(probeResult.report) };
   if (ensemble.config !== null) {
-    const state = (
-      {
-        duplicate: 'serves',
-        unproven: 'unknown',
-        foreign: 'missing',
-        unavailable: 'missing',
-      } as const
-    )[kind];
     const shown = kind === 'foreign' ? null : facts;
-    return {
-      name,
-      id: null,
-      state,
-      facts: shown,
-      lag: null,
-      problem,
-      ...waitingOf(probeResult, problem),
-      ...toldIn(probeResult.report),
-    };
+    return { ...row, state: OTHER_STATES[kind], facts: shown, lag: null, problem, ...told };
   }
   const serves = saysItServes(probeResult);
   const isExplained = !serves || (kind === 'unproven' && ensemble.others.length > 1);
-  const lag = facts?.role === 'leader' ? 0 : null;
   return {
-    name,
-    id: null,
+    ...row,
     state: serves ? 'serves' : 'missing',
     facts,
-    lag,
+    lag: facts?.role === 'leader' ? 0 : null,
     problem: isExplained ? problem : null,
     ...(stallOf(probeResult) !== null && { isStalled: true }),
-    ...waitingOf(probeResult, problem),
-    ...toldIn(probeResult.report),
+    ...told,
   };
 }
 

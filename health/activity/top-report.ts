@@ -88,14 +88,9 @@ export function topView(before: Sample, after: Sample): TopView {
       const earlier = then?.connections ?? null;
       const rates = earlier === null ? null : requestRates(earlier, connections ?? [], seconds);
       for (const { session, address } of connections ?? []) {
-        const rate = { ...UNKNOWN, requestsPerSecond: rates?.get(session) ?? null };
-        clients.set(session, {
-          session,
-          address: plainAddress(address),
-          users: null,
-          ...place,
-          ...rate,
-        });
+        const client = { session, address: plainAddress(address), users: null, ...place };
+        const requestsPerSecond = rates?.get(session) ?? null;
+        clients.set(session, { ...client, ...UNKNOWN, requestsPerSecond });
       }
       continue;
     }

@@ -1,6 +1,6 @@
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { DerReader, Tag, toOid } from '../der.ts';
-import { type Certificate, Extension, KeyUsage, readBits } from './certificate.ts';
+import { DerReader, toOid } from '../der.ts';
+import { type Certificate, Extension, KeyUsage, readBits, readSequence } from './certificate.ts';
 import { type Weakness, whyWeakSignature } from './signature-algorithm.ts';
 
 /** Why a certificate is not trusted. */
@@ -159,14 +159,12 @@ function whyPolicyMissing(chain: readonly Certificate[]): string | null {
 }
 
 function requiresPolicy({ extensions }: Certificate): boolean {
-  const value = extensions.get(Extension.POLICY_CONSTRAINTS)?.value;
-  const fields = value === undefined ? [] : new DerReader(value).enter(Tag.SEQUENCE).rest();
+  const fields = readSequence(extensions, Extension.POLICY_CONSTRAINTS);
   return fields.some(({ tag }) => tag === REQUIRE_EXPLICIT_POLICY);
 }
 
 function policiesOf({ extensions }: Certificate): readonly string[] {
-  const value = extensions.get(Extension.POLICIES)?.value;
-  const entries = value === undefined ? [] : new DerReader(value).enter(Tag.SEQUENCE).rest();
+  const entries = readSequence(extensions, Extension.POLICIES);
   const policies = entries.map(({ content }) => toOid(new DerReader(content).next()));
   return policies.filter((policy) => policy !== ANY_POLICY);
 }

@@ -60,9 +60,7 @@ export const MAX_CERTIFICATE_BYTES = 32_768;
 /** Tags of X.509 beside those of {@link Tag}. */
 export const X509Tag = {
   BOOLEAN: 0x01,
-  BIT_STRING: 0x03,
   UTC_TIME: 0x17,
-  GENERALIZED_TIME: 0x18,
   URI: 0x86,
   EXTENSIONS: 0xa3,
 } as const;
@@ -167,20 +165,23 @@ export function readExtensions(element: DerElement | null | undefined): Extensio
 export function readBits(extensions: Extensions, oid: string): number {
   const value = extensions.get(oid)?.value;
   if (value === undefined) return 0xff;
-  return new DerReader(value).next(X509Tag.BIT_STRING).content[1] ?? 0;
+  return new DerReader(value).next(Tag.BIT_STRING).content[1] ?? 0;
+}
+
+/** Returns the elements of an extension that is a sequence; none if it is absent. */
+export function readSequence(extensions: Extensions, oid: string): readonly DerElement[] {
+  const value = extensions.get(oid)?.value;
+  return value === undefined ? [] : new DerReader(value).enter(Tag.SEQUENCE).rest();
 }
 
 function readPathLength(extensions: Extensions): number {
-  const value = extensions.get(Extension.BASIC_CONSTRAINTS)?.value;
-  const fields = value === undefined ? [] : new DerReader(value).enter(Tag.SEQUENCE).rest();
+  const fields = readSequence(extensions, Extension.BASIC_CONSTRAINTS);
   const length = fields.find(({ tag }) => tag === Tag.INTEGER);
   return length === undefined ? Number.POSITIVE_INFINITY : toCount(length);
 }
 
 function readDistributionPoints(extensions: Extensions): readonly string[] {
-  const value = extensions.get(Extension.DISTRIBUTION_POINTS)?.value;
-  const points = value === undefined ? [] : new DerReader(value).enter(Tag.SEQUENCE).rest();
-  return points.flatMap(({ content }) => {
+  return readSequence(extensions, Extension.DISTRIBUTION_POINTS).flatMap(({ content }) => {
     const point = new DerReader(content);
     const name = point.nextIf(Tag.CONTEXT_0);
     // Further fields limit the list to some reasons, or name another issuer of it.

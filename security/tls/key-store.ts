@@ -1,7 +1,6 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { DerError, DerReader, Tag } from '../der.ts';
-import { X509Tag } from './certificate.ts';
 import { chainOf, inCircles } from './certificate-chain.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { damaged, KeyStoreError, unsupported } from './key-store-error.ts';
@@ -131,7 +130,7 @@ function readDer(bytes: Buffer, password: string): StoreContent {
   const { tag, content } = fields.next();
   if (tag === Tag.OID) throw inPkcs7('DER');
   const others = tag === Tag.SEQUENCE ? fields.rest().map((it) => it.tag) : [];
-  if (others[1] === X509Tag.BIT_STRING) {
+  if (others[1] === Tag.BIT_STRING) {
     const remedy = 'convert it to PEM with openssl x509 -inform DER -in FILE -out FILE.pem';
     throw new KeyStoreError(
       'UNSUPPORTED',

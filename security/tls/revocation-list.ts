@@ -53,13 +53,13 @@ export class RevocationList {
     const outer = new DerReader(der).enter(Tag.SEQUENCE);
     const { bytes: data, content } = outer.next(Tag.SEQUENCE);
     outer.next(Tag.SEQUENCE);
-    this.#signed = { data, signature: outer.next(X509Tag.BIT_STRING).content.subarray(1) };
+    this.#signed = { data, signature: outer.next(Tag.BIT_STRING).content.subarray(1) };
     const fields = new DerReader(content);
     fields.nextIf(Tag.INTEGER);
     this.algorithm = readSignatureAlgorithm(fields.next(Tag.SEQUENCE));
     this.issuer = toNameKey(fields.next(Tag.SEQUENCE));
     this.thisUpdateMs = toTimeMs(fields.next());
-    const nextUpdate = fields.nextIf(X509Tag.UTC_TIME) ?? fields.nextIf(X509Tag.GENERALIZED_TIME);
+    const nextUpdate = fields.nextIf(X509Tag.UTC_TIME) ?? fields.nextIf(Tag.GENERALIZED_TIME);
     if (nextUpdate === null) throw new DerError('it has no time of the next update');
     this.nextUpdateMs = toTimeMs(nextUpdate);
     const entries = new DerReader(fields.nextIf(Tag.SEQUENCE)?.content ?? Buffer.alloc(0));

@@ -17,6 +17,12 @@ export type SourceLines = {
   readonly ids: readonly string[];
 };
 
+type SourceOptions = {
+  readonly configId: string;
+  readonly files: ConfigFiles;
+  readonly diagnostics: Diagnostics;
+};
+
 /** Files that include each other by wildcards would otherwise take very long. */
 const MAX_INCLUDES = 1000;
 /** The id whose lines keepalived skips. */
@@ -26,14 +32,7 @@ const OWN_ID = 'okapi';
  * Reads a configuration file with the files that it includes. Lines that depend on another
  * configuration id are left out.
  */
-export async function readSourceLines(
-  file: string,
-  options: {
-    readonly configId: string;
-    readonly files: ConfigFiles;
-    readonly diagnostics: Diagnostics;
-  },
-): Promise<SourceLines> {
+export async function readSourceLines(file: string, options: SourceOptions): Promise<SourceLines> {
   const reader = new SourceReader(options);
   const text = await options.files.read(file);
   if (text.kind === 'text') await reader.add(file, text.text, [file]);
@@ -58,17 +57,11 @@ class SourceReader implements SourceLines {
   readonly files: string[] = [];
   readonly #ids = new Set<string>();
   #includeCount = 0;
-  readonly #configId: string;
-  readonly #source: ConfigFiles;
+  readonly #options: SourceOptions;
   readonly #diagnostics: Diagnostics;
 
-  constructor(options: {
-    readonly configId: string;
-    readonly files: ConfigFiles;
-    readonly diagnostics: Diagnostics;
-  }) {
-    this.#configId = options.configId;
-    this.#source = options.files;
+  constructor(options: SourceOptions) {
+    this.#options = options;
     this.#diagnostics = options.diagnostics;
   }
 
@@ -141,7 +134,7 @@ class SourceReader implements SourceLines {
       return '';
     }
     this.#ids.add(id);
-    return (id === this.#configId) === (not === '') ? this.#conditional(rest, place) : '';
+    return (id === this.#options.configId) === (not === '') ? this.#conditional(rest, place) : '';
   }
 
   async #include(written: string, place: SourceLocation, open: readonly string[]): Promise<void> {
@@ -159,12 +152,12 @@ class SourceReader implements SourceLines {
     const full = pattern.startsWith('/')
       ? pattern
       : path.posix.join(path.posix.dirname(place.file), pattern);
-    for (const file of await matchingPaths(full, this.#source)) {
+    for (const file of await matchingPaths(full, this.#options.files)) {
       if (open.includes(file) || ++this.#includeCount > MAX_INCLUDES) {
         skip(`${file} includes itself`, 'remove this line');
         continue;
       }
-      const text = await this.#source.read(file);
+      const text = await this.#options.files.read(file);
       if (text.kind === 'text') await this.add(file, text.text, [...open, file]);
       else if (text.kind === 'folder') {
         skip(`${file} is a folder`, `write include ${pattern.replace(/\/$/, '')}/*.conf`);
@@ -208,10 +201,7 @@ function isPattern(text: string): boolean {
  * Returns the paths that match a pattern, in the order in which keepalived reads them: sorted
  * within each of the alternatives `{a,b}`. Wildcards match no dot at the start of a name.
  */
-async function matchingPaths(
-  pattern: string,
-  files: Pick<ConfigFiles, 'list'>,
-): Promise<readonly string[]> {
+async function matchingPaths(pattern: string, files: ConfigFiles): Promise<readonly string[]> {
   const found: string[] = [];
   for (const plain of alternatives(pattern)) {
     let paths = [plain.startsWith('/') ? '/' : ''];
@@ -227,7 +217,7 @@ async function matchingPaths(
 async function matchingNames(
   folder: string,
   name: string,
-  files: Pick<ConfigFiles, 'list'>,
+  files: ConfigFiles,
 ): Promise<readonly string[]> {
   if (!isPattern(name)) return [path.posix.join(folder, name)];
   const expression = toExpression(name);

@@ -18,24 +18,13 @@ export function buildScriptCheck(
   section: Section,
   defaultUser: ScriptUser | null,
 ): Weighted<ScriptCheck> | null {
-  const { diagnostics, place } = section;
   const name = nameOf(section);
-  const [user, group = null] = section.last('user')?.values ?? [];
-  const command = readCommand(section.last('script'), {
-    user: user === undefined ? defaultUser : { user, group },
-    takesUser: false,
-    diagnostics,
-  });
-  if (command === null) {
-    if (!section.has('script')) {
-      diagnostics.warn(place, {
-        what: `vrrp_script ${name} has no script`,
-        instead: 'nothing is checked',
-        remedy: 'add a line script with a command in quotes',
-      });
-    }
-    return null;
+  const command = readCheckCommand(section, 'script', defaultUser);
+  if (!section.has('script')) {
+    const remedy = 'add a line script with a command in quotes';
+    return unchecked(section, `vrrp_script ${name} has no script`, remedy);
   }
+  if (command === null) return null;
   const intervalMs = section.millis('interval', SECOND) ?? 1000;
   const check: ScriptCheck = {
     kind: 'script',
@@ -46,7 +35,7 @@ export function buildScriptCheck(
     fall: section.integer('fall', COUNT) ?? 1,
     rise: section.integer('rise', COUNT) ?? 1,
     initFail: section.flag('init_fail') ?? false,
-    place,
+    place: section.place,
   };
   return { check, ...weightOf(section, name, 0) };
 }
@@ -57,12 +46,8 @@ export function buildProcessCheck(section: Section): Weighted<ProcessCheck> | nu
   const command = section.last('process');
   const [program = '', ...args] = splitCommand(command?.rest ?? '');
   if (program === '') {
-    section.diagnostics.warn(section.place, {
-      what: `vrrp_track_process ${name} names no process`,
-      instead: 'nothing is checked',
-      remedy: 'add a line process with the name of the program',
-    });
-    return null;
+    const remedy = 'add a line process with the name of the program';
+    return unchecked(section, `vrrp_track_process ${name} names no process`, remedy);
   }
   const delay = { min: 0, max: 3600, otherwise: 0 };
   const quorum = { min: 0, max: 65_535, otherwise: 1 };
@@ -90,12 +75,7 @@ export function buildFileCheck(section: Section): Weighted<FileCheck> | null {
   const name = nameOf(section);
   const path = section.text('file');
   if (path === null) {
-    section.diagnostics.warn(section.place, {
-      what: `track_file ${name} names no file`,
-      instead: 'nothing is checked',
-      remedy: 'add a line file with its path',
-    });
-    return null;
+    return unchecked(section, `track_file ${name} names no file`, 'add a line file with its path');
   }
   const initial = section.last('init_file')?.values;
   const check: FileCheck = {
@@ -107,6 +87,22 @@ export function buildFileCheck(section: Section): Weighted<FileCheck> | null {
     place: section.place,
   };
   return { check, ...weightOf(section, name, 1) };
+}
+
+/** Returns the program of a check, whose user has a line of its own; null if there is none. */
+export function readCheckCommand(section: Section, word: string, otherwise: ScriptUser | null) {
+  const [user, group = null] = section.last('user')?.values ?? [];
+  return readCommand(section.last(word), {
+    user: user === undefined ? otherwise : { user, group },
+    takesUser: false,
+    diagnostics: section.diagnostics,
+  });
+}
+
+/** Warns of a block that lacks what it should check. */
+export function unchecked({ place, diagnostics }: Section, what: string, remedy: string): null {
+  diagnostics.warn(place, { what, instead: 'nothing is checked', remedy });
+  return null;
 }
 
 function nameOf({ values, place, diagnostics }: Section): string {
@@ -130,7 +126,7 @@ function weightOf(
   const range = { min: -Infinity, max: Infinity, otherwise };
   const weight = section.integer('weight', range) ?? otherwise;
   return {
-    weight: line === null ? weight : limitWeight(weight, { name, place: line.place, diagnostics }),
+    weight: line === null ? weight : limitWeight(weight, { name, place: line.place }, diagnostics),
     isReversed: line?.values[1] === 'reverse',
   };
 }

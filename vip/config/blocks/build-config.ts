@@ -21,6 +21,7 @@ import {
   type Definitions,
   definitionKey,
   readTrackers,
+  type TrackingContext,
 } from '../values/read-trackers.ts';
 import { isAddress, readVirtualAddress } from '../values/read-virtual-address.ts';
 import { buildFileCheck, buildProcessCheck, buildScriptCheck } from './build-checks.ts';
@@ -48,7 +49,7 @@ export function buildConfig(
   const globals = top.all('global_defs').flatMap(({ block }) => block ?? []);
   const globalDefs = sectionOf('global_defs', globals, diagnostics);
   const defaults = buildGlobal(globalDefs, hostName);
-  const definitions = readDefinitions(top, { defaults, indexOf });
+  const definitions = readDefinitions(top, defaults, indexOf);
   const shared = { defaults, definitions };
   const routing = new RoutingReader();
   const built = top.sections('vrrp_instance').flatMap((section) => {
@@ -57,7 +58,7 @@ export function buildConfig(
   const single = withoutConflicts(built, diagnostics);
   const syncGroups = top.sections('vrrp_sync_group').flatMap((section) => {
     const index = indexOf(section.place);
-    return buildSyncGroup(section, { ...shared, index, instances: single }) ?? [];
+    return buildSyncGroup(section, { ...shared, index }, single) ?? [];
   });
   const instances = single.map((it) => withoutWeights(it, syncGroups, diagnostics));
   const groups = readServiceGroups(top.all('virtual_server_group'), diagnostics);
@@ -148,14 +149,12 @@ function sectionOf(word: string, block: readonly Statement[], diagnostics: Diagn
 
 function readDefinitions(
   top: Section,
-  options: {
-    readonly defaults: GlobalDefaults;
-    readonly indexOf: (place: SourceLocation) => number;
-  },
+  { scriptUser }: GlobalDefaults,
+  indexOf: (place: SourceLocation) => number,
 ): Definitions {
   const files = [...top.sections('track_file'), ...top.sections('vrrp_track_file')];
   const found = [
-    ...top.sections('vrrp_script').map((it) => buildScriptCheck(it, options.defaults.scriptUser)),
+    ...top.sections('vrrp_script').map((it) => buildScriptCheck(it, scriptUser)),
     ...top.sections('vrrp_track_process').map(buildProcessCheck),
     ...files.map(buildFileCheck),
   ];
@@ -166,7 +165,7 @@ function readDefinitions(
     const key = definitionKey(check);
     const first = definitions.get(key);
     if (first === undefined) {
-      definitions.set(key, { ...definition, index: options.indexOf(check.place) });
+      definitions.set(key, { ...definition, index: indexOf(check.place) });
       continue;
     }
     top.diagnostics.warn(check.place, {
@@ -248,15 +247,11 @@ function buildStatic(
 /** Returns the group of a block `vrrp_sync_group`; null if none of its instances exists. */
 function buildSyncGroup(
   section: Section,
-  options: {
-    readonly defaults: GlobalDefaults;
-    readonly definitions: Definitions;
-    readonly index: number;
-    readonly instances: readonly VrrpInstance[];
-  },
+  options: TrackingContext & { readonly defaults: GlobalDefaults },
+  instances: readonly VrrpInstance[],
 ): SyncGroup | null {
   const { diagnostics, place } = section;
-  const { defaults, definitions, index, instances } = options;
+  const { defaults } = options;
   const [name = ''] = section.values;
   const names = instances.map((it) => it.name);
   const members: string[] = [];
@@ -283,7 +278,7 @@ function buildSyncGroup(
   return {
     name,
     members,
-    trackers: readTrackers(section, { definitions, index, diagnostics }),
+    trackers: readTrackers(section, options),
     notify: readNotify(section, defaults.scriptUser),
     smtpAlert: section.flag('smtp_alert') ?? defaults.smtpAlertVrrp,
     notifiesPriority: section.flag('notify_priority_changes'),

@@ -9,9 +9,9 @@ import type {
   ScriptUser,
 } from '../model.ts';
 import type { Section } from '../section.ts';
-import { readCommand } from '../values/read-command.ts';
 import type { NumberRange } from '../values/read-number.ts';
 import { readPattern } from '../values/read-pattern.ts';
+import { readCheckCommand, unchecked } from './build-checks.ts';
 
 /** What the blocks around a check say for all checks. */
 export type CheckDefaults = {
@@ -111,19 +111,10 @@ function readCodes(url: Section): CheckedUrl['statusCodes'] {
 }
 
 function buildMiscCheck(section: Section, context: CheckContext): MiscCheck | null {
-  const [user, group = null] = section.last('user')?.values ?? [];
-  const command = readCommand(section.last('misc_path'), {
-    user: user === undefined ? context.user : { user, group },
-    takesUser: false,
-    diagnostics: section.diagnostics,
-  });
+  const command = readCheckCommand(section, 'misc_path', context.user);
   if (command === null) {
-    section.diagnostics.warn(section.place, {
-      what: 'MISC_CHECK has no misc_path',
-      instead: 'nothing is checked',
-      remedy: 'add misc_path with a command in quotes',
-    });
-    return null;
+    const remedy = 'add misc_path with a command in quotes';
+    return unchecked(section, 'MISC_CHECK has no misc_path', remedy);
   }
   const defaults = { ...context.defaults, retry: context.defaults.retry ?? 0 };
   const times = readTimes(section, { ...context, defaults });

@@ -10,7 +10,7 @@ import type { Section } from '../section.ts';
 import type { SourceLocation } from '../source-location.ts';
 import { readCommand } from '../values/read-command.ts';
 import type { RoutingReader } from '../values/read-routing.ts';
-import { type Definitions, readTrackers } from '../values/read-trackers.ts';
+import { readTrackers, type TrackingContext } from '../values/read-trackers.ts';
 import { isAddress, readVirtualAddress } from '../values/read-virtual-address.ts';
 import {
   type GlobalDefaults,
@@ -28,16 +28,10 @@ const DEFAULT_PRIORITY = 100;
 /** Returns the instance of a block `vrrp_instance`; null if it cannot run. */
 export function buildInstance(
   section: Section,
-  options: {
-    readonly defaults: GlobalDefaults;
-    readonly definitions: Definitions;
-    readonly routing: RoutingReader;
-    /** Position among the blocks of the configuration. */
-    readonly index: number;
-  },
+  options: TrackingContext & { readonly defaults: GlobalDefaults; readonly routing: RoutingReader },
 ): VrrpInstance | null {
   const { diagnostics, place, places } = section;
-  const { defaults, definitions, index } = options;
+  const { defaults } = options;
   const [name] = section.values;
   if (name === undefined) {
     diagnostics.warn(place, {
@@ -65,7 +59,7 @@ export function buildInstance(
   const startsAsMaster = readState(section);
   const advertIntervalMs =
     section.millis('advert_int', { min: 0.01, max: 255, otherwise: 1 }) ?? 1000;
-  const trackers = readTrackers(section, { definitions, index, diagnostics });
+  const trackers = readTrackers(section, options);
   const priority = readPriority(section) ?? (startsAsMaster ? OWNER_PRIORITY : DEFAULT_PRIORITY);
   return {
     name,
@@ -81,9 +75,9 @@ export function buildInstance(
     noAccept: readNoAccept(section) && priority !== OWNER_PRIORITY,
     ...readPreemption(section, startsAsMaster || priority === OWNER_PRIORITY),
     trackers: [...trackers, ...implicitTrackers(section, { trackers, devices, device })],
-    unicastSourceIp: readIp(section.text('unicast_src_ip')),
+    unicastSourceIp: parseIp(section.text('unicast_src_ip') ?? '')?.text ?? null,
     unicastPeers: section
-      .items('unicast_peer', (text, before) => isAddress(text, before))
+      .items('unicast_peer', isAddress)
       .flatMap(({ word }) => parseIp(word)?.text ?? []),
     multicastGroups: readGroups(section, ['mcast_dst_ip'], defaults.multicastGroups),
     notify: readNotify(section, defaults.scriptUser),
@@ -99,10 +93,6 @@ export function buildInstance(
 function readNoAccept(section: Section): boolean {
   const [accept, noAccept] = [section.last('accept'), section.last('no_accept')];
   return noAccept !== null && (accept === null || accept.place.line < noAccept.place.line);
-}
-
-function readIp(text: string | null): string | null {
-  return text === null ? null : (parseIp(text)?.text ?? null);
 }
 
 function readInterface(section: Section): string | null {
@@ -186,13 +176,7 @@ function readPreemption(
  * Returns the addresses, and the interfaces that must be up for them, with the lines that name
  * them.
  */
-function readAddresses(
-  section: Section,
-  device: string | null,
-): {
-  readonly addresses: readonly VirtualAddress[];
-  readonly devices: Map<string, SourceLocation>;
-} {
+function readAddresses(section: Section, device: string | null) {
   const { diagnostics } = section;
   const addresses: VirtualAddress[] = [];
   const devices = new Map<string, SourceLocation>();

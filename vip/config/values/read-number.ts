@@ -34,7 +34,7 @@ export function readInteger(
 ): number | null {
   if (statement === null) return null;
   const [text = ''] = statement.values;
-  if (/^[+-]?\d+$/.test(text)) return withinRange(Number(text), { statement, range, diagnostics });
+  if (/^[+-]?\d+$/.test(text)) return withinRange(Number(text), statement, range, diagnostics);
   return invalid(statement, range, diagnostics);
 }
 
@@ -67,18 +67,15 @@ export function readMillis(
       keepalived: 'reports it, and takes the default',
     });
   }
-  return Math.round(withinRange(seconds, { statement, range, diagnostics }) * 1000);
+  return Math.round(withinRange(seconds, statement, range, diagnostics) * 1000);
 }
 
 function withinRange(
   value: number,
-  options: {
-    readonly statement: Statement;
-    readonly range: NumberRange;
-    readonly diagnostics: Diagnostics;
-  },
+  statement: Statement,
+  range: NumberRange,
+  diagnostics: Diagnostics,
 ): number {
-  const { statement, range, diagnostics } = options;
   if (value >= range.min && value <= range.max) return value;
   const [below, above] = range.outside ?? [range.otherwise, range.otherwise];
   const result = value < range.min ? below : above;

@@ -2,7 +2,7 @@ import { nearestName } from '../../../lib/nearest-name.ts';
 import type { Diagnostics } from '../diagnostics.ts';
 import type { TrackedCheck, Tracker } from '../model.ts';
 import type { Section } from '../section.ts';
-import { locationText, type SourceLocation } from '../source-location.ts';
+import { locationText } from '../source-location.ts';
 import type { Statement } from '../statement.ts';
 
 /** A check with the weight that it has where a tracker names none. */
@@ -27,27 +27,27 @@ const MAX_WEIGHT = 253;
 /** Words that can follow a name, so that they begin no new one. */
 const OPTION = /^(?:weight|reverse|no_?reverse|[+-]?\d+)$/;
 
+/** What an instance or a sync group can track. */
+export type TrackingContext = {
+  readonly definitions: Definitions;
+  /** Position of the block, which keepalived compares with that of the definition. */
+  readonly index: number;
+};
+
 /**
  * Returns the trackers of an instance or a sync group: `track_script`, `track_process`,
  * `track_file` and `track_interface`.
  */
-export function readTrackers(
-  section: Section,
-  options: {
-    readonly definitions: Definitions;
-    /** Position of the block, which keepalived compares with that of the definition. */
-    readonly index: number;
-    readonly diagnostics: Diagnostics;
-  },
-): readonly Tracker[] {
+export function readTrackers(section: Section, context: TrackingContext): readonly Tracker[] {
+  const { diagnostics } = section;
   const isName = (text: string): boolean => !OPTION.test(text);
   const interfaces = section
     .items('track_interface', isName)
-    .map((line) => toTracker(line, { kind: 'interface', weight: 0, isReversed: false }, options));
+    .map((line) => toTracker(line, { kind: 'interface', weight: 0, isReversed: false }, section));
   const checks = KINDS.flatMap((kind) =>
     section.items(`track_${kind}`, isName).flatMap((line) => {
-      const definition = findDefinition(line, kind, options);
-      return definition === null ? [] : [toTracker(line, { kind, ...definition }, options)];
+      const definition = findDefinition(line, kind, { ...context, diagnostics });
+      return definition === null ? [] : [toTracker(line, { kind, ...definition }, section)];
     }),
   );
   const all = [...checks, ...interfaces];
@@ -61,13 +61,8 @@ function isSame(a: Tracker, b: Tracker): boolean {
 function findDefinition(
   line: Statement,
   kind: 'script' | 'process' | 'file',
-  options: {
-    readonly definitions: Definitions;
-    readonly index: number;
-    readonly diagnostics: Diagnostics;
-  },
+  { definitions, index, diagnostics }: TrackingContext & Pick<Section, 'diagnostics'>,
 ): Definition | null {
-  const { definitions, index, diagnostics } = options;
   const found = definitions.get(definitionKey({ kind, name: line.word }));
   const keepalived = 'skips the check, so that a failure moves nothing';
   if (found === undefined) {
@@ -95,18 +90,14 @@ function findDefinition(
 
 function toTracker(
   line: Statement,
-  defaults: {
-    readonly kind: Tracker['kind'];
-    readonly weight: number;
-    readonly isReversed: boolean;
-  },
-  { diagnostics }: { readonly diagnostics: Diagnostics },
+  defaults: Pick<Tracker, 'kind' | 'weight' | 'isReversed'>,
+  { diagnostics }: Section,
 ): Tracker {
   const { word: name, place } = line;
   const { kind } = defaults;
   const written = line.values.join(' ');
   const match = /^(?:weight\s+)?([+-]?\d+)(?:\s+(no_?)?(reverse))?$/.exec(written);
-  if (written === '' || match === null) {
+  if (match === null) {
     if (written !== '') {
       diagnostics.warn(place, {
         what: `${name} ${written} has no valid weight`,
@@ -118,7 +109,7 @@ function toTracker(
     return { kind, name, weight: defaults.weight, isReversed: defaults.isReversed, place };
   }
   const [, number, no, reverse] = match;
-  const weight = limitWeight(Number(number), { name, place, diagnostics });
+  const weight = limitWeight(Number(number), { name, place }, diagnostics);
   const isReversed = reverse === undefined ? defaults.isReversed : no === undefined;
   return { kind, name, weight, isReversed, place };
 }
@@ -126,16 +117,13 @@ function toTracker(
 /** Returns a weight between −253 and 253, which is the nearest one. */
 export function limitWeight(
   weight: number,
-  where: {
-    readonly name: string;
-    readonly place: SourceLocation;
-    readonly diagnostics: Diagnostics;
-  },
+  { name, place }: Pick<Tracker, 'name' | 'place'>,
+  diagnostics: Diagnostics,
 ): number {
   if (Math.abs(weight) <= MAX_WEIGHT) return weight;
   const nearest = Math.sign(weight) * MAX_WEIGHT;
-  where.diagnostics.warn(where.place, {
-    what: `the weight ${weight} of ${where.name} is out of range`,
+  diagnostics.warn(place, {
+    what: `the weight ${weight} of ${name} is out of range`,
     instead: `${nearest} counts`,
     remedy: `write a number from -${MAX_WEIGHT} to ${MAX_WEIGHT}`,
   });

@@ -13,11 +13,22 @@ import type { Finding, Prober } from '../checks/prober.ts';
 
 /** Longest reply that is accepted. */
 const MAX_REPLY_LENGTH = 65_536;
+/** A reply ends with the line that has no `-` after its code. */
+const SMTP_REPLY = /^(?:\d{3}-[^\n]*\n)*(\d{3})(?:[ \r][^\n]*)?\n/;
+
+const ERRORS: ReadonlyMap<string, string> = new Map([
+  ['ECONNREFUSED', 'connection refused'],
+  ['ECONNRESET', 'connection reset'],
+  ['EHOSTUNREACH', 'no route to the server'],
+  ['ENETUNREACH', 'no route to the server'],
+]);
 
 /** Connects to real servers from this process. */
 export class CheckConnections implements Prober {
   async probe(check: ConnectionCheck): Promise<Finding> {
-    const problem = await findProblem(check).catch((error: Error) => textOf(error));
+    const problem = await findProblem(check).catch(
+      ({ code = '', message }) => ERRORS.get(code) ?? message,
+    );
     return { isGood: problem === null, detail: problem ?? 'it replies', weight: null };
   }
 }
@@ -68,17 +79,39 @@ async function findHttpProblem(check: HttpCheck, url: CheckedUrl): Promise<strin
 
 async function findSmtpProblem({ connection, heloName }: SmtpCheck): Promise<string | null> {
   const { ip, port, connectTimeoutMs } = connection;
-  const options = { host: ip, port, timeoutMs: connectTimeoutMs };
-  const socket = new SmtpSocket({ ...options, ...sourceOf(connection) });
+  const socket = connect({ host: ip, port, ...sourceOf(connection) }).setEncoding('latin1');
+  // The limit applies to the connection, and to each reply.
+  socket.setTimeout(connectTimeoutMs, () => {
+    const seconds = connectTimeoutMs / 1000;
+    socket.destroy(new Error(`the mail server ${ip} has not replied in ${seconds} s`));
+  });
+  socket.on('error', () => {});
+  const chunks = socket[Symbol.asyncIterator]();
+  let received = '';
+  /** Sends a line, if there is one. Resolves with the code and the first line of the next reply. */
+  const ask = async (line: string | null): Promise<string> => {
+    if (line !== null) socket.write(`${line}\r\n`);
+    for (;;) {
+      const [reply, code] = SMTP_REPLY.exec(received) ?? [];
+      if (reply !== undefined) {
+        received = received.slice(reply.length);
+        return `${code} ${reply.trimEnd().split(/\r?\n/)[0]!.slice(4)}`;
+      }
+      const { done, value } = await chunks.next();
+      if (done) throw new Error(`the mail server ${ip} has hung up`);
+      received += value;
+      if (received.length > MAX_REPLY_LENGTH) throw new Error('the reply is too long');
+    }
+  };
   try {
-    const greeting = await socket.ask(null);
-    if (greeting.code !== 220) return `greeting ${greeting.code} ${greeting.lines[0]}`;
-    const reply = await socket.ask(`HELO ${heloName}`);
-    if (reply.code !== 250) return `reply to HELO: ${reply.code} ${reply.lines[0]}`;
-    await socket.ask('QUIT').catch(() => {});
+    const greeting = await ask(null);
+    if (!greeting.startsWith('220')) return `greeting ${greeting}`;
+    const reply = await ask(`HELO ${heloName}`);
+    if (!reply.startsWith('250')) return `reply to HELO: ${reply}`;
+    await ask('QUIT').catch(() => {});
     return null;
   } finally {
-    socket.close();
+    socket.destroy();
   }
 }
 
@@ -92,10 +125,7 @@ async function open(connection: CheckConnection): Promise<Socket> {
   return socket;
 }
 
-function sourceOf({ bindTo, bindPort }: CheckConnection): {
-  readonly localAddress?: string;
-  readonly localPort?: number;
-} {
+function sourceOf({ bindTo, bindPort }: CheckConnection) {
   return {
     ...(bindTo === null ? {} : { localAddress: bindTo }),
     ...(bindPort === 0 ? {} : { localPort: bindPort }),
@@ -110,105 +140,4 @@ function close(socket: Socket, { bindPort }: CheckConnection): void {
 
 function timeout(limitMs: number): Error {
   return new Error(`no reply in ${limitMs / 1000} s`);
-}
-
-function textOf(error: Error): string {
-  switch ((error as NodeJS.ErrnoException).code) {
-    case 'ECONNREFUSED':
-      return 'connection refused';
-    case 'ECONNRESET':
-      return 'connection reset';
-    case 'EHOSTUNREACH':
-    case 'ENETUNREACH':
-      return 'no route to the server';
-    default:
-      return error.message;
-  }
-}
-
-type SmtpReply = {
-  readonly code: number;
-  /** Lines without their code. */
-  readonly lines: readonly string[];
-};
-
-type Waiting = {
-  readonly resolve: (reply: SmtpReply) => void;
-  readonly reject: (error: Error) => void;
-};
-
-/** The connection of an `SMTP_CHECK`. */
-class SmtpSocket {
-  readonly #host: string;
-  readonly #timeoutMs: number;
-  readonly #socket: Socket;
-  #received = '';
-  #failure: Error | null = null;
-  /** The promise that waits for a reply; null if none does. */
-  #waiting: Waiting | null = null;
-
-  /** @param options.timeoutMs limit for the connection, and for each reply */
-  constructor(options: {
-    readonly host: string;
-    readonly port: number;
-    readonly timeoutMs: number;
-    readonly localAddress?: string;
-    readonly localPort?: number;
-  }) {
-    const { host, timeoutMs, ...rest } = options;
-    this.#host = host;
-    this.#timeoutMs = timeoutMs;
-    this.#socket = connect({ host, ...rest });
-    this.#listen();
-  }
-
-  /** Sends a line, if there is one, and resolves with the next reply. */
-  ask(text: string | null): Promise<SmtpReply> {
-    return new Promise((resolve, reject) => {
-      if (this.#failure !== null) {
-        reject(this.#failure);
-        return;
-      }
-      if (text !== null) this.#socket.write(`${text}\r\n`);
-      this.#waiting = { resolve, reject };
-      this.#deliver();
-    });
-  }
-
-  close(): void {
-    this.#socket.destroy();
-  }
-
-  #listen(): void {
-    const socket = this.#socket;
-    const fail = (error: Error): void => {
-      this.#failure ??= error;
-      this.#waiting?.reject(this.#failure);
-      socket.destroy();
-    };
-    socket.setEncoding('latin1');
-    socket.setTimeout(this.#timeoutMs, () => {
-      fail(
-        new Error(`the mail server ${this.#host} has not replied in ${this.#timeoutMs / 1000} s`),
-      );
-    });
-    socket.on('error', (error) => fail(error));
-    socket.on('close', () => fail(new Error(`the mail server ${this.#host} has hung up`)));
-    socket.on('data', (text: string) => {
-      this.#received += text;
-      if (this.#received.length > MAX_REPLY_LENGTH) fail(new Error('the reply is too long'));
-      else this.#deliver();
-    });
-  }
-
-  /** Passes a reply on when its last line has arrived: the one without a `-` after its code. */
-  #deliver(): void {
-    const reply = /^(?:\d{3}-[^\n]*\n)*(\d{3})(?:[ \r][^\n]*)?\n/.exec(this.#received);
-    if (reply === null || this.#waiting === null) return;
-    const [text, code] = reply;
-    this.#received = this.#received.slice(text.length);
-    const lines = text.trimEnd().split(/\r?\n/);
-    this.#waiting.resolve({ code: Number(code), lines: lines.map((line) => line.slice(4)) });
-    this.#waiting = null;
-  }
 }

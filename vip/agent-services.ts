@@ -1,4 +1,4 @@
-import type { MonotonicClock } from '../lib/clock.ts';
+import { settledInTime } from '../lib/settled-in-time.ts';
 import { Balancer, type BalancerPorts } from './balancer/balancer.ts';
 import { type CheckChange, Checks } from './checks/checks.ts';
 import { healthOf, notifiedPriority } from './checks/health.ts';
@@ -8,12 +8,11 @@ import type { VipConfig, VrrpInstance } from './config/model.ts';
 import type { KernelFault } from './kernel/kernel-health.ts';
 import type { Health, LeaseState } from './lease/lease-events.ts';
 import type { Ensemble } from './lease/ports.ts';
-import { type LeaseUnit, leaseNodesOf, leaseUnitsOf, trackersIn } from './lease-unit.ts';
+import { type LeaseUnit, leaseUnitsOf, trackersIn } from './lease-unit.ts';
 import type { FifoPorts } from './notify/fifo-channel.ts';
 import { type Mailer, MailQueue } from './notify/mail-queue.ts';
 import { NotifyFifos } from './notify/notify-fifos.ts';
 import { UnitNotices } from './notify/unit-notices.ts';
-import type { Programs } from './programs.ts';
 import { Reporter } from './report/reporter.ts';
 import type { VipFacts } from './vip-facts.ts';
 
@@ -21,15 +20,10 @@ export type ServicePorts = Omit<BalancerPorts, 'mails' | 'fifos'> &
   FifoPorts & {
     /** Returns the milliseconds since the boot of the machine. */
     readonly uptimeMs: () => number;
-    readonly clock: MonotonicClock;
-    /** Returns the milliseconds since 1970. */
-    readonly wallMs: () => number;
-    readonly programs: Programs;
     readonly observer: Observer;
     readonly openMailer: (config: VipConfig) => Mailer;
     /** Returns the ensemble for machines with this password. */
     readonly openEnsemble: (config: VipConfig, password: string | null) => Ensemble;
-    readonly log: (line: string) => void;
   };
 
 type ServedUnit = {
@@ -154,7 +148,7 @@ export class AgentServices {
     served.reporter.addChange(change);
     served.isHolder = change.state === 'master';
     const holders = [...this.#units.values()].filter(({ isHolder }) => isHolder);
-    this.#balancer.setHeld(new Set(holders.flatMap((it) => leaseNodesOf(it.unit))));
+    this.#balancer.setHeld(new Set(holders.flatMap((it) => it.unit.nodes)));
     served.changeCounts.set(change.state, (served.changeCounts.get(change.state) ?? 0) + 1);
     const priority = served.health?.priority ?? 0;
     const priorityOf = (instance: VrrpInstance): number =>
@@ -205,21 +199,15 @@ export class AgentServices {
     ]);
     ends.push(new Promise<void>((resolve) => this.#balancer.stop(resolve)));
     ends.push(this.#fifos.close());
-    const mails = new Promise<void>((resolve) => this.#mails.close(resolve));
-    const limit = new Promise<void>((resolve) => {
-      const timer = this.#ports.clock.setTimer(STOP_LIMIT_MS, resolve);
-      void Promise.all([mails, ...ends]).then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
-    void limit.then(onStopped);
+    ends.push(new Promise<void>((resolve) => this.#mails.close(resolve)));
+    const done = Promise.all(ends).then(() => {});
+    void settledInTime(done, STOP_LIMIT_MS, this.#ports.clock).then(() => onStopped());
   }
 
   #serve(unit: LeaseUnit, config: VipConfig): void {
     const { clock, wallMs, openEnsemble } = this.#ports;
     const before = this.#units.get(unit.name);
-    const addresses = leaseNodesOf(unit);
+    const addresses = unit.nodes;
     const { password } = unit.instances[0]!;
     const reporterKey = JSON.stringify([config.okapi, addresses, password]);
     let reporter = before?.reporter;
@@ -237,16 +225,9 @@ export class AgentServices {
     };
     const notices =
       before?.notices ?? new UnitNotices({ ...this.#ports, mails: this.#mails }, onProblems);
-    const { problem = null, health = null, changeCounts = new Map() } = before ?? {};
-    const state = { problem, health, isHolder: before?.isHolder ?? false, changeCounts };
-    this.#units.set(unit.name, {
-      unit,
-      notices,
-      reporter,
-      reporterKey,
-      kernelFault: before?.kernelFault ?? null,
-      ...state,
-    });
+    const initial = { problem: null, health: null, kernelFault: null, isHolder: false };
+    const state = before ?? { ...initial, changeCounts: new Map() };
+    this.#units.set(unit.name, { ...state, unit, notices, reporter, reporterKey });
   }
 
   #onCheck({ kind, name, reading, detail }: CheckChange): void {
@@ -282,7 +263,7 @@ export class AgentServices {
     const failed = unit.instances.flatMap((instance) =>
       trackersIn(unit, instance).map((tracker) => this.#checks.problemOf(tracker)),
     );
-    const addresses = leaseNodesOf(unit);
+    const addresses = unit.nodes;
     // Packets to any address can have a mark.
     const virtualServers = this.#balancer.reports.filter(
       ({ ip, fwmark }) => addresses.includes(ip) || fwmark !== undefined,

@@ -9,7 +9,10 @@ export type LeaseUnit = {
   readonly group: SyncGroup | null;
   /** At least one. */
   readonly instances: readonly VrrpInstance[];
-  /** See `leaseNodesOf`. */
+  /**
+   * Names of the nodes of its leases: its addresses, or its own name if it has none. A link-local
+   * address has a suffix for its link, as in `fe80::1%2001:db8::1`.
+   */
   readonly nodes: readonly string[];
 };
 
@@ -33,14 +36,6 @@ export function leaseUnitsOf({ instances, syncGroups }: VipConfig): readonly Lea
 /** Returns all trackers that decide about an instance of a unit. */
 export function trackersIn({ group }: LeaseUnit, instance: VrrpInstance): readonly Tracker[] {
   return [...instance.trackers, ...(group?.trackers ?? [])];
-}
-
-/**
- * Returns the names of the nodes of a unit's leases: its addresses, or its own name if it has none.
- * A link-local address has a suffix for its link, as in `fe80::1%2001:db8::1`.
- */
-export function leaseNodesOf({ nodes }: LeaseUnit): readonly string[] {
-  return nodes;
 }
 
 /**

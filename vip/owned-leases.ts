@@ -2,7 +2,7 @@ import { ErrorCode, isZkError, type OkapiClient } from '../client/index.ts';
 import { leasePath, nameStatePath, routerNode } from './lease/lease-paths.ts';
 import { decodeRecord, isRetired } from './lease/lease-record.ts';
 import { decodeNameState } from './lease/name-state.ts';
-import { type LeaseUnit, leaseNodesOf, routerIdOf } from './lease-unit.ts';
+import { type LeaseUnit, routerIdOf } from './lease-unit.ts';
 
 /** Returns the paths of the leases that belong to the password of a unit, see `NamedLease`. */
 export async function ownedLeases(
@@ -10,7 +10,7 @@ export async function ownedLeases(
   unit: LeaseUnit,
   { site, chroot = '' }: { readonly site: string; readonly chroot?: string },
 ): Promise<readonly string[]> {
-  const paths = leaseNodesOf(unit).map((node) => chroot + leasePath(site, node));
+  const paths = unit.nodes.map((node) => chroot + leasePath(site, node));
   const routerId = routerIdOf(unit);
   if (routerId === null) return paths;
   const common = paths[0]!;

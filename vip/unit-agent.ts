@@ -27,6 +27,14 @@ export type PeerEvents = {
   readonly onGranted: (peer: string, round: number) => void;
 };
 
+export type UnitPlan = {
+  readonly unit: LeaseUnit;
+  readonly settings: LeaseSettings;
+  readonly config: VipConfig;
+  /** See `ownServices`. */
+  readonly served: readonly VirtualServer[];
+};
+
 export type UnitPorts = {
   readonly clock: MonotonicClock;
   readonly random: () => number;
@@ -94,17 +102,10 @@ export class UnitAgent {
   readonly #problems = new Map<string, string>();
 
   constructor(
-    facts: {
-      readonly unit: LeaseUnit;
-      readonly settings: LeaseSettings;
-      readonly config: VipConfig;
-      /** See `ownServices`. */
-      readonly served: readonly VirtualServer[];
-    },
+    { unit, settings, config, served }: UnitPlan,
     ports: UnitPorts,
     listener: UnitListener,
   ) {
-    const { unit, settings, config, served } = facts;
     const { clock, random, ensemble, ip, network } = ports;
     const addresses = unit.instances.flatMap((instance) => instance.addresses);
     this.#listener = listener;

@@ -1,5 +1,5 @@
 import { AgentServices, type ServicePorts } from './agent-services.ts';
-import type { VipConfig, VirtualServer } from './config/model.ts';
+import type { VipConfig } from './config/model.ts';
 import { canAskPeers } from './config/okapi-settings.ts';
 import { ownServices } from './config/own-services.ts';
 import { settingsKey } from './config/settings-key.ts';
@@ -9,11 +9,11 @@ import type { LeaseState } from './lease/lease-events.ts';
 import { leasePath, requestPath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import { NamedLease } from './lease/named-lease.ts';
-import { type LeaseUnit, leaseNodesOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
+import { type LeaseUnit, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
 import { reportPath } from './report/machine-report.ts';
 import { StaticNetwork } from './routing/static-network.ts';
 import type { UnitStart } from './start-report.ts';
-import { UnitAgent, type UnitPorts } from './unit-agent.ts';
+import { UnitAgent, type UnitPlan, type UnitPorts } from './unit-agent.ts';
 import type { VipFacts } from './vip-facts.ts';
 
 export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers'> &
@@ -43,12 +43,7 @@ type RunningUnit = {
   isHolder: boolean;
 };
 
-type NextUnit = {
-  readonly unit: LeaseUnit;
-  readonly settings: LeaseSettings;
-  readonly config: VipConfig;
-  readonly start: () => void;
-};
+type NextUnit = UnitPlan & { readonly start: () => void };
 
 /** keepalived's words for the states, for rules that match them in its log. */
 const LOG_TEXTS: Readonly<Record<LeaseState['state'], string>> = {
@@ -107,12 +102,13 @@ export class VipAgent {
       const key = settingsKey({ unit, settings, global, okapi, fence });
       const before = this.#running.get(unit.name);
       if (before?.key === key) continue;
-      const start = (): void => this.#start({ unit, key, settings, config, served });
+      const plan = { unit, settings, config, served };
+      const start = (): void => this.#start(plan, key);
       if (before === undefined) start();
       else if (before.paths.join() === settings.paths.join()) {
-        this.#replace(before, { unit, settings, config, start });
+        this.#replace(before, { ...plan, start });
       } else if (before.isHolder && before.paths.some((path) => settings.paths.includes(path))) {
-        void this.#changeAddresses(before, { unit, settings, config, start });
+        void this.#changeAddresses(before, { ...plan, start });
       } else {
         this.#next.set(unit.name, start);
         before.agent.leave();
@@ -136,7 +132,7 @@ export class VipAgent {
       const facts = units.find((it) => it.instances.includes(unit.instances[0]!.name));
       return {
         name: unit.name,
-        nodes: this.#services.reporterOf(unit.name)?.report.addresses ?? leaseNodesOf(unit),
+        nodes: this.#services.reporterOf(unit.name)?.report.addresses ?? unit.nodes,
         leaseMs: Math.max(...unit.instances.map(({ leaseMs }) => leaseMs)),
         delayMs: this.#delayMs,
         state: facts?.state ?? null,
@@ -201,14 +197,7 @@ export class VipAgent {
     before.agent.keepOnly(kept, () => this.#replace(before, next));
   }
 
-  #start(what: {
-    readonly unit: LeaseUnit;
-    readonly key: string;
-    readonly settings: LeaseSettings;
-    readonly config: VipConfig;
-    readonly served: readonly VirtualServer[];
-  }): void {
-    const { unit, key, settings, config, served } = what;
+  #start({ unit, settings, config, served }: UnitPlan, key: string): void {
     const { openEnsemble, openPeers, log, ...ports } = this.#ports;
     const [first] = unit.instances;
     const ensemble = openEnsemble(config, first!.password);
@@ -290,7 +279,7 @@ function unitSettings(
   const [first] = instances;
   return {
     ...self,
-    paths: leaseNodesOf(unit).map((node) => leasePath(okapi.site, node)),
+    paths: unit.nodes.map((node) => leasePath(okapi.site, node)),
     leaseMs: Math.max(...instances.map(({ leaseMs }) => leaseMs)),
     startsAsMaster: instances.some(({ startsAsMaster }) => startsAsMaster),
     nopreempt: instances.some(({ nopreempt }) => nopreempt),

@@ -67,24 +67,22 @@ export const vipLint = defineCommand(TEXT, async (args, context) => {
     ...(ensembleOption(args) === null ? findMissingEnsemble(machines) : []),
   ]);
   const forecasts = forecast(machines);
+  const has = (severity: Diagnostic['severity']): boolean =>
+    diagnostics.some((diagnostic) => diagnostic.severity === severity);
   const { out } = ports;
   if (args.json) {
     for (const { place, ...diagnostic } of diagnostics) {
       out.json({ file: place?.file ?? null, line: place?.line ?? null, ...diagnostic });
     }
     for (const it of forecasts) out.json(it);
-    out.json({
-      total: true,
-      starts: !hasSeverity(diagnostics, 'error'),
-      remarks: diagnostics.length,
-    });
+    out.json({ total: true, starts: !has('error'), remarks: diagnostics.length });
   } else {
     for (const same of groupDiagnostics(diagnostics)) out.line(diagnosticLines(same).join('\n'));
     for (const it of forecasts) out.line(forecastText(it, machines.length).join('\n'));
     out.line(verdictText(diagnostics));
   }
-  if (hasSeverity(diagnostics, 'error')) return EXIT.cannotStart;
-  return hasSeverity(diagnostics, 'warning') ? EXIT.mistakes : EXIT.fine;
+  if (has('error')) return EXIT.cannotStart;
+  return has('warning') ? EXIT.mistakes : EXIT.fine;
 });
 
 type LoadedMachine = LoadedConfig & { readonly name: string };
@@ -158,13 +156,6 @@ function unique(diagnostics: readonly Diagnostic[]): readonly Diagnostic[] {
   return [
     ...new Map(diagnostics.map((diagnostic) => [JSON.stringify(diagnostic), diagnostic])).values(),
   ];
-}
-
-function hasSeverity(
-  diagnostics: readonly Diagnostic[],
-  severity: Diagnostic['severity'],
-): boolean {
-  return diagnostics.some((diagnostic) => diagnostic.severity === severity);
 }
 
 /**

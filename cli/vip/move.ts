@@ -4,7 +4,7 @@ import type { VipConfig } from '../../vip/config/model.ts';
 import { leasePath, requestPath, routerNode } from '../../vip/lease/lease-paths.ts';
 import { decodeRecord, type LeaseRecord } from '../../vip/lease/lease-record.ts';
 import { encodeRequest } from '../../vip/lease/move-request.ts';
-import { leaseNodesOf, leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
+import { leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
 import { readVipStatus, type VipStatus } from '../../vip/report/vip-status.ts';
 import { type Declaration, defineCommand } from '../command/command.ts';
 import { CommandError } from '../command/exit.ts';
@@ -62,7 +62,7 @@ export const vipMove = defineCommand(TEXT, async (args, context) => {
   );
   const path = leasePath(site, addresses[0]!);
   const isMoved = (it: LeaseRecord): boolean => it.epoch > epoch && it.holder !== null;
-  const record = await waitForRecord(client, { path, isMoved, clock: ports.clock });
+  const record = await waitForRecord(client, path, isMoved, ports.clock);
   if (record === null) throw new CommandError(refusalText(status, to));
   ports.out.line(`${record.name} holds ${title}`);
   return 0;
@@ -77,7 +77,7 @@ function findStatus(all: readonly VipStatus[], wanted: string, config: VipConfig
   // Unrelated machines can use the same name: the instance of this configuration is meant.
   const nodes = leaseUnitsOf(config).flatMap((unit) => {
     const id = routerIdOf(unit);
-    return leaseNodesOf(unit).flatMap((it) => (id === null ? [it] : [routerNode(it, id), it]));
+    return unit.nodes.flatMap((it) => (id === null ? [it] : [routerNode(it, id), it]));
   });
   const [own] = nodes.flatMap((node) => named.filter(({ addresses }) => addresses.includes(node)));
   if (own === undefined && named.length > 1 && named.some((it) => it.addresses[0]!.includes('@'))) {
@@ -97,13 +97,10 @@ function findStatus(all: readonly VipStatus[], wanted: string, config: VipConfig
 /** Resolves with the record after the move; null if there is none within the limit. */
 async function waitForRecord(
   client: Pick<OkapiClient, 'getData'>,
-  options: {
-    readonly path: string;
-    readonly isMoved: (record: LeaseRecord) => boolean;
-    readonly clock: MonotonicClock;
-  },
+  path: string,
+  isMoved: (record: LeaseRecord) => boolean,
+  clock: MonotonicClock,
 ): Promise<LeaseRecord | null> {
-  const { path, isMoved, clock } = options;
   let isLate = false;
   let wake = (): void => {};
   const timer = clock.setTimer(LIMIT_MS, () => {

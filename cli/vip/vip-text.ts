@@ -44,6 +44,7 @@ export const vipText = {
     ['vip', 'hold the addresses of /etc/keepalived/keepalived.conf'],
     ['vip -f ka.conf --ensemble zk1:2181,zk2:2181,zk3:2181', 'another file'],
   ],
+  // Requests that still wait for a reply must not keep the process running.
   endsProcess: true,
 } as const satisfies Declaration;
 

@@ -84,6 +84,14 @@ type Tls = {
   readonly files: readonly string[];
 };
 
+type Setup = {
+  readonly hosts: readonly string[];
+  readonly program: readonly string[];
+  readonly tls: Tls | null;
+  /** Whether clients and servers log in by SASL. */
+  readonly hasSecret: boolean;
+};
+
 export const vipWitness = defineCommand(TEXT, async (args, context) => {
   const ports = await context.openVip(args);
   const { out, program } = ports;
@@ -103,12 +111,8 @@ export const vipWitness = defineCommand(TEXT, async (args, context) => {
   if (tls !== null && args.open) {
     throw new InvocationError('--open and TLS exclude each other; remove --open');
   }
-  const hasSecret = tls === null && !args.open;
-  const texts = hosts.flatMap((host, at) => {
-    return only === null || only === host
-      ? [commandsFor({ hosts, at, program, tls, hasSecret })]
-      : [];
-  });
+  const setup = { hosts, program, tls, hasSecret: tls === null && !args.open };
+  const texts = (only === null ? hosts : [only]).map((it) => commandsFor(hosts.indexOf(it), setup));
   out.line(texts.join('\n\n'));
   return 0;
 });
@@ -172,20 +176,7 @@ function storeLines(
 }
 
 /** Returns the commands that set up the machine with the position `at`. */
-function commandsFor({
-  hosts,
-  at,
-  program,
-  tls,
-  hasSecret,
-}: {
-  readonly hosts: readonly string[];
-  readonly at: number;
-  readonly program: readonly string[];
-  readonly tls: Tls | null;
-  /** Whether clients and servers log in by SASL. */
-  readonly hasSecret: boolean;
-}): string {
+function commandsFor(at: number, { hosts, program, tls, hasSecret }: Setup): string {
   const [first, second, witness] = hosts;
   const isWitness = at === HOST_COUNT - 1;
   const access = tls === null ? '' : ` --client-configuration ${shellWord(tls.file)}`;

@@ -6,7 +6,6 @@ import type {
   VirtualServer,
 } from '../config/model.ts';
 import { settingsKey } from '../config/settings-key.ts';
-import type { Mail } from '../notify/mail.ts';
 import type { MailQueue } from '../notify/mail-queue.ts';
 import type { NotifyFifos } from '../notify/notify-fifos.ts';
 import { NotifyScripts } from '../notify/notify-scripts.ts';
@@ -38,7 +37,7 @@ type Member = {
 
 /**
  * Watches the real servers of a virtual server, and notifies scripts and mail recipients of
- * changes.
+ * changes. Logs and mails have keepalived's words, for rules that match them.
  */
 export class ServiceMonitor {
   readonly #ports: MonitorPorts;
@@ -141,6 +140,10 @@ export class ServiceMonitor {
     return this.#settings!.server;
   }
 
+  get #name(): string {
+    return serverName(this.#server, this.#server);
+  }
+
   get #candidates(): readonly Candidate[] {
     return [...this.#members.values()].map(({ server, health }) => ({
       ...server,
@@ -162,15 +165,8 @@ export class ServiceMonitor {
     const told = known?.told ?? (isAssumed ? true : before);
     const programs = known?.programs ?? this.#openPrograms();
     const scripted = known?.scripted ?? (startsAlive(server) ? true : null);
-    return {
-      server,
-      checksKey,
-      health,
-      programs,
-      told,
-      scripted,
-      weight: known?.weight ?? server.weight,
-    };
+    const weight = known?.weight ?? server.weight;
+    return { server, checksKey, health, programs, told, scripted, weight };
   }
 
   #openPrograms(): NotifyScripts {
@@ -184,14 +180,11 @@ export class ServiceMonitor {
 
   #tellServer(member: Member): void {
     const { server, health, told } = member;
-    const names = {
-      server: serverName(server, this.#server),
-      service: serverName(this.#server, this.#server),
-    };
+    const name = serverName(server, this.#server);
     const weight = health.weightOf(server);
     if (weight !== member.weight) {
       const change = `from ${member.weight} to ${weight}`;
-      this.#ports.log(`Changing weight ${change} for ${names.server} of VS ${names.service}`);
+      this.#ports.log(`Changing weight ${change} for ${name} of VS ${this.#name}`);
     }
     member.weight = weight;
     const isUp = health.isAlive;
@@ -202,10 +195,15 @@ export class ServiceMonitor {
     if (isUp === told || (told === null && !health.isKnown)) return;
     member.told = isUp;
     const verb = server.inhibitOnFailure
-      ? `${isUp ? 'Enabling' : 'Disabling'} service ${names.server} of`
-      : `${isUp ? 'Adding' : 'Removing'} service ${names.server} ${isUp ? 'to' : 'from'}`;
-    this.#ports.log(`${verb} VS ${names.service}`);
-    if (server.smtpAlert) this.#mail((facts) => realServerMail(names, health.failed, facts), isUp);
+      ? `${isUp ? 'Enabling' : 'Disabling'} service ${name} of`
+      : `${isUp ? 'Adding' : 'Removing'} service ${name} ${isUp ? 'to' : 'from'}`;
+    this.#ports.log(`${verb} VS ${this.#name}`);
+    if (!server.smtpAlert) return;
+    const lines =
+      health.failed === null
+        ? ['=> CHECK succeed on service <=']
+        : ['=> CHECK failed on service <=', `Reason: ${health.failed.detail}`];
+    this.#mail(`Realserver ${name} of virtual server ${this.#name}`, isUp, lines);
   }
 
   #tellQuorum(): void {
@@ -216,8 +214,11 @@ export class ServiceMonitor {
     const isUp = hasQuorum(before === true, weight, server);
     if (isUp === before) return;
     this.#isQuorate = isUp;
-    const text = quorumText(isUp, weight, server);
-    const name = serverName(server, server);
+    const { quorum, hysteresis } = server;
+    const text = isUp
+      ? `Gained quorum ${quorum}+${hysteresis}=${quorum + hysteresis} <= ${weight}`
+      : `Lost quorum ${quorum}-${hysteresis}=${quorum - hysteresis} > ${weight}`;
+    const name = this.#name;
     this.#ports.log(`${text} for VS ${name}`);
     if (server.sorryServer !== null && (before !== null || !isUp)) {
       const sorry = serverName(server.sorryServer, server);
@@ -228,31 +229,25 @@ export class ServiceMonitor {
       this.#notifyQuorum(isUp ? 'UP' : 'DOWN');
     // A start at which all is well is no news.
     const isNews = before !== null || !isUp;
-    if (server.smtpAlert && isNews) this.#mail((facts) => quorumMail(name, text, facts), isUp);
+    if (server.smtpAlert && isNews) this.#mail(`Virtualserver ${name}`, isUp, [`=> ${text} <=`]);
   }
 
-  #notifyServer(
-    { server, programs }: Pick<Member, 'server' | 'programs'>,
-    state: 'UP' | 'DOWN',
-  ): void {
+  #notifyServer({ server, programs }: Member, state: 'UP' | 'DOWN'): void {
     this.#run(programs, state === 'UP' ? server.notifyUp : server.notifyDown);
-    const service = serverName(this.#server, this.#server);
-    this.#ports.fifos.onServer(`RS ${serverName(server, this.#server)} ${service}`, state);
+    this.#ports.fifos.onServer(`RS ${serverName(server, this.#server)} ${this.#name}`, state);
   }
 
   #notifyQuorum(state: 'UP' | 'DOWN'): void {
     const server = this.#server;
     this.#run(this.#programs, state === 'UP' ? server.quorumUp : server.quorumDown);
-    this.#ports.fifos.onServer(`VS ${serverName(server, server)}`, state);
+    this.#ports.fifos.onServer(`VS ${this.#name}`, state);
   }
 
-  #mail(
-    write: (facts: Parameters<typeof quorumMail>[2]) => ReturnType<typeof quorumMail>,
-    isUp: boolean,
-  ): void {
-    const { config } = this.#settings!;
-    if (config.global.mail.to.length === 0) return;
-    this.#ports.mails.push(write({ config, wallMs: this.#ports.wallMs(), isUp }));
+  #mail(what: string, isUp: boolean, lines: readonly string[]): void {
+    const { mail, routerId } = this.#settings!.config.global;
+    if (mail.to.length === 0) return;
+    const subject = `[${routerId}] ${what} - ${isUp ? 'UP' : 'DOWN'}`;
+    this.#ports.mails.push({ subject, lines, wallMs: this.#ports.wallMs() });
   }
 }
 
@@ -325,8 +320,6 @@ function hasQuorum(
   return weight >= quorum + hysteresis;
 }
 
-/** keepalived's words, for rules that match them in logs and mails. */
-
 /** Describes a new result of a check. @param server see `serverName` */
 function checkText({ check, isGood, detail }: CheckLoop, server: string): string {
   if (isGood === true) return successText(check, server);
@@ -350,49 +343,4 @@ function successText(check: HealthCheck, server: string): string {
 function checkName(check: HealthCheck): string {
   if (check.kind === 'http') return check.isTls ? 'SSL_CHECK' : 'HTTP_CHECK';
   return `${check.kind.toUpperCase()}_CHECK`;
-}
-
-/**
- * Describes a gain or a loss of the quorum. @param weight sum of the weights of the healthy servers
- */
-function quorumText(
-  isQuorate: boolean,
-  weight: number,
-  { quorum, hysteresis }: Pick<VirtualServer, 'quorum' | 'hysteresis'>,
-): string {
-  return isQuorate
-    ? `Gained quorum ${quorum}+${hysteresis}=${quorum + hysteresis} <= ${weight}`
-    : `Lost quorum ${quorum}-${hysteresis}=${quorum - hysteresis} > ${weight}`;
-}
-
-type MailFacts = {
-  readonly config: VipConfig;
-  readonly wallMs: number;
-  readonly isUp: boolean;
-};
-
-/** Returns the mail about a real server that has failed, or serves again. */
-function realServerMail(
-  names: { readonly server: string; readonly service: string },
-  failed: CheckLoop | null,
-  { config, wallMs, isUp }: MailFacts,
-): Mail {
-  const what = `Realserver ${names.server} of virtual server ${names.service}`;
-  return {
-    subject: `[${config.global.routerId}] ${what} - ${isUp ? 'UP' : 'DOWN'}`,
-    lines:
-      failed === null
-        ? ['=> CHECK succeed on service <=']
-        : ['=> CHECK failed on service <=', `Reason: ${failed.detail}`],
-    wallMs,
-  };
-}
-
-/** Returns the mail about a gain or a loss of the quorum. @param text see `quorumText` */
-function quorumMail(service: string, text: string, { config, wallMs, isUp }: MailFacts): Mail {
-  return {
-    subject: `[${config.global.routerId}] Virtualserver ${service} - ${isUp ? 'UP' : 'DOWN'}`,
-    lines: [`=> ${text} <=`],
-    wallMs,
-  };
 }

@@ -150,14 +150,19 @@ export class Checks {
     return check;
   }
 
-  #scriptRound(check: ScriptCheck): Round {
-    const { name, command, timeoutMs } = check;
-    const counter = new ScriptCounter(check);
+  /**
+   * `fall` failures in a row make a `vrrp_script` bad, and `rise` successes in a row make it good
+   * again. Without `init_fail`, the first result counts at once.
+   */
+  #scriptRound({ name, command, timeoutMs, fall, rise, initFail }: ScriptCheck): Round {
+    let isGood = initFail ? false : null;
+    /** Number of results in a row that speak against `isGood`. */
+    let contraryCount = 0;
     let status = 0;
     let wasExecutable = true;
     return (report, onDone) => {
       // With `init_fail` there is a result before the first run.
-      report(counter.isGood, 'init_fail');
+      report(isGood, 'init_fail');
       this.#ports.programs.run(command, { timeoutMs }, (end) => {
         // keepalived's words, before `fall` and `rise` count.
         if (end.kind === 'exit' && end.status !== status) {
@@ -168,19 +173,35 @@ export class Checks {
           this.#ports.log(`Script \`${name}\` cannot start, and counts as good: ${end.reason}`);
         }
         wasExecutable = end.kind !== 'unexecutable';
-        counter.add(isGoodCheck(end));
-        report(counter.isGood, endText(end));
+        const hasSucceeded = isGoodCheck(end);
+        contraryCount += 1;
+        if (isGood === null || hasSucceeded === isGood || contraryCount >= (isGood ? fall : rise)) {
+          isGood = hasSucceeded;
+          contraryCount = 0;
+        }
+        report(isGood, endText(end));
         onDone();
       });
     };
   }
 
+  /** A change counts only after its delay, so that a restart of the program moves nothing. */
   #processRound(check: ProcessCheck): Round {
-    const quorum = new ProcessQuorum(check);
+    let isGood: boolean | null = null;
+    /** Time since which the number of processes has spoken against `isGood`; else null. */
+    let contrarySinceMs: number | null = null;
     return this.#look(async (report) => {
       const processes = await this.#ports.observer.processes();
       const count = processes.filter((it) => matchesProcess(check, it)).length;
-      report(quorum.add(this.#ports.clock.monotonicMs(), count), `${count} processes`);
+      const isWithin = count >= check.quorum && count <= check.quorumMax;
+      const delayMs = isWithin ? check.forkDelayMs : check.terminateDelayMs;
+      const nowMs = this.#ports.clock.monotonicMs();
+      contrarySinceMs ??= nowMs;
+      if (isGood === null || isWithin === isGood || nowMs - contrarySinceMs >= delayMs) {
+        isGood = isWithin;
+        contrarySinceMs = null;
+      }
+      report(isGood, `${count} processes`);
     });
   }
 
@@ -238,38 +259,6 @@ function matchesArgs(
 }
 
 /**
- * Compares the number of processes of a `vrrp_track_process` with its limits. A change counts only
- * after its delay, so that a restart of the program moves nothing.
- */
-class ProcessQuorum {
-  readonly #check: ProcessCheck;
-  #isGood: boolean | null = null;
-  /** Time since which the number has spoken against `isGood`; null if it does not. */
-  #contrarySinceMs: number | null = null;
-
-  constructor(check: ProcessCheck) {
-    this.#check = check;
-  }
-
-  /** Returns whether the check is good after a count. */
-  add(nowMs: number, count: number): boolean {
-    const { quorum, quorumMax, terminateDelayMs, forkDelayMs } = this.#check;
-    const isWithin = count >= quorum && count <= quorumMax;
-    if (this.#isGood === null || isWithin === this.#isGood) {
-      this.#isGood = isWithin;
-      this.#contrarySinceMs = null;
-      return isWithin;
-    }
-    this.#contrarySinceMs ??= nowMs;
-    const delayMs = isWithin ? forkDelayMs : terminateDelayMs;
-    if (nowMs - this.#contrarySinceMs < delayMs) return this.#isGood;
-    this.#isGood = isWithin;
-    this.#contrarySinceMs = null;
-    return isWithin;
-  }
-}
-
-/**
  * Repeats an action at a fixed interval, the first time at once, and never twice at the same time:
  * a turn that comes while the action still runs is left out.
  */
@@ -302,39 +291,5 @@ class Repeater {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-  }
-}
-
-/**
- * Counts the results of a `vrrp_script`: `fall` failures in a row make it bad, `rise` successes in
- * a row make it good again. Without `init_fail` the first result counts at once.
- */
-class ScriptCounter {
-  readonly #limits: Pick<ScriptCheck, 'fall' | 'rise'>;
-  #isGood: boolean | null;
-  /** Number of results in a row that speak against `isGood`. */
-  #contraryCount = 0;
-
-  constructor(check: Pick<ScriptCheck, 'fall' | 'rise' | 'initFail'>) {
-    this.#limits = check;
-    this.#isGood = check.initFail ? false : null;
-  }
-
-  /** Null before the first result. */
-  get isGood(): boolean | null {
-    return this.#isGood;
-  }
-
-  add(hasSucceeded: boolean): void {
-    if (this.#isGood === null || hasSucceeded === this.#isGood) {
-      this.#isGood = hasSucceeded;
-      this.#contraryCount = 0;
-      return;
-    }
-    this.#contraryCount += 1;
-    const limit = hasSucceeded ? this.#limits.rise : this.#limits.fall;
-    if (this.#contraryCount < limit) return;
-    this.#isGood = hasSucceeded;
-    this.#contraryCount = 0;
   }
 }

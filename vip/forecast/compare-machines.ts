@@ -1,6 +1,5 @@
 import type { Diagnostic } from '../config/diagnostic.ts';
 import { Diagnostics, type DiagnosticText } from '../config/diagnostics.ts';
-import type { SourceLocation } from '../config/source-location.ts';
 import {
   type Candidate,
   findServices,
@@ -142,10 +141,11 @@ function compareChecks(service: Service, holder: Candidate, diagnostics: Diagnos
     const own = priorityOf(holder, failure);
     const best = others.reduce((a, b) => (rank(b) > rank(a) ? b : a));
     if (own !== null && own >= rank(best)) {
-      reportWeight(check.place, {
+      const gap = own - rank(best) + Math.abs(check.weight) + 1;
+      diagnostics.warn(check.place, {
         what: `${check.name} has too little weight: if it fails, ${holder.machine.name} keeps priority ${own}, and ${best.machine.name} has ${rank(best)}`,
-        gap: own - rank(best) + Math.abs(check.weight) + 1,
-        diagnostics,
+        instead: 'a failure of the check moves nothing',
+        remedy: `write a weight of at least ${gap} points, or none`,
       });
     } else if (best.instance.nopreempt) {
       diagnostics.note(check.place, {
@@ -159,15 +159,4 @@ function compareChecks(service: Service, holder: Candidate, diagnostics: Diagnos
 
 function rank(candidate: Candidate): number {
   return priorityOf(candidate, null) ?? 0;
-}
-
-function reportWeight(
-  place: SourceLocation,
-  options: { readonly what: string; readonly gap: number; readonly diagnostics: Diagnostics },
-): void {
-  options.diagnostics.warn(place, {
-    what: options.what,
-    instead: 'a failure of the check moves nothing',
-    remedy: `write a weight of at least ${options.gap} points, or none`,
-  });
 }

@@ -47,10 +47,10 @@ function outcomesOf(service: Service): readonly Outcome[] {
     const failure = { kind: 'machine', machine: machine.name } as const;
     const isHolder = usual.length === 1 && usual[0]!.machine === machine;
     const afterwards = isHolder && service.candidates.length > 1 ? returnOf(usual[0]!) : null;
-    return toOutcome(service, { situation: `if ${machine.name} fails`, failure, afterwards });
+    return { ...toOutcome(service, `if ${machine.name} fails`, failure), afterwards };
   });
   return [
-    toOutcome(service, { situation: 'in normal times', failure: null }),
+    toOutcome(service, 'in normal times', null),
     ...machineFailures,
     ...checkFailures(service, usual),
   ];
@@ -63,16 +63,14 @@ function checkFailures(service: Service, usual: readonly Candidate[]): readonly 
     for (const check of checksOf(candidate)) {
       const { name } = candidate.machine;
       const what = check.kind === 'interface' ? `${check.name} is down` : `${check.name} fails`;
-      const here = `if ${what} on ${name}`;
-      const there = `if ${what} everywhere`;
-      const failure = { kind: 'check', check } as const;
-      outcomes.set(
-        here,
-        toOutcome(service, { situation: here, failure: { ...failure, machine: name } }),
-      );
+      const add = (situation: string, machine: string | null): void =>
+        void outcomes.set(
+          situation,
+          toOutcome(service, situation, { kind: 'check', check, machine }),
+        );
+      add(`if ${what} on ${name}`, name);
       if (service.candidates.length > 1 && check.kind !== 'interface') {
-        const everywhere = { ...failure, machine: null };
-        outcomes.set(there, toOutcome(service, { situation: there, failure: everywhere }));
+        add(`if ${what} everywhere`, null);
       }
     }
   }
@@ -96,16 +94,9 @@ function returnOf({ machine, instance }: Candidate): string | null {
     : `${machine.name} takes it back after ${preemptDelayMs / 1000} s`;
 }
 
-function toOutcome(
-  service: Service,
-  options: {
-    readonly situation: string;
-    readonly failure: Failure | null;
-    readonly afterwards?: string | null;
-  },
-): Outcome {
-  const { situation, failure, afterwards = null } = options;
+function toOutcome(service: Service, situation: string, failure: Failure | null): Outcome {
   const holders = holdersOf(service, failure);
   const priority = holders.length === 0 ? null : priorityOf(holders[0]!, failure);
-  return { situation, holders: holders.map(({ machine }) => machine.name), priority, afterwards };
+  const names = holders.map(({ machine }) => machine.name);
+  return { situation, holders: names, priority, afterwards: null };
 }

@@ -1,5 +1,5 @@
 import { parseIp } from '../config/ip-address.ts';
-import { type LeaseUnit, leaseNodesOf } from '../lease-unit.ts';
+import type { LeaseUnit } from '../lease-unit.ts';
 import { hasAddress, ipError } from './address-commands.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
 import { fenceTable } from './fence-commands.ts';
@@ -46,7 +46,7 @@ export async function removeLeftFences(
     if (isOwn(fence)) continue;
     const addresses = await fencedAddresses(fence, nft);
     if (addresses === null) continue;
-    const own = units().flatMap(leaseNodesOf);
+    const own = units().flatMap(({ nodes }) => nodes);
     if (which === 'conflicting' && !addresses.some((address) => own.includes(address))) continue;
     if ((await locks.take(fence.name)) !== null) continue;
     // Without the tables, an address that is still there would answer. While units run, their own

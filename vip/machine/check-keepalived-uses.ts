@@ -104,11 +104,7 @@ function pathsIn(text: string): readonly string[] {
 }
 
 /** Returns whether a line reaches the agent, what it does here, and what to write. */
-function effectOf({ by, text }: KeepalivedUse): {
-  readonly works: boolean;
-  readonly instead: string;
-  readonly remedy: string;
-} {
+function effectOf({ by, text }: KeepalivedUse) {
   const remedy = `use the unit okapi-vip, or the process in ${PID_FILE}`;
   switch (by) {
     case 'unit':

@@ -19,7 +19,7 @@ const PROXY = /\b(?:haproxy|nginx|envoy|traefik)\b/;
 /** Returns what a configuration needs that this machine lacks. */
 export async function checkMachine(
   config: VipConfig,
-  options: { readonly facts: MachineFacts; readonly searchPath: string },
+  options: ProgramSearch,
 ): Promise<readonly Diagnostic[]> {
   const diagnostics = new Diagnostics();
   await checkInterfaces(config, options.facts, diagnostics);
@@ -80,22 +80,18 @@ async function checkInterfaces(
   }
 }
 
-function commandsOf({
-  global,
-  checks,
-  instances,
-  syncGroups,
-  virtualServers,
-}: VipConfig): readonly Command[] {
+/** Returns all programs that a configuration names. */
+export function commandsOf(config: VipConfig): readonly Command[] {
+  const { global, instances, syncGroups, virtualServers } = config;
   const servers = virtualServers.flatMap(({ realServers }) => realServers);
   return [
-    ...checks.flatMap((check) => (check.kind === 'script' ? [check.command] : [])),
+    ...config.checks.map((check) => (check.kind === 'script' ? check.command : null)),
     ...[...instances, ...syncGroups].flatMap(({ notify }) => Object.values(notify)),
     ...global.fifos.map(({ script }) => script),
     ...virtualServers.flatMap(({ quorumUp, quorumDown }) => [quorumUp, quorumDown]),
     ...servers.flatMap(({ notifyUp, notifyDown }) => [notifyUp, notifyDown]),
-    ...servers.flatMap(({ checks: all }) =>
-      all.flatMap((check) => (check.kind === 'misc' ? [check.command] : [])),
+    ...servers.flatMap(({ checks }) =>
+      checks.map((it) => (it.kind === 'misc' ? it.command : null)),
     ),
   ].filter((command) => command !== null);
 }
@@ -194,7 +190,7 @@ export function checkAddresses(
 /** Reports what the virtual servers lose if this machine has to run them with nftables. */
 async function checkBalancer(
   { virtualServers }: VipConfig,
-  { facts, searchPath }: { readonly facts: MachineFacts; readonly searchPath: string },
+  { facts, searchPath }: ProgramSearch,
   diagnostics: Diagnostics,
 ): Promise<void> {
   if (virtualServers.length === 0) return;

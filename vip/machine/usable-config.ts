@@ -1,70 +1,47 @@
 import type {
   Command,
+  HealthCheck,
   NotifyCommands,
-  RealServer,
+  TrackedCheck,
   VipConfig,
-  VirtualServer,
 } from '../config/model.ts';
-import type { MachineFacts } from './machine-facts.ts';
-import { findScriptProblem } from './script-problem.ts';
+import { commandsOf } from './check-machine.ts';
+import { findScriptProblem, type ProgramSearch } from './script-problem.ts';
 
 /**
  * Returns a configuration without the checks and the notify programs that cannot or must not run on
  * this machine; `checkMachine` has a diagnostic for each. As in keepalived, a check that is left
  * out changes no priority.
  */
-export async function usableConfig(
-  config: VipConfig,
-  options: { readonly facts: MachineFacts; readonly searchPath: string },
-): Promise<VipConfig> {
-  const { enableScriptSecurity } = config.global;
-  const isUsable = async (command: Command): Promise<boolean> =>
-    (await findScriptProblem(command, { ...options, enableScriptSecurity })) === null;
-  const keep = async (command: Command | null): Promise<Command | null> =>
-    command !== null && (await isUsable(command)) ? command : null;
-  const withNotify = async <T extends { readonly notify: NotifyCommands }>(
-    owner: T,
-  ): Promise<T> => {
-    const { master, backup, fault, stop, any } = owner.notify;
-    const notify: NotifyCommands = {
-      master: await keep(master),
-      backup: await keep(backup),
-      fault: await keep(fault),
-      stop: await keep(stop),
-      any: await keep(any),
-    };
-    return { ...owner, notify };
+export async function usableConfig(config: VipConfig, search: ProgramSearch): Promise<VipConfig> {
+  const { enableScriptSecurity, fifos } = config.global;
+  const refused = new Set<Command | null>();
+  for (const command of commandsOf(config)) {
+    if (await findScriptProblem(command, { ...search, enableScriptSecurity })) refused.add(command);
+  }
+  const keep = (command: Command | null): Command | null => (refused.has(command) ? null : command);
+  const isUsable = (check: HealthCheck | TrackedCheck): boolean =>
+    !('command' in check && refused.has(check.command));
+  const withNotify = <T extends { readonly notify: NotifyCommands }>(owner: T): T => {
+    const commands = Object.entries(owner.notify).map(([state, command]) => [state, keep(command)]);
+    return { ...owner, notify: Object.fromEntries(commands) };
   };
-  const withPrograms = async (server: RealServer): Promise<RealServer> => {
-    const checks = await Promise.all(
-      server.checks.map(async (check) => {
-        return check.kind !== 'misc' || (await isUsable(check.command)) ? [check] : [];
-      }),
-    );
-    const notifyUp = await keep(server.notifyUp);
-    const notifyDown = await keep(server.notifyDown);
-    return { ...server, notifyUp, notifyDown, checks: checks.flat() };
-  };
-  const withServers = async (server: VirtualServer): Promise<VirtualServer> => ({
-    ...server,
-    realServers: await Promise.all(server.realServers.map(withPrograms)),
-    quorumUp: await keep(server.quorumUp),
-    quorumDown: await keep(server.quorumDown),
-  });
-  const checks = await Promise.all(
-    config.checks.map(async (check) => {
-      return check.kind !== 'script' || (await isUsable(check.command)) ? [check] : [];
-    }),
-  );
-  const fifos = await Promise.all(
-    config.global.fifos.map(async (fifo) => ({ ...fifo, script: await keep(fifo.script) })),
-  );
   return {
     ...config,
-    global: { ...config.global, fifos },
-    checks: checks.flat(),
-    instances: await Promise.all(config.instances.map(withNotify)),
-    syncGroups: await Promise.all(config.syncGroups.map(withNotify)),
-    virtualServers: await Promise.all(config.virtualServers.map(withServers)),
+    global: { ...config.global, fifos: fifos.map((it) => ({ ...it, script: keep(it.script) })) },
+    checks: config.checks.filter(isUsable),
+    instances: config.instances.map(withNotify),
+    syncGroups: config.syncGroups.map(withNotify),
+    virtualServers: config.virtualServers.map((service) => ({
+      ...service,
+      realServers: service.realServers.map((server) => ({
+        ...server,
+        notifyUp: keep(server.notifyUp),
+        notifyDown: keep(server.notifyDown),
+        checks: server.checks.filter(isUsable),
+      })),
+      quorumUp: keep(service.quorumUp),
+      quorumDown: keep(service.quorumDown),
+    })),
   };
 }

@@ -1,20 +1,16 @@
-import type { MonotonicClock, Timer } from '../../lib/clock.ts';
+import type { Timer } from '../../lib/clock.ts';
 import type { VipConfig, VrrpInstance } from '../config/model.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
-import type { Programs } from '../programs.ts';
 import { changeMail } from './mail.ts';
 import type { MailQueue } from './mail-queue.ts';
 import { type NotifySubject, notificationOf } from './notification.ts';
-import { NotifyScripts } from './notify-scripts.ts';
+import { NotifyScripts, type ScriptPorts } from './notify-scripts.ts';
 
-export type NoticePorts = {
-  readonly clock: MonotonicClock;
+export type NoticePorts = ScriptPorts & {
   /** Returns the milliseconds since 1970. */
   readonly wallMs: () => number;
-  readonly programs: Programs;
   readonly mails: MailQueue;
-  readonly log: (line: string) => void;
 };
 
 type ChangeFacts = {
@@ -159,7 +155,7 @@ export class UnitNotices {
         before !== change.state || !known.some((it) => it.kind === kind && it.name === name),
     );
     if (before === change.state && removed.length + changed.length === 0) return;
-    const first = firstNotified(changed, { before, state: change.state });
+    const first = firstNotified(changed, change, before);
     changed.sort((a, b) => Number(b === first) - Number(a === first));
     const { steps, environment } = notificationOf(change, changed);
     const faults = notificationOf({ ...change, state: 'fault' }, removed).steps;
@@ -183,10 +179,8 @@ export class UnitNotices {
  */
 function firstNotified(
   subjects: readonly NotifySubject[],
-  {
-    before,
-    state,
-  }: { readonly before: LeaseState['state'] | undefined; readonly state: LeaseState['state'] },
+  { state }: LeaseState,
+  before: LeaseState['state'] | undefined,
 ): NotifySubject | undefined {
   if (state === 'backup' && before === undefined)
     return subjects.find(({ kind }) => kind === 'GROUP');

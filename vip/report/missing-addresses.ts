@@ -1,5 +1,5 @@
 import type { VipConfig } from '../config/model.ts';
-import { leaseNodesOf, leaseUnitsOf } from '../lease-unit.ts';
+import { leaseUnitsOf } from '../lease-unit.ts';
 import type { VipStatus } from './vip-status.ts';
 
 /**
@@ -14,7 +14,7 @@ export function missingAddresses(
 ): readonly string[] {
   const machines = status.flatMap((each) => each.machines);
   return leaseUnitsOf(config).flatMap((unit) => {
-    const own = leaseNodesOf(unit);
+    const own = unit.nodes;
     const others = machines.filter(({ machine, addresses, isSilent }) => {
       return machine !== self && !isSilent && addresses.some((address) => own.includes(address));
     });
@@ -22,13 +22,9 @@ export function missingAddresses(
       const here = addresses.filter((address) => !own.includes(address));
       const there = own.filter((address) => !addresses.includes(address));
       return [
-        ...(here.length === 0
-          ? []
-          : [`(${unit.name}) this configuration lacks ${here.join(', ')}, which ${machine} has`]),
-        ...(there.length === 0
-          ? []
-          : [`(${unit.name}) the configuration of ${machine} lacks ${there.join(', ')}`]),
-      ];
+        here.length > 0 && `this configuration lacks ${here.join(', ')}, which ${machine} has`,
+        there.length > 0 && `the configuration of ${machine} lacks ${there.join(', ')}`,
+      ].flatMap((text) => (text === false ? [] : `(${unit.name}) ${text}`));
     });
   });
 }

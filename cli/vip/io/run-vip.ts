@@ -44,8 +44,6 @@ import { MetricsPort } from './metrics-port.ts';
 
 const EXIT = { stopped: 0, cannotStart: 2 } as const;
 
-/** Requests that still wait for a reply must not keep the process running. */
-
 export const vip = defineCommand(vipText, async (args, context) => {
   if (args.t) return vipLint.run({ ...args, file: [], json: false }, context);
   const { out } = context;

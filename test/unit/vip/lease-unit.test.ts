@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findServices } from '../../../vip/forecast/candidates.ts';
-import { leaseNodesOf, leaseUnitsOf } from '../../../vip/lease-unit.ts';
+import { leaseUnitsOf } from '../../../vip/lease-unit.ts';
 import { loadText } from '../../support/config-files.ts';
 
 /** Instances as `interface router-id address...`, and the nodes of each one that runs. */
@@ -37,7 +37,7 @@ test('a link-local address has a lease for each link', async () => {
     });
     const { config } = await loadText(blocks.join(''));
     assert.deepEqual(
-      leaseUnitsOf(config).map((unit) => leaseNodesOf(unit).join(' ')),
+      leaseUnitsOf(config).map((unit) => unit.nodes.join(' ')),
       expected,
     );
     assert.equal(findServices([{ name: 'a', config }]).length, expected.length);

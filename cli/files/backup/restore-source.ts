@@ -31,6 +31,7 @@ import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../
 import { originText } from '../origin-text.ts';
 import { readReplacedFacts } from '../replaced-facts.ts';
 import { findHistoryLocation } from './backup-location.ts';
+import { findBackup } from './find-backup.ts';
 import {
   findPoint,
   type LoggedFacts,
@@ -71,6 +72,23 @@ type Wish = { readonly target: RestoreTarget; readonly isExact: boolean };
 
 /** Loads a state from the first operand of `okapi restore`. */
 export async function loadRestoreSource(
+  target: RestoreTarget,
+  args: SourceArguments,
+  ports: DiskPorts,
+): Promise<RestoreSource> {
+  const found = await findBackup(args.backup, { wantsNewest: target.kind === 'newest' }, ports);
+  if (found === null) return loadPlace(target, args, ports);
+  const loaded = await loadPlace(target, { ...args, backup: found.place }, ports);
+  const highestEpoch = Math.max(loaded.highestEpoch, found.highestEpoch);
+  return {
+    ...loaded,
+    origin: `${loaded.origin}, in ${found.place}`,
+    highestEpoch,
+    newestMs: found.newestMs,
+  };
+}
+
+async function loadPlace(
   target: RestoreTarget,
   args: SourceArguments,
   ports: DiskPorts,

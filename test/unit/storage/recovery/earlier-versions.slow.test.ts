@@ -195,8 +195,9 @@ for (const vector of VECTORS.filter(({ name }) => name === 'saved')) {
     // Without --exact, as the chart restores the folder that restore.folder names.
     const ofChart = await runOkapiTool(['restore', dated, at('new')]);
     assert.deepEqual([ofChart.exitCode, ofChart.errors], [0, []]);
-    const ofClaim = await runOkapiTool(['restore', at('claim'), at('none')]);
-    assert.notEqual(ofClaim.exitCode, 0, 'a claim without a manifest restores no empty tree');
+    const ofClaim = await runOkapiTool(['restore', at('claim'), at('newest'), '--exact']);
+    assert.deepEqual([ofClaim.exitCode, ofClaim.errors], [0, []]);
+    checkRecordedState((await start(at('newest'))).database, stateOf(vector));
     checkRecordedState((await start(dated)).database, stateOf(vector));
   });
 }

@@ -12,9 +12,11 @@ WORKDIR /opt/okapi
 COPY package.json package-lock.json tsconfig.base.json tsconfig.json ./
 COPY protocol ./protocol
 COPY lib ./lib
+COPY security ./security
 COPY storage ./storage
 COPY election ./election
-COPY znodes ./znodes
+COPY subtree ./subtree
+COPY history ./history
 COPY backup ./backup
 COPY config ./config
 COPY health ./health

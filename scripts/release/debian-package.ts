@@ -130,7 +130,7 @@ function dependsOf(binaries: readonly string[]): string {
     const unmet = unmetNeeds(runTool('readelf', ['--wide', '--dynamic', '--version-info', binary]));
     if (unmet.length === 0) continue;
     throw new ReleaseError(
-      `cannot package ${binary}: it needs ${unmet.join(', ')}; update scripts/release/debian-depends.ts and docs/install.md`,
+      `cannot package ${binary}: it needs ${unmet.join(', ')}; update scripts/release/debian-package.ts and docs/install.md`,
     );
   }
   return PACKAGES.map(({ depends }) => depends).join(', ');

@@ -266,7 +266,7 @@ export class MetricTable extends ApacheMetrics {
     'Time until the low-water mark of the disk at the rate of the last six hours; NaN until ten minutes after the first scrape.',
   );
   readonly okapi_memory_seconds_left = gauge(
-    'Time until the low-water mark of the memory, likewise.',
+    'Time until the low-water mark of the memory at the rate of the last six hours; NaN until ten minutes after the first scrape.',
   );
   readonly okapi_checkpoint_age_seconds = gauge(
     'Time since the last checkpoint, or since the start; 0 if nothing has changed since.',

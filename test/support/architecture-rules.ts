@@ -123,8 +123,7 @@ const THREAD_HAZARDS: ReadonlyMap<string, readonly string[]> = new Map([
     ['lib/io/v8-flags.ts', 'cli/run/server/io/run-server.ts', 'cli/files/io/system-disk-ports.ts'],
   ],
   // A thread with a low priority starves on a busy machine, and so does whatever waits for it.
-  // The agent only raises its priority.
-  ['setPriority', ['cli/vip/io/leave-real-time.ts']],
+  ['setPriority', []],
 ]);
 
 /** Code that relies on internals of Node.js, or replaces its methods. */

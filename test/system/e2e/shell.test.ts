@@ -7,7 +7,7 @@ import { type ProgramResult, runProgram } from '../../support/program.ts';
 import { okapiOutput } from '../../support/run-okapi.ts';
 import { OKAPI } from '../../support/targets.ts';
 
-const ZKCLI_SH = path.resolve(import.meta.dirname, '../../../cli/container/bin/zkCli.sh');
+const ZKCLI_SH = path.resolve(import.meta.dirname, '../../../../cli/container/bin/zkCli.sh');
 
 function zkCli(args: readonly string[]): Promise<ProgramResult> {
   return runProgram({ command: ZKCLI_SH, args, timeoutMs: 60_000 });

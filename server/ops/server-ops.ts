@@ -1,22 +1,20 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { INT64_ZERO, int64Key } from '../../protocol/int64.ts';
+import { INT64_ZERO } from '../../protocol/int64.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { ROOT_SLOT } from '../../storage/tree/memory/znode-store.ts';
 import { RequestObservers } from '../clients/request/request-observers.ts';
 import type { QuorumPeer, QuorumPeerOptions, QuorumPeerPorts } from '../quorum-peer.ts';
 import type { ServerMode } from '../server-mode.ts';
-import type { Environment } from '../server-status.ts';
 import { LargeNodeLog } from './admin/large-node-log.ts';
 import type { AuditOutput } from './audit/audit-event.ts';
 import { AuditLog } from './audit/audit-log.ts';
 import type { ConsoleParts } from './backend/console-parts.ts';
-import { reportMember } from './backend/report-member.ts';
 import { ServerBackups } from './backend/server-backups.ts';
 import { ServerCommands } from './backend/server-commands.ts';
 import { ServerHistory } from './backend/server-history.ts';
 import { ServerTransfers } from './backend/server-transfers.ts';
-import { StatusReporter, type SystemFacts } from './backend/status-reporter.ts';
+import { type StatusPorts, StatusReporter } from './backend/status-reporter.ts';
 import { Blame } from './blame/blame.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { ReadyDelay, readinessOf } from './http/readiness.ts';
@@ -32,16 +30,15 @@ export type ServerOpsOptions = Pick<QuorumPeerOptions, 'start'> & {
   readonly version: string;
 };
 
-export type ServerOpsPorts = QuorumPeerPorts & {
-  readonly system: SystemFacts;
-  /** Metrics of the process; absent in tests and simulations. */
-  readonly processMetrics?: ProcessMetrics;
-  readonly environment: () => Environment;
-  /** Destination of the audit log, and the user of this process; null if it is disabled. */
-  readonly audit: { readonly output: AuditOutput; readonly serverUser: string } | null;
-  /** Called when `QuorumPeer.mode` has changed. */
-  readonly onMode?: (mode: ServerMode | null) => void;
-};
+export type ServerOpsPorts = QuorumPeerPorts &
+  StatusPorts & {
+    /** Metrics of the process; absent in tests and simulations. */
+    readonly processMetrics?: ProcessMetrics;
+    /** Destination of the audit log, and the user of this process; null if it is disabled. */
+    readonly audit: { readonly output: AuditOutput; readonly serverUser: string } | null;
+    /** Called when `QuorumPeer.mode` has changed. */
+    readonly onMode?: (mode: ServerMode | null) => void;
+  };
 
 /** An empty ACL would grant every permission. */
 const NO_ACCESS: readonly ACL[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
@@ -65,70 +62,26 @@ export class ServerOps {
   constructor(peer: QuorumPeer, { version, start }: ServerOpsOptions, ports: ServerOpsPorts) {
     this.#peer = peer;
     this.#ports = ports;
-    const { config, replica, progress, clients, member, memory, secrets, stats, metrics } = peer;
-    const { access, throttle } = peer.shared;
-    const { clock, log, random, disk, system, environment } = ports;
+    const { config, replica, clients, member, memory: guard, metrics } = peer;
+    const { access } = peer.shared;
+    const { clock, log, random } = ports;
     const audit = ports.audit?.output ?? null;
-    const tree = () => replica.database.tree;
-    this.blame = new Blame({
-      access,
-      clock,
-      tree,
-      isGlobal: (session) => replica.database.sessions.has(int64Key(session)),
-      connections: () => clients.connections,
-      service: () => clients.current,
-      serverId: config.ensemble === null ? null : config.serverId,
-      authors: config.recordsAuthors && replica.isLogging ? replica.authors : null,
-    });
-    const epochs = member?.epochs ?? null;
-    this.backups = new ServerBackups({ ...ports, config, replica, clients, epochs, audit });
+    this.blame = new Blame(peer);
+    this.backups = new ServerBackups({ ...ports, config, replica, clients, member, audit });
     this.#readyDelay = new ReadyDelay(config.readyDelayMs, clock);
     this.#prometheus = this.#makeExposition(version, start.checkpoint?.zxid ?? INT64_ZERO);
-    this.#reporter = new StatusReporter({
-      config,
-      version,
-      replica,
-      progress,
-      disk,
-      member,
-      throttle,
-      clients,
-      memory,
-      clock,
-      stats,
-      metrics,
-      system,
-      environment,
-    });
+    this.#reporter = new StatusReporter(peer, version, ports);
     const standalone = member === null ? peer.restorable : null;
-    this.#commands = new ServerCommands({
-      config,
+    this.#commands = new ServerCommands(peer, {
       reporter: this.#reporter,
-      stats,
-      clients,
       users: this.#users,
-      secrets,
-      member,
-      memberReport: () => (member === null ? null : reportMember(peer, member)),
+      transfers: new ServerTransfers({ ...ports, config, replica, guard, standalone, metrics }),
       audit,
       clock,
       log,
       random,
-      transfers: new ServerTransfers({
-        ...ports,
-        config,
-        replica,
-        guard: memory,
-        standalone,
-        metrics,
-      }),
     });
-    const largeNodes = new LargeNodeLog({
-      tree,
-      maxReplyBytes: config.juteMaxBufferBytes,
-      clock,
-      log,
-    });
+    const largeNodes = new LargeNodeLog(peer, ports);
     const excludedSetData = config.audit?.excludedSetData;
     const auditLogs = ports.audit
       ? [new AuditLog({ ...ports.audit, excludedSetData, access })]
@@ -241,11 +194,7 @@ export class ServerOps {
       childListBytes: (atMs) => replica.database.tree.longestListBytes(atMs),
     });
     const backups = new BackupFamilies(dataDirectories(config).snapDir, this.#ports);
-    return new PrometheusExposition({
-      metrics,
-      nowMs,
-      stored: () => backups.read(),
-      processMetrics,
-    });
+    const stored = () => backups.read();
+    return new PrometheusExposition({ metrics, nowMs, stored, processMetrics });
   }
 }

@@ -1,8 +1,6 @@
 import type { Timer } from '../../../lib/clock.ts';
-import type { Log } from '../../../lib/log.ts';
 import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
-import type { DataTree, LargeNode } from '../../../storage/tree/data-tree.ts';
-import type { Clock } from '../../ports.ts';
+import type { QuorumPeer, QuorumPeerPorts } from '../../quorum-peer.ts';
 
 /** Interval between two checks. The first one is at the start. */
 const LOOK_MS = 60_000;
@@ -19,32 +17,25 @@ const MESSAGES = {
     'read it; set a larger jute.maxbuffer on the clients, or spread the children over several parents',
 } as const;
 
-export type LargeNodeLogParts = {
-  /** Returns the tree that is served now. */
-  readonly tree: () => DataTree;
-  /** `jute.maxbuffer` of this server. */
-  readonly maxReplyBytes: number;
-  readonly clock: Clock;
-  readonly log: Log;
-};
-
 /**
  * Logs znodes that Java clients cannot read. The server returns them nevertheless, as Apache
  * ZooKeeper does: other clients can read them, and so can Java clients with a larger
  * `jute.maxbuffer`.
  */
 export class LargeNodeLog {
-  readonly #parts: LargeNodeLogParts;
-  readonly #repeats: LogRateLimiter = new LogRateLimiter({ intervalMs: SAME_NODE_MS });
+  readonly #peer: Pick<QuorumPeer, 'config' | 'replica'>;
+  readonly #ports: Pick<QuorumPeerPorts, 'clock' | 'log'>;
+  readonly #repeats = new LogRateLimiter({ intervalMs: SAME_NODE_MS });
   #timer: Timer | null = null;
 
-  constructor(parts: LargeNodeLogParts) {
-    this.#parts = parts;
+  constructor(peer: QuorumPeer, ports: QuorumPeerPorts) {
+    this.#peer = peer;
+    this.#ports = ports;
   }
 
   start(): void {
     this.#look();
-    this.#timer = this.#parts.clock.setTimer(LOOK_MS, () => this.start());
+    this.#timer = this.#ports.clock.setTimer(LOOK_MS, () => this.start());
   }
 
   stop(): void {
@@ -52,15 +43,17 @@ export class LargeNodeLog {
   }
 
   #look(): void {
-    const { tree, clock, log, maxReplyBytes } = this.#parts;
+    const { config, replica } = this.#peer;
+    const { clock, log } = this.#ports;
+    const maxReplyBytes = config.juteMaxBufferBytes;
     const nowMs = clock.monotonicMs();
     let count = 0;
-    for (const { path, kind, childCount, replyBytes } of tree().largeNodes()) {
+    for (const { path, kind, childCount, replyBytes } of replica.database.tree.largeNodes()) {
       if (!this.#repeats.passes(`${kind} ${path}`, nowMs)) continue;
       count++;
       if (count > MAX_NAMED) continue;
       const facts = kind === 'data' ? { path } : { path, children: childCount };
-      log.warn({ ...facts, replyBytes, maxReplyBytes }, MESSAGES[kind satisfies LargeNode['kind']]);
+      log.warn({ ...facts, replyBytes, maxReplyBytes }, MESSAGES[kind]);
     }
     if (count <= MAX_NAMED) return;
     log.warn(

@@ -7,11 +7,10 @@ import type { QuorumPeer } from '../../quorum-peer.ts';
 import { LeadingRole } from '../../replica/role/leader/leading-role.ts';
 import type { Member } from '../../replica/role/member.ts';
 
-/** Returns what a member knows of itself and its ensemble. */
-export function reportMember(
-  { config, clients, progress }: QuorumPeer,
-  member: Member,
-): MemberReport {
+/** Returns what a member knows of itself and its ensemble; null for a standalone server. */
+export function reportMember(peer: QuorumPeer): MemberReport | null {
+  const { config, clients, progress, member } = peer;
+  if (member === null) return null;
   const { mode, keeper } = clients;
   const { serverId, directory, epochs } = member;
   const showsSettings = config.fourLetterWords.has('conf');

@@ -8,8 +8,8 @@ import {
   SIZE_BYTES,
   type SurveyMessage,
 } from '../../../backup/network/messages.ts';
-import type { Config } from '../../../config/config-type.ts';
 import { formatEpochIds, NO_EPOCH_IDS } from '../../../election/membership/lineage.ts';
+import { nullIfMissing } from '../../../lib/error-code.ts';
 import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
@@ -20,27 +20,14 @@ import {
   findDataFiles,
   zxidOfDataFile,
 } from '../../../storage/files/data-directories.ts';
-import type { Disk } from '../../../storage/ports.ts';
-import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service } from '../../clients/connection/service.ts';
-import type { Clock } from '../../ports.ts';
-import type { Epochs } from '../../replica/store/epochs.ts';
-import type { ReplicaStore } from '../../replica/store/replica-store.ts';
+import type { QuorumPeer, QuorumPeerPorts } from '../../quorum-peer.ts';
 import type { Operator } from '../admin/actions.ts';
 import type { AuditEvent, AuditOutput } from '../audit/audit-event.ts';
 import type { BackupBackend } from '../http/backup-route.ts';
 
-export type ServerBackupsParts = {
-  readonly config: Config;
-  readonly replica: ReplicaStore;
-  readonly clients: ClientService;
-  /** Null for a standalone server. */
-  readonly epochs: Pick<Epochs, 'accepted' | 'current' | 'ids'> | null;
-  readonly audit: AuditOutput | null;
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly newNonce: () => string;
-};
+export type ServerBackupsParts = Pick<QuorumPeer, 'config' | 'replica' | 'clients' | 'member'> &
+  Pick<QuorumPeerPorts, 'disk' | 'clock' | 'newNonce'> & { readonly audit: AuditOutput | null };
 
 type Query = BackupRequest['query'];
 
@@ -177,16 +164,16 @@ export class ServerBackups implements BackupBackend {
   }
 
   async #survey(source: Source): Promise<BackupReply> {
-    const { epochs, disk } = this.#parts;
+    const { member, disk } = this.#parts;
     const { zxid, digest } = await this.#committed();
     const { logs, snapshots } = await findDataFiles(this.#directories, disk);
     const message: SurveyMessage = {
       source: source.id,
       zxid: int64ToHex(zxid),
       digest,
-      acceptedEpoch: epochs?.accepted ?? null,
-      currentEpoch: epochs?.current ?? null,
-      epochIds: formatEpochIds(epochs?.ids ?? NO_EPOCH_IDS),
+      acceptedEpoch: member?.epochs.accepted ?? null,
+      currentEpoch: member?.epochs.current ?? null,
+      epochIds: formatEpochIds(member?.epochs.ids ?? NO_EPOCH_IDS),
       logs: logs.map(({ name }) => name),
       snapshots: snapshots.map(({ name }) => name),
     };
@@ -202,10 +189,7 @@ export class ServerBackups implements BackupBackend {
     const length = numberOf(query, 'length', MAX_READ_BYTES);
     const { logDir, snapDir } = this.#directories;
     const path = `${name.startsWith('log.') ? logDir : snapDir}/${name}`;
-    const file = await this.#parts.disk.openForReading(path).catch((error: { code?: unknown }) => {
-      if (error.code === 'ENOENT') return null;
-      throw error;
-    });
+    const file = await this.#parts.disk.openForReading(path).catch(nullIfMissing);
     if (file === null) return replyOf(BackupStatus.PURGED, `${name} does not exist`);
     try {
       const body = Buffer.allocUnsafe(SIZE_BYTES + length);

@@ -1,19 +1,12 @@
 import type { Int64 } from 'jute-ts';
-import type { Config } from '../../../config/config-type.ts';
 import type { FourLetterWord } from '../../../config/four-letter-words.ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
 import { addressText } from '../../../health/address.ts';
-import type { MemberReport } from '../../../health/member-report.ts';
-import type { Log } from '../../../lib/log.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
 import { MEMBERS } from '../../../protocol/admin-words.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
-import type { ClientService } from '../../clients/connection/client-service.ts';
 import { isSharedToken } from '../../clients/secrets/admin-token.ts';
-import type { SecretStore } from '../../clients/secrets/secret-store.ts';
-import type { ServerStats } from '../../metrics/server-stats.ts';
-import type { Clock } from '../../ports.ts';
-import type { Member } from '../../replica/role/member.ts';
+import type { QuorumPeer, QuorumPeerPorts } from '../../quorum-peer.ts';
 import type { ServerStatus } from '../../server-status.ts';
 import {
   type ActionCall,
@@ -29,26 +22,15 @@ import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
 import { wordNames } from '../http/public-names.ts';
 import type { Users } from '../http/users.ts';
+import { reportMember } from './report-member.ts';
 import type { StatusReporter } from './status-reporter.ts';
 
-export type ServerCommandsParts = {
-  readonly config: Config;
+export type ServerCommandsParts = Pick<QuorumPeerPorts, 'clock' | 'log' | 'random'> & {
   readonly reporter: StatusReporter;
-  readonly stats: ServerStats;
-  readonly clients: ClientService;
   readonly users: Users;
-  readonly secrets: SecretStore;
-  /** Null for a standalone server. */
-  readonly member: Member | null;
-  /** Returns the reply to `memb`; null for a standalone server. */
-  readonly memberReport: () => MemberReport | null;
   readonly transfers: DatabaseTransfers;
   /** Null if the audit log is disabled. */
   readonly audit: AuditOutput | null;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
 };
 
 /** Time that `endSession` waits for the commit, after the leases of the session. */
@@ -56,9 +38,15 @@ const END_SESSION_MS = 5000;
 
 /** Executes four-letter words and commands by HTTP. */
 export class ServerCommands implements CommandHost {
+  readonly settings: CommandHost['settings'];
+  readonly transfers: DatabaseTransfers;
+  readonly #peer: QuorumPeer;
   readonly #parts: ServerCommandsParts;
 
-  constructor(parts: ServerCommandsParts) {
+  constructor(peer: QuorumPeer, parts: ServerCommandsParts) {
+    this.settings = peer.config.given;
+    this.transfers = parts.transfers;
+    this.#peer = peer;
     this.#parts = parts;
   }
 
@@ -68,31 +56,23 @@ export class ServerCommands implements CommandHost {
    * @param argument the eight bytes after `stmk`
    */
   executeWord(word: FourLetterWord, argument: Buffer | undefined): string {
-    const report = word === MEMBERS ? this.#parts.memberReport() : null;
+    const report = word === MEMBERS ? reportMember(this.#peer) : null;
     if (report !== null) return `${JSON.stringify(report)}\n`;
     if (word === 'srst') this.resetStats();
     if (word === 'crst') this.resetConnectionStats();
     if (word === 'stmk' && argument !== undefined) {
       this.setTraceMask({ hi: argument.readInt32BE(0), lo: argument.readInt32BE(4) });
     }
-    const { reporter, config, users } = this.#parts;
-    return fourLetterWord(word, reporter.status(), wordNames(config, users));
+    const { reporter, users } = this.#parts;
+    return fourLetterWord(word, reporter.status(), wordNames(this.#peer.config, users));
   }
 
   status(): ServerStatus {
     return this.#parts.reporter.statusOfRole();
   }
 
-  get settings(): Config['given'] {
-    return this.#parts.config.given;
-  }
-
-  get transfers(): DatabaseTransfers {
-    return this.#parts.transfers;
-  }
-
   get maintenance(): Maintenance | null {
-    const { member, clients } = this.#parts;
+    const { member, clients } = this.#peer;
     if (member === null) return null;
     return {
       handOver: (to) => member.handOvers.request(to === null ? null : toServerId(to)),
@@ -112,7 +92,7 @@ export class ServerCommands implements CommandHost {
     if (!status.serving || status.quorum === null || status.mode === 'leader') return null;
     const { leaderId, servers } = status.quorum;
     const line = servers.find(({ id }) => id === leaderId);
-    const told = this.#parts.memberReport()?.addresses.find(({ id }) => id === leaderId);
+    const told = reportMember(this.#peer)?.addresses.find(({ id }) => id === leaderId);
     const client = line?.client ?? told?.plain;
     const host = client?.host ?? line?.addresses[0]?.host;
     const address = client && host !== undefined ? addressText({ host, port: client.port }) : null;
@@ -128,19 +108,19 @@ export class ServerCommands implements CommandHost {
   }
 
   resetStats(): void {
-    this.#parts.stats.reset();
+    this.#peer.stats.reset();
   }
 
   resetConnectionStats(): void {
-    for (const { stats } of this.#parts.clients.connections) stats.reset();
+    for (const { stats } of this.#peer.clients.connections) stats.reset();
   }
 
   resetObserverStats(): void {
-    this.#parts.member?.role?.resetObserverStats();
+    this.#peer.member?.role?.resetObserverStats();
   }
 
   shedConnections(percentage: number): number {
-    return this.#parts.clients.shed(percentage, this.#parts.random);
+    return this.#peer.clients.shed(percentage, this.#parts.random);
   }
 
   async endSession(
@@ -148,7 +128,8 @@ export class ServerCommands implements CommandHost {
     by: Operator,
     { force = false }: { readonly force?: boolean } = {},
   ): Promise<SessionEnd> {
-    const { config, clients, clock, log } = this.#parts;
+    const { config, clients } = this.#peer;
+    const { clock, log } = this.#parts;
     const hasObserverMasters = (config.ensemble?.observerMasterPort ?? null) !== null;
     const wait = force ? 'none' : hasObserverMasters ? 'lease' : 'answer';
     const service = clients.current;
@@ -166,7 +147,7 @@ export class ServerCommands implements CommandHost {
   }
 
   async rotateToken(by: Operator): Promise<TokenRotation> {
-    const { config, secrets, member, log } = this.#parts;
+    const { config, secrets, member } = this.#peer;
     if (!secrets.usesToken) return 'configured';
     let pending = await member?.rotateToken();
     const isLocal = pending === undefined && member !== null;
@@ -176,7 +157,7 @@ export class ServerCommands implements CommandHost {
       await new Promise<void>((resolve) => secrets.whenTokenTried(resolve));
       pending = secrets.storedToken === token ? [] : [config.serverId ?? 1];
     }
-    log.info({ ...by, pending }, 'an operator has rotated the admin token');
+    this.#parts.log.info({ ...by, pending }, 'an operator has rotated the admin token');
     return { pending, isLocal };
   }
 

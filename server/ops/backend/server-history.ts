@@ -3,25 +3,14 @@ import { ACL_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { ApiError } from '../../../subtree/api/api-error.ts';
-import type { AccessControl } from '../../clients/auth/access-control.ts';
-import type { ConnectionTickets } from '../../clients/auth/connection-tickets.ts';
-import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service } from '../../clients/connection/service.ts';
-import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
-import type { Clock } from '../../ports.ts';
-import type { ReplicaStore } from '../../replica/store/replica-store.ts';
+import type { QuorumPeer } from '../../quorum-peer.ts';
 import type { ApiBackend } from '../http/api/api-backend.ts';
 import { presentRights } from '../http/api/present-rights.ts';
 import type { ZnodeCaller } from '../http/caller-access.ts';
 
-export type ServerHistoryParts = {
-  readonly replica: ReplicaStore;
-  readonly clients: ClientService;
-  readonly access: AccessControl;
-  readonly tickets: ConnectionTickets;
-  readonly memory: MemoryGuard | null;
-  readonly clock: Clock;
-};
+export type ServerHistoryParts = Pick<QuorumPeer, 'replica' | 'clients'> &
+  Pick<QuorumPeer['shared'], 'access' | 'tickets' | 'memory' | 'clock'>;
 
 /** Time that a query waits for the leader, and then for the log. */
 const CATCH_UP_MS = 10_000;

@@ -1,25 +1,17 @@
 import { isAbsolute } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import type { Config } from '../../../config/config-type.ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { isOutOfFiles } from '../../../storage/disk/disk-full.ts';
-import type { WatchedDisk } from '../../../storage/disk/watched-disk.ts';
 import { ClientConnection } from '../../clients/connection/client-connection.ts';
-import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service } from '../../clients/connection/service.ts';
-import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
-import type { ConnectionThrottle } from '../../clients/session/connection-throttle.ts';
 import type { SessionExpiry } from '../../clients/session/session-tracker.ts';
 import type { Watcher, WatchManager } from '../../clients/watch/watch-manager.ts';
 import type { WatchTable } from '../../clients/watch/watch-table.ts';
-import type { Gauges, ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { ServerStats } from '../../metrics/server-stats.ts';
-import type { Clock, PeerSystem } from '../../ports.ts';
-import type { Member } from '../../replica/role/member.ts';
-import type { ProgressWatchdog } from '../../replica/store/progress-watchdog.ts';
-import type { ReplicaStore } from '../../replica/store/replica-store.ts';
+import type { Gauges } from '../../metrics/server-metrics.ts';
+import type { PeerSystem } from '../../ports.ts';
+import type { QuorumPeer, QuorumPeerPorts } from '../../quorum-peer.ts';
 import type {
   ConfStatus,
   ConnectionStatus,
@@ -33,27 +25,17 @@ import type {
 import { type QuotaUsage, quotaUsageOf } from '../admin/quota-usage.ts';
 
 /** Facts that only the process can provide. */
-export interface SystemFacts extends PeerSystem, DirectoryReader {
+export interface SystemFacts extends PeerSystem {
   /** Returns the number of clients whose TLS handshake is not complete. */
   tlsHandshakeCount(): number;
   openFileDescriptorCount(): number;
+  /** Returns the size of the files in a `version-2` directory. Blocks the thread. */
+  directoryBytes(dir: string): number;
+  /** Returns the newest snapshot file in a `version-2` directory, if any. Blocks the thread. */
+  newestSnapshot(dir: string): SnapshotStatus | null;
 }
 
-export type StatusReporterParts = {
-  readonly config: Config;
-  readonly version: string;
-  readonly replica: ReplicaStore;
-  readonly progress: ProgressWatchdog;
-  /** Null on a standalone server. */
-  readonly member: Pick<Member, 'status' | 'quorumStatus' | 'membership' | 'position'> | null;
-  readonly throttle: ConnectionThrottle;
-  readonly clients: ClientService;
-  /** Null if the memory is not limited. */
-  readonly memory: Pick<MemoryGuard, 'hasSpaceFor'> | null;
-  readonly clock: Clock;
-  readonly disk: WatchedDisk;
-  readonly stats: ServerStats;
-  readonly metrics: ServerMetrics;
+export type StatusPorts = Pick<QuorumPeerPorts, 'clock' | 'disk'> & {
   readonly system: SystemFacts;
   readonly environment: () => Environment;
 };
@@ -66,14 +48,18 @@ export const DEFAULT_TRACE_MASK: Int64 = { hi: 0, lo: 306 };
 
 /** Collects the status of a server, for four-letter words and gauges. */
 export class StatusReporter {
-  readonly #parts: StatusReporterParts;
+  readonly #peer: QuorumPeer;
+  readonly #version: string;
+  readonly #ports: StatusPorts;
   #traceMask: Int64 = DEFAULT_TRACE_MASK;
   readonly #directories: DirectoryFacts;
 
-  constructor(parts: StatusReporterParts) {
-    this.#parts = parts;
-    this.#directories = new DirectoryFacts(parts);
-    parts.metrics.show(this.#gauges());
+  constructor(peer: QuorumPeer, version: string, ports: StatusPorts) {
+    this.#peer = peer;
+    this.#version = version;
+    this.#ports = ports;
+    this.#directories = new DirectoryFacts(ports);
+    peer.metrics.show(this.#gauges());
   }
 
   /** Sets the mask that `gtmk` shows. It has no other effect. */
@@ -83,23 +69,23 @@ export class StatusReporter {
 
   /** Returns the status for four-letter words. */
   status(): ServerStatus {
-    return this.#statusOf(this.#parts.clients.answering);
+    return this.#statusOf(this.#peer.clients.answering);
   }
 
   /** Returns the status of the current role, also that of a leader that accepts no clients. */
   statusOfRole(): ServerStatus {
-    return this.#statusOf(this.#parts.clients.current);
+    return this.#statusOf(this.#peer.clients.current);
   }
 
   /** Returns the last measured size of the snapshots and logs; null if it is unknown. */
   usedBytes(): number | null {
-    const dirs = new Set([this.#dataDir, this.#absolute(this.#parts.config.dataLogDir)]);
+    const dirs = new Set([this.#dataDir, this.#absolute(this.#peer.config.dataLogDir)]);
     return this.#directories.usedBytes([...dirs].map((dir) => `${dir}/version-2`));
   }
 
   #statusOf(service: Service | null): ServerStatus {
-    const { clients, member, version, stats, metrics } = this.#parts;
-    const environment = this.#parts.environment();
+    const { clients, member, stats, metrics } = this.#peer;
+    const environment = this.#ports.environment();
     const traceMask = this.#traceMask;
     if (service === null) {
       const position = member?.position ?? null;
@@ -111,16 +97,16 @@ export class StatusReporter {
       serving: true,
       environment,
       traceMask,
-      version,
+      version: this.#version,
       mode,
-      stall: this.#parts.progress.problem,
+      stall: this.#peer.progress.problem,
       isDraining: clients.moves.isDraining,
       restoreWaitSeconds: service.restoreWaitSeconds,
       member: mode === 'read-only' ? null : (member?.status ?? null),
       get quorum() {
         return mode === 'read-only' ? null : (member?.quorumStatus ?? null);
       },
-      uptimeMs: this.#parts.clock.monotonicMs() - service.startedMs,
+      uptimeMs: this.#ports.clock.monotonicMs() - service.startedMs,
       get lastSnapshot() {
         return self.#directories.newestSnapshot(`${self.#dataDir}/version-2`);
       },
@@ -135,7 +121,7 @@ export class StatusReporter {
       get conf() {
         return self.#conf();
       },
-      watches: watchStatus(service.watches, this.#parts.memory),
+      watches: watchStatus(service.watches, this.#peer.memory),
       get sessionExpiry() {
         return self.#expiryOf(sessions.globalPlaces);
       },
@@ -149,40 +135,39 @@ export class StatusReporter {
         return database.tree.ephemeralOwners();
       },
       get connectionExpiry() {
-        return clients.idleBuckets.map(([expiresAtMs, connections]) => ({
-          monotonicMs: expiresAtMs,
-          expiresAtMs: self.#toWall(expiresAtMs),
-          members: [...connections].map(connectionStatus),
-        }));
+        return self.#buckets(clients.idleBuckets, connectionStatus);
       },
       digests: database.digestLog,
     };
   }
 
   #expiryOf(places: readonly SessionExpiry[] | null): readonly ExpiryBucket<Int64>[] | null {
-    if (places === null) return null;
-    return places.map(([expiresAtMs, members]) => ({
-      monotonicMs: expiresAtMs,
-      expiresAtMs: this.#toWall(expiresAtMs),
-      members: [...members].map(({ id }) => id),
+    return places && this.#buckets(places, ({ id }) => id);
+  }
+
+  #buckets<T, Shown>(
+    buckets: readonly (readonly [monotonicMs: number, members: Iterable<T>])[],
+    show: (member: T) => Shown,
+  ): ExpiryBucket<Shown>[] {
+    const { clock } = this.#ports;
+    return buckets.map(([monotonicMs, members]) => ({
+      monotonicMs,
+      expiresAtMs: Math.round(clock.wallMs() + monotonicMs - clock.monotonicMs()),
+      members: [...members].map(show),
     }));
   }
 
-  #toWall(monotonicMs: number): number {
-    const { clock } = this.#parts;
-    return Math.round(clock.wallMs() + monotonicMs - clock.monotonicMs());
-  }
-
   get #dataDir(): string {
-    return this.#absolute(this.#parts.config.dataDir);
+    return this.#absolute(this.#peer.config.dataDir);
   }
 
   #absolute(dir: string): string {
-    return isAbsolute(dir) ? dir : pathFrom(this.#parts.system.workingDirectory(), dir);
+    return isAbsolute(dir) ? dir : pathFrom(this.#ports.system.workingDirectory(), dir);
   }
 
   #conf(): ConfStatus {
-    const { config, system } = this.#parts;
+    const { config } = this.#peer;
+    const { system } = this.#ports;
     const dataDir = this.#dataDir;
     const dataLogDir = this.#absolute(config.dataLogDir);
     return {
@@ -203,7 +188,7 @@ export class StatusReporter {
   }
 
   #ensemble(): EnsembleConfStatus | null {
-    const { config, clients, member } = this.#parts;
+    const { config, clients, member } = this.#peer;
     const { ensemble, serverId } = config;
     if (ensemble === null || serverId === null || member === null) return null;
     const members = member.membership.committed;
@@ -220,7 +205,8 @@ export class StatusReporter {
   }
 
   #gauges(): Gauges {
-    const { clock, clients, replica, progress, throttle, system, stats } = this.#parts;
+    const { clients, replica, progress, shared, stats } = this.#peer;
+    const { clock, system } = this.#ports;
     const diskSpace = replica.diskSpace.monitor;
     const tree = () => replica.database.tree;
     const quotas = (kind: keyof QuotaUsage) => () =>
@@ -244,7 +230,7 @@ export class StatusReporter {
       local_sessions: () => clients.answering?.sessions.localCount ?? 0,
       open_file_descriptor_count: () => system.openFileDescriptorCount(),
       max_file_descriptor_count: () => system.maxFileDescriptorCount(),
-      connection_drop_probability: () => throttle.dropProbability,
+      connection_drop_probability: () => shared.throttle.dropProbability,
       last_client_response_size: () => stats.clientResponse.lastBytes,
       max_client_response_size: () => stats.clientResponse.maxBytes,
       min_client_response_size: () => stats.clientResponse.minBytes,
@@ -268,7 +254,7 @@ export class StatusReporter {
 /** Heap that listing a watch takes. The watch itself is outside the heap, and much smaller. */
 const LISTED_WATCH_BYTES = 512;
 
-function watchStatus(watches: WatchManager, memory: StatusReporterParts['memory']): WatchStatus {
+function watchStatus(watches: WatchManager, memory: QuorumPeer['memory']): WatchStatus {
   const table: WatchTable<Watcher> = watches.data;
   return {
     connectionCount: table.watcherCount,
@@ -316,51 +302,34 @@ function connectionStatus(connection: ClientConnection): ConnectionStatus {
     outstandingRequestCount: connection.outstandingCount,
     packetsReceived: stats.packetsReceived,
     packetsSent: stats.packetsSent,
-    session:
-      session === null
-        ? null
-        : {
-            id: session.id,
-            timeoutMs: session.timeoutMs,
-            lastOperation: stats.lastOperation,
-            establishedAtMs: stats.establishedAtMs,
-            lastCxid: stats.lastCxid,
-            lastZxid: stats.lastZxid,
-            lastResponseAtMs: stats.lastResponseAtMs,
-            lastLatencyMs: stats.lastLatencyMs,
-            minLatencyMs: stats.minLatencyMs,
-            avgLatencyMs: stats.avgLatencyMs,
-            maxLatencyMs: stats.maxLatencyMs,
-          },
+    session: session && {
+      id: session.id,
+      timeoutMs: session.timeoutMs,
+      lastOperation: stats.lastOperation,
+      establishedAtMs: stats.establishedAtMs,
+      lastCxid: stats.lastCxid,
+      lastZxid: stats.lastZxid,
+      lastResponseAtMs: stats.lastResponseAtMs,
+      lastLatencyMs: stats.lastLatencyMs,
+      minLatencyMs: stats.minLatencyMs,
+      avgLatencyMs: stats.avgLatencyMs,
+      maxLatencyMs: stats.maxLatencyMs,
+    },
   };
 }
-
-/** Reads directories, and blocks the thread meanwhile. */
-interface DirectoryReader {
-  /** Returns the size of the files in a `version-2` directory. */
-  directoryBytes(dir: string): number;
-  /** Returns the newest snapshot file in a `version-2` directory; null if there is none. */
-  newestSnapshot(dir: string): SnapshotStatus | null;
-}
-
-type DirectoryFactsPorts = {
-  readonly system: DirectoryReader;
-  readonly disk: Pick<WatchedDisk, 'slowest' | 'space'>;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
-};
 
 /**
  * What status commands show of the data directories. While a disk operation is late, these are the
  * last known values: a server that blocks on its disk could not report it.
  */
 class DirectoryFacts {
-  readonly #ports: DirectoryFactsPorts;
+  readonly #ports: StatusPorts;
   readonly #bytes = new Map<string, number>();
   #snapshot: SnapshotStatus | null = null;
   #usedBytes: number | null = null;
   #nextUsedMs = 0;
 
-  constructor(ports: DirectoryFactsPorts) {
+  constructor(ports: StatusPorts) {
     this.#ports = ports;
   }
 

@@ -20,11 +20,8 @@ import { int64FromHex, int64Key, int64ToHex, int64ToNumber } from '../../../prot
 import { OpCode, opCodeName } from '../../../protocol/op-code.ts';
 import { encodePath } from '../../../protocol/path-bytes.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
-import type { AuthorWriter } from '../../../storage/authors/author-writer.ts';
-import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import type { AccessControl } from '../../clients/auth/access-control.ts';
 import { explainAccess, unauthenticatedReport } from '../../clients/auth/explain-access.ts';
 import { meetsRequirement } from '../../clients/connection/authenticator.ts';
 import type { ClientConnection } from '../../clients/connection/client-connection.ts';
@@ -36,29 +33,12 @@ import type {
   SessionConnection,
 } from '../../clients/request/request.ts';
 import type { RequestObserver } from '../../clients/request/request-observer.ts';
-import type { Sessions } from '../../clients/session/sessions.ts';
-import type { WatchManager } from '../../clients/watch/watch-manager.ts';
-import type { Clock } from '../../ports.ts';
+import type { QuorumPeer } from '../../quorum-peer.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { AuthorRecorder } from './author-recorder.ts';
 import { type KnownClient, KnownClients } from './known-clients.ts';
 import { LastWriters } from './last-writers.ts';
 import { TrafficSample, trafficOf } from './traffic-sample.ts';
-
-export type BlameParts = {
-  readonly access: AccessControl;
-  readonly clock: Clock;
-  readonly tree: () => DataTree;
-  /** Returns whether a session exists on all members. */
-  readonly isGlobal: (session: Int64) => boolean;
-  readonly connections: () => Iterable<ClientConnection>;
-  /** Parts of the current service; null while the server does not serve. */
-  readonly service: () => { readonly sessions: Sessions; readonly watches: WatchManager } | null;
-  /** Number of this server in its ensemble; null for a standalone server. */
-  readonly serverId: number | null;
-  /** Null if authors are not stored. */
-  readonly authors: AuthorWriter | null;
-};
 
 const MAX_WATCHERS = 100;
 const MAX_PATHS = 1000;
@@ -70,7 +50,7 @@ const TOP_SECONDS = 60;
  * `TrafficSample`. `AuthorRecorder` stores the clients that write.
  */
 export class Blame implements RequestObserver, ReplySampler {
-  readonly #parts: BlameParts;
+  readonly #peer: Pick<QuorumPeer, 'config' | 'replica' | 'clients' | 'shared'>;
   readonly #writers = new LastWriters();
   readonly #clients: KnownClients;
   readonly #traffic = new TrafficSample();
@@ -78,13 +58,14 @@ export class Blame implements RequestObserver, ReplySampler {
   /** Origin of the last write. */
   #lastOrigin: RequestOrigin | null = null;
 
-  constructor(parts: BlameParts) {
-    this.#parts = parts;
-    this.#clients = new KnownClients((ids) => parts.access.usersOf(ids));
+  constructor(peer: QuorumPeer) {
+    const { config, replica, shared } = peer;
+    this.#peer = peer;
+    this.#clients = new KnownClients((ids) => shared.access.usersOf(ids));
     this.#authors =
-      parts.authors === null
-        ? null
-        : new AuthorRecorder(parts.authors, (origin) => this.#describe(origin));
+      config.recordsAuthors && replica.isLogging
+        ? new AuthorRecorder(replica.authors, (origin) => this.#describe(origin))
+        : null;
   }
 
   // -- recording ----------------------------------------------------------------------------------
@@ -99,7 +80,7 @@ export class Blame implements RequestObserver, ReplySampler {
       const deletes = txn.ops.concat(result.unlisted ?? []);
       for (const op of deletes) this.#writers.add(op, txn.type, header);
     } else if (txn.type === OpCode.multi) {
-      visitInTurns(this.#parts.clock, TurnBudget.RECORDED_OPS, txn.ops, (op) =>
+      visitInTurns(this.#peer.shared.clock, TurnBudget.RECORDED_OPS, txn.ops, (op) =>
         this.#noteWrite(op, header),
       );
     } else {
@@ -183,11 +164,11 @@ export class Blame implements RequestObserver, ReplySampler {
 
   /** Returns who has to do with a path, whether or not there is a znode. */
   blame(path: string): BlameReport {
-    const tree = this.#parts.tree();
+    const { tree } = this.#peer.replica.database;
     const node = tree.find(path);
     const exists = node >= 0;
     const owner = exists ? tree.ephemeralOwner(node) : NOBODY;
-    const watches = this.#parts.service()?.watches;
+    const watches = this.#peer.clients.current?.watches;
     const watchers = watches === undefined ? [] : [...watches.watchersOf(path)];
     return {
       path,
@@ -203,7 +184,7 @@ export class Blame implements RequestObserver, ReplySampler {
 
   /** Returns the clients and paths of this server with the most requests in the last minute. */
   top(limit: number = 10): TopReport {
-    const { clients, paths } = this.#traffic.busiest(limit, this.#parts.clock.monotonicMs());
+    const { clients, paths } = this.#traffic.busiest(limit, this.#peer.shared.clock.monotonicMs());
     return {
       seconds: TOP_SECONDS,
       clients: clients.map((entry) => ({
@@ -216,7 +197,7 @@ export class Blame implements RequestObserver, ReplySampler {
 
   /** Returns the counters behind {@link top}, from which a caller computes present rates. */
   counters(): CountersReport {
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#peer.shared.clock.monotonicMs();
     const clients = new Map<string, ClientReport>();
     const sessionOf = (key: string): string => {
       if (!clients.has(key)) clients.set(key, this.#clientOf(int64FromHex(key) ?? NOBODY));
@@ -227,23 +208,24 @@ export class Blame implements RequestObserver, ReplySampler {
       clients: slice.clients.map((it) => ({ ...it, session: sessionOf(it.session) })),
     }));
     let sessionCount = 0;
-    for (const { session } of this.#parts.connections()) if (session !== null) sessionCount += 1;
+    for (const { session } of this.#peer.clients.connections)
+      if (session !== null) sessionCount += 1;
     return { nowMs, sessionCount, slices, clients: [...clients.values()] };
   }
 
   /** Returns the sessions whose clients are connected to this server. */
   sessions(): SessionsReport {
-    const { access, connections, service } = this.#parts;
-    const tree = this.#parts.tree();
-    const watches = service()?.watches;
+    const { shared, clients } = this.#peer;
+    const { tree } = this.#peer.replica.database;
+    const watches = clients.current?.watches;
     const sessions: SessionReport[] = [];
-    for (const connection of connections()) {
+    for (const connection of clients.connections) {
       const { session, stats } = connection;
       if (session === null || watches === undefined) continue;
       sessions.push({
         session: connection.sessionHex,
         address: connection.remote,
-        users: access.usersOf(connection.ids),
+        users: shared.access.usersOf(connection.ids),
         timeoutMs: session.timeoutMs,
         connectedAtMs: Math.floor(stats.establishedAtMs),
         requestCount: stats.requestCount,
@@ -257,8 +239,8 @@ export class Blame implements RequestObserver, ReplySampler {
 
   /** Returns what a session would lose by its end. */
   sessionDetail(session: Int64): SessionDetailReport {
-    const tree = this.#parts.tree();
-    const service = this.#parts.service();
+    const { tree } = this.#peer.replica.database;
+    const service = this.#peer.clients.current;
     const connection = service?.sessions.connectionOf(session) as
       | ClientConnection
       | null
@@ -268,7 +250,7 @@ export class Blame implements RequestObserver, ReplySampler {
       if (ephemerals.push(tree.path(node)) === MAX_PATHS) break;
     }
     const detail = {
-      exists: this.#parts.isGlobal(session),
+      exists: this.#peer.replica.database.sessions.has(int64Key(session)),
       ephemerals: ephemerals.sort(),
       ephemeralCount: tree.ephemeralCountOf(session),
     };
@@ -290,15 +272,15 @@ export class Blame implements RequestObserver, ReplySampler {
    * connection, so for a session without one to this server it returns what is known of the client.
    */
   accessOf(session: Int64, path: string, required: EnforceAuthConfig): AccessReport | ClientReport {
-    const { access, service, tree } = this.#parts;
-    const ids = service()?.sessions.connectionOf(session)?.ids;
+    const { shared, clients, replica } = this.#peer;
+    const ids = clients.current?.sessions.connectionOf(session)?.ids;
     if (ids === undefined) return this.#clientOf(session);
     if (!meetsRequirement(ids, required)) return unauthenticatedReport(path, ids);
-    return explainAccess(access, tree(), { path, ids, showsAllAcls: true });
+    return explainAccess(shared.access, replica.database.tree, { path, ids, showsAllAcls: true });
   }
 
   #lastWrite(path: string, node: number): LastWriteReport | null {
-    const tree = this.#parts.tree();
+    const { tree } = this.#peer.replica.database;
     const written = node < 0 ? null : { nodeId: tree.nodeId(node), mzxid: tree.mzxid(node) };
     const write = this.#writers.find(encodePath(path), written);
     if (write !== null) {
@@ -315,23 +297,23 @@ export class Blame implements RequestObserver, ReplySampler {
   }
 
   #clientOf(session: Int64): ClientReport {
-    const { access, service } = this.#parts;
-    const connection = service()?.sessions.connectionOf(session) ?? null;
+    const { shared, clients } = this.#peer;
+    const connection = clients.current?.sessions.connectionOf(session) ?? null;
     const known = this.#clients.get(int64Key(session));
     const knownAddress = known?.port ? `/${known.address}:${known.port}` : known?.address;
     return {
       session: `0x${int64ToHex(session)}`,
       address: connection?.remote ?? knownAddress ?? null,
-      users: connection === null ? (known?.users ?? null) : access.usersOf(connection.ids),
+      users: connection === null ? (known?.users ?? null) : shared.access.usersOf(connection.ids),
       place: this.#placeOf(session, connection),
     };
   }
 
   #placeOf(session: Int64, connection: SessionConnection | null): string {
     if (connection !== null) return 'connected to this server';
-    const { serverId, service } = this.#parts;
-    if (serverId === null) return 'not connected';
-    const server = service()?.sessions.serverOf(session) ?? null;
+    const { config, clients } = this.#peer;
+    if (config.ensemble === null || config.serverId === null) return 'not connected';
+    const server = clients.current?.sessions.serverOf(session) ?? null;
     if (server !== null) return `connected to server ${server}`;
     // The top byte of a session id is the server that has created it.
     return `connected elsewhere, or not at all; session created by server ${session.hi >>> 24}`;

@@ -16,18 +16,7 @@ import { checkHasHistory, runHistoryQuery } from './history/run-history-query.ts
 import { parseLogin } from './logins.ts';
 
 export type ApiRoutesParts = {
-  readonly config: Pick<
-    Config,
-    | 'http'
-    | 'fourLetterWords'
-    | 'hasWordWhitelist'
-    | 'enforceAuth'
-    | 'ensemble'
-    | 'serverId'
-    | 'juteMaxBufferBytes'
-    | 'superDigest'
-    | 'superCertificate'
-  >;
+  readonly config: Config;
   readonly authorizer: Authorizer;
   /** Returns null while the data is loaded. */
   readonly backend: () => ApiBackend | null;

@@ -6,27 +6,12 @@ import { validatePath } from '../../protocol/path.ts';
 import type { Moment, RowCursor } from '../../storage/history-types.ts';
 import { ApiError } from './api-error.ts';
 import { fromHex, toHex } from './api-json.ts';
-import type {
-  ActivityQuery,
-  ApiMoment,
-  ApiOp,
-  ApiTxn,
-  ChangesQuery,
-  ChildrenQuery,
-  ExportQuery,
-  HistoryQuery,
-  NodeQuery,
-} from './api-types.ts';
+import type { ApiMoment, ApiOp, ApiTxn, HistoryApi } from './api-types.ts';
 
 /** A call of one method of `HistoryApi`. */
-export type HistoryCall =
-  | { readonly route: 'history'; readonly query: HistoryQuery }
-  | { readonly route: 'activity'; readonly query: ActivityQuery }
-  | { readonly route: 'changes'; readonly query: ChangesQuery }
-  | { readonly route: 'node'; readonly query: NodeQuery }
-  | { readonly route: 'children'; readonly query: ChildrenQuery }
-  | { readonly route: 'export'; readonly query: ExportQuery }
-  | { readonly route: 'authors'; readonly query: readonly ApiTxn[] };
+export type HistoryCall = {
+  [R in keyof HistoryApi]: { readonly route: R; readonly query: Parameters<HistoryApi[R]>[0] };
+}[keyof HistoryApi];
 
 export const API_PREFIX = '/api/v1/';
 /** Header for the ticket of a ZooKeeper connection. */

@@ -1,6 +1,6 @@
 /**
- * The JSON of the routes below `/api/v1/`; docs/reference/http.md has examples. This file has types
- * only, and imports nothing. Later releases can add fields, codes and kinds of lines.
+ * The JSON of the routes below `/api/v1/`; docs/reference/http.md has examples. This file imports
+ * nothing. Later releases can add fields, codes and kinds of lines.
  */
 
 /** A zxid or a session id, as in `0x100000002`. */
@@ -421,64 +421,61 @@ export type ApiPageHeaders = {
   readonly 'content-type'?: 'application/json';
 };
 
-export type ApiErrorCode =
-  /** 400 */
-  | 'BAD_REQUEST'
-  /** 401: the credentials are invalid, or the server requires others. */
-  | 'UNAUTHENTICATED'
-  /** 401: a change without a login. */
-  | 'LOGIN_REQUIRED'
-  /** 403: `http.console=readOnly`. */
-  | 'READ_ONLY'
-  /** 409: the znode, or what a plan was made for, has changed. */
-  | 'CONFLICT'
-  | 'NODE_EXISTS'
-  | 'NOT_EMPTY'
-  /** 409: the server has refused a change or an action for another reason, such as a quota. */
-  | 'REFUSED'
-  /** 409: counters would go back. `details` has `count` and the first `paths`. */
-  | 'COUNTERS'
-  /** 409: a new znode has no stated ACL, and cannot take that of its parent. */
-  | 'ACL_REQUIRED'
-  /** 409: no other member is known to accept the clients of a member that is to be drained. */
-  | 'LAST_MEMBER'
-  /** 404 */
-  | 'NO_SESSION'
-  /** 413, 415 */
-  | 'TOO_LARGE'
-  | 'NOT_JSON'
-  /** 501: these servers, or this way to open the console, lack the route. */
-  | 'NOT_SUPPORTED'
-  /** 502: a change was sent, and its reply is lost. */
-  | 'OUTCOME_UNKNOWN'
-  /** 403: the old or the current ACL denies reading. */
-  | 'NO_AUTH'
-  /** 403 */
-  | 'NOT_ADMINISTRATOR'
-  /** 403: the request may come from a foreign page. */
-  | 'FOREIGN_REQUEST'
-  /** 403: `http.history=false`, or `http.console=false`. */
-  | 'DISABLED'
-  /** 404: the znode did not exist at that moment. */
-  | 'NO_NODE'
-  /** 404, 405 */
-  | 'NO_ROUTE'
-  | 'BAD_METHOD'
-  /** 410: the state is older than the files, or in a gap. Another member may have it. */
-  | 'BEFORE_REACH'
-  | 'IN_GAP'
-  /** 400: the moment is in the future. */
-  | 'AFTER_REACH'
-  /** 409: a clock was wrong, so the time can mean several states. `details` is `ApiTimeChoices`. */
-  | 'AMBIGUOUS_TIME'
-  /** 429: too many queries are waiting. */
-  | 'BUSY'
-  /** 503: the server has no log, no quorum, or too little memory; or it is loading. */
-  | 'UNAVAILABLE'
-  /** 504 */
-  | 'TIMEOUT'
-  /** 500 */
-  | 'INTERNAL';
+/** The codes of errors, each with its HTTP status. */
+export const STATUS_OF = {
+  BAD_REQUEST: 400,
+  /** The moment is in the future. */
+  AFTER_REACH: 400,
+  /** The credentials are invalid, or the server requires others. */
+  UNAUTHENTICATED: 401,
+  /** A change without a login. */
+  LOGIN_REQUIRED: 401,
+  /** `http.console=readOnly`. */
+  READ_ONLY: 403,
+  /** The old or the current ACL denies reading. */
+  NO_AUTH: 403,
+  NOT_ADMINISTRATOR: 403,
+  /** The request may come from a foreign page. */
+  FOREIGN_REQUEST: 403,
+  /** `http.history=false`, or `http.console=false`. */
+  DISABLED: 403,
+  NO_SESSION: 404,
+  /** The znode did not exist at that moment. */
+  NO_NODE: 404,
+  NO_ROUTE: 404,
+  BAD_METHOD: 405,
+  /** The znode, or what a plan was made for, has changed. */
+  CONFLICT: 409,
+  NODE_EXISTS: 409,
+  NOT_EMPTY: 409,
+  /** The server has refused a change or an action for another reason, such as a quota. */
+  REFUSED: 409,
+  /** Counters would go back. `details` has `count` and the first `paths`. */
+  COUNTERS: 409,
+  /** A new znode has no stated ACL, and cannot take that of its parent. */
+  ACL_REQUIRED: 409,
+  /** No other member is known to accept the clients of a member that is to be drained. */
+  LAST_MEMBER: 409,
+  /** A clock was wrong, so the time can mean several states. `details` is `ApiTimeChoices`. */
+  AMBIGUOUS_TIME: 409,
+  /** The state is older than the files, or in a gap. Another member may have it. */
+  BEFORE_REACH: 410,
+  IN_GAP: 410,
+  TOO_LARGE: 413,
+  NOT_JSON: 415,
+  /** Too many queries are waiting. */
+  BUSY: 429,
+  INTERNAL: 500,
+  /** These servers, or this way to open the console, lack the route. */
+  NOT_SUPPORTED: 501,
+  /** A change was sent, and its reply is lost. */
+  OUTCOME_UNKNOWN: 502,
+  /** The server has no log, no quorum, or too little memory; or it is loading. */
+  UNAVAILABLE: 503,
+  TIMEOUT: 504,
+} as const;
+
+export type ApiErrorCode = keyof typeof STATUS_OF;
 
 /** Body of every reply whose status is not 200. `message` can contain the path of the query. */
 export type ApiProblem = {

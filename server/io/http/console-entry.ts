@@ -4,7 +4,6 @@
  * server's objects here, except for ApiError.
  */
 
-import type { Log } from '../../../lib/log.ts';
 import { callerHistory } from '../../ops/backend/caller-history.ts';
 import type { ConsoleParts } from '../../ops/backend/console-parts.ts';
 import { ServerTree } from '../../ops/backend/server-tree.ts';
@@ -19,8 +18,6 @@ import { ServerEnsemble, type ServerEnsembleParts } from './server-ensemble.ts';
 export type ConsoleEntryParts = ConsoleParts & {
   readonly ensemble: EnsembleApi;
   readonly history: HistoryRunner;
-  /** Limits the number of its lines. */
-  readonly log: Log;
 };
 
 /** Returns the routes about members, which work while the data is loaded, too. */

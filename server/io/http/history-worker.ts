@@ -110,22 +110,9 @@ function idlePartsOf(text: string): IdleParts {
 }
 
 async function* valuesOf(call: HistoryCall, api: HistoryApi): AsyncGenerator<object> {
-  switch (call.route) {
-    case 'changes':
-      return yield* api.changes(call.query);
-    case 'export':
-      return yield* api.export(call.query);
-    case 'history':
-      return yield await api.history(call.query);
-    case 'activity':
-      return yield await api.activity(call.query);
-    case 'node':
-      return yield await api.node(call.query);
-    case 'children':
-      return yield await api.children(call.query);
-    case 'authors':
-      return yield await api.authors(call.query);
-  }
+  const answer = api[call.route](call.query as never);
+  if (Symbol.asyncIterator in answer) yield* answer;
+  else yield await answer;
 }
 
 /** The first line is sent at once, so that the reply begins. */

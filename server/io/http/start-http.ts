@@ -94,12 +94,7 @@ export async function startHttp(
         backend().api === null ? null : forConsole.parts();
       ensemble ??= entry.serverEnsembleApi({ ...forConsole, config, backend, loaded });
       if (backend().api === null) return ensemble.handlers;
-      consoleRoutes ??= entry.serverConsoleRoutes({
-        ...forConsole.parts(),
-        ensemble,
-        history,
-        log: clientLog,
-      });
+      consoleRoutes ??= entry.serverConsoleRoutes({ ...forConsole.parts(), ensemble, history });
       return consoleRoutes;
     },
     consoleFiles: consoleFiles(),

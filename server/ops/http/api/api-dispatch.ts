@@ -1,8 +1,9 @@
 import { isApiError } from '../../../../history/reader/history.ts';
 import type { Log } from '../../../../lib/log.ts';
-import { ApiError, STATUS_OF } from '../../../../subtree/api/api-error.ts';
+import { ApiError } from '../../../../subtree/api/api-error.ts';
 import { API_PREFIX, fixedMoment, NOW } from '../../../../subtree/api/api-query.ts';
 import type { ApiConsoleMode, ApiLastLine } from '../../../../subtree/api/api-types.ts';
+import { STATUS_OF } from '../../../../subtree/api/api-types.ts';
 import type { Clock } from '../../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';

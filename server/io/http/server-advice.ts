@@ -3,7 +3,7 @@ import { FileDisk } from '../../../storage/io/file-disk.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { SingleFlight } from '../../ops/http/api/ensemble/single-flight.ts';
 import type { ApiAdvice, ApiFinding } from '../../ops/http/api/ensemble-types.ts';
-import type { Finding } from '../../ops/startup/finding.ts';
+import { type Finding, finding } from '../../ops/startup/finding.ts';
 import { openAccessText } from '../../ops/startup/open-access.ts';
 import { checkStart } from '../../ops/startup/start-checks.ts';
 import { SystemMachine } from '../system-machine.ts';
@@ -50,19 +50,16 @@ export class ServerAdvice {
         { machine: new SystemMachine(), disk: new FileDisk() },
       );
     const checked = tree === null ? [] : await this.#checks.get('', check);
-    const all: ApiFinding[] = [
-      ...checked.map(({ severity, topic, what, remedy }) => ({
+    const warnings = this.#warnings.map((what) => finding('warning', 'configuration', what, null));
+    const all = [...checked, ...warnings].map(
+      ({ severity, topic, what, remedy }): ApiFinding => ({
         severity,
         topic,
         server,
         what,
         remedy,
-      })),
-      ...this.#warnings.map(
-        (what) =>
-          ({ severity: 'warning', topic: 'configuration', server, what, remedy: null }) as const,
-      ),
-    ];
+      }),
+    );
     const showsConf = config.fourLetterWords.has('conf');
     const findings = all.filter(
       ({ topic }) => isAdmin || (showsConf && TOPICS_OF_CONF.includes(topic)),

@@ -5,12 +5,9 @@ import { StatsTrack } from '../../../storage/tree/stats-track.ts';
 import { MAX_KEY_LENGTH, OTHER_KEYS } from '../../metrics/metric.ts';
 
 /** Quota limits and usage, summed by the first component of the path. */
-export type QuotaUsage = {
-  readonly countLimits: Map<string, number>;
-  readonly bytesLimits: Map<string, number>;
-  readonly countUsage: Map<string, number>;
-  readonly bytesUsage: Map<string, number>;
-};
+export type QuotaUsage = Readonly<
+  Record<'countLimits' | 'bytesLimits' | 'countUsage' | 'bytesUsage', Map<string, number>>
+>;
 
 /** Visits the quota nodes, whose number is that of the quotas. */
 export function quotaUsageOf(tree: DataTree): QuotaUsage {
@@ -20,42 +17,31 @@ export function quotaUsageOf(tree: DataTree): QuotaUsage {
     countUsage: new Map(),
     bytesUsage: new Map(),
   };
-  const root = tree.find(QUOTA_PATH);
-  for (const namespace of root < 0 ? [] : tree.children(root)) {
+  const childrenOf = (path: string): Iterable<string> => {
+    const node = tree.find(path);
+    return node < 0 ? [] : tree.children(node);
+  };
+  const trackAt = (path: string) => new StatsTrack(tree.data(tree.find(path)));
+  for (const namespace of childrenOf(QUOTA_PATH)) {
     const key = namespace.length <= MAX_KEY_LENGTH ? namespace : OTHER_KEYS;
     // A list instead of recursion, because clients decide how deep the nodes are.
     const paths = [`${QUOTA_PATH}/${namespace}`];
     for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
-      for (const child of collect(tree, path, key, usage)) paths.push(child);
+      for (const name of childrenOf(path)) {
+        const child = `${path}/${name}`;
+        if (name === STATS_NODE) {
+          const { count, bytes } = trackAt(child);
+          add(usage.countUsage, key, count);
+          add(usage.bytesUsage, key, bytes);
+        } else if (name === LIMITS_NODE) {
+          const { count, bytes, countHardLimit, byteHardLimit } = trackAt(child);
+          add(usage.countLimits, key, hardOr(countHardLimit, count));
+          add(usage.bytesLimits, key, hardOr(byteHardLimit, bytes));
+        } else paths.push(child);
+      }
     }
   }
   return usage;
-}
-
-/** Adds the quota at `path` to `usage`, and yields the children that can have further quotas. */
-function* collect(
-  tree: DataTree,
-  path: string,
-  namespace: string,
-  usage: QuotaUsage,
-): Iterable<string> {
-  const node = tree.find(path);
-  if (node < 0) return;
-  for (const name of tree.children(node)) {
-    const child = `${path}/${name}`;
-    if (name !== LIMITS_NODE && name !== STATS_NODE) {
-      yield child;
-      continue;
-    }
-    const track = new StatsTrack(tree.data(tree.find(child)));
-    if (name === STATS_NODE) {
-      add(usage.countUsage, namespace, track.count);
-      add(usage.bytesUsage, namespace, track.bytes);
-    } else {
-      add(usage.countLimits, namespace, hardOr(track.countHardLimit, track.count));
-      add(usage.bytesLimits, namespace, hardOr(track.byteHardLimit, track.bytes));
-    }
-  }
 }
 
 /** A hard limit replaces the soft one. */

@@ -23,19 +23,11 @@ function memberFindings(
   caller: EnsembleCaller,
 ): ApiFinding[] {
   const found: ApiFinding[] = [];
-  const add = (
-    severity: ApiFinding['severity'],
-    topic: string,
-    what: string,
-    remedy: string,
-  ): void => void found.push({ severity, topic, server, what, remedy });
+  const add = (severity: ApiFinding['severity'], topic: string, what: string, remedy: string) =>
+    found.push({ severity, topic, server, what, remedy });
   if (isStalled === true) {
-    add(
-      'error',
-      'members',
-      `${server} ${problem}`,
-      'read its log; it resumes automatically once the cause is fixed',
-    );
+    const remedy = 'read its log; it resumes automatically once the cause is fixed';
+    add('error', 'members', `${server} ${problem}`, remedy);
   } else if (state !== 'serves') {
     const severity = rows.some((it) => it.state === 'serves') ? 'warning' : 'error';
     const remedy =
@@ -43,29 +35,17 @@ function memberFindings(
     add(severity, 'members', `${server} is ${state}: ${problem}`, remedy);
   }
   if (facts?.isDraining === true) {
-    add(
-      'note',
-      'members',
-      `${server} is drained, and accepts no clients`,
-      'undrain it when the work is done',
-    );
+    const remedy = 'undrain it when the work is done';
+    add('note', 'members', `${server} is drained, and accepts no clients`, remedy);
   }
   const resources = caller.allowsWord('mntr') ? probe?.resources : null;
   if (resources?.isDiskLow === true) {
-    add(
-      'error',
-      'disk',
-      `the disk of ${server} is almost full`,
-      'free space, or enlarge the disk; until then, writes that add data can fail',
-    );
+    const remedy = 'free space, or enlarge the disk; until then, writes that add data can fail';
+    add('error', 'disk', `the disk of ${server} is almost full`, remedy);
   }
   if (resources?.isMemoryLow === true) {
-    add(
-      'error',
-      'memory',
-      `the memory of ${server} is almost full`,
-      'delete znodes, or add memory; until then, writes that add data can fail',
-    );
+    const remedy = 'delete znodes, or add memory; until then, writes that add data can fail';
+    add('error', 'memory', `the memory of ${server} is almost full`, remedy);
   }
   return found;
 }

@@ -8,3 +8,12 @@ export function nullIfMissing(error: unknown): null {
   if (hasCode(error, 'ENOENT')) return null;
   throw error;
 }
+
+/** Returns the result of `read`, or `instead` if it throws any error. */
+export function unlessThrown<T, Instead>(read: () => T, instead: Instead): T | Instead {
+  try {
+    return read();
+  } catch {
+    return instead;
+  }
+}

@@ -49,6 +49,7 @@ export function parseShaped<T>(text: string, shape: Shape<T>): T | null {
   }
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
+/** Returns whether a value is an object, and no array. */
+export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

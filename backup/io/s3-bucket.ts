@@ -11,6 +11,7 @@ import {
   PutObjectCommand,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
+import { readLimited } from '../../lib/read-limited.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import type { BucketUrl } from '../bucket-url.ts';
 import type { Bucket, ListedObject, Versioned } from '../ports.ts';
@@ -194,9 +195,7 @@ function withChecksum(bytes: Buffer): { Body: Buffer; ContentMD5: string } {
 
 /** Rejects if the body is cut short. */
 async function bodyOf(reply: GetObjectCommandOutput): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of reply.Body as Chunks) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  return readLimited(reply.Body as Chunks, Infinity);
 }
 
 /** Status 404 is not enough: a missing bucket or a proxy must not look like an empty backup. */

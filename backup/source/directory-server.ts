@@ -1,4 +1,5 @@
 import { epochIdsUpTo } from '../../election/membership/lineage.ts';
+import { hasCode } from '../../lib/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
@@ -50,7 +51,7 @@ const CHUNK_BYTES = 1 << 20;
 const STEP_NODES = 1024;
 
 /** Errors of a disk on which this process cannot write: no permission, or no free space. */
-const WRITE_REFUSALS: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT'];
+const WRITE_REFUSALS = ['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT'];
 /** Interval of renewals, well before the hold expires. */
 const RENEW_MS = DEFAULT_HOLD_MS / 3;
 
@@ -98,7 +99,7 @@ class DirectoryFiles implements ServerFiles {
       this.#hold = await RetentionHold.place({ snapDir, name, zxid }, disk);
       this.#renewedMs = clock.monotonicMs();
     } catch (error) {
-      if (!WRITE_REFUSALS.includes((error as { code?: unknown }).code)) throw error;
+      if (!hasCode(error, ...WRITE_REFUSALS)) throw error;
       log.warn(
         { directory: snapDir, error: (error as Error).message },
         "cannot write to the server's directory: its metrics do not show the backup's age, and the backup starts again if files are purged meanwhile",
@@ -154,8 +155,7 @@ class DirectoryFiles implements ServerFiles {
       await this.#ports.disk.syncFile(log.path);
     } catch (error) {
       // A file that was purged, or is on a read-only disk, has no pending writes.
-      const { code } = error as { code?: unknown };
-      if (code !== 'ENOENT' && code !== 'EROFS' && code !== 'EINVAL') throw error;
+      if (!hasCode(error, 'ENOENT', 'EROFS', 'EINVAL')) throw error;
     }
     if (!this.#isMember) return zxid;
     this.#committed ??= this.#findCommitted();

@@ -1,3 +1,4 @@
+import { readLimited } from '../../lib/read-limited.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import { crc32Bytes } from '../../storage/tree/crc32.ts';
 import { BackupError } from '../backup-error.ts';
@@ -37,9 +38,7 @@ export async function* checkedChunks(store: BackupStore, object: StoredObject): 
 
 /** Returns a small object. @throws BackupError DAMAGED */
 export async function readWhole(store: BackupStore, object: StoredObject): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of checkedChunks(store, object)) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  return readLimited(checkedChunks(store, object), object.bytes);
 }
 
 /** Reads up to `maxBytes`. @throws BackupError DAMAGED if the object is missing or too short */

@@ -8,6 +8,7 @@ import {
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
+import { unlessThrown } from '../../lib/error-code.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
   type Labels,
@@ -57,7 +58,16 @@ export class NodeProcessMetrics implements ProcessMetrics {
     'Pauses of the event loop from 10 ms, during which the server sends no replies.',
   );
   readonly #listeners: ((ms: number) => void)[] = [];
-  readonly #collections: GarbageCollections = new GarbageCollections();
+  /** Garbage collections by kind, with the time for which they have stopped the process. */
+  readonly #collections = new Map([...KINDS.values()].map((it) => [it, { count: 0, seconds: 0 }]));
+  readonly #observer = new PerformanceObserver((list) => {
+    for (const { detail, duration } of list.getEntries() as GcEntry[]) {
+      const totals = this.#collections.get(KINDS.get(detail.kind) ?? '');
+      if (totals === undefined) continue;
+      totals.count += 1;
+      totals.seconds += duration / 1000;
+    }
+  });
   readonly #monitor: EventLoopMonitor = new EventLoopMonitor({
     clock: { monotonicMs: () => performance.now(), setTimer: setUnrefTimer },
     idleMs: () => performance.nodeTiming.idleTime,
@@ -74,12 +84,12 @@ export class NodeProcessMetrics implements ProcessMetrics {
 
   start(): void {
     this.#monitor.start();
-    this.#collections.start();
+    this.#observer.observe({ entryTypes: ['gc'] });
   }
 
   stop(): void {
     this.#monitor.stop();
-    this.#collections.stop();
+    this.#observer.disconnect();
   }
 
   onPause(listener: (ms: number) => void): void {
@@ -124,7 +134,7 @@ export class NodeProcessMetrics implements ProcessMetrics {
 
   #garbage(): MetricFamily {
     const name = 'jvm_gc_collection_seconds';
-    const values = [...this.#collections.totals].flatMap(([gc, { count, seconds }]) => [
+    const values = [...this.#collections].flatMap(([gc, { count, seconds }]) => [
       { metricName: `${name}_count`, labels: { gc }, value: count },
       { metricName: `${name}_sum`, labels: { gc }, value: seconds },
     ]);
@@ -135,9 +145,9 @@ export class NodeProcessMetrics implements ProcessMetrics {
 /** Heap of V8, and the memory of buffers and the tree, which is outside of it. */
 function memoryFamilies(): readonly MetricFamily[] {
   const heap = getHeapStatistics();
-  const usage = memoryUsage();
   // `external` lacks the shared memory of the tree, and counts the ballast of GarbageCollector.
-  const outsideBytes = usage?.arrayBuffers ?? null;
+  // The call throws if Node.js cannot open `/proc/self/stat`, as when no descriptor is free.
+  const outsideBytes = unlessThrown(() => process.memoryUsage().arrayBuffers, null);
   const spaces = getHeapSpaceStatistics();
   const pools = (read: (space: (typeof spaces)[number]) => number): Values =>
     spaces.map((space) => [{ pool: space.space_name }, read(space)]);
@@ -176,23 +186,15 @@ function memoryFamilies(): readonly MetricFamily[] {
     labelledGauge(
       'jvm_buffer_pool_used_bytes',
       'Memory of buffers.',
-      ifKnown({ pool: 'direct' }, usage?.arrayBuffers ?? null),
+      ifKnown({ pool: 'direct' }, outsideBytes),
     ),
   ];
 }
 
-/** Returns null if Node.js cannot open `/proc/self/stat`, as when no descriptor is free. */
-function memoryUsage(): NodeJS.MemoryUsage | null {
-  try {
-    return process.memoryUsage();
-  } catch {
-    return null;
-  }
-}
-
 /** Threads as /proc shows them; none on other systems than Linux. */
 function threadFamilies(): readonly MetricFamily[] {
-  const states = threadStates();
+  // Reading fails if a thread has ended meanwhile, too.
+  const states = unlessThrown(threadStates, null);
   if (states === null) return [];
   const counts = new Map([...THREAD_STATES.values()].map((state) => [state, 0]));
   for (const state of states) {
@@ -215,17 +217,12 @@ function threadFamilies(): readonly MetricFamily[] {
   ];
 }
 
-function threadStates(): readonly string[] | null {
-  try {
-    return readdirSync('/proc/self/task').map((thread) => {
-      const stat = readFileSync(`/proc/self/task/${thread}/stat`, 'utf8');
-      // The name of the thread is in parentheses, and can contain any character.
-      return stat[stat.lastIndexOf(')') + 2] ?? '';
-    });
-  } catch {
-    // Not Linux, or a thread has ended meanwhile.
-    return null;
-  }
+function threadStates(): readonly string[] {
+  return readdirSync('/proc/self/task').map((thread) => {
+    const stat = readFileSync(`/proc/self/task/${thread}/stat`, 'utf8');
+    // The name of the thread is in parentheses, and can contain any character.
+    return stat[stat.lastIndexOf(')') + 2] ?? '';
+  });
 }
 
 function setUnrefTimer(delayMs: number, fire: () => void): Timer {
@@ -280,29 +277,3 @@ export class EventLoopMonitor {
 
 /** The types of Node.js lack the field. */
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
-
-type CollectionTotals = { count: number; seconds: number };
-
-/** Counts the garbage collections of this process, and the time for which each stopped it. */
-class GarbageCollections {
-  readonly totals: ReadonlyMap<string, CollectionTotals> = new Map(
-    [...KINDS.values()].map((kind) => [kind, { count: 0, seconds: 0 }]),
-  );
-  readonly #observer: PerformanceObserver = new PerformanceObserver((list) => {
-    for (const entry of list.getEntries()) {
-      const { detail } = entry as GcEntry;
-      const totals = this.totals.get(KINDS.get(detail.kind) ?? '');
-      if (totals === undefined) continue;
-      totals.count += 1;
-      totals.seconds += entry.duration / 1000;
-    }
-  });
-
-  start(): void {
-    this.#observer.observe({ entryTypes: ['gc'] });
-  }
-
-  stop(): void {
-    this.#observer.disconnect();
-  }
-}

@@ -183,7 +183,7 @@ export async function startServer(
   });
   if (threadCount > 0) threads = sockets;
   const ports = await ClientPorts.create(config, sockets, { log, families: tls });
-  facts.handshakeCount = () => ports.handshakeCount;
+  facts.tlsHandshakeCount = () => ports.handshakeCount;
   let isStopping = false;
   const audit = config.audit === null ? null : await openAudit(config.audit, serverLog);
   const auditSelf = (operation: 'serverStart' | 'serverStop', result: AuditEvent['result']): void =>

@@ -1,6 +1,7 @@
 import { openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { freemem, hostname, release, tmpdir, totalmem, type, userInfo } from 'node:os';
 import type { Int64 } from 'jute-ts';
+import { hasCode, unlessThrown } from '../../lib/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
@@ -9,19 +10,18 @@ import type { SystemFacts } from '../ops/backend/status-reporter.ts';
 import { softLimitIn } from '../ops/startup/process-resources.ts';
 import type { Environment, SnapshotStatus } from '../server-status.ts';
 
-/** `/proc/self/limits` has about 1,400 bytes. */
+/** `/proc/self/limits` exists only on Linux, and has about 1,400 bytes. */
 const LIMITS_BYTES = 4096;
 
 /** Provides facts about the process and its machine. */
 export class ProcessFacts implements SystemFacts {
   readonly #version: string;
   /** Stays open, because the limit matters most when no descriptor is free to read it. */
-  readonly #limitsFile: number | null = openLimits();
+  readonly #limitsFile = unlessThrown(() => openSync('/proc/self/limits', 'r'), null);
   /** Set when clients can connect. */
   port: number = 0;
   securePort: number | null = null;
-  /** Returns the number of TLS handshakes that are not complete. */
-  handshakeCount: () => number = () => 0;
+  tlsHandshakeCount = (): number => 0;
 
   constructor(version: string) {
     this.#version = version;
@@ -35,12 +35,10 @@ export class ProcessFacts implements SystemFacts {
     return this.securePort;
   }
 
-  tlsHandshakeCount(): number {
-    return this.handshakeCount();
-  }
-
   directoryBytes(dir: string): number {
-    return namesIn(dir).reduce((bytes, name) => bytes + fileBytes(`${dir}/${name}`), 0);
+    // A file can be purged after it was listed.
+    const bytesOf = (name: string) => unlessThrown(() => statSync(`${dir}/${name}`).size, 0);
+    return namesIn(dir).reduce((bytes, name) => bytes + bytesOf(name), 0);
   }
 
   newestSnapshot(dir: string): SnapshotStatus | null {
@@ -62,8 +60,7 @@ export class ProcessFacts implements SystemFacts {
       return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length - 1;
     } catch (error) {
       // Either no descriptor is free for the list, or this is not Linux.
-      const isAtLimit = (error as NodeJS.ErrnoException).code === 'EMFILE';
-      return isAtLimit ? this.maxFileDescriptorCount() : -1;
+      return hasCode(error, 'EMFILE') ? this.maxFileDescriptorCount() : -1;
     }
   }
 
@@ -75,15 +72,12 @@ export class ProcessFacts implements SystemFacts {
   }
 
   workingDirectory(): string {
-    return currentDirectory();
+    // It may have been removed since the start.
+    return unlessThrown(() => process.cwd(), '?');
   }
 
   readOracle(file: string): boolean {
-    try {
-      return readFileSync(file, 'latin1').startsWith('1');
-    } catch {
-      return false;
-    }
+    return unlessThrown(() => readFileSync(file, 'latin1').startsWith('1'), false);
   }
 
   environment(): Environment {
@@ -99,7 +93,7 @@ export class ProcessFacts implements SystemFacts {
       osVersion: release(),
       userName: user.username,
       userHome: user.homedir,
-      workingDir: currentDirectory(),
+      workingDir: this.workingDirectory(),
       freeMemoryBytes: freemem(),
       maxMemoryBytes: totalmem(),
       totalMemoryBytes: totalmem(),
@@ -112,29 +106,7 @@ export class ProcessFacts implements SystemFacts {
  * `?` then.
  */
 export function currentUser(): { readonly username: string; readonly homedir: string } {
-  try {
-    return userInfo();
-  } catch {
-    return { username: '?', homedir: '?' };
-  }
-}
-
-function openLimits(): number | null {
-  try {
-    return openSync('/proc/self/limits', 'r');
-  } catch {
-    // Not Linux.
-    return null;
-  }
-}
-
-/** Returns the working directory, which may have been removed since the start. */
-function currentDirectory(): string {
-  try {
-    return process.cwd();
-  } catch {
-    return '?';
-  }
+  return unlessThrown(() => userInfo(), { username: '?', homedir: '?' });
 }
 
 /** @throws if no descriptor is free, because the directory would look empty */
@@ -145,14 +117,5 @@ function namesIn(dir: string): readonly string[] {
     if (isOutOfFiles(error as Error)) throw error;
     // A directory that does not exist (yet) contains no files.
     return [];
-  }
-}
-
-function fileBytes(path: string): number {
-  try {
-    return statSync(path).size;
-  } catch {
-    // The file was purged after it was listed.
-    return 0;
   }
 }

@@ -5,6 +5,7 @@ import { createServer, isIP } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { hasCode, unlessThrown } from '../../lib/error-code.ts';
 import { whenResolverReady } from '../../lib/io/dns/system-lookup.ts';
 import { readCertificate } from '../../security/tls/certificate.ts';
 import { deadlinesOf } from '../../security/tls/deadlines.ts';
@@ -57,10 +58,8 @@ export class SystemMachine implements StartMachine {
 
   async inspect(path: string): Promise<PathFacts> {
     try {
-      const { uid, isDirectory } = await stat(path).then((it) => ({
-        uid: it.uid,
-        isDirectory: it.isDirectory(),
-      }));
+      const stats = await stat(path);
+      const isDirectory = stats.isDirectory();
       const search = isDirectory ? constants.X_OK : 0;
       const writing = await accessProblem(path, constants.W_OK | search);
       return {
@@ -68,17 +67,14 @@ export class SystemMachine implements StartMachine {
         isReadable: (await accessProblem(path, constants.R_OK | search)) === null,
         isWritable: writing === null,
         isOnReadOnlyDisk: writing === 'EROFS',
-        owner: uid,
+        owner: stats.uid,
       };
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if (code === 'EACCES') return { kind: 'hidden' };
-      if (code !== 'ENOENT' && code !== 'ENOTDIR' && code !== 'ELOOP') throw error;
-      const isLink = await lstat(path).then(
-        (it) => it.isSymbolicLink(),
-        () => false,
-      );
-      return isLink ? { kind: 'dangling link', target: await readlink(path) } : { kind: 'missing' };
+      if (hasCode(error, 'EACCES')) return { kind: 'hidden' };
+      if (!hasCode(error, 'ENOENT', 'ENOTDIR', 'ELOOP')) throw error;
+      const link = await lstat(path).catch(() => null);
+      if (!link?.isSymbolicLink()) return { kind: 'missing' };
+      return { kind: 'dangling link', target: await readlink(path) };
     }
   }
 
@@ -101,7 +97,7 @@ export class SystemMachine implements StartMachine {
   tryListening(host: string | null, port: number): Promise<ListenProblem | null> {
     return new Promise((resolve) => {
       const server = createServer();
-      server.once('error', (error: NodeJS.ErrnoException) => resolve(problemOf(error.code)));
+      server.once('error', (error) => resolve(problemOf(error)));
       server.listen({ port, ...(host === null ? {} : { host }) }, () => {
         server.close(() => resolve(null));
       });
@@ -150,12 +146,8 @@ export class SystemMachine implements StartMachine {
 
 /** Returns the content of a file in /proc or /sys; undefined if it cannot be read. */
 function readKernelFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    // Not Linux, or the cgroup lacks the controller.
-    return undefined;
-  }
+  // Not Linux, or the cgroup lacks the controller.
+  return unlessThrown(() => readFileSync(path, 'utf8'), undefined);
 }
 
 async function examineOwn(
@@ -193,16 +185,8 @@ async function accessProblem(path: string, mode: number): Promise<string | null>
   );
 }
 
-function problemOf(code: string | undefined): ListenProblem {
-  switch (code) {
-    case 'EADDRINUSE':
-      return 'in use';
-    case 'EADDRNOTAVAIL':
-      return 'not here';
-    case 'EACCES':
-    case 'EPERM':
-      return 'not permitted';
-    default:
-      return 'impossible';
-  }
+function problemOf(error: Error): ListenProblem {
+  if (hasCode(error, 'EADDRINUSE')) return 'in use';
+  if (hasCode(error, 'EADDRNOTAVAIL')) return 'not here';
+  return hasCode(error, 'EACCES', 'EPERM') ? 'not permitted' : 'impossible';
 }

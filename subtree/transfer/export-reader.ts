@@ -1,4 +1,5 @@
 import type { Line } from '../../lib/decode-text.ts';
+import { isObject, parseShaped } from '../../lib/json-shape.ts';
 import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import { fromLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
@@ -144,14 +145,9 @@ function parseFields(text: string, { isFirst }: { readonly isFirst: boolean }): 
       'shorten its ACL, or remove it',
     );
   }
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    // The message of the parser would quote data, which can be secret.
-    value = null;
-  }
-  if (isFields(value)) return value;
+  // The message of the parser is dropped: it would quote data, which can be secret.
+  const fields = parseShaped(text, isObject);
+  if (fields !== null) return fields;
   if (isFirst) return {};
   const why =
     text.startsWith('{') && !text.endsWith('}') ? 'is cut off' : 'is not an object in JSON';
@@ -212,7 +208,7 @@ function readLifetime({ container = false, ttlMs }: Fields): NodeLifetime | null
 }
 
 function readCounters(counters: unknown): Counters {
-  const fields = isFields(counters) ? counters : {};
+  const fields = isObject(counters) ? counters : {};
   const read = (name: keyof Counters, min: number): number =>
     readInteger(fields[name], `"${name}" of "counters"`, [min, MAX_SEQUENCE]);
   // Versions wrap.
@@ -238,7 +234,7 @@ function readPath(path: unknown): string {
 
 function readValue(value: unknown): Buffer | null {
   if (value === null) return null;
-  const { text, base64 }: Fields = isFields(value) ? value : {};
+  const { text, base64 }: Fields = isObject(value) ? value : {};
   if (typeof text === 'string' && base64 === undefined) {
     if (!/\p{Surrogate}/u.test(text)) return Buffer.from(text);
     throw new LineProblem('"text" has half of a surrogate pair, which UTF-8 cannot store');
@@ -253,7 +249,7 @@ function readValue(value: unknown): Buffer | null {
 }
 
 function readAclEntry(entry: unknown, index: number): ACL {
-  const { scheme, id, permissions }: Fields = isFields(entry) ? entry : {};
+  const { scheme, id, permissions }: Fields = isObject(entry) ? entry : {};
   const fail = (why: string): LineProblem => new LineProblem(`entry ${index + 1} of "acl" ${why}`);
   if (typeof scheme !== 'string' || scheme === '' || typeof id !== 'string') {
     throw fail('lacks "scheme" or "id"');
@@ -264,8 +260,4 @@ function readAclEntry(entry: unknown, index: number): ACL {
   if (scheme === 'world' && id !== 'anyone') throw fail('needs the id anyone for the scheme world');
   if (scheme === 'digest' && !id.includes(':')) throw fail('needs user:hash for the scheme digest');
   return { perms: fromLetters(permissions), id: { scheme, id } };
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,3 +1,4 @@
+import { hasCode } from '../../../lib/error-code.ts';
 import { type DataDirectories, findDataFiles } from '../../../storage/files/data-directories.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import type { ReadableFile } from '../../../storage/ports.ts';
@@ -33,9 +34,8 @@ export class PinningDisk extends FileDisk {
       return await super.openForReading(path);
     } catch (error) {
       const file = this.#pinned.get(path);
-      const { code } = error as NodeJS.ErrnoException;
       // Windows can keep the name of a removed file while it is open, and then reports EPERM.
-      if (file === undefined || (code !== 'ENOENT' && code !== 'EPERM')) throw error;
+      if (file === undefined || !hasCode(error, 'ENOENT', 'EPERM')) throw error;
       return { bytes: file.bytes, read: (...range) => file.read(...range), close: async () => {} };
     }
   }

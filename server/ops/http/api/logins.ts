@@ -1,3 +1,4 @@
+import { isObject } from '../../../../lib/json-shape.ts';
 import { ApiError } from '../../../../subtree/api/api-error.ts';
 import type { Clock } from '../../../ports.ts';
 
@@ -106,10 +107,8 @@ export class Logins {
 export function parseLogin(body: unknown): LoginRequest {
   const invalid = (why: string): ApiError =>
     new ApiError('BAD_REQUEST', `cannot log in: ${why}`, LOGIN_FORMS);
-  if (typeof body !== 'object' || body === null || Array.isArray(body)) {
-    throw invalid('the body is not an object');
-  }
-  const { user, password, token, link = false, ...others } = body as Record<string, unknown>;
+  if (!isObject(body)) throw invalid('the body is not an object');
+  const { user, password, token, link = false, ...others } = body;
   const isText = (value: unknown): boolean => value === undefined || typeof value === 'string';
   if (Object.keys(others).length > 0 || ![user, password, token].every(isText)) {
     throw invalid('a field is unknown, or is not a string');

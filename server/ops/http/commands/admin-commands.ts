@@ -1,4 +1,5 @@
 import type { FourLetterWord } from '../../../../config/four-letter-words.ts';
+import { unlessThrown } from '../../../../lib/error-code.ts';
 import { NOT_SERVING } from '../../../../protocol/admin-words.ts';
 import { zxidToString } from '../../../../protocol/zxid.ts';
 import type { BufferStats } from '../../../metrics/buffer-stats.ts';
@@ -190,7 +191,7 @@ async function readPercentage(body: AsyncIterable<Uint8Array>): Promise<number |
     chunks.push(chunk);
   }
   if (bytes === 0) return 'Request body is required: {"percentage": 25}';
-  const value = parseJson(Buffer.concat(chunks).toString());
+  const value: unknown = unlessThrown(() => JSON.parse(Buffer.concat(chunks).toString()), null);
   if (typeof value !== 'object' || value === null) {
     return 'Invalid JSON or failed to read request body; send {"percentage": 25}';
   }
@@ -199,15 +200,6 @@ async function readPercentage(body: AsyncIterable<Uint8Array>): Promise<number |
   const isValid = Number.isInteger(percentage) && Number(percentage) >= 0;
   if (!isValid || Number(percentage) > 100) return 'Percentage must be between 0 and 100';
   return Number(percentage);
-}
-
-/** Returns undefined if the text is not JSON. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** The replies about traffic and metrics. */
@@ -244,9 +236,7 @@ function srvrFields(status: ServingStatus): JsonObject {
       non_mtlslocal_conn_count: stats.nonMtlsLocalConnectionCount,
     },
     client_response: clientResponse,
-    ...(member === null || member.proposals === null
-      ? {}
-      : { proposal_stats: bufferFields(member.proposals) }),
+    ...(member?.proposals && { proposal_stats: bufferFields(member.proposals) }),
     node_count: status.nodeCount,
   };
 }

@@ -1,5 +1,7 @@
 /** Checks of the parameters and bodies of the routes about members. All throw ApiError. */
+
 import type { Shape } from '../../../../../lib/json-shape.ts';
+import { isObject } from '../../../../../lib/json-shape.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
 
 /** Refuses parameters other than `names`, and repeated ones. */
@@ -48,14 +50,12 @@ export function fieldsOf<T>(
   shapes: { readonly [K in keyof T]: Shape<T[K]> },
 ): Partial<T> {
   const remedy = `send an object with ${Object.keys(shapes).join(', ')}; see docs/reference/http.md`;
-  if (typeof body !== 'object' || body === null || Array.isArray(body)) {
-    throw new ApiError('BAD_REQUEST', 'the body is not an object', remedy);
-  }
+  if (!isObject(body)) throw new ApiError('BAD_REQUEST', 'the body is not an object', remedy);
   for (const [name, value] of Object.entries(body)) {
     if (Object.hasOwn(shapes, name) && shapes[name as keyof T](value)) continue;
     throw new ApiError('BAD_REQUEST', `the field ${quoted(name)} is unknown or invalid`, remedy);
   }
-  return body;
+  return body as Partial<T>;
 }
 
 function quoted(name: string): string {

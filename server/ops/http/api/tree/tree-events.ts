@@ -1,4 +1,5 @@
 import type { Stat } from '../../../../../protocol/generated/data.ts';
+import { equalInt64 } from '../../../../../protocol/int64.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
 import { toApiStat, toHex } from '../../../../../subtree/api/api-json.ts';
 import type { ApiTreeEvent, ApiWatched } from '../../../../../subtree/api/tree-types.ts';
@@ -86,11 +87,5 @@ export async function* treeEvents<Point = never>(
 function isSameState(a: Stat | Unread, b: Stat | Unread | undefined): boolean {
   if (typeof a === 'string' || typeof b !== 'object') return a === b;
   // `mzxid` and `pzxid` also tell a znode from its successor.
-  return (
-    a.aversion === b.aversion &&
-    a.mzxid.lo === b.mzxid.lo &&
-    a.mzxid.hi === b.mzxid.hi &&
-    a.pzxid.lo === b.pzxid.lo &&
-    a.pzxid.hi === b.pzxid.hi
-  );
+  return a.aversion === b.aversion && equalInt64(a.mzxid, b.mzxid) && equalInt64(a.pzxid, b.pzxid);
 }

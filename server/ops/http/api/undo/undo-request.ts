@@ -1,6 +1,7 @@
 /** Parses the bodies of `undo/plan` and `undo`. */
 
 import { REASONS } from '../../../../../history/undo/plan-words.ts';
+import { isObject } from '../../../../../lib/json-shape.ts';
 import { isSystemPath, validatePath } from '../../../../../protocol/path.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
 import { fromHex, toHex } from '../../../../../subtree/api/api-json.ts';
@@ -120,7 +121,7 @@ function parseMissing(path: string, fields: Fields): UndoTarget {
 }
 
 function fieldsOf(body: unknown, types: Readonly<Record<string, string>>): Record<string, unknown> {
-  if (typeof body !== 'object' || body === null || Array.isArray(body)) {
+  if (!isObject(body)) {
     throw new ApiError('BAD_REQUEST', 'the body is not an object', FORMS);
   }
   for (const [name, value] of Object.entries(body)) {
@@ -128,5 +129,5 @@ function fieldsOf(body: unknown, types: Readonly<Record<string, string>>): Recor
     const problem = `the field ${JSON.stringify(name.slice(0, 50))} is unknown, or has a wrong type`;
     throw new ApiError('BAD_REQUEST', problem, `the fields are ${Object.keys(types).join(', ')}`);
   }
-  return body as Record<string, unknown>;
+  return body;
 }

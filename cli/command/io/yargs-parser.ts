@@ -107,7 +107,7 @@ function checkWords(
   }
   for (const [at, word] of words.entries()) {
     const [option, next] = [optionOf(word, text), words[at + 1]];
-    if (option && option.value === undefined && (next === 'true' || next === 'false')) {
+    if (option && option.value === undefined && /^(true|false)$/i.test(next ?? '')) {
       throw new InvocationError(
         `${word} ${next}: a flag takes no value; give ${word} alone or omit it, or put -- before ${next} if that is an argument`,
       );
@@ -115,11 +115,23 @@ function checkWords(
   }
 }
 
-function unknownOption(word: string, { options }: CommandText): InvocationError {
+function unknownOption(word: string, text: CommandText): InvocationError {
+  const { options } = text;
   // yargs suggests only commands. Any two letters are near each other.
   const names = options.map(({ name }) => name).filter(({ length }) => length > 1);
-  const meant = word.length > 2 && nearestName(word.replace(/^--?/, ''), names);
-  return new InvocationError(`unknown option: ${word}${meant ? `; did you mean --${meant}?` : ''}`);
+  const letters = word.replace(/^--?/, '');
+  const isGroup = word[1] !== '-' && [...letters].every((it) => optionOf(`-${it}`, text));
+  if (isGroup && letters.length > 1) {
+    return new InvocationError(
+      `${word}: a group of options cannot stand beside a name with one dash; write such names with two, as in --server`,
+    );
+  }
+  const meant = word.length > 2 && nearestName(letters, names);
+  const hasValue = optionOf(word.slice(0, 2), text)?.value !== undefined;
+  const apart = hasValue ? `; write ${word.slice(0, 2)} ${word.slice(2)} for that value` : '';
+  return new InvocationError(
+    `unknown option: ${word}${meant ? `; did you mean --${meant}?` : apart}`,
+  );
 }
 
 function checkCount(operands: readonly string[], text: CommandText): void {

@@ -80,6 +80,9 @@ test('a word that could have two meanings is refused with a remedy', async () =>
   const cases: readonly [line: string, problem: RegExp][] = [
     ['create /a --parents true', /^--parents true: a flag takes no value; .* put -- before true/],
     ['create /a -s=zk:1 -p false', /^-p false: a flag takes no value/],
+    ['create /a --parents False', /^--parents False: a flag takes no value/],
+    ['ls -lR /a -server zk', /^-lR: a group of options .* as in --server$/m],
+    ['ls /a -szk1:2181', /^unknown option: -szk1:2181; write -s zk1:2181 for that value$/m],
     ['rm /a --force=false', /^the flag force takes no value; give it alone, or omit it/],
     ['cp /a /b --dry-run=yes', /^the flag dry-run takes no value/],
     ['rm /a -r5', /^--recursive takes no value/],
@@ -87,7 +90,6 @@ test('a word that could have two meanings is refused with a remedy', async () =>
     ['ls /a -szk:1', /^unknown option: -szk:1/],
     ['ls -s -- /a', /^--server needs a value/],
     ['ls /a -sl', /^--server needs a value/],
-    ['ls /a -lR -server zk:1', /^unknown option: -lR/],
     ['get /a --auht=digest:bob:secret', /^unknown option: --auht; did you mean --auth\?/],
     ['get /a --log-dir logs', /^--log-dir needs --from/],
     ['txnlog chop log.1', /^--after <zxid> is missing/],

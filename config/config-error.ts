@@ -1,7 +1,13 @@
 /** Reasons why a configuration is rejected. */
 export type ConfigErrorCode =
   /** The file cannot be read. */
-  'UNREADABLE' | 'SYNTAX' | 'MISSING_KEY' | 'BAD_VALUE' | 'CONFLICT' | 'NOT_IN_THIS_RELEASE';
+  | 'UNREADABLE'
+  | 'SYNTAX'
+  | 'ENCODING'
+  | 'MISSING_KEY'
+  | 'BAD_VALUE'
+  | 'CONFLICT'
+  | 'NOT_IN_THIS_RELEASE';
 
 /** Reasons for a warning about an accepted configuration. */
 export type ConfigWarningCode =
@@ -78,6 +84,10 @@ export class Findings {
   warn(code: ConfigWarningCode, place: SourceLocation, key: string, text: string): void {
     const { source, line } = place;
     this.#warnings.push({ code, key, source, line, message: withPlace(place, text) });
+  }
+
+  has(code: ConfigErrorCode): boolean {
+    return this.#problems.some((it) => it.code === code);
   }
 
   /** Adds the errors and warnings of another collection. */

@@ -1,6 +1,6 @@
 import { toServerId } from '../election/membership/server-id.ts';
 import { bracketed, type ServerLine } from '../election/membership/server-line.ts';
-import { isUndecodable } from '../lib/decode-text.ts';
+import { isUndecodable, NOT_UTF8 } from '../lib/decode-text.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { type ConfigWarning, Findings, type SourceLocation } from './config-error.ts';
 import type { Config } from './config-type.ts';
@@ -179,7 +179,7 @@ function isId(text: string): boolean {
 }
 
 function describe(firstLine: string): string {
-  if (isUndecodable(firstLine)) return 'is not valid UTF-8';
+  if (isUndecodable(firstLine)) return NOT_UTF8;
   return firstLine === '' ? 'is empty' : `${JSON.stringify(firstLine)} is not a number`;
 }
 

@@ -13,7 +13,7 @@ export function parseFile(text: string, file: string, findings: Findings): reado
   const broken = properties.filter(({ key, raw }) => isUndecodable(key + raw));
   for (const { key, line } of text.includes('\0') ? broken.slice(0, 1) : broken) {
     const what = isUndecodable(key) ? 'the line' : `the value of ${key}`;
-    findings.error('SYNTAX', { source: file, line }, key, `${what} ${NOT_UTF8}`);
+    findings.error('ENCODING', { source: file, line }, key, `${what} ${NOT_UTF8}`);
   }
   return withoutPemBodies(properties.filter((it) => !broken.includes(it)));
 }

@@ -128,6 +128,8 @@ export class Settings {
    * @param remedy what to add
    */
   missing(name: KeyName, place: SourceLocation, text: string, remedy: string): void {
+    // The key can be in a line that could not be decoded.
+    if (this.findings.has('ENCODING')) return;
     const lookalike = this.#lookalikes.get(name);
     if (lookalike === undefined) {
       this.findings.error('MISSING_KEY', place, name, `${text}; ${remedy}`);

@@ -1,4 +1,4 @@
-import { decodeText, isUndecodable } from '../../../lib/decode-text.ts';
+import { decodeText, isUndecodable, NOT_UTF8 } from '../../../lib/decode-text.ts';
 
 /** The token in a file, or why the file has none. */
 export type TokenFacts = { readonly token: string } | { readonly problem: string };
@@ -10,7 +10,7 @@ export const MAX_TOKEN_FILE_BYTES = 8192;
 export function tokenIn(bytes: Uint8Array): TokenFacts {
   const token = decodeText(bytes).trim();
   if (token === '') return { problem: 'it is empty' };
-  if (isUndecodable(token)) return { problem: 'it is not valid UTF-8' };
+  if (isUndecodable(token)) return { problem: `it ${NOT_UTF8}` };
   if (/[\r\n]/.test(token)) return { problem: 'it has more than one line' };
   if (/[^\t\x20-\x7e\xa0-\xff]/.test(token)) {
     return { problem: 'it has characters that an HTTP header cannot carry' };

@@ -38,7 +38,7 @@ const CASES: readonly Case[] = [
     name: 'UTF-16 without a byte order mark',
     text: 'dataDir=%/data',
     encode: (text) => Buffer.from(text, 'utf16le'),
-    error: /zoo\.cfg:1: the line is not valid UTF-8; save the file as UTF-8$/m,
+    error: /zoo\.cfg:1: the line is not valid UTF-8; save the file as UTF-8$/,
   },
   { name: 'Latin-1 in a comment', text: '# für\ndataDir=%/data', encode: latin1, dataDir: 'data' },
   { name: 'an escape', text: 'dataDir=%/z\\u00fcrich', dataDir: 'zürich' },
@@ -51,7 +51,7 @@ const CASES: readonly Case[] = [
     name: 'Latin-1 in a value',
     text: '# für\ndataDir=%/zürich',
     encode: latin1,
-    error: /zoo\.cfg:2: the value of dataDir is not valid UTF-8; save the file as UTF-8/,
+    error: /zoo\.cfg:2: the value of dataDir is not valid UTF-8; save the file as UTF-8$/,
   },
   {
     name: 'a new directory that has another name for Apache ZooKeeper',

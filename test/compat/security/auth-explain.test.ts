@@ -215,7 +215,7 @@ test('another session is explained to the super user only', { skip: OKAPI.skip }
   for (const credentials of [[], ['--auth', 'digest:super:guess']]) {
     const { exitCode, stdout, stderr } = await explain(server, ...remote, ...ofBob, ...credentials);
     assert.deepEqual([exitCode, stdout], [1, '']);
-    assert.match(stderr, /super user/);
+    assert.match(stderr, /pass --token-file .*--auth digest:super/);
   }
   const unknown = await explain(server, '/app', '--session', '0x1', ...asSuper);
   assert.match(unknown.stderr, /session 0x1 has no connection to this server/);

@@ -5,7 +5,7 @@ import {
   objectOf,
   parseShaped,
   recordOf,
-  type Shape,
+  type Shaped,
   TEXT,
 } from '../../lib/json-shape.ts';
 import { CommandError } from '../command/exit.ts';
@@ -17,118 +17,87 @@ export const FORMAT = 1;
 /** Name of the client that is the super user. */
 export const ADMIN = 'admin';
 
-/** All that `okapi secure` knows about an ensemble. Every other file is derived from it. */
-export type Authority = {
-  readonly format: number;
-  /** There are two issuers, so that the certificate of a client never admits a member. */
-  readonly memberIssuer: KeyAndCertificate;
-  readonly clientIssuer: KeyAndCertificate;
-  readonly token: string;
-  /** Missing up to 0.3.0, whose members sent no snapshots. A renewal must not change that. */
-  readonly allowsBackups?: true;
-  readonly settings: SecureSettings;
-  readonly members: readonly Member[];
-  readonly clients: readonly Client[];
-  /** Every certificate that was made, in the order of time. */
-  readonly issued: readonly Issued[];
-  /** By relative path, the SHA-256 of the contents that the command may replace. */
-  readonly written: Readonly<Record<string, readonly string[]>>;
-};
-
 /** Both in PEM. */
-export type KeyAndCertificate = { readonly key: string; readonly certificate: string };
+export type KeyAndCertificate = Shaped<typeof PAIR>;
+const PAIR = objectOf({ key: TEXT, certificate: TEXT });
 
-export type SecureSettings = {
+export type SecureSettings = Shaped<typeof SETTINGS>;
+const SETTINGS = objectOf({
   /** Folder of a member's files on its server; null for the default. */
-  readonly path: string | null;
+  path: nullable(TEXT),
   /** Null for the default. */
-  readonly dataDir: string | null;
+  dataDir: nullable(TEXT),
   /** Port for clients without TLS; null for none. */
-  readonly plainPort: number | null;
+  plainPort: nullable(INTEGER),
   /** Further names and addresses in the certificate of every member. */
-  readonly names: readonly string[];
+  names: listOf(TEXT),
   /** Validity of new certificates. */
-  readonly days: number;
-};
-
-export type Member = {
-  readonly id: number;
-  readonly host: string;
-  /** Distinguishes the members of one machine: 0 for the first. */
-  readonly slot: number;
-  readonly securePort: number;
-  readonly peerPort: number;
-  readonly electionPort: number;
-  /** `participant` or `observer`. */
-  readonly role: string;
-};
-
-export type Client = {
-  readonly name: string;
-  /** Folder of its files where it runs; null for the place where they are made. */
-  readonly path: string | null;
-};
-
-export type Issued = {
-  /** Folder of the member or client, as in `server-1`. */
-  readonly folder: string;
-  /** In hexadecimal. */
-  readonly serial: string;
-  /** Its names and addresses; none for a client. */
-  readonly hosts: readonly string[];
-  /** SHA-256 of the file with key and certificate. */
-  readonly hash: string;
-  /** Both in ms since 1970. */
-  readonly expiresMs: number;
-  readonly revokedMs: number | null;
-};
-
-const PAIR = objectOf<KeyAndCertificate>({ key: TEXT, certificate: TEXT });
-const SHAPE: Shape<Authority> = objectOf<Authority>({
-  format: INTEGER,
-  memberIssuer: PAIR,
-  clientIssuer: PAIR,
-  token: TEXT,
-  allowsBackups: (value) => value === undefined || value === true,
-  settings: objectOf<SecureSettings>({
-    path: nullable(TEXT),
-    dataDir: nullable(TEXT),
-    plainPort: nullable(INTEGER),
-    names: listOf(TEXT),
-    days: INTEGER,
-  }),
-  members: listOf(
-    objectOf<Member>({
-      id: INTEGER,
-      host: TEXT,
-      slot: INTEGER,
-      securePort: INTEGER,
-      peerPort: INTEGER,
-      electionPort: INTEGER,
-      role: TEXT,
-    }),
-  ),
-  clients: listOf(objectOf<Client>({ name: TEXT, path: nullable(TEXT) })),
-  issued: listOf(
-    objectOf<Issued>({
-      folder: TEXT,
-      serial: TEXT,
-      hosts: listOf(TEXT),
-      hash: TEXT,
-      expiresMs: INTEGER,
-      revokedMs: nullable(INTEGER),
-    }),
-  ),
-  written: recordOf(listOf(TEXT)),
+  days: INTEGER,
 });
+
+export type Member = Shaped<typeof MEMBER>;
+const MEMBER = objectOf({
+  id: INTEGER,
+  host: TEXT,
+  /** Distinguishes the members of one machine: 0 for the first. */
+  slot: INTEGER,
+  securePort: INTEGER,
+  peerPort: INTEGER,
+  electionPort: INTEGER,
+  /** `participant` or `observer`. */
+  role: TEXT,
+});
+
+export type Client = Shaped<typeof CLIENT>;
+const CLIENT = objectOf({
+  name: TEXT,
+  /** Folder of its files where it runs; null for the place where they are made. */
+  path: nullable(TEXT),
+});
+
+export type Issued = Shaped<typeof ISSUED>;
+const ISSUED = objectOf({
+  /** Folder of the member or client, as in `server-1`. */
+  folder: TEXT,
+  /** In hexadecimal. */
+  serial: TEXT,
+  /** Its names and addresses; none for a client. */
+  hosts: listOf(TEXT),
+  /** SHA-256 of the file with key and certificate. */
+  hash: TEXT,
+  /** Both in ms since 1970. */
+  expiresMs: INTEGER,
+  revokedMs: nullable(INTEGER),
+});
+
+/** All that `okapi secure` knows about an ensemble. Every other file is derived from it. */
+export type Authority = Shaped<typeof AUTHORITY>;
+const AUTHORITY = objectOf(
+  {
+    format: INTEGER,
+    /** There are two issuers, so that the certificate of a client never admits a member. */
+    memberIssuer: PAIR,
+    clientIssuer: PAIR,
+    token: TEXT,
+    settings: SETTINGS,
+    members: listOf(MEMBER),
+    clients: listOf(CLIENT),
+    /** Every certificate that was made, in the order of time. */
+    issued: listOf(ISSUED),
+    /** By relative path, the SHA-256 of the contents that the command may replace. */
+    written: recordOf(listOf(TEXT)),
+  },
+  // Missing up to 0.3.0, whose members sent no snapshots. A renewal must not change that.
+  { allowsBackups: (value): value is true => value === true },
+);
 
 /** @throws CommandError if the text is damaged, or has a later format */
 export function parseAuthority(text: string, file: string): Authority {
-  const format = parseShaped(text, objectOf<{ format: number }>({ format: INTEGER }))?.format;
+  const format = parseShaped(text, objectOf({ format: INTEGER }))?.format;
   if (format !== undefined && format > FORMAT) {
     throw new CommandError(`cannot read ${file}: it has the format ${format}; use a later Okapi`);
   }
-  const authority = parseShaped(text, SHAPE);
+  const authority = parseShaped(text, AUTHORITY);
   if (authority !== null) return authority;
   throw new CommandError(`cannot read ${file}: it is damaged; restore it from a backup`);
 }

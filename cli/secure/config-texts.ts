@@ -37,10 +37,7 @@ export function isInPlace({ members, settings }: Layout): boolean {
 }
 
 /** Returns the folders of a member on its machine. */
-export function placesOf(
-  member: Member,
-  layout: Layout,
-): { readonly folder: string; readonly dataDir: string } {
+export function placesOf(member: Member, layout: Layout): { folder: string; dataDir: string } {
   const { directory, settings } = layout;
   if (isInPlace(layout)) {
     const dataDir = path.join(directory, `data-${member.id}`);
@@ -135,13 +132,7 @@ export function zooCfg(member: Member, layout: Layout): string {
  * Returns the keys in which a zoo.cfg that its server has rewritten differs from the wanted one;
  * null if no server has rewritten it. The members do not count, as the server keeps them itself.
  */
-export function keysToReview({
-  present,
-  wanted,
-}: {
-  readonly present: string;
-  readonly wanted: string;
-}): readonly string[] | null {
+export function keysToReview(present: string, wanted: string): readonly string[] | null {
   const valuesOf = (text: string): ReadonlyMap<string, string> =>
     new Map(parseProperties(text).properties.map(({ key, value }) => [key, value]));
   const [has, wants] = [valuesOf(present), valuesOf(wanted)];

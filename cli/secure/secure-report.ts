@@ -36,8 +36,8 @@ export type FileOutcome = {
 
 /** What a command of the group `okapi secure` has done. */
 export type Outcome = {
-  /** Name of the command. */
-  readonly name: string;
+  /** Whether the command is `okapi secure HOST…`. */
+  readonly isSetUp: boolean;
   /** The folder: absolute, and as the command line has it. */
   readonly directory: string;
   readonly shown: string;
@@ -106,13 +106,12 @@ function holderLines({ authority: { members, clients, issued } }: Outcome): read
 }
 
 function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
-  const { name, authority, change, directory, shown, before } = outcome;
-  const layout: Layout = { ...authority, directory };
-  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
+  const { isSetUp, authority, change, directory, shown, before } = outcome;
   const hasNewLines = outcome.files.some(
     ({ file, action }) => action === 'replaced' && file.endsWith(FILES.lines),
   );
-  const newLines = `${FILES.lines} has changed: make the same change in the zoo.cfg in use, and restart each server.`;
+  const changed = `${FILES.lines} has changed: make the same change in the zoo.cfg in use, and restart each server.`;
+  const newLines = hasNewLines ? [changed] : [];
   if (change.member !== undefined) {
     const { member } = change;
     const line = word(`server.${member.id}=${serverLine(member)}`);
@@ -120,19 +119,18 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
     const hint = `${member.host} has the files of server-${member.id} already. For a further member of that machine, write another port: HOST:PORT.`;
     return [
       isPresent ? [hint] : [],
-      hasNewLines ? [newLines] : [],
+      newLines,
       startSteps([member], outcome),
       [
         'Then make it a member of the running ensemble:',
-        `  okapi member add ${line} --client-configuration ${admin}`,
+        `  okapi member add ${line} ${asAdmin(shown)}`,
       ],
     ];
   }
-  if (change.client !== undefined)
-    return [clientSteps(change.client, shown), hasNewLines ? [newLines] : []];
-  if (name !== 'secure')
-    return [...copySteps(outcome), removalSteps(outcome), hasNewLines ? [newLines] : []];
-  const { plainPort } = layout.settings;
+  if (change.client !== undefined) return [clientSteps(change.client, shown), newLines];
+  if (!isSetUp) return [...copySteps(outcome), removalSteps(outcome), newLines];
+  const { plainPort } = authority.settings;
+  const hint = `For servers that have a zoo.cfg, ${FILES.lines} has the lines to add: see docs/security.md.`;
   return [
     ...(before === null ? [] : copySteps(outcome)),
     startSteps(authority.members, outcome),
@@ -143,11 +141,7 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
       '  okapi create /secret hush --acl auth',
     ],
     plainPort === null ? [] : [`Port ${plainPort} accepts clients without TLS or a certificate.`],
-    [
-      hasNewLines
-        ? newLines
-        : `For servers that have a zoo.cfg, ${FILES.lines} has the lines to add: see docs/security.md.`,
-    ],
+    hasNewLines ? newLines : [hint],
   ];
 }
 
@@ -181,10 +175,9 @@ function clientSteps(client: Client, shown: string): readonly string[] {
   const folder = joined(shown, clientFolder(client));
   const file = word(joined(client.path ?? folder, FILES.clientCfg));
   const acl = `x509:${subjectOf(client)}:cdrwa`;
-  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
   return [
     'The servers need no change. Give the client a znode, and use it:',
-    `  okapi create /${client.name} --acl ${acl} --client-configuration ${admin}`,
+    `  okapi create /${client.name} --acl ${acl} ${asAdmin(shown)}`,
     ...(client.path === null ? [] : [`  # copy the files of ${folder} to ${client.path}`]),
     `  okapi ls /${client.name} --client-configuration ${file}`,
   ];
@@ -217,11 +210,14 @@ function copySteps({ authority, directory, shown, files }: Outcome): (readonly s
 function removalSteps({ before, authority, shown }: Outcome): readonly string[] {
   const gone = before?.members.filter(({ id }) => !authority.members.some((it) => it.id === id));
   if (gone === undefined || gone.length === 0) return [];
-  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
   return [
     'A revoked server still counts for the quorum until it is removed:',
-    `  okapi member remove ${gone.map(({ id }) => id).join(' ')} --client-configuration ${admin}`,
+    `  okapi member remove ${gone.map(({ id }) => id).join(' ')} ${asAdmin(shown)}`,
   ];
+}
+
+function asAdmin(shown: string): string {
+  return `--client-configuration ${word(joined(shown, ADMIN, FILES.clientCfg))}`;
 }
 
 /** Returns a word for the shell, with quotes only if it needs them. */

@@ -13,7 +13,7 @@ const ISSUER_DAYS = 7305;
 /** Time by which the clock of a server may be behind. */
 const BACKDATED_MS = DAY_MS;
 
-export type CertificateRequest = {
+type CertificateRequest = {
   readonly subject: string;
   /** Names and addresses of a server; none for a client. */
   readonly hosts: readonly string[];

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
-import { type Declaration, defineCommand } from '../../command/command.ts';
+import { defineCommand } from '../../command/command.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { SYSTEM_SHELL } from '../../output/io/system-shell.ts';
 import type { Output } from '../../output/output.ts';
@@ -28,33 +28,30 @@ import {
 } from '../secure-text.ts';
 import { readAuthority, updateFolder } from './secure-folder.ts';
 
-export const secure = defineCommand(secureText, (args, { out }) =>
-  run(secureText, setUp, args, out),
-);
-export const secureAddMember = defineCommand(secureAddMemberText, (args, { out }) =>
-  run(secureAddMemberText, addMember, args, out),
-);
-export const secureAddClient = defineCommand(secureAddClientText, (args, { out }) =>
-  run(secureAddClientText, addClient, args, out),
-);
-export const secureRenew = defineCommand(secureRenewText, (args, { out }) =>
-  run(secureRenewText, renew, args, out),
-);
-export const secureRevoke = defineCommand(secureRevokeText, (args, { out }) =>
-  run(secureRevokeText, revoke, args, out),
-);
+export const secure = defineCommand(secureText, running(setUp, { isSetUp: true }));
+export const secureAddMember = defineCommand(secureAddMemberText, running(addMember));
+export const secureAddClient = defineCommand(secureAddClientText, running(addClient));
+export const secureRenew = defineCommand(secureRenewText, running(renew));
+export const secureRevoke = defineCommand(secureRevokeText, running(revoke));
 
-/** @param plan computes what the command changes in the folder */
-async function run<Args extends { readonly dir: string | null }>(
-  { name }: Declaration,
-  plan: (roster: Roster, args: Args, nowMs: number) => Change,
+type Directory = { readonly dir: string | null };
+/** Computes what a command changes in the folder. */
+type Plan<Args> = (roster: Roster, args: Args, nowMs: number) => Change;
+
+function running<Args extends Directory>(plan: Plan<Args>, { isSetUp = false } = {}) {
+  return (args: Args, { out }: { readonly out: Output }) => run(plan, isSetUp, args, out);
+}
+
+async function run<Args extends Directory>(
+  plan: Plan<Args>,
+  isSetUp: boolean,
   args: Args,
   out: Output,
-): Promise<Exit> {
+) {
   const shown = args.dir ?? DEFAULT_DIRECTORY;
   const directory = path.resolve(shown);
   if (!existsSync(path.join(directory, AUTHORITY_FILE))) {
-    if (name !== secureText.name) {
+    if (!isSetUp) {
       const remedy = existsSync(AUTHORITY_FILE)
         ? 'add --dir . for this directory'
         : 'name the directory that okapi secure created with --dir';
@@ -73,17 +70,8 @@ async function run<Args extends { readonly dir: string | null }>(
     const nowMs = Date.now();
     const change = plan(before ?? EMPTY_ROSTER, args, nowMs);
     const { authority, files } = await updateFolder(directory, { before, change, nowMs });
-    const outcome = {
-      name,
-      directory,
-      shown,
-      before,
-      authority,
-      change,
-      files,
-      shell: SYSTEM_SHELL,
-    };
-    for (const line of reportLines(outcome)) out.line(line);
+    const outcome = { isSetUp, directory, shown, before, authority, change, files };
+    for (const line of reportLines({ ...outcome, shell: SYSTEM_SHELL })) out.line(line);
     const blocked = blockedFiles(files);
     if (blocked.length === 0) return Exit.FINE;
     throw new CommandError(

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { chown, mkdir, open, readFile, rm, stat } from 'node:fs/promises';
+import { chown, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nullIfMissing } from '../../../lib/error-code.ts';
@@ -14,7 +14,6 @@ import {
   clientFolder,
   FORMAT,
   isMemberFolder,
-  type KeyAndCertificate,
   memberFolder,
   parseAuthority,
 } from '../authority.ts';
@@ -31,7 +30,7 @@ import {
   zooCfg,
 } from '../config-texts.ts';
 import type { FileOutcome } from '../secure-report.ts';
-import { type CertificateRequest, issue, makeIssuer, revocationList } from './certificates.ts';
+import { issue, makeIssuer, revocationList } from './certificates.ts';
 
 /** Resolves with null if the folder has no authority. @throws CommandError */
 export async function readAuthority(directory: string): Promise<Authority | null> {
@@ -91,7 +90,7 @@ export async function updateFolder(
       );
     } else if (written[file]?.at(-1) !== hashOf(text)) {
       const present = await readFile(path.join(directory, file), 'utf8');
-      const keys = file.endsWith(FILES.zooCfg) ? keysToReview({ present, wanted: text }) : null;
+      const keys = file.endsWith(FILES.zooCfg) ? keysToReview(present, text) : null;
       if (keys?.length !== 0) files.push({ file, action: 'retained', ...(keys && { keys }) });
     }
   }
@@ -123,13 +122,7 @@ function newToken(): string {
   return randomBytes(32).toString('hex');
 }
 
-type Holder = CertificateRequest & {
-  readonly folder: string;
-  readonly file: string;
-  readonly issuer: KeyAndCertificate;
-};
-
-function holdersOf(authority: Authority): readonly Holder[] {
+function holdersOf(authority: Authority) {
   const { members, clients, memberIssuer, clientIssuer, settings } = authority;
   return [
     ...members.map((member) => ({
@@ -204,13 +197,7 @@ async function writePrivately(file: string, text: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 });
   const temporary = temporaryPath(file);
   await rm(temporary, { force: true });
-  const handle = await open(temporary, 'wx', 0o600);
-  try {
-    await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await writeFile(temporary, text, { flag: 'wx', mode: 0o600, flush: true });
   const old = process.getuid?.() === 0 ? await stat(file).catch(() => null) : null;
   if (old !== null) await chown(temporary, old.uid, old.gid);
   await renameFile(temporary, file);

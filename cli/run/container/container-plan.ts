@@ -1,6 +1,5 @@
 import {
   ConfigError,
-  type ConfigProblem,
   parseConfig,
   type SystemProperties,
   withMyid,
@@ -138,11 +137,12 @@ export async function planContainer(
   const id = isPrepared && storedId === null ? newIdOf(facts, keys) : null;
   warnings.push(...checkId(facts, keys, { file: `${dataDir}/myid`, id: storedId ?? id?.value }));
   if (config !== null) checkZooCfg(config, systemProperties, id);
+  const hasUsers = image === 'bitnami' && isYes(variables.get('ZOO_ENABLE_AUTH'));
   const user = image === 'bitnami' ? { uid: 1001, gid: 0 } : { uid: 1000, gid: 1000 };
   return {
     config: config?.toString() ?? null,
     jaas,
-    rootOwners: image === 'bitnami' ? clientNamesOf(variables) : [],
+    rootOwners: hasUsers ? wordsOf(variables.get('ZOO_SERVER_USERS'), SEPARATOR) : [],
     systemProperties,
     newId: id?.value ?? null,
     dataDirs: isPrepared ? [...new Set([dataDir, ...logDirs])] : [],
@@ -173,12 +173,8 @@ function pathLines({ dataDir, dataLogDir }: DataLayout, jaasPath?: string): read
 
 function keysOf(text: string, systemProperties: SystemProperties): ActualConfig['keys'] {
   const lines = parseProperties(text).properties.map(({ key, raw }) => [key, raw] as const);
-  return new Map(
-    [...systemProperties, ...lines].map(([key, it]) => [
-      key.replace(/^zookeeper\./, ''),
-      it.trim(),
-    ]),
-  );
+  const all = [...systemProperties, ...lines];
+  return new Map(all.map(([key, it]) => [key.replace(/^zookeeper\./, ''), it.trim()]));
 }
 
 /**
@@ -338,26 +334,12 @@ function checkZooCfg(
     if (id !== null) withMyid(parsed.config, id.value);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    throw new VariableError(
-      error.problems.map((it) => describe(it, config, id?.variable ?? null)).join('\n'),
-    );
+    const lines = error.problems.map(({ key, line, text, message }) => {
+      const source = key === 'myid' ? id : line === null ? null : config.lines[line - 1];
+      return source?.variable == null ? message : `${source.variable}: ${text}`;
+    });
+    throw new VariableError(lines.join('\n'));
   }
-}
-
-function describe(
-  { key, line, text, message }: ConfigProblem,
-  config: ZooCfg,
-  idVariable: string | null,
-): string {
-  const ofLine = line === null ? null : (config.lines[line - 1]?.variable ?? null);
-  const variable = key === 'myid' ? idVariable : ofLine;
-  return variable === null ? message : `${variable}: ${text}`;
-}
-
-/** Returns the names of the users among the clients; none if clients do not authenticate. */
-function clientNamesOf(variables: Variables): readonly string[] {
-  const hasClients = isYes(variables.get('ZOO_ENABLE_AUTH'));
-  return hasClients ? wordsOf(variables.get('ZOO_SERVER_USERS'), SEPARATOR) : [];
 }
 
 /**
@@ -367,9 +349,9 @@ function clientNamesOf(variables: Variables): readonly string[] {
  * @throws VariableError if a user or password is missing
  */
 function jaasFileOf(variables: Variables): string {
-  const hasClients = isYes(variables.get('ZOO_ENABLE_AUTH'));
-  const clients = hasClients ? usersOf('ZOO_SERVER', 'ZOO_ENABLE_AUTH', variables) : [];
-  const sections = hasClients ? [sectionOf('Server', clients)] : [];
+  const sections = isYes(variables.get('ZOO_ENABLE_AUTH'))
+    ? [sectionOf('Server', usersOf('ZOO_SERVER', 'ZOO_ENABLE_AUTH', variables))]
+    : [];
   const enable = 'ZOO_ENABLE_QUORUM_AUTH';
   if (isYes(variables.get(enable))) {
     const own = ['username', 'password'].map((option): Option => {

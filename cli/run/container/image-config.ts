@@ -167,7 +167,7 @@ function linesOfWords(variable: string, text: string): readonly ZooCfgLine[] {
           `${place} is not key=value; write it as in ${example}, without spaces`,
         );
       }
-      if (isComment && isSetting(key)) {
+      if (isComment && findKey(key.replace(/^zookeeper\./, '')) !== undefined) {
         throw new VariableError(
           `${place} sets ${key} inside a comment, where the official image applies it; move it to a line of its own, or disable it as #${key}=…`,
         );
@@ -176,10 +176,6 @@ function linesOfWords(variable: string, text: string): readonly ZooCfgLine[] {
     }
   }
   return pairs;
-}
-
-function isSetting(key: string): boolean {
-  return findKey(key.replace(/^zookeeper\./, '')) !== undefined;
 }
 
 /** Returns the server lines. A single server is standalone, as in Bitnami's image. */

@@ -56,7 +56,9 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
             ];
     found.set(name, `${name} has no effect: ${why}; ${remedy}, or remove ${name}`);
   };
-  for (const line of askedLinesOf(variables)) {
+  // The lines that the variables would set in their own images.
+  const asked = [...IMAGES.flatMap((it) => tableLinesOf(it, variables)), ...freeLinesOf(variables)];
+  for (const line of asked) {
     const { key, value, variable } = line;
     if (variable === null || !variables.has(variable)) continue;
     if (keys.get(key) === onOneLine(value).trim()) continue;
@@ -64,10 +66,8 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
     else if (!isOverridden(line, actual)) report(warnings, variable, key);
   }
   for (const name of ['ZOO_SERVERS', 'ZOOKEEPER_SERVERS']) {
-    const count = wordsOf(variables.get(name), /[;,\s]+/).filter((it) =>
-      /:\d+:\d+/.test(it),
-    ).length;
-    if (count <= 1 || isEnsemble(keys)) continue;
+    const servers = wordsOf(variables.get(name), /[;,\s]+/).filter((it) => /:\d+:\d+/.test(it));
+    if (servers.length <= 1 || isEnsemble(keys)) continue;
     if (name === 'ZOOKEEPER_SERVERS' && image === 'confluent' && existingFile === null) {
       errors.set(
         name,
@@ -82,12 +82,9 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
     const { images, effect } = VARIABLES.get(name) ?? {};
     if (images === undefined || effect === undefined) {
       const isFree = name.startsWith(KEY_PREFIX) || NUMBERED_PROVIDER.test(name);
-      if (/^ZOO(KEEPER)?_/.test(name) && !isFree) {
-        (isLostProtection(name, variables, actual) ? errors : warnings).set(
-          name,
-          unknownText(name),
-        );
-      }
+      if (!/^ZOO(KEEPER)?_/.test(name) || isFree) continue;
+      const found = isLostProtection(name, variables, actual) ? errors : warnings;
+      found.set(name, unknownText(name));
     } else if (effect.kind === 'refused') {
       errors.set(name, `${name} is not supported: ${effect.why}; remove it`);
     } else if (effect.kind === 'harmless') {
@@ -98,10 +95,8 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
     } else if (effect.kind === 'feature' || effect.isSwitch) {
       if (/^(yes|true|1|no|false|0)$/i.test(value)) continue;
       const found = /AUTH|TLS/.test(name) ? errors : warnings;
-      found.set(
-        name,
-        `${name}=${value} has no effect: it is neither yes nor no; write one of them`,
-      );
+      const why = 'it is neither yes nor no';
+      found.set(name, `${name}=${value} has no effect: ${why}; write one of them`);
     }
     if (JVM_FLAG_VARIABLES.includes(name) && value.includes('-javaagent:')) {
       harmless.push(`${name}: no Java agent runs; the metrics are at /metrics on the client port`);
@@ -115,11 +110,6 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
 export function isEnsemble(keys: ActualConfig['keys']): boolean {
   const servers = [...keys.keys()].filter((key) => /^server\.\d+$/.test(key));
   return servers.length > 1 || keys.has('dynamicConfigFile');
-}
-
-/** Returns the lines that the variables would set in their own images. */
-function askedLinesOf(variables: Variables): readonly ZooCfgLine[] {
-  return [...IMAGES.flatMap((image) => tableLinesOf(image, variables)), ...freeLinesOf(variables)];
 }
 
 /** Whether the line is replaced on purpose, or repeats what a server line says. */

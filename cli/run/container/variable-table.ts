@@ -106,21 +106,20 @@ function bitnami(name: WrittenName, value: string, more: Partial<KeyEffect> = {}
   return key(name, { defaults: { bitnami: value }, ...more });
 }
 
-function bitnamiStores(whom: 'CLIENT' | 'QUORUM', prefix: TlsPrefix): Effects {
-  const needs = `ZOO_TLS_${whom}_ENABLE`;
-  const parts = { FILE: 'location', PASSWORD: 'password', TYPE: 'type' } as const;
-  const stores = (['keyStore', 'trustStore'] as const).flatMap((store) =>
+/** Returns the variables for a key store and a trust store. @param file the word for their paths */
+function stores(name: string, prefix: TlsPrefix, file: string, more?: { needs: string }): Effects {
+  const parts = { [file]: 'location', PASSWORD: 'password', TYPE: 'type' } as const;
+  const rows = (['keyStore', 'trustStore'] as const).flatMap((store) =>
     Object.entries(parts).map(([end, part]) => [
-      `ZOO_TLS_${whom}_${store.toUpperCase()}_${end}`,
-      key(`${prefix}${store}.${part}`, { needs }),
+      `${name}_${store.toUpperCase()}_${end}`,
+      key(`${prefix}${store}.${part}`, more),
     ]),
   );
-  const clientAuth = whom === 'CLIENT' ? 'ZOO_TLS_CLIENT_AUTH' : 'ZOO_TLS_QUORUM_CLIENT_AUTH';
-  return {
-    [clientAuth]: bitnami(`${prefix}clientAuth`, 'need', { needs }),
-    ...Object.fromEntries(stores),
-  };
+  return Object.fromEntries(rows);
 }
+
+const CLIENT_TLS = { needs: 'ZOO_TLS_CLIENT_ENABLE' };
+const QUORUM_TLS = { needs: 'ZOO_TLS_QUORUM_ENABLE' };
 
 const BITNAMI: Effects = {
   ZOO_SERVER_ID: read('id'),
@@ -165,10 +164,12 @@ const BITNAMI: Effects = {
   ZOO_QUORUM_SERVER_USERS: read('users'),
   ZOO_QUORUM_SERVER_PASSWORDS: read('users'),
   ZOO_TLS_CLIENT_ENABLE: feature({ 'client.secure': 'true' }),
-  ZOO_TLS_PORT_NUMBER: bitnami('secureClientPort', '3181', { needs: 'ZOO_TLS_CLIENT_ENABLE' }),
-  ...bitnamiStores('CLIENT', 'ssl.'),
+  ZOO_TLS_PORT_NUMBER: bitnami('secureClientPort', '3181', CLIENT_TLS),
+  ZOO_TLS_CLIENT_AUTH: bitnami('ssl.clientAuth', 'need', CLIENT_TLS),
+  ...stores('ZOO_TLS_CLIENT', 'ssl.', 'FILE', CLIENT_TLS),
   ZOO_TLS_QUORUM_ENABLE: feature({ sslQuorum: 'true' }),
-  ...bitnamiStores('QUORUM', 'ssl.quorum.'),
+  ZOO_TLS_QUORUM_CLIENT_AUTH: bitnami('ssl.quorum.clientAuth', 'need', QUORUM_TLS),
+  ...stores('ZOO_TLS_QUORUM', 'ssl.quorum.', 'FILE', QUORUM_TLS),
   ...harmless('the first start needs no password', 'ZOO_CLIENT_USER', 'ZOO_CLIENT_PASSWORD'),
   ...harmless('health checks wait for 5 s', 'ZOO_HC_TIMEOUT'),
   ...harmless(ONE_LOG, 'ZOO_LOG_FILE', 'BITNAMI_DEBUG'),
@@ -182,12 +183,7 @@ const BITNAMI: Effects = {
 function confluentTls(name: string, prefix: TlsPrefix): Effects {
   return {
     [`${name}_CLIENT_AUTH`]: key(`${prefix}clientAuth`),
-    [`${name}_KEYSTORE_LOCATION`]: key(`${prefix}keyStore.location`),
-    [`${name}_KEYSTORE_PASSWORD`]: key(`${prefix}keyStore.password`),
-    [`${name}_KEYSTORE_TYPE`]: key(`${prefix}keyStore.type`),
-    [`${name}_TRUSTSTORE_LOCATION`]: key(`${prefix}trustStore.location`),
-    [`${name}_TRUSTSTORE_PASSWORD`]: key(`${prefix}trustStore.password`),
-    [`${name}_TRUSTSTORE_TYPE`]: key(`${prefix}trustStore.type`),
+    ...stores(name, prefix, 'LOCATION'),
     [`${name}_ENABLED_PROTOCOLS`]: key(`${prefix}enabledProtocols`),
     [`${name}_CIPHER_SUITES`]: key(`${prefix}ciphersuites`),
     [`${name}_HOSTNAME_VERIFICATION`]: key(`${prefix}hostnameVerification`),

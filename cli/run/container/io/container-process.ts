@@ -11,7 +11,7 @@ import { makeDirectoryForOther, PARENT_MODE } from '../../../../storage/io/file-
 import { METADATA } from '../../../../storage/metadata/metadata-names.ts';
 import { type Arguments, defineCommand } from '../../../command/command.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
-import { type LocalQuestion, printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
+import { printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
 import type { Output } from '../../../output/output.ts';
 import { readServerConfig } from '../../server/io/server-config.ts';
 import {
@@ -57,10 +57,14 @@ async function run(args: Arguments<typeof containerStartText>, out: Output): Pro
   const operand = args['zoo.cfg'];
   if (action === 'status' || action === 'live' || action === 'health') {
     const named = operand ?? (action === 'health' ? await readTextFile(root + NAMED_CONFIG) : null);
-    return printStatus(await findContainer(variables, { root, operand: named }), action, out);
+    const { configFile: path } = await findContainer(variables, root, named);
+    const properties = systemPropertiesOf(variables, path);
+    const { config } = await readServerConfig({ kind: 'file', path }, properties);
+    // This asks the server of this container, and no other member.
+    return printLocalStatus({ path, config }, action, out);
   }
   await removeDraft(configFileOf('official', variables, root));
-  const facts = await findContainer(variables, { root, operand });
+  const facts = await findContainer(variables, root, operand);
   if (action === 'draft') return writeDraft(facts);
   await linkScripts(root);
   const plan = await planContainer(facts, readId);
@@ -174,17 +178,6 @@ async function nodeOptionsOf(variables: Variables): Promise<string> {
   return `--max-old-space-size=${heapMib(variables, limitBytes)}`;
 }
 
-/** Asks the server of this container, and no other member. Resolves with the exit code. */
-async function printStatus(
-  { configFile, variables }: ContainerFacts,
-  action: LocalQuestion,
-  out: Output,
-): Promise<number> {
-  const source = { kind: 'file', path: configFile } as const;
-  const { config } = await readServerConfig(source, systemPropertiesOf(variables, configFile));
-  return printLocalStatus({ path: configFile, config }, action, out);
-}
-
 async function readId(dataDir: string): Promise<string | null> {
   const file = `${dataDir}/myid`;
   return readTextFile(file).catch((error: Error) => {
@@ -214,11 +207,7 @@ async function becomeUser(configFile: string, plan: ContainerPlan): Promise<void
  * @param isSecret whether only its owner can read it; otherwise its group can, too
  * @throws Error that names the file and the remedy
  */
-export async function writeNewFile(
-  file: string,
-  text: string,
-  { isSecret }: { readonly isSecret: boolean } = { isSecret: false },
-): Promise<void> {
+export async function writeNewFile(file: string, text: string, { isSecret = false } = {}) {
   try {
     await mkdir(path.dirname(file), { recursive: true, mode: PARENT_MODE });
     await rm(`${file}.new`, { force: true });

@@ -18,7 +18,8 @@ import { IMAGES } from '../variable-table.ts';
  */
 export async function findContainer(
   variables: Variables,
-  { root, operand }: { readonly root: string; readonly operand: string | null },
+  root: string,
+  operand: string | null,
 ): Promise<ContainerFacts> {
   const directories = await survey(inspectedDirectories(variables, root));
   const home = homeOf(variables, { root, directories });

@@ -42,7 +42,7 @@ export async function planOf(
     }
     const given = JSON.parse(JSON.stringify(environment).replaceAll('%', root));
     const variables = await readVariables(given, readText);
-    const facts = await findContainer(variables, { root, operand: null });
+    const facts = await findContainer(variables, root, null);
     const plan = await planContainer({ ...facts, hostname }, (dir) => readText(`${dir}/myid`));
     const lines = plan.config?.trimEnd().split('\n').sort() ?? [];
     const all = { ...plan, image: facts.image, configFile: facts.configFile, lines };

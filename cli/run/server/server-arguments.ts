@@ -34,12 +34,7 @@ function sourceOf(operands: readonly string[]): ConfigSource {
   }
   if (more.length > 0)
     throw new InvocationError(`too many arguments: ${more.join(' ')}; the fourth one is the last`);
-  const named: readonly [name: string, value: string | undefined][] = [
-    ['port', first],
-    ['tickTime', tickTime],
-    ['maxClientCnxns', maxClientCnxns],
-  ];
-  for (const [name, value] of named) {
+  for (const [name, value] of Object.entries({ port: first, tickTime, maxClientCnxns })) {
     if (value !== undefined && !isNumber(value)) {
       throw new InvocationError(
         `${name} ${value} is not a number: okapi server <port> <dataDir> [tickTime [maxClientCnxns]]`,

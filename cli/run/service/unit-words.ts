@@ -3,12 +3,10 @@
  * backslashes, but others can.
  */
 export function unitCommand([program = '', ...args]: readonly string[]): string {
-  const isSafe = !/["'\\]/.test(program);
-  const words = args.map((arg) => unitWord(arg).replaceAll('$', '$$$$'));
+  const words = /["'\\]/.test(program) ? ['/usr/bin/env', program, ...args] : [program, ...args];
+  const [first, ...rest] = words.map(unitWord);
   // Variables are not replaced in the first word.
-  return isSafe
-    ? [unitWord(program), ...words].join(' ')
-    : ['/usr/bin/env', unitWord(program).replaceAll('$', '$$$$'), ...words].join(' ');
+  return [first, ...rest.map((word) => word.replaceAll('$', '$$$$'))].join(' ');
 }
 
 /** Quotes a word of a list (systemd.syntax). */

@@ -7,11 +7,7 @@ export const LOOPBACK = '127.0.0.1';
 export const MAX_MEMBERS = 9;
 
 /** Ports of one server: for clients, for data between members, and for elections. */
-export type ServerPorts = {
-  readonly client: number;
-  readonly quorum: number;
-  readonly election: number;
-};
+export type ServerPorts = Readonly<Record<'client' | 'quorum' | 'election', number>>;
 
 /** A server of a temporary ensemble. */
 export type TemporaryServer = {

@@ -116,10 +116,8 @@ export class PidFile {
     const dataDir = properties.findLast(({ key }) => key === 'dataDir')?.value.trim();
     const what = `${pid} of ${this.path} is Apache ZooKeeper with ${configFile}`;
     if (dataDir === undefined || (directory === null && !path.isAbsolute(dataDir))) {
-      return {
-        kind: 'unknown',
-        why: `Process ${what}, whose dataDir cannot be read; ${remedyFor(pid)}.`,
-      };
+      const why = `Process ${what}, whose dataDir cannot be read; ${remedyFor(pid)}.`;
+      return { kind: 'unknown', why };
     }
     const used = await realPath(path.resolve(directory ?? '/', dataDir));
     return used === (await realPath(this.#place.dataDir))

@@ -11,16 +11,13 @@ import type { ServerPaths } from './pid-file.ts';
 import { startServer } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
-export const start = defineCommand(startText, async (args, { out }) => {
-  const file = await useConfigFile(args, out);
-  const variables = await ScriptVariables.of(file);
-  return startIn(file, args, { variables, out });
-});
+export const start = defineCommand(startText, async (args, { out }) =>
+  startIn(await withVariables(args, out), args, out),
+);
 
-export const stop = defineCommand(stopText, async (args, context) => {
-  const file = await useConfigFile(args, context.out);
-  return stopIn(file, args, { variables: await ScriptVariables.of(file), context });
-});
+export const stop = defineCommand(stopText, async (args, context) =>
+  stopIn(await withVariables(args, context.out), args, context),
+);
 
 export const restart = defineCommand(restartText, async (args, context) => {
   if (args.rolling) {
@@ -29,10 +26,9 @@ export const restart = defineCommand(restartText, async (args, context) => {
     );
     return runRollingRestart(args, context);
   }
-  const file = await useConfigFile(args, context.out);
-  const variables = await ScriptVariables.of(file);
-  const exitCode = await stopIn(file, args, { variables, context });
-  return exitCode === Exit.FINE ? startIn(file, args, { variables }) : exitCode;
+  const setup = await withVariables(args, context.out);
+  const exitCode = await stopIn(setup, args, context);
+  return exitCode === Exit.FINE ? startIn(setup, args) : exitCode;
 });
 
 export const startForeground = defineCommand(startForegroundText, async (args, { out }) => {
@@ -47,33 +43,32 @@ async function useConfigFile(args: Arguments<typeof stopText>, out: Output): Pro
   return file;
 }
 
-/** @param out receives the remarks about the variables; absent if they are printed already */
-async function startIn(
-  file: string,
-  { systemProperties }: CommonArguments,
-  { variables, out }: { readonly variables: ScriptVariables; readonly out?: Output },
-): Promise<number> {
-  const { config } = await readServerConfig({ kind: 'file', path: file }, systemProperties);
-  for (const line of variables.remarks(config)) out?.error(line);
-  return startServer(placeOf(file, config, variables), systemProperties);
+/** A configuration file, and the variables of zkServer.sh that belong to it. */
+type Setup = { readonly file: string; readonly variables: ScriptVariables };
+
+async function withVariables(args: Arguments<typeof stopText>, out: Output): Promise<Setup> {
+  const file = await useConfigFile(args, out);
+  return { file, variables: await ScriptVariables.of(file) };
 }
 
-async function stopIn(
-  file: string,
-  { systemProperties }: CommonArguments,
-  { variables, context }: { readonly variables: ScriptVariables; readonly context: Context },
-): Promise<number> {
+/** @param out receives the remarks about the variables; absent if they are printed already */
+async function startIn(setup: Setup, { systemProperties }: CommonArguments, out?: Output) {
+  const { config } = await readServerConfig({ kind: 'file', path: setup.file }, systemProperties);
+  for (const line of setup.variables.remarks(config)) out?.error(line);
+  return startServer(placeOf(setup, config), systemProperties);
+}
+
+async function stopIn(setup: Setup, { systemProperties }: CommonArguments, context: Context) {
   // A server can be stopped even if its configuration has become invalid.
-  const source = await findDataSource(file, { systemProperties }, await context.openDisk());
-  for (const line of variables.remarks(source)) context.out.error(line);
-  return stopServer(placeOf(file, source, variables));
+  const source = await findDataSource(setup.file, { systemProperties }, await context.openDisk());
+  for (const line of setup.variables.remarks(source)) context.out.error(line);
+  return stopServer(placeOf(setup, source));
 }
 
 function placeOf(
-  configFile: string,
+  { file, variables }: Setup,
   { dataDir, dataLogDir }: Omit<ServerPaths, 'configFile'>,
-  variables: ScriptVariables,
 ): ServerPaths {
   const [pidFile, logDir] = [variables.get('ZOOPIDFILE'), variables.get('ZOO_LOG_DIR')];
-  return { configFile, dataDir, dataLogDir, pidFile, logDir };
+  return { configFile: file, dataDir, dataLogDir, pidFile, logDir };
 }

@@ -24,7 +24,7 @@ export function startServer(
   systemProperties: SystemProperties,
 ): Promise<number> {
   const line = new StepLine('Starting zookeeper ... ');
-  return line.guard('FAILED TO START', () => start(place, systemProperties, line));
+  return line.guard('FAILED TO START', start(place, systemProperties, line));
 }
 
 async function start(
@@ -44,12 +44,18 @@ async function start(
     line.end(`already running as process ${running}.`);
     return 1;
   }
-  const logFile = logFileOf({ ...place, logDir: place.logDir ?? (await archiveFolder('logs')) });
+  const logFile = logFileOf(place.dataDir, place.logDir ?? (await archiveFolder('logs')));
   await mkdir(path.dirname(logFile), { recursive: true, mode: DIRECTORY_MODE });
   const log = await open(logFile, 'a+', FILE_MODE);
   try {
     const { size: logStart } = await log.stat();
-    const child = spawnServer(place, systemProperties, log);
+    const properties = [...systemProperties].map(([key, value]) => `-D${key}=${value}`);
+    const program = [...process.execArgv, process.argv[1] ?? ''];
+    const args = [...program, 'server', ...properties, place.configFile];
+    const child = spawn(process.execPath, args, {
+      detached: true,
+      stdio: ['ignore', log.fd, log.fd, 'ipc'],
+    });
     if (child.pid === undefined) {
       const [error] = (await once(child, 'error')) as [Error];
       return line.fail('FAILED TO START', error.message);
@@ -80,20 +86,6 @@ async function start(
   }
 }
 
-function spawnServer(
-  { configFile }: ServerPaths,
-  systemProperties: SystemProperties,
-  log: FileHandle,
-): ChildProcess {
-  const properties = [...systemProperties].map(([key, value]) => `-D${key}=${value}`);
-  const main = process.argv[1] ?? '';
-  const args = [...process.execArgv, main, 'server', ...properties, configFile];
-  return spawn(process.execPath, args, {
-    detached: true,
-    stdio: ['ignore', log.fd, log.fd, 'ipc'],
-  });
-}
-
 /** Resolves with true when the server has loaded its data, and with false when it has ended. */
 function hasStarted(child: ChildProcess, line: StepLine): Promise<boolean> {
   return new Promise((resolve) => {
@@ -106,7 +98,7 @@ function hasStarted(child: ChildProcess, line: StepLine): Promise<boolean> {
   });
 }
 
-function logFileOf({ dataDir, logDir = null }: ServerPaths): string {
+function logFileOf(dataDir: string, logDir: string | null): string {
   if (logDir === null) return path.join(dataDir, 'zookeeper_server.out');
   return path.join(logDir, `zookeeper-${userInfo().username}-server-${hostname()}.out`);
 }

@@ -19,14 +19,12 @@ export class StepLine {
     process.stdout.write(`${start}${result}\n`);
   }
 
-  /** Ends the line with `failure` if `run` throws, so that the message has a line of its own. */
-  async guard<T>(failure: string, run: () => Promise<T>): Promise<T> {
-    try {
-      return await run();
-    } catch (error) {
+  /** Ends the line with `failure` if `work` rejects, so that the message has a line of its own. */
+  guard(failure: string, work: Promise<number>): Promise<number> {
+    return work.catch((error: unknown) => {
       this.end(failure);
       throw error;
-    }
+    });
   }
 
   /** Prints the reason on standard error, and returns the exit code. */

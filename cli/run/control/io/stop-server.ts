@@ -15,7 +15,7 @@ const EXPLAIN_AFTER_MS = 10_000;
  */
 export function stopServer(place: ServerPaths): Promise<number> {
   const line = new StepLine('Stopping zookeeper ... ');
-  return line.guard('FAILED', () => stop(place, line));
+  return line.guard('FAILED', stop(place, line));
 }
 
 async function stop(place: ServerPaths, line: StepLine): Promise<number> {
@@ -39,14 +39,13 @@ async function stop(place: ServerPaths, line: StepLine): Promise<number> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'EPERM') {
-      return line.fail(
-        'FAILED',
-        `Process ${pid} belongs to another user; run this as that user or root.`,
-      );
+      const remedy = 'run this as that user or root';
+      return line.fail('FAILED', `Process ${pid} belongs to another user; ${remedy}.`);
     }
     if (code !== 'ESRCH') return line.fail('FAILED', message);
   }
-  for (let waitedMs = 0; await isServer(pid, place); waitedMs += LOOK_INTERVAL_MS) {
+  for (let waitedMs = 0; ; waitedMs += LOOK_INTERVAL_MS) {
+    if ((await lookUpProcess(pid, place.configFile)).kind === 'ended') break;
     if (waitedMs === EXPLAIN_AFTER_MS) {
       process.stderr.write(`\nProcess ${pid} has not ended yet; waiting. Its log says why.\n`);
     }
@@ -55,8 +54,4 @@ async function stop(place: ServerPaths, line: StepLine): Promise<number> {
   await pidFile.remove(pid);
   line.end('STOPPED');
   return 0;
-}
-
-async function isServer(pid: number, { configFile }: ServerPaths): Promise<boolean> {
-  return (await lookUpProcess(pid, configFile)).kind !== 'ended';
 }

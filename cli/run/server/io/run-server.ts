@@ -52,11 +52,6 @@ const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Signals with which operators ask keepalived and the JVM for their state. */
 const DUMP_SIGNALS = ['SIGUSR1', 'SIGQUIT'] as const;
 
-/** Whether the server was started from a terminal, whose end also ends the server. */
-function hasTerminal(): boolean {
-  return [0, 1, 2].some((fd) => isatty(fd));
-}
-
 /**
  * Loads the built-in modules that `listen` and `closeUnaskedDebugger` would load later. Once a flag
  * of V8 has changed, their bytecode is rejected, and Node.js has to compile them.
@@ -90,8 +85,13 @@ async function serve(
   // A person reads the output of a plain `npm start`, even through the pipe of an IDE.
   const isNpmStart = source.kind === 'quickStart' && process.env['npm_lifecycle_event'] === 'start';
   const logFormat = options.logFormat ?? (process.stdout.isTTY || isNpmStart ? 'text' : 'json');
-  const level = readLogLevel();
-  if (level === null) return end(ExitCode.INVALID_INVOCATION);
+  let level: LogLevel;
+  try {
+    level = toLogLevel(process.env['OKAPI_LOG_LEVEL'] || 'info');
+  } catch (error) {
+    printError(`okapi: OKAPI_LOG_LEVEL: ${(error as Error).message}`);
+    return end(ExitCode.INVALID_INVOCATION);
+  }
   const serverLog = openLog(level, logFormat);
   const { log, output } = serverLog;
   setImmediate(closeUnaskedDebugger);
@@ -115,8 +115,8 @@ async function serve(
   });
   // Node.js undoes what `nohup` does: without a listener the end of a login would end the server.
   // Asked once: the terminal may be closed before the server serves.
-  const isAttached = hasTerminal();
-  if (isAttached) process.removeAllListeners('SIGHUP');
+  const hasTerminal = [0, 1, 2].some((fd) => isatty(fd));
+  if (hasTerminal) process.removeAllListeners('SIGHUP');
   else process.on('SIGHUP', (signal) => log.info({ signal }, 'signal ignored'));
   // The first process of a container ignores signals that it does not handle. Until the server
   // serves, there is nothing to write.
@@ -176,24 +176,12 @@ async function serve(
       process.off(signal, stopEarly);
       onceSignal(signal, stop);
     }
-    if (isAttached) process.once('SIGHUP', stop);
+    if (hasTerminal) process.once('SIGHUP', stop);
     if (logFormat === 'text') await welcome(server, { config, options }, serverLog);
   } catch (error) {
     const { message } = error as Error;
     printError(`okapi: ${explainSystemError(error as Error) ?? message}`);
     end(error instanceof ConfigError ? ExitCode.INVALID_INVOCATION : ExitCode.UNABLE_TO_START);
-  }
-}
-
-/**
- * Returns the level that OKAPI_LOG_LEVEL names. Null, with a message, if there is no such level.
- */
-function readLogLevel(): LogLevel | null {
-  try {
-    return toLogLevel(process.env['OKAPI_LOG_LEVEL'] || 'info');
-  } catch (error) {
-    printError(`okapi: OKAPI_LOG_LEVEL: ${(error as Error).message}`);
-    return null;
   }
 }
 

@@ -42,35 +42,19 @@ async function readConfig(
   source: ConfigSource,
   systemProperties: SystemProperties,
 ): Promise<ParsedConfig> {
-  switch (source.kind) {
-    case 'file':
-      return readConfigFile(source.path, systemProperties);
-    case 'arguments':
-      return configFromArguments(
-        source.arguments,
-        systemProperties,
-        await protectionsOfEnvironment(ENVIRONMENT),
-      );
-    case 'quickStart':
-      return quickStartConfig(systemProperties, await protectionsOfEnvironment(ENVIRONMENT));
+  if (source.kind === 'file') {
+    const file = source.path;
+    const text = await readFile(file)
+      .then(decodeText)
+      .catch(({ message }: Error) => {
+        const remedy = 'name an existing zoo.cfg, or omit it';
+        throw unreadableConfig(file, `cannot read ${file}: ${message}; ${remedy}`);
+      });
+    const ports = { disk: new FileDisk(), ...ENVIRONMENT };
+    return loadConfig({ file, text, systemProperties }, ports, parseConfig);
   }
-}
-
-async function readConfigFile(
-  file: string,
-  systemProperties: SystemProperties,
-): Promise<ParsedConfig> {
-  const text = await readConfigText(file);
-  const ports = { disk: new FileDisk(), ...ENVIRONMENT };
-  return loadConfig({ file, text, systemProperties }, ports, parseConfig);
-}
-
-async function readConfigText(path: string): Promise<string> {
-  try {
-    return decodeText(await readFile(path));
-  } catch (cause) {
-    const reason = (cause as Error).message;
-    const message = `cannot read ${path}: ${reason}; name an existing zoo.cfg, or omit it`;
-    throw unreadableConfig(path, message);
-  }
+  const protections = await protectionsOfEnvironment(ENVIRONMENT);
+  return source.kind === 'arguments'
+    ? configFromArguments(source.arguments, systemProperties, protections)
+    : quickStartConfig(systemProperties, protections);
 }

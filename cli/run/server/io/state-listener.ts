@@ -10,20 +10,11 @@ export type StateMessage = { readonly okapiState: ServerState };
  * NOTIFY_SOCKET, or `okapi start`, which opens a channel.
  */
 export function stateListener(log: Log): StateListener {
-  const listeners: StateListener[] = [];
-  if ((process.env['NOTIFY_SOCKET'] ?? '') !== '') {
-    const notifier = new ServiceNotifier({ log });
-    listeners.push((state) => notifier.report(state));
-  }
-  if (process.send !== undefined) listeners.push(sendState);
-  return (state) => {
-    for (const listener of listeners) listener(state);
+  const notifier = process.env['NOTIFY_SOCKET'] ? new ServiceNotifier({ log }) : null;
+  return (okapiState) => {
+    notifier?.report(okapiState);
+    // `okapi start` closes the channel when it has seen enough, or has been interrupted.
+    if (!process.connected) return;
+    process.send?.({ okapiState } satisfies StateMessage, undefined, undefined, () => {});
   };
-}
-
-function sendState(okapiState: ServerState): void {
-  // `okapi start` closes the channel when it has seen enough, or has been interrupted.
-  if (!process.connected) return;
-  const message: StateMessage = { okapiState };
-  process.send?.(message, undefined, undefined, () => {});
 }

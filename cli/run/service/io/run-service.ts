@@ -19,14 +19,7 @@ import { systemdUnit } from '../systemd-unit.ts';
 import { readUnitName } from '../unit-name.ts';
 import { findLinkedUnit, uninstallVip } from '../vip-service.ts';
 import { type WrittenDirectories, writtenDirectories } from '../written-directories.ts';
-import {
-  idsOf,
-  runId,
-  runProgram,
-  SYSTEM_SERVICES,
-  startsAtBoot,
-  type UserIds,
-} from './system-service.ts';
+import { idsOf, runId, runProgram, SYSTEM_SERVICES, startsAtBoot } from './system-service.ts';
 import { catchingSignals, VIP_SERVICES } from './vip-services.ts';
 
 const DEFAULT_NAME = 'okapi';
@@ -80,7 +73,9 @@ export const serviceInstall = defineCommand(serviceInstallText, async (args, con
       name,
       unit: unitOf,
       examine: async () => {
-        for (const place of places) await makeDirectory(place, ids);
+        for (const place of places) {
+          if (await makeDirectoryForOther(place)) await chown(place, ids.uid, ids.gid);
+        }
         return runProgram(process.execPath, [main, 'doctor', configFile], ids);
       },
       findOther: () => findOther(configFile, ports),
@@ -101,11 +96,7 @@ export const serviceInstall = defineCommand(serviceInstallText, async (args, con
  * Returns the real paths of the directories that the server writes to. `version-2`, and the
  * checkpoint in it, can be links to other disks.
  */
-async function realDirectories({
-  data,
-  audit,
-  config,
-}: WrittenDirectories): Promise<readonly string[]> {
+async function realDirectories({ data, audit, config }: WrittenDirectories): Promise<string[]> {
   const found = new Set<string>();
   for (const place of [...data, ...audit, ...config]) {
     found.add(await realpath(place).catch(() => path.resolve(place)));
@@ -126,11 +117,6 @@ async function ownerOf(directory: string): Promise<string> {
       `${directory} does not exist yet, so it has no owner; name the user of the server, as in --user zookeeper`,
     );
   }
-}
-
-/** Creates a directory for the user of the service, unless it exists. */
-async function makeDirectory(directory: string, { uid, gid }: UserIds): Promise<void> {
-  if (await makeDirectoryForOther(directory)) await chown(directory, uid, gid);
 }
 
 /** Describes a server that runs with this configuration; null if there is none. */

@@ -27,7 +27,7 @@ export function startsAtBoot(name: string): Promise<boolean> {
 }
 
 /** User and group that run a program. */
-export type UserIds = { readonly uid: number; readonly gid: number };
+type UserIds = { readonly uid: number; readonly gid: number };
 
 /**
  * Runs a program whose output the user sees. Resolves with its exit code.

@@ -35,10 +35,10 @@ export const VIP_SERVICES: VipMachine = {
     // Fails if the directory has other drop-ins.
     if (path.dirname(file).endsWith('.d')) await rmdir(path.dirname(file)).catch(() => undefined);
   },
-  systemctl: async (...args) => (await runDetached('systemctl', args)).exitCode,
+  systemctl: async (...args) => (await runDetached(args)).exitCode,
   show: async (unit) => {
     const args = ['show', `--property=${PROPERTIES}`, `${unit}.service`];
-    const { exitCode, output } = await runDetached('systemctl', args);
+    const { exitCode, output } = await runDetached(args);
     if (exitCode !== 0) {
       throw new CommandError(`systemctl show ${unit} failed with exit code ${exitCode}, see above`);
     }
@@ -67,12 +67,9 @@ export async function catchingSignals<T>(work: (signal: AbortSignal) => Promise<
   }
 }
 
-/** Runs a program in a session of its own. Its errors are printed if it fails. */
-async function runDetached(
-  program: string,
-  args: readonly string[],
-): Promise<{ readonly exitCode: number; readonly output: string }> {
-  const child = spawn(program, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+/** Runs `systemctl` in a session of its own. Its errors are printed if it fails. */
+async function runDetached(args: readonly string[]): Promise<{ exitCode: number; output: string }> {
+  const child = spawn('systemctl', args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors, [code]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

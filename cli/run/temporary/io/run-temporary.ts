@@ -76,16 +76,8 @@ export async function runTemporary(
   const login = { user: 'super', password: layout.auth.split(':').at(-1)! };
   const page = `http://${layout.members[0]!.address}/ui/`;
   const consoleLink = hasConsole ? await loginLink(page, login) : null;
-  print(
-    welcomeLines(layout, {
-      shell: SYSTEM_SHELL,
-      program,
-      members,
-      firstPort,
-      overriding,
-      consoleLink,
-    }),
-  );
+  const facts = { shell: SYSTEM_SHELL, program, members, firstPort, overriding, consoleLink };
+  print(welcomeLines(layout, facts));
   const idle = setInterval(() => {}, IDLE_MS);
   await stopped;
   clearInterval(idle);
@@ -95,10 +87,7 @@ export async function runTemporary(
 }
 
 /** @throws InvocationError */
-function readOptions(args: Arguments<typeof serverText>): {
-  memberCount: number | null;
-  firstPort: number | null;
-} {
+function readOptions(args: Arguments<typeof serverText>) {
   if (args.operands.length > 0) {
     throw new InvocationError(
       `--temporary makes its own configuration and directory; remove ${args.operands.join(' ')}, and use --first-port or -Dkey=value`,

@@ -49,13 +49,8 @@ export type TemporaryOptions = {
   readonly signal?: AbortSignal;
 };
 
-export type MemberState =
-  | ServerState
-  | {
-      readonly kind: 'ended';
-      /** As in `signal SIGKILL` or `exit code 2`. */
-      readonly cause: string;
-    };
+/** `cause` is as in `signal SIGKILL` or `exit code 2`. */
+export type MemberState = ServerState | { readonly kind: 'ended'; readonly cause: string };
 
 /** Limit for a start or an election, which take less than a second on an idle machine. */
 const WAIT_TIMEOUT_MS = 120_000;
@@ -304,9 +299,8 @@ async function choosePorts(
   const wanted = firstPort === null ? null : await reserved.range(firstPort, memberCount ?? 1);
   const clients = [...(wanted ?? (await reserved.anyRange(memberCount ?? 1)))];
   if (memberCount !== null) {
-    clients.push(
-      ...((await reserved.range(clients.at(-1)! + 1, 1)) ?? (await reserved.anyRange(1))),
-    );
+    const spare = (await reserved.range(clients.at(-1)! + 1, 1)) ?? (await reserved.anyRange(1));
+    clients.push(...spare);
   }
   const ports: ServerPorts[] = [];
   for (const client of clients) {

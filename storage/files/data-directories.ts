@@ -93,8 +93,8 @@ export async function findDataFiles(
   const inLogDir = await fileNames(logDir, disk);
   const inSnapDir = logDir === snapDir ? inLogDir : await fileNames(snapDir, disk);
   if (logDir !== snapDir) {
-    refuseOthers({ dir: logDir, names: inLogDir, prefix: 'snapshot.', what: 'a snapshot' });
-    refuseOthers({ dir: snapDir, names: inSnapDir, prefix: 'log.', what: 'a txn log' });
+    refuseOthers(logDir, inLogDir, 'snapshot.', 'a snapshot');
+    refuseOthers(snapDir, inSnapDir, 'log.', 'a txn log');
   }
   return {
     logs: dataFilesIn(logDir, inLogDir).logs,
@@ -107,19 +107,14 @@ async function fileNames(dir: string, disk: Disk): Promise<readonly string[]> {
   return entries.filter((entry) => entry.kind === 'file').map((entry) => entry.name);
 }
 
-function refuseOthers(check: {
-  readonly dir: string;
-  readonly names: readonly string[];
-  readonly prefix: string;
-  readonly what: string;
-}): void {
-  const other = check.names.find((name) => name.startsWith(check.prefix));
+function refuseOthers(dir: string, names: readonly string[], prefix: string, what: string): void {
+  const other = names.find((name) => name.startsWith(prefix));
   if (other === undefined) return;
   throw new RecoveryError({
     code: 'MIXED_DIRECTORIES',
-    file: `${check.dir}/${other}`,
+    file: `${dir}/${other}`,
     offset: null,
-    problem: `${check.what} is in the wrong directory`,
+    problem: `${what} is in the wrong directory`,
     remedy:
       'check whether dataDir and dataLogDir were changed or swapped, or move the file to the other directory',
   });

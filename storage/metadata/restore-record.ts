@@ -1,4 +1,11 @@
-import { INTEGER, nullable, objectOf, parseShaped, TEXT } from '../../lib/json-shape.ts';
+import {
+  INTEGER,
+  nullable,
+  objectOf,
+  parseShaped,
+  type Shaped,
+  TEXT,
+} from '../../lib/json-shape.ts';
 import { namesIn } from '../files/newest-data.ts';
 import type { Disk } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
@@ -9,20 +16,14 @@ import { optional, type Stored } from './stored.ts';
  * What a restore has written into a data directory. It writes the record first, as
  * `restore.pending`, with which no server starts, and renames it last, to `restore.done`.
  */
-export type RestoreRecord = {
-  readonly version: 1;
+export type RestoreRecord = Shaped<typeof RECORD>;
+const RECORD = objectOf({
+  version: (value): value is 1 => value === 1,
   /** The backup and the options that selected the state. */
-  readonly request: string;
-  /** File name of the snapshot. */
-  readonly snapshot: string;
-  /** First epoch of the new history, and the time at which the backup ends; null if it is exact. */
-  readonly history: { readonly epoch: number; readonly backupMs: number } | null;
-};
-
-const RECORD = objectOf<RestoreRecord>({
-  version: (value) => value === 1,
   request: TEXT,
+  /** File name of the snapshot. */
   snapshot: TEXT,
+  /** First epoch of the new history, and the time at which the backup ends; null if it is exact. */
   history: nullable(objectOf({ epoch: INTEGER, backupMs: INTEGER })),
 });
 

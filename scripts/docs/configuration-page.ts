@@ -135,14 +135,8 @@ function hasEffect({ status }: ConfigKey): boolean {
 function section(heading: string, keys: readonly ConfigKey[]): string {
   const cellsOf = (key: ConfigKey): string =>
     [rangeOf(key.type), defaultOf(key), key.meaning + note(key)].map(cell).join(' | ');
-  return [
-    `### ${heading}`,
-    '',
-    '| Key | Values | Default | Description |',
-    '| --- | --- | --- | --- |',
-    ...rows(keys, cellsOf),
-    '',
-  ].join('\n');
+  const head = '| Key | Values | Default | Description |\n| --- | --- | --- | --- |';
+  return `### ${heading}\n\n${head}\n${rows(keys, cellsOf)}`;
 }
 
 /** Omits what a key does in Apache ZooKeeper, unless the text says what applies instead. */
@@ -152,24 +146,17 @@ function ignoredSection(keys: readonly ConfigKey[]): string {
     if (isFamily || /;|always/.test(meaning)) return meaning;
     return status.kind === 'later' ? 'not implemented' : 'does not apply to Okapi';
   };
-  return [
-    '### Ignored keys',
-    '',
-    'These keys are accepted, but have no effect.',
-    '',
-    '| Key | Remark |',
-    '| --- | --- |',
-    ...rows(keys, (key) => cell(remarkOf(key))),
-    '',
-  ].join('\n');
+  const intro = '### Ignored keys\n\nThese keys are accepted, but have no effect.';
+  return `${intro}\n\n| Key | Remark |\n| --- | --- |\n${rows(keys, (key) => cell(remarkOf(key)))}`;
 }
 
 /** Returns one row for all keys whose other cells are equal. */
-function rows(keys: readonly ConfigKey[], cellsOf: (key: ConfigKey) => string): string[] {
-  return [...new Set(keys.map(cellsOf))].map((cells) => {
+function rows(keys: readonly ConfigKey[], cellsOf: (key: ConfigKey) => string): string {
+  const lines = [...new Set(keys.map(cellsOf))].map((cells) => {
     const names = keys.filter((it) => cellsOf(it) === cells).map(name);
-    return `| ${names.join(', ')} | ${cells} |`;
+    return `| ${names.join(', ')} | ${cells} |\n`;
   });
+  return lines.join('');
 }
 
 function name({ name, aliases = [] }: ConfigKey): string {

@@ -4,12 +4,9 @@ import { httpPage } from './http-page.ts';
 import { metricsPage } from './metrics-page.ts';
 
 /** The pages of docs/ that are generated from the code, and what renders them. */
-export const GENERATED_PAGES: readonly (readonly [
-  file: string,
-  render: () => string | Promise<string>,
-])[] = [
+export const GENERATED_PAGES = [
   ['reference/configuration.md', configurationPage],
   ['reference/cli.md', commandsPage],
   ['reference/http.md', httpPage],
   ['reference/metrics.md', metricsPage],
-];
+] as const;

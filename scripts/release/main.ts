@@ -16,14 +16,7 @@ const USAGE = `usage: npm run release -- [--out FOLDER] [--arch ARCH]... [--node
   --node  an unpacked Node.js of nodejs.org, in place of the copy in npm's registry
   --fast  compress little`;
 
-type Options = {
-  readonly out: string;
-  readonly arch?: readonly string[];
-  readonly node?: readonly string[];
-  readonly fast: boolean;
-};
-
-function readOptions(): Options {
+function readOptions() {
   try {
     return parseArgs({
       options: {
@@ -38,7 +31,8 @@ function readOptions(): Options {
   }
 }
 
-async function release({ out, arch, node = [], fast }: Options, work: string): Promise<void> {
+async function release(work: string): Promise<void> {
+  const { out, arch, node = [], fast } = readOptions();
   // These are missing on other systems, and should be reported before the download.
   for (const tool of ['dpkg-deb', 'readelf']) runTool(tool, ['--version']);
   const { version, config } = JSON.parse(await readFile('package.json', 'utf8'));
@@ -98,7 +92,7 @@ async function writeFiles(
 process.umask(0o022);
 const work = await mkdtemp(path.join(tmpdir(), 'okapi-release-'));
 try {
-  await release(readOptions(), work);
+  await release(work);
 } catch (error) {
   if (!(error instanceof ReleaseError)) throw error;
   process.stderr.write(`npm run release: ${error.message}\n`);

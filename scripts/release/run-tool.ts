@@ -4,11 +4,7 @@ import { spawnSync } from 'node:child_process';
 export class ReleaseError extends Error {}
 
 /** Runs a program, and returns its output. @throws ReleaseError if it is missing or fails */
-export function runTool(
-  program: string,
-  args: readonly string[],
-  { cwd = '.' }: { readonly cwd?: string } = {},
-): string {
+export function runTool(program: string, args: readonly string[], { cwd = '.' } = {}): string {
   // Bytecode is valid only for the options of V8 with which it was made. Some output is parsed.
   const env = { ...process.env, NODE_OPTIONS: undefined, LC_ALL: 'C' };
   const { error, status, stdout, stderr } = spawnSync(program, args, {

@@ -69,7 +69,9 @@ const BUGS: readonly PlantedBug[] = [
         };
       }),
     }),
-    found: /snapshots and logs are the data.*after a cleanup by age/,
+    // No snapshot replaces the removed logs. The check after the cleanup finds that, or a start does.
+    found:
+      /snapshots and logs are the data.*after a cleanup by age|RecoveryError.*txns are missing/,
   },
   {
     name: 'clients are answered before the log is durable',

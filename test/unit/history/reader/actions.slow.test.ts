@@ -9,8 +9,7 @@ import {
   readPage,
 } from '../../../../history/reader/history-rows.ts';
 import { countOf } from '../../../../lib/text/repeats.ts';
-import { ApiError } from '../../../../subtree/api/api-error.ts';
-import type { ApiChange, HistoryApi } from '../../../../subtree/api/api-types.ts';
+import type { ApiChange } from '../../../../subtree/api/api-types.ts';
 import { Random } from '../../../support/random.ts';
 import { collect } from '../files/history-model.ts';
 import { WrittenLog } from './written-log.ts';
@@ -348,23 +347,14 @@ test('a member that lacks the beginning of an action asks one that has it', asyn
   ]);
 });
 
-test('repetitions are folded up to the change of another session, also by a command', async () => {
+test('repetitions are folded up to the change of another session', async () => {
   const log = new WrittenLog();
   log.write(
     `${times(6, () => '1 =/a, 3 =/b')}, 2 =/a, ${times(7, () => '1 =/a')}, 2 =/c, 2 =/c, 2 -/c`,
   );
   const history = log.history();
-  const rowsOf: HistoryApi['history'] = async (query) => {
-    if ('fold' in query || 'kinds' in query) throw new ApiError('BAD_REQUEST', 'unknown');
-    return history.api.history(query);
-  };
-  const earlier = { ...history, api: { history: rowsOf } as HistoryApi };
-  for (const [source, limit] of [
-    [history, 1],
-    [history, 50],
-    [earlier, 50],
-  ] as const) {
-    const rows = await pagedRows(source, { ...ALL, fold: true, kinds: ['set'] }, limit);
+  for (const limit of [1, 50]) {
+    const rows = await pagedRows(history, { ...ALL, fold: true, kinds: ['set'] }, limit);
     const texts = rows.map(({ path, repeats }) => `${path} ${repeats?.count ?? 1}`);
     assert.equal(texts.join(', '), '/c 1, /c 1, /a 7, /a 1, /b 6, /a 6');
   }

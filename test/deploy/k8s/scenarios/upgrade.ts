@@ -7,6 +7,8 @@ import { resize } from './scale.ts';
 
 /** These objects must survive, with their names. */
 const KEPT = 'statefulsets,services,persistentvolumeclaims';
+/** Without it, the last release cannot resume new sessions; see the changelog. */
+const FOR_ROLLBACK = 'config.apacheSessionPasswords=true';
 
 export async function changeSetting(stage: Stage): Promise<void> {
   const { release, current } = stage;
@@ -24,7 +26,7 @@ export async function upgradeThree(stage: Stage): Promise<void> {
   const { release, current } = stage;
   const old = await stage.loadRelease(LAST_RELEASE.commit);
   await stage.install(old);
-  await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current, FOR_ROLLBACK));
   await resize(stage, 5);
   await resize(stage, 3);
   const goBack = (): Promise<void> => release.upgrade({ ...current, tag: old.tag });
@@ -35,7 +37,7 @@ export async function upgradeAndRollBack(stage: Stage): Promise<void> {
   const { namespace, release, current } = stage;
   const old = await stage.loadRelease(LAST_RELEASE.commit);
   await stage.install(old);
-  await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current, FOR_ROLLBACK));
   const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
   await roll(stage, 'roll back chart and image', rollBack, { to: old });
 }

@@ -1,5 +1,3 @@
-import { asBuffer } from '../../lib/as-buffer.ts';
-import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { decodeInt, encodeLong } from '../../protocol/quorum-bodies.ts';
@@ -111,10 +109,8 @@ export class HandOver {
   }
 
   /** Handles the reply of a learner whose clients wait: 1 if it could lead, else 0. */
-  onAnswer(learner: LearnerHandler, { data }: QuorumPacket): void {
-    if (this.#answers.get(learner) === null) {
-      this.#answers.set(learner, decodeInt(asBuffer(data)) !== 0);
-    }
+  onAnswer(learner: LearnerHandler, data: Buffer | null): void {
+    if (this.#answers.get(learner) === null) this.#answers.set(learner, decodeInt(data) !== 0);
   }
 
   /**

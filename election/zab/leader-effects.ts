@@ -171,28 +171,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
   activate(proposal: P, designatedLeader: ServerId): void;
   /** A request whose preparation has not begun when its learner is closed must be dropped. */
   onRequest(learner: LearnerHandler, request: LearnerRequest, ids: readonly Id[]): void;
-  /**
-   * Checks whether a session is alive. The driver replies with the learner's `revalidated`, and
-   * with `leased` for `LEASE_QUESTION`.
-   */
-  onRevalidate(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
-  /** Reports that a follower has answered a PING. This may change `LearnerHandler.isMemoryLow`. */
-  onPingAnswered(): void;
-  onTouched(sessionId: Int64, timeoutMs: number): void;
-  /** Reports that a session's client has stayed connected to a learner while the leader changed. */
-  onStayed(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
-  /** Reports the number of a learner's clients; −1 if it accepts none. */
-  onClientCount(learner: LearnerHandler, count: number): void;
-  /** Handles the data of a learner's PROFILE packet. */
-  onProfile(learner: LearnerHandler, data: Buffer | null): void;
-  /** Reports that NEWLEADER is the next packet for a learner, unless the driver sends SECRETS. */
-  onHistorySent(learner: LearnerHandler): void;
-  /** Handles the data of a learner's SECRETS. Throws a QuorumPacketError if it is invalid. */
-  onSecrets(learner: LearnerHandler, data: Buffer | null): void;
   /** Returns what a learner that begins to serve clients may forward. */
   capabilities(): LeaderCapabilities;
-  /** Reports that a learner has the history, and serves clients from now on. */
-  onActive(learner: LearnerHandler, joined: 'at the start' | 'later'): void;
   /** Calls `run` when the requests whose preparation has begun are proposed. */
   whenProposed(run: () => void): void;
   /** Returns whether all requests that this server has received have results. */

@@ -1,17 +1,10 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
-import { asBuffer } from '../../lib/as-buffer.ts';
 import { Fifo } from '../../lib/fifo.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
-import {
-  decodeInt,
-  decodeRelayedObservers,
-  type LearnerRequest,
-  visitTouched,
-} from '../../protocol/quorum-bodies.ts';
+import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
 import { firstZxidOf, isBeyondEpoch, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
@@ -32,9 +25,15 @@ import {
   type QuorumFailure,
 } from './leader-effects.ts';
 import { LeaderStart } from './leader-start.ts';
-import { LearnerHandler, type LearnerInfo, type LearnerMaster } from './learner-handler.ts';
+import {
+  LearnerHandler,
+  type LearnerInfo,
+  type LearnerMaster,
+  type MasterSide,
+} from './learner-handler.ts';
 import { PendingSyncs } from './pending-syncs.ts';
 import { type EnsembleChange, QuorumInForce } from './quorum-in-force.ts';
+import { SideProtocols } from './side-protocols.ts';
 import { WitnessCalls } from './witness-calls.ts';
 
 /**
@@ -46,6 +45,7 @@ import { WitnessCalls } from './witness-calls.ts';
  * learners are therefore not considered silent for that time.
  */
 export class Leader<P extends LeaderProposal> implements LearnerMaster {
+  readonly side: MasterSide = new SideProtocols();
   /** Planned end of this leader. `start` begins it. */
   readonly handOver: HandOver;
   readonly #options: LeaderOptions;
@@ -112,6 +112,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       },
       cancelled: (why) => this.#effects.handOverCancelled(why),
     });
+    this.side.on('HANDOVER', (learner, data) => this.handOver.onAnswer(learner, data));
     this.#pendingSyncs = new PendingSyncs({
       ask: () => this.#askFollowers(),
       answer: (waiter) => {
@@ -500,13 +501,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   }
 
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void {
-    // What this learner lacks is withdrawn now, because its synchronization can take long.
-    if (this.isEstablished) this.#effects.capabilities();
     this.#start.onEpochAck(learner, currentEpoch);
-  }
-
-  onHistorySent(learner: LearnerHandler): void {
-    this.#effects.onHistorySent(learner);
   }
 
   onNewLeaderAck(learner: LearnerHandler): void {
@@ -530,7 +525,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (learner.state !== 'synchronized') return;
     learner.activate(this.#effects.capabilities());
     this.#witnesses.update();
-    this.#effects.onActive(learner, 'later');
+    this.side.emit('active', learner, null);
+    this.side.emit('joined', learner, null);
   }
 
   onAck(learner: LearnerHandler, zxid: Zxid): void {
@@ -549,32 +545,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (this.isEstablished) this.#effects.onRequest(learner, request, ids);
   }
 
-  onRevalidate(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void {
-    this.#effects.onRevalidate(learner, sessionId, timeoutMs);
-  }
-
   onPingAnswered(learner: LearnerHandler): void {
     this.#heartbeat.onAnswered(learner);
-    this.#effects.onPingAnswered();
     this.#countPings();
-  }
-
-  onTouched(sessionId: Int64, timeoutMs: number): void {
-    this.#effects.onTouched(sessionId, timeoutMs);
-  }
-
-  onOther(learner: LearnerHandler, packet: QuorumPacket): void {
-    if (packet.type === PacketType.HANDOVER) this.handOver.onAnswer(learner, packet);
-    const data = asBuffer(packet.data);
-    if (packet.type === PacketType.CLIENTS) this.#effects.onClientCount(learner, decodeInt(data));
-    if (packet.type === PacketType.PROFILE) this.#effects.onProfile(learner, data);
-    if (packet.type === PacketType.SECRETS) this.#effects.onSecrets(learner, data);
-    if (packet.type === PacketType.CAPABILITIES) {
-      learner.relayed = decodeRelayedObservers(data);
-      this.#effects.capabilities();
-    }
-    if (packet.type !== PacketType.STAYED) return;
-    visitTouched(data, (id, timeoutMs) => this.#effects.onStayed(learner, id, timeoutMs));
   }
 
   wake(learner: LearnerHandler): void {
@@ -597,7 +570,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     for (const learner of this.#learners.all) {
       if (learner.state !== 'synchronized') continue;
       learner.activate(this.#effects.capabilities());
-      this.#effects.onActive(learner, 'at the start');
+      this.side.emit('active', learner, null);
     }
     this.#witnesses.onEstablished();
     this.#heartbeat.onEstablished();

@@ -44,6 +44,16 @@ export type Rejection = {
   readonly historyEpoch: number;
 };
 
+/** What a learner tells its leader in the reply to each PING. */
+export type PingReport = {
+  /** The sessions of this server's clients that were active since the last report. */
+  readonly touched: readonly TouchedSession[];
+  /** Whether this server has too little memory for more data. */
+  readonly isMemoryLow: boolean;
+  /** How long this server has lately waited for its disk, in ms; null to report nothing. */
+  readonly diskWaitMs: number | null;
+};
+
 /**
  * Operations that a learner requests from its driver. A write is durable when its completion is
  * reported, for example by `onAcceptedEpochWritten`. Whenever the machine stops, the history on
@@ -87,36 +97,8 @@ export interface LearnerEffects {
   configure(text: Buffer | null): void;
   /** Starts serving clients, because the state is up to date. */
   serve(): void;
-  /** Returns the sessions of this server's clients that were active since the last call. */
-  takeTouched(): readonly TouchedSession[];
-  /** Reports that the reply to a PING was sent, with the sessions of `takeTouched`. */
-  onReported(): void;
-  /** Returns whether this server has too little memory for more data. The leader receives it. */
-  isMemoryLow(): boolean;
-  /** Returns how long this server has lately waited for its disk, in ms; null to report nothing. */
-  diskWaitMs(): number | null;
-  onRevalidated(sessionId: Int64, valid: boolean): void;
-  /** Handles the answer to the oldest `askForLease`; `ageMs` as in `encodeLeaseAnswer`. */
-  onLeased(ageMs: number | null): void;
-  /**
-   * Handles a step of a hand-over: null before it, when the requests of clients must wait; then the
-   * sid of the next leader, or −1 if the present one leads on.
-   */
-  onHandOver(next: Int64 | null): void;
-  /**
-   * Handles a question for the number of this server's clients: null; or how many of them may stay.
-   */
-  onClientBalance(target: number | null): void;
-  /** Reports that `leaderCapabilities` of the learner have changed. */
-  onCapabilities(): void;
-  /** Handles the data of a PROFILE packet. */
-  onProfile(data: Buffer | null): void;
-  /** Handles the data of a SECRETS packet. Throws a QuorumPacketError if it is invalid. */
-  onSecrets(data: Buffer | null): void;
-  /** Reports that the client of a session has connected to another server. */
-  onMoved(sessionId: Int64): void;
-  /** Completes the oldest pending sync. */
-  onSynced(): void;
+  /** Returns what the reply to a PING reports. The side protocols get the PING after the reply. */
+  report(): PingReport;
   /**
    * Reports that this server's history and the leader's are from different ensembles. `ended`
    * follows.

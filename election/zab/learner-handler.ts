@@ -3,7 +3,6 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
-import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   fromCapabilityBits,
@@ -15,16 +14,11 @@ import {
   decodeEpochAck,
   decodeLearnerInfo,
   decodeRequest,
-  decodeRevalidate,
   encodeLeaderCapabilities,
   encodeLeaderInfo,
-  encodeLeaseAnswer,
   encodeLong,
-  encodeRevalidated,
   type LearnerRequest,
   PROTOCOL_VERSION,
-  type RelayedObserver,
-  visitTouched,
 } from '../../protocol/quorum-bodies.ts';
 import {
   encodePacket,
@@ -37,6 +31,7 @@ import { formatLineage, type Lineage } from '../membership/lineage.ts';
 import { type ServerId, serverIdFromInt64 } from '../membership/server-id.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { type LearnerItem, LearnerQueue } from './learner-queue.ts';
+import type { SidePacket, SideProtocols } from './side-protocols.ts';
 
 /** Content of a learner's first packet. */
 export type LearnerInfo = {
@@ -74,35 +69,41 @@ export type LearnerState =
   | 'active'
   | 'closed';
 
+/** Steps of a learner's connection for which side protocols can register. They have no data. */
+type LearnerEvent =
+  /** ACKEPOCH has shown the learner's capabilities. Its synchronization has not begun. */
+  | 'accepted'
+  /** The learner's queue has its history. NEWLEADER follows what the handlers send. */
+  | 'history sent'
+  /** A leader has sent UPTODATE; 'joined' follows if it was established before. */
+  | 'active'
+  | 'joined'
+  /** An observer master has lost or refused the learner. */
+  | 'closed';
+
+/** The side protocols of a leader or an observer master. Only SECRETS precedes NEWLEADER's ACK. */
+export type MasterSide = SideProtocols<[from: LearnerHandler, data: Buffer | null], LearnerEvent>;
+
 /**
  * Receives the events of a LearnerHandler. The name is Apache's, for a server that serves learners.
  * Events only occur in the state that they belong to. A packet that does not fit the state closes
  * the connection.
  */
 export interface LearnerMaster {
+  readonly side: MasterSide;
   onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void;
   /**
    * `currentEpoch` is −1 if the learner had accepted this epoch before. It is then no vote for this
    * leader.
    */
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void;
-  /** The learner's queue has its history, and NEWLEADER follows. */
-  onHistorySent(learner: LearnerHandler): void;
   onNewLeaderAck(learner: LearnerHandler): void;
   /** The learner has `zxid` and all earlier transactions on disk. */
   onAck(learner: LearnerHandler, zxid: Zxid): void;
   /** A client's request. Its body is a view of received bytes, which do not change. */
   onRequest(learner: LearnerHandler, request: LearnerRequest, ids: readonly Id[]): void;
-  /**
-   * The learner asks whether a session is alive; the reply is `revalidated`. The learner serves the
-   * session's client from now on. For `LEASE_QUESTION`, the reply is `leased`.
-   */
-  onRevalidate(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
-  onTouched(sessionId: Int64, timeoutMs: number): void;
   /** A follower has answered a PING; see `answeredPing`. */
   onPingAnswered(learner: LearnerHandler): void;
-  /** A packet of Okapi's own, or of a later version. Only SECRETS can precede NEWLEADER's ACK. */
-  onOther(learner: LearnerHandler, packet: QuorumPacket): void;
   /** The learner's queue is not empty. */
   wake(learner: LearnerHandler): void;
   /** The learner has sent an invalid packet. */
@@ -124,10 +125,7 @@ export class LearnerHandler {
   #sid: ServerId | null = null;
   /** Zxid of the learner's last transaction, from ACKEPOCH. */
   #lastZxid: Zxid = INT64_MINUS_ONE;
-  #capabilities: LearnerCapabilities = fromCapabilityBits(LEARNER_BITS, 0);
-  #keeper: KeeperCapabilities | null = null;
-  /** The observers that this follower serves, as it has last reported them. */
-  relayed: readonly RelayedObserver[] = [];
+  #capabilities: LearnerCapabilities = NOT_ANNOUNCED;
   #reportedProgress: string | null = null;
   #epoch = 0;
   #silentHalfTicks = 0;
@@ -202,9 +200,9 @@ export class LearnerHandler {
     return this.#state === 'active' && silent <= 2 && this.#unansweredHalfTicks - silent >= 2;
   }
 
-  /** The part of `capabilities` for ClickHouse; null before ACKEPOCH. */
-  get keeper(): KeeperCapabilities | null {
-    return this.#keeper;
+  /** Whether ACKEPOCH was received, also after the connection is closed. */
+  get hasAcceptedEpoch(): boolean {
+    return this.#capabilities !== NOT_ANNOUNCED;
   }
 
   /** Whether the learner has read or reported a part of its history within the last two ticks. */
@@ -290,7 +288,7 @@ export class LearnerHandler {
         break;
       case 'synchronizing':
         if (packet.type === PacketType.PROGRESS) this.#onProgress(packet);
-        else if (packet.type === PacketType.SECRETS) this.#master.onOther(this, packet);
+        else if (packet.type === PacketType.SECRETS) this.#passOn(packet);
         else this.#onNewLeaderAck(packet);
         break;
       case 'synchronized':
@@ -349,7 +347,7 @@ export class LearnerHandler {
 
   /** Ends the history with the encoded NEWLEADER. */
   endHistory(newLeader: Buffer): void {
-    this.#master.onHistorySent(this);
+    this.#master.side.emit('history sent', this, null);
     this.send(newLeader);
   }
 
@@ -371,30 +369,15 @@ export class LearnerHandler {
     );
   }
 
-  /** Tells a learner that serves clients of a change of the capabilities, if it concerns it. */
-  updateCapabilities(capabilities: LeaderCapabilities): void {
-    if (this.#state !== 'active' || this.#keeper?.keeper === 'none') return;
-    const data = encodeLeaderCapabilities(capabilities);
-    this.send(encodePacket(PacketType.CAPABILITIES, INT64_MINUS_ONE, data));
-  }
-
-  /** Replies whether a session is alive. */
-  revalidated(sessionId: Int64, isValid: boolean): void {
-    if (this.#state === 'closed') return;
-    const answer = encodeRevalidated(sessionId, isValid);
-    this.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, answer));
-  }
-
-  /** Answers a question for the leader's lease; `ageMs` as in `encodeLeaseAnswer`. */
-  leased(ageMs: number | null): void {
-    if (this.#state === 'closed') return;
-    this.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, encodeLeaseAnswer(ageMs)));
+  /** Sends a packet of a side protocol, which the learner must know. */
+  tell(type: SidePacket, data: Buffer | null): void {
+    if (this.#state !== 'closed') this.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
   }
 
   /** Tells the learner that a client of its has connected to another server. */
   sessionMoved(sessionId: Int64): void {
     if (this.#state !== 'active' || !this.#capabilities.knowsHandOver) return;
-    this.send(encodePacket(PacketType.MOVED, INT64_MINUS_ONE, encodeLong(sessionId)));
+    this.tell('MOVED', encodeLong(sessionId));
   }
 
   /** Closes this side. No packet is handled or sent afterwards. */
@@ -493,8 +476,8 @@ export class LearnerHandler {
     this.#lastZxid = packet.zxid;
     const ack = decodeEpochAck(asBuffer(packet.data));
     this.#capabilities = ack;
-    this.#keeper = { keeper: ack.keeper, largeMultis: ack.largeMultis };
     this.#state = 'accepted';
+    this.#master.side.emit('accepted', this, null);
     this.#master.onEpochAck(this, ack.currentEpoch);
   }
 
@@ -524,27 +507,22 @@ export class LearnerHandler {
         this.#onAck(packet.zxid);
         break;
       case PacketType.PING:
-        visitTouched(asBuffer(packet.data), (id, timeoutMs) =>
-          this.#master.onTouched(id, timeoutMs),
-        );
         this.#unansweredHalfTicks = 0;
         this.#isMemoryLow = reportsLowMemory(packet);
         this.#diskWaitMs = reportedDiskWaitMs(packet);
+        // The sessions in the data count as active before the answer confirms the leader.
+        this.#passOn(packet);
         this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
         if (!this.isObserver) this.#master.onPingAnswered(this);
         break;
       case PacketType.PROGRESS:
         this.#acks.stalledHalfTicks = 0;
         break;
-      case PacketType.REVALIDATE:
-        this.#onRevalidate(packet);
-        break;
       case PacketType.REQUEST:
         this.#master.onRequest(this, decodeRequest(asBuffer(packet.data)), packet.authinfo ?? []);
         break;
       default:
-        // As in Apache's server, unknown packets of later versions do not close the connection.
-        this.#master.onOther(this, packet);
+        this.#passOn(packet);
     }
   }
 
@@ -556,12 +534,12 @@ export class LearnerHandler {
     this.#master.onAck(this, zxid);
   }
 
-  #onRevalidate(packet: QuorumPacket): void {
-    const { id, timeoutMs } = decodeRevalidate(asBuffer(packet.data));
-    this.#master.onRevalidate(this, id, timeoutMs);
+  #passOn({ type, data }: QuorumPacket): void {
+    this.#master.side.emit(type, this, asBuffer(data));
   }
 }
 
+const NOT_ANNOUNCED: LearnerCapabilities = fromCapabilityBits(LEARNER_BITS, 0);
 /** Longest part of a learner's report that is logged. */
 const MAX_REPORT_BYTES = 200;
 const PROGRESS: Buffer = encodePacket(PacketType.PROGRESS, INT64_MINUS_ONE, null);

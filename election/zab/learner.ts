@@ -1,5 +1,4 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
@@ -8,19 +7,13 @@ import { NO_KEEPER } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
 import {
-  decodeInt,
   decodeLeaderCapabilities,
   decodeLeaderLineage,
-  decodeLeaseAge,
-  decodeLong,
-  decodeRevalidated,
   decodeSilenceLimit,
   encodeEpochAck,
   encodeLearnerInfo,
   encodeRequest,
-  encodeRevalidate,
   encodeTouched,
-  LEASE_QUESTION,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
@@ -33,6 +26,7 @@ import { invalidPacket } from './invalid-packet.ts';
 import { LeaderLineage } from './leader-lineage.ts';
 import type { LearnerEffects, LearnerOptions, Rejection } from './learner-effects.ts';
 import { ReceivedHistory } from './received-history.ts';
+import { type SidePacket, SideProtocols } from './side-protocols.ts';
 import { LeaderSilence } from './silence.ts';
 import { CANNOT_TRUNCATE } from './sync-plan.ts';
 import { SyncProgress } from './sync-progress.ts';
@@ -96,6 +90,8 @@ const SYNCHRONIZING: ReadonlySet<State> = new Set([
  * it loads its database from disk.
  */
 export class Learner {
+  /** Receives packets while this server serves; SECRETS from the start of the history on. */
+  readonly side: SideProtocols<[data: Buffer | null]> = new SideProtocols();
   /** The driver reports here how far it is with `truncate`, or with storing a snapshot. */
   readonly progress: SyncProgress = new SyncProgress();
   readonly #options: LearnerOptions;
@@ -276,26 +272,9 @@ export class Learner {
     this.#effects.send(encodeQuorumPacket(packet));
   }
 
-  /**
-   * Asks the leader whether the session of a connecting client is alive. The reply is
-   * `onRevalidated`.
-   */
-  revalidate(sessionId: Int64, timeoutMs: number): void {
-    assert(this.#state === 'serving', 'only a serving learner may revalidate sessions');
-    const data = encodeRevalidate(sessionId, timeoutMs);
-    this.#effects.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, data));
-  }
-
-  /** Asks the leader for its lease. The reply is `onLeased`. */
-  askForLease(): void {
-    this.revalidate(LEASE_QUESTION, 0);
-  }
-
-  /** Sends a packet of Okapi's own, to a leader that knows it. */
-  tell(
-    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'CAPABILITIES' | 'SECRETS',
-    data: Buffer,
-  ): void {
+  /** Sends a packet of a side protocol, which the leader must know. */
+  tell(type: SidePacket, data: Buffer): void {
+    if (this.#state === 'ended') return;
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
   }
 
@@ -339,7 +318,7 @@ export class Learner {
     // Secrets count only from a leader whose history this server has accepted.
     const hasHistory = this.#state !== 'identifying' && this.#state !== 'accepted';
     if (packet.type === PacketType.SECRETS && hasHistory) {
-      this.#effects.onSecrets(asBuffer(packet.data));
+      this.side.emit(packet.type, asBuffer(packet.data));
       return;
     }
     switch (this.#state) {
@@ -552,48 +531,26 @@ export class Learner {
 
   #onServing(packet: QuorumPacket): void {
     switch (packet.type) {
-      case PacketType.PING:
+      case PacketType.PROPOSAL:
+      case PacketType.COMMIT:
+      case PacketType.COMMITANDACTIVATE:
+      case PacketType.INFORM:
+      case PacketType.INFORMANDACTIVATE:
+        this.#history.onPacket(packet);
+        return;
+      case PacketType.PING: {
         this.#stepBytes = Number.NEGATIVE_INFINITY;
         this.#silence.setLimit(decodeSilenceLimit(asBuffer(packet.data)));
-        this.#effects.send(
-          encodePingReply(packet.zxid, encodeTouched(this.#effects.takeTouched()), {
-            isMemoryLow: this.#effects.isMemoryLow(),
-            diskWaitMs: this.#effects.diskWaitMs(),
-          }),
-        );
-        this.#effects.onReported();
-        break;
-      case PacketType.REVALIDATE: {
-        const data = asBuffer(packet.data);
-        const { id, valid } = decodeRevalidated(data);
-        if (equalInt64(id, LEASE_QUESTION)) this.#effects.onLeased(decodeLeaseAge(data));
-        else this.#effects.onRevalidated(id, valid);
+        const report = this.#effects.report();
+        this.#effects.send(encodePingReply(packet.zxid, encodeTouched(report.touched), report));
         break;
       }
-      case PacketType.SYNC:
-        this.#effects.onSynced();
-        break;
-      case PacketType.HANDOVER:
-        this.#effects.onHandOver(packet.data === null ? null : decodeLong(asBuffer(packet.data)));
-        break;
-      case PacketType.CLIENTS:
-        this.#effects.onClientBalance(
-          packet.data === null ? null : decodeInt(asBuffer(packet.data)),
-        );
-        break;
       case PacketType.CAPABILITIES:
         this.#leaderCapabilities = decodeLeaderCapabilities(asBuffer(packet.data));
-        this.#effects.onCapabilities();
-        break;
-      case PacketType.PROFILE:
-        this.#effects.onProfile(asBuffer(packet.data));
-        break;
-      case PacketType.MOVED:
-        this.#effects.onMoved(decodeLong(asBuffer(packet.data)));
         break;
       default:
-        this.#history.onPacket(packet);
     }
+    this.side.emit(packet.type, asBuffer(packet.data));
   }
 
   #enter(state: State): void {

@@ -1,24 +1,25 @@
 import type { Int64 } from 'jute-ts';
-import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
-import {
-  informOfChange,
-  type LearnerRequest,
-  type RelayedObserver,
-} from '../../protocol/quorum-bodies.ts';
+import { informOfChange, type LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { Lineage } from '../membership/lineage.ts';
-import { serverIdToInt64, toServerId } from '../membership/server-id.ts';
+import { toServerId } from '../membership/server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';
-import { LearnerHandler, type LearnerInfo, type LearnerMaster } from './learner-handler.ts';
+import {
+  LearnerHandler,
+  type LearnerInfo,
+  type LearnerMaster,
+  type MasterSide,
+} from './learner-handler.ts';
+import { SideProtocols } from './side-protocols.ts';
 
 export type ObserverMasterOptions = Pick<
   LeaderOptions,
@@ -44,29 +45,11 @@ export type ObserverMasterOptions = Pick<
   readonly queueLimitBytes: number;
 };
 
-/**
- * Operations that an ObserverMaster requests from its driver. They are those of a leader, except
- * that only the leader can check sessions.
- */
+/** Operations that an ObserverMaster requests from its driver. */
 export type ObserverMasterEffects = Pick<
   LeaderEffects<LeaderProposal>,
-  | 'examineLog'
-  | 'beginSnapshot'
-  | 'onRequest'
-  | 'onTouched'
-  | 'onHistorySent'
-  | 'onSecrets'
-  | 'wake'
-  | 'close'
-> & {
-  /**
-   * Asks the leader whether a session is alive. The driver replies with the observer's
-   * `revalidated`.
-   */
-  revalidate(observer: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
-  /** Called when `relayed` has changed. */
-  onRelayed(): void;
-};
+  'examineLog' | 'beginSnapshot' | 'onRequest' | 'wake' | 'close'
+>;
 
 /**
  * Serves observers on a follower, to reduce the load of the leader. It sends committed transactions
@@ -74,6 +57,7 @@ export type ObserverMasterEffects = Pick<
  * exists while the server follows one leader.
  */
 export class ObserverMaster implements LearnerMaster {
+  readonly side: MasterSide = new SideProtocols();
   readonly #options: ObserverMasterOptions;
   readonly #effects: ObserverMasterEffects;
   readonly #window: CommittedLog;
@@ -137,11 +121,8 @@ export class ObserverMaster implements LearnerMaster {
     return [...this.#observers].filter(({ isForwarding }) => isForwarding).length;
   }
 
-  /** What the leader must know of the observers. */
-  get relayed(): readonly RelayedObserver[] {
-    return [...this.#observers].flatMap(({ sid, keeper }) =>
-      sid === null || keeper === null ? [] : [{ sid: serverIdToInt64(sid), ...keeper }],
-    );
+  get observers(): ReadonlySet<LearnerHandler> {
+    return this.#observers;
   }
 
   // -- connections --------------------------------------------------------------------------------
@@ -155,10 +136,6 @@ export class ObserverMaster implements LearnerMaster {
     const observer = new LearnerHandler(this);
     this.#observers.add(observer);
     return observer;
-  }
-
-  onOther(observer: LearnerHandler, { type, data }: QuorumPacket): void {
-    if (type === PacketType.SECRETS) this.#effects.onSecrets(observer, asBuffer(data));
   }
 
   /** See `Leader.onPacket`. */
@@ -211,17 +188,6 @@ export class ObserverMaster implements LearnerMaster {
     this.#forward(observer, SYNC);
   }
 
-  /** Passes on that `leaderCapabilities` of the options have changed. */
-  onCapabilities(): void {
-    for (const observer of this.#observers)
-      observer.updateCapabilities(this.#options.leaderCapabilities);
-  }
-
-  /** Passes on that a session has left this server and its observers, or is about to end. */
-  onMoved(sessionId: Int64): void {
-    for (const observer of this.#observers) observer.sessionMoved(sessionId);
-  }
-
   /** Disconnects all observers, because this server has stopped following. */
   end(why: string): void {
     for (const observer of this.#observers) this.refuse(observer, why);
@@ -265,13 +231,8 @@ export class ObserverMaster implements LearnerMaster {
   }
 
   onEpochAck(observer: LearnerHandler): void {
-    this.#effects.onRelayed();
     this.#ahead.add(observer);
     this.#beginInTime(observer);
-  }
-
-  onHistorySent(observer: LearnerHandler): void {
-    this.#effects.onHistorySent(observer);
   }
 
   onNewLeaderAck(observer: LearnerHandler): void {
@@ -287,16 +248,8 @@ export class ObserverMaster implements LearnerMaster {
     this.#effects.onRequest(observer, request, ids);
   }
 
-  onRevalidate(observer: LearnerHandler, sessionId: Int64, timeoutMs: number): void {
-    this.#effects.revalidate(observer, sessionId, timeoutMs);
-  }
-
   onPingAnswered(): void {
     // Observers are not part of a quorum, so their answers do not confirm a leader.
-  }
-
-  onTouched(sessionId: Int64, timeoutMs: number): void {
-    this.#effects.onTouched(sessionId, timeoutMs);
   }
 
   wake(observer: LearnerHandler): void {
@@ -336,7 +289,7 @@ export class ObserverMaster implements LearnerMaster {
   #forget(observer: LearnerHandler): void {
     observer.close();
     this.#observers.delete(observer);
-    if (observer.keeper !== null) this.#effects.onRelayed();
+    this.side.emit('closed', observer, null);
     this.#ahead.delete(observer);
     this.#sync.forget(observer);
   }

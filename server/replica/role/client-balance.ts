@@ -1,9 +1,6 @@
-import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
+import type { LearnerHandler, MasterSide } from '../../../election/zab/learner-handler.ts';
 import type { Timer } from '../../../lib/clock.ts';
-import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
-import { PacketType } from '../../../protocol/packet-type.ts';
-import { encodeInt } from '../../../protocol/quorum-bodies.ts';
-import { encodePacket } from '../../../protocol/quorum-packet.ts';
+import { decodeInt, encodeInt } from '../../../protocol/quorum-bodies.ts';
 import type { BalancedClients } from '../../clients/connection/client-moves.ts';
 import type { Clock } from '../../ports.ts';
 
@@ -20,6 +17,9 @@ export type ClientBalanceParts = {
   readonly sid: number;
   readonly clients: BalancedClients;
   readonly learners: () => Iterable<LearnerHandler>;
+  readonly side: MasterSide;
+  /** Whether clients move after a member has joined, without a request of the operator. */
+  readonly isAutomatic: boolean;
   readonly clock: Clock;
 };
 
@@ -41,6 +41,8 @@ export class ClientBalance {
 
   constructor(parts: ClientBalanceParts) {
     this.#parts = parts;
+    parts.side.on('CLIENTS', (learner, data) => this.#onCount(learner, decodeInt(data)));
+    if (parts.isAutomatic) parts.side.on('joined', () => this.#onJoined());
   }
 
   /** Asks all members for their clients, and then moves those above the average. */
@@ -52,22 +54,22 @@ export class ClientBalance {
       for (const learner of this.#parts.learners()) {
         if (learner.state !== 'active' || !learner.capabilities.knowsHandOver) continue;
         this.#counts.set(learner, null);
-        learner.send(ASK);
+        learner.tell('CLIENTS', null);
       }
       this.#limit = this.#parts.clock.setTimer(ANSWER_LIMIT_MS, () => this.#distribute());
       this.#distributeIfComplete();
     });
   }
 
-  /** Records the number of clients of a learner. */
-  onCount(learner: LearnerHandler, count: number): void {
+  /** Records the number of clients of a learner; −1 if it accepts none. */
+  #onCount(learner: LearnerHandler, count: number): void {
     if (this.#counts.get(learner) !== null) return;
     this.#counts.set(learner, count);
     this.#distributeIfComplete();
   }
 
   /** Moves clients some time after the last member has joined. */
-  onJoined(): void {
+  #onJoined(): void {
     this.#joinTimer?.cancel();
     this.#joinTimer = this.#parts.clock.setTimer(JOIN_DELAY_MS, () => void this.start());
   }
@@ -99,10 +101,9 @@ export class ClientBalance {
     const isEven = open.every((place) => surplusOf(place) <= target * TOLERANCE);
     const moving = isEven ? 0 : open.reduce((sum, place) => sum + surplusOf(place), 0);
     if (moving > 0) {
-      const packet = encodePacket(PacketType.CLIENTS, INT64_MINUS_ONE, encodeInt(target));
       for (const { learner } of open) {
         if (learner === null) clients.balance(target);
-        else if (learner.state === 'active') learner.send(packet);
+        else if (learner.state === 'active') learner.tell('CLIENTS', encodeInt(target));
       }
     }
     const servers = open.map(({ id, clients: count }) => ({ id, clients: count }));
@@ -115,5 +116,3 @@ export class ClientBalance {
     for (const resolve of waiting) resolve(result);
   }
 }
-
-const ASK: Buffer = encodePacket(PacketType.CLIENTS, INT64_MINUS_ONE, null);

@@ -8,7 +8,8 @@ import {
   type SettingValues,
   sharedSettingsOf,
 } from '../../../config/shared-settings.ts';
-import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
+import type { Learner } from '../../../election/zab/learner.ts';
+import type { LearnerHandler, MasterSide } from '../../../election/zab/learner-handler.ts';
 import {
   type LearnerReport,
   LISTENING_PORT,
@@ -26,9 +27,6 @@ import {
   TEXT,
 } from '../../../lib/json-shape.ts';
 import type { Log } from '../../../lib/log.ts';
-import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
-import { PacketType } from '../../../protocol/packet-type.ts';
-import { encodePacket } from '../../../protocol/quorum-packet.ts';
 
 export type MemberDirectoryParts = {
   readonly serverId: number;
@@ -90,6 +88,8 @@ export class MemberDirectory {
   readonly #addresses = new Map<number, MemberAddress>();
   readonly #examined = new WeakMap<LearnerHandler, Examined>();
   readonly #profiles = new WeakMap<LearnerHandler, Profile>();
+  /** The connections of this server whose leaders have asked for its profile. */
+  readonly #asked = new WeakSet<Learner>();
   #instance: string | null = null;
 
   constructor(parts: MemberDirectoryParts) {
@@ -122,8 +122,29 @@ export class MemberDirectory {
     return this.#examined.get(learner) ?? NOT_EXAMINED;
   }
 
+  /** Exchanges profiles with the learners of this server, while it is this leader. */
+  lead({ side, learners }: { side: MasterSide; learners: ReadonlySet<LearnerHandler> }): void {
+    side.on('active', (learner) => this.#ask(learner));
+    side.on('PROFILE', (learner, data) => this.onProfile(learner, data, learners));
+  }
+
+  /** Exchanges profiles with the leader of this server, while it is this learner. */
+  follow(learner: Learner): void {
+    learner.side.on('PROFILE', (data) => {
+      const reply = this.onLeaderNote(data);
+      if (reply === null) return;
+      this.#asked.add(learner);
+      learner.tell('PROFILE', reply);
+    });
+  }
+
+  /** Sends the profile of this server again after a change, if its leader has asked for it. */
+  report(learner: Learner): void {
+    if (this.#asked.has(learner)) learner.tell('PROFILE', this.profile());
+  }
+
   /** Asks a learner that begins to serve for its profile. */
-  onLearnerActive(learner: LearnerHandler): void {
+  #ask(learner: LearnerHandler): void {
     if (learner.capabilities.knowsProfiles) {
       const { instance: challenge, addresses } = this;
       send(learner, { challenge, addresses, differences: [] });
@@ -216,6 +237,5 @@ function knownFieldsOf(port: ListeningPort | null): ListeningPort | null {
 
 function send(learner: LearnerHandler, note: LeaderNote): void {
   // Without `offers`, a learner of 0.5.0 leaves its secrets out of the comparison.
-  const data = Buffer.from(JSON.stringify({ ...note, offers: {} }));
-  learner.send(encodePacket(PacketType.PROFILE, INT64_MINUS_ONE, data));
+  learner.tell('PROFILE', Buffer.from(JSON.stringify({ ...note, offers: {} })));
 }

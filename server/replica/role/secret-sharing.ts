@@ -6,7 +6,8 @@
  */
 
 import { toServerId } from '../../../election/membership/server-id.ts';
-import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
+import type { Learner } from '../../../election/zab/learner.ts';
+import type { LearnerHandler, MasterSide } from '../../../election/zab/learner-handler.ts';
 import {
   BOOLEAN,
   INTEGER,
@@ -16,9 +17,6 @@ import {
   parseShaped,
   type Shape,
 } from '../../../lib/json-shape.ts';
-import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
-import { PacketType } from '../../../protocol/packet-type.ts';
-import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../../protocol/quorum-packet-reader.ts';
 import { areKeys } from '../../../storage/metadata/session-keys.ts';
 import { isGeneratedToken, isSharedToken } from '../../clients/secrets/admin-token.ts';
@@ -68,8 +66,14 @@ export class SecretSender {
     );
   }
 
-  /** Called before NEWLEADER is sent to a learner. */
-  add(learner: LearnerHandler): void {
+  /** @param onChanged called when `holders` or the secrets may have changed */
+  register(side: MasterSide, onChanged: () => void): void {
+    side.on('history sent', (learner) => this.#add(learner));
+    side.on('SECRETS', (learner, data) => this.#onReport(learner, data));
+    for (const name of ['history sent', 'SECRETS'] as const) side.on(name, onChanged);
+  }
+
+  #add(learner: LearnerHandler): void {
     const { sid, capabilities } = learner;
     const holders = capabilities.knowsSecrets ? [] : [{ sid: sid!, hasKeys: false, token: null }];
     this.#learners.set(learner, { sent: null, holders });
@@ -83,13 +87,12 @@ export class SecretSender {
       if (learner.state === 'closed') this.#learners.delete(learner);
       else if (exchange.sent !== value && this.#isEntitled(learner)) {
         exchange.sent = value;
-        learner.send(encodePacket(PacketType.SECRETS, INT64_MINUS_ONE, toJson(value)));
+        learner.tell('SECRETS', toJson(value));
       }
     }
   }
 
-  /** @throws QuorumPacketError if the data is invalid */
-  onReport(learner: LearnerHandler, data: Buffer | null): void {
+  #onReport(learner: LearnerHandler, data: Buffer | null): void {
     const exchange = this.#learners.get(learner);
     if (exchange?.sent == null || !this.#isEntitled(learner)) return;
     const report = fromJson(data, REPORT);
@@ -110,19 +113,18 @@ export class SecretSender {
 export class SecretReceiver {
   readonly sender: SecretSender;
   readonly #parts: SharingParts;
-  readonly #tell: (data: Buffer) => void;
+  readonly #learner: Learner;
   #isAsked = false;
 
-  /** @param tell sends the data of SECRETS to the leader, unless the role has ended */
-  constructor(parts: SharingParts, tell: (data: Buffer) => void) {
+  constructor(parts: SharingParts, learner: Learner) {
     this.#parts = parts;
-    this.#tell = tell;
+    this.#learner = learner;
     this.sender = new SecretSender(parts);
     parts.secrets.onStored = () => this.report();
+    learner.side.on('SECRETS', (data) => this.#onSecrets(data));
   }
 
-  /** @throws QuorumPacketError if the data is invalid */
-  onSecrets(data: Buffer | null): void {
+  #onSecrets(data: Buffer | null): void {
     this.#isAsked = true;
     this.#parts.secrets.follow(fromJson(data, SECRETS));
     this.sender.update();
@@ -140,7 +142,8 @@ export class SecretReceiver {
     if (!this.#isAsked) return;
     secrets.whenStored(() => {
       const own = { sid, hasKeys: true, token: secrets.storedToken };
-      this.#tell(toJson({ ...secrets.value, holders: [own, ...this.sender.holders] }));
+      const holders = [own, ...this.sender.holders];
+      this.#learner.tell('SECRETS', toJson({ ...secrets.value, holders }));
     });
   }
 }

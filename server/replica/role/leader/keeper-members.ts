@@ -1,18 +1,29 @@
 import type { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
 import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
+import type { Leader } from '../../../../election/zab/leader.ts';
+import type { LeaderProposal } from '../../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
 import type { Log } from '../../../../lib/log.ts';
-import type { KeeperCapabilities, KeeperSupport } from '../../../../protocol/keeper.ts';
+import {
+  type KeeperCapabilities,
+  type KeeperSupport,
+  NO_KEEPER,
+} from '../../../../protocol/keeper.ts';
+import type { LeaderCapabilities } from '../../../../protocol/peer-capabilities.ts';
+import {
+  decodeRelayedObservers,
+  encodeLeaderCapabilities,
+  type RelayedObserver,
+} from '../../../../protocol/quorum-bodies.ts';
+import type { KeeperClients } from '../../../clients/connection/keeper-clients.ts';
 
 export type KeeperMembersParts = {
-  /** What this server has announced under its last leader. */
-  readonly before: KeeperCapabilities;
+  /** Null without `clickhouse.enabled`. */
+  readonly clients: KeeperClients | null;
   readonly membership: { readonly committed: QuorumConfig; readonly proposed: QuorumConfig };
   /** Returns whether a member is neither this server nor a witness. */
   readonly isOther: (id: ServerId) => boolean;
-  readonly learners: () => Iterable<
-    Pick<LearnerHandler, 'sid' | 'keeper' | 'isWitness' | 'relayed'>
-  >;
+  readonly leader: Pick<Leader<LeaderProposal>, 'side' | 'learners' | 'isEstablished'>;
   readonly log: Pick<Log, 'warn'>;
 };
 
@@ -26,7 +37,7 @@ const WARNINGS = {
 } as const;
 
 /**
- * Decides for a leader with `clickhouse.enabled` what ClickHouse gets:
+ * Decides on the capabilities of a leader. With `clickhouse.enabled`, ClickHouse gets:
  *
  * - the feature flags, if all servers that can lead, and all connected learners, have its requests;
  * - large multis, if every server that will receive their transactions takes them. That includes
@@ -36,22 +47,45 @@ export class KeeperMembers {
   readonly #parts: KeeperMembersParts;
   readonly #flags: SharedCapability;
   readonly #largeMultis: SharedCapability;
+  /** The observers that each follower serves, as it has last reported them. */
+  readonly #relayed = new WeakMap<LearnerHandler, readonly RelayedObserver[]>();
+  #capabilities: LeaderCapabilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
   #reported = '';
 
   constructor(parts: KeeperMembersParts) {
     this.#parts = parts;
-    this.#flags = new SharedCapability('keeper', parts.before);
-    this.#largeMultis = new SharedCapability('largeMultis', parts.before);
+    const { clients, leader } = parts;
+    this.#flags = new SharedCapability('keeper', clients?.capabilities ?? NO_KEEPER);
+    this.#largeMultis = new SharedCapability('largeMultis', clients?.capabilities ?? NO_KEEPER);
+    // What a learner lacks is withdrawn before its synchronization, which can take long.
+    leader.side.on('accepted', () => leader.isEstablished && this.update());
+    leader.side.on('CAPABILITIES', (follower, data) => {
+      this.#relayed.set(follower, decodeRelayedObservers(data));
+      this.update();
+    });
+  }
+
+  /** Returns the capabilities for the present members, and tells all servers of a change. */
+  update(): LeaderCapabilities {
+    const { clients, leader } = this.#parts;
+    const before = this.#capabilities;
+    if (clients === null) return before;
+    const { keeper, largeMultis } = this.#decide();
+    if (keeper === before.keeper && largeMultis === before.largeMultis) return before;
+    this.#capabilities = { ...before, keeper, largeMultis };
+    clients.follow(this.#capabilities);
+    announceCapabilities(leader.learners, this.#capabilities);
+    return this.#capabilities;
   }
 
   /** Returns the decision for the present members, and logs a new reason against it. */
-  decide(): KeeperCapabilities {
-    const { membership, isOther } = this.#parts;
+  #decide(): KeeperCapabilities {
+    const { membership, isOther, leader } = this.#parts;
     const { committed, proposed } = membership;
-    const learners = [...this.#parts.learners()].filter(({ isWitness }) => !isWitness);
-    const direct = learners.flatMap(({ sid, keeper }) => (keeper ? [{ sid, ...keeper }] : []));
+    const learners = [...leader.learners].filter((it) => it.hasAcceptedEpoch && !it.isWitness);
+    const direct = learners.map(({ sid, capabilities }) => ({ sid, ...capabilities }));
     const relayed = learners
-      .flatMap((learner) => learner.relayed)
+      .flatMap((learner) => this.#relayed.get(learner) ?? [])
       .map((it) => ({ ...it, sid: serverIdFromInt64(it.sid) ?? null }));
     const members = new Set([...committed.servers.keys(), ...proposed.servers.keys()]);
     const ofFlags = this.#flags.obstacles([...committed.voters].filter(isOther), direct);
@@ -68,6 +102,14 @@ export class KeeperMembers {
     if (reported === this.#reported) return;
     this.#reported = reported;
     if (obstacles !== null) this.#parts.log.warn(obstacles, WARNINGS[capability]);
+  }
+}
+
+/** Sends changed capabilities to the learners that serve clients and have Keeper's requests. */
+export function announceCapabilities(to: Iterable<LearnerHandler>, all: LeaderCapabilities): void {
+  for (const learner of to) {
+    if (learner.state !== 'active' || learner.capabilities.keeper === 'none') continue;
+    learner.tell('CAPABILITIES', encodeLeaderCapabilities(all));
   }
 }
 

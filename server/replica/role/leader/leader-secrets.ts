@@ -1,4 +1,4 @@
-import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
+import type { MasterSide } from '../../../../election/zab/learner-handler.ts';
 import type { Log } from '../../../../lib/log.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
 import type { Clock } from '../../../ports.ts';
@@ -24,22 +24,12 @@ export class LeaderSecrets {
   readonly #rotations = new Set<() => void>();
 
   /** @param start.isNew whether no server has ever served this ensemble, so that none migrates */
-  constructor(parts: LeaderSecretsParts, start: { readonly isNew: boolean }) {
+  constructor(parts: LeaderSecretsParts, side: MasterSide, start: { readonly isNew: boolean }) {
     this.#parts = parts;
     this.#sender = new SecretSender(parts);
     this.#trustsAbsent = start.isNew || parts.secrets.value.isInUse;
     parts.secrets.onStored = () => this.update();
-  }
-
-  /** Called before NEWLEADER is sent to a learner. */
-  add(learner: LearnerHandler): void {
-    this.#sender.add(learner);
-    this.update();
-  }
-
-  onReport(learner: LearnerHandler, data: Buffer | null): void {
-    this.#sender.onReport(learner, data);
-    this.update();
+    this.#sender.register(side, () => this.update());
   }
 
   /** Called when a quorum has acknowledged NEWLEADER, before any server serves clients. */

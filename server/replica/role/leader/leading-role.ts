@@ -21,11 +21,16 @@ import type { Timer } from '../../../../lib/clock.ts';
 import { DeadlineTimer } from '../../../../lib/deadline-timer.ts';
 import type { Id } from '../../../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../../protocol/int64.ts';
-import { NO_KEEPER } from '../../../../protocol/keeper.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../../protocol/packet-type.ts';
-import type { LeaderCapabilities } from '../../../../protocol/peer-capabilities.ts';
-import { LEASE_QUESTION, type LearnerRequest } from '../../../../protocol/quorum-bodies.ts';
+import {
+  decodeRevalidate,
+  encodeLeaseAnswer,
+  encodeRevalidated,
+  LEASE_QUESTION,
+  type LearnerRequest,
+  visitTouched,
+} from '../../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { BalancedClients } from '../../../clients/connection/client-moves.ts';
@@ -107,9 +112,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #establishedMs = 0;
   readonly #times = new TxnTimes();
   readonly #followers: FollowersMemory;
-  /** Null without `clickhouse.enabled`. */
-  readonly #keeperMembers: KeeperMembers | null;
-  #capabilities: LeaderCapabilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
+  readonly #keeperMembers: KeeperMembers;
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
   /**
@@ -183,28 +186,32 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#forwarded.onStep(nowMs);
         this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
-        if (this.#service !== null) this.#updateCapabilities();
+        if (this.#service !== null) this.#keeperMembers.update();
         this.secrets.update();
       },
     );
-    const { keeper } = parts.clients;
-    this.#keeperMembers =
-      keeper === null
-        ? null
-        : new KeeperMembers({
-            before: keeper.capabilities,
-            membership,
-            isOther: (id) => id !== serverId && !ensemble.witnesses.has(id),
-            learners: () => this.#leader.learners,
-            log: parts.log,
-          });
+    const leader = this.#leader;
+    const { side } = leader;
+    this.#keeperMembers = new KeeperMembers({
+      clients: parts.clients.keeper,
+      membership,
+      isOther: (id) => id !== serverId && !ensemble.witnesses.has(id),
+      leader,
+      log: parts.log,
+    });
+    parts.directory.lead(leader);
+    this.#registerSessions();
     this.#followers = new FollowersMemory(parts);
-    this.secrets = new LeaderSecrets(parts, { isNew: epochs.current === 0 && !replica.hasZnodes });
+    side.on('PING', ({ isObserver }) => isObserver || this.#followers.update(leader.learners));
+    const isNew = epochs.current === 0 && !replica.hasZnodes;
+    this.secrets = new LeaderSecrets(parts, side, { isNew });
     this.resignation = new Resignation(parts, this);
     this.balance = new ClientBalance({
       sid: serverId,
       clients: ensemble.leaderServes ? parts.clients.moves : NO_CLIENTS,
-      learners: () => this.#leader.learners,
+      learners: () => leader.learners,
+      side,
+      isAutomatic: ensemble.rebalancesClients,
       clock,
     });
     this.#connections = new LearnerConnections({ ...parts, host: this.#leader, memory });
@@ -404,21 +411,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
       activate: (_request, designatedLeader) => this.#members.activate(designatedLeader),
       onRequest: this.#onRequest,
-      onRevalidate: this.#onRevalidate,
-      onPingAnswered: () => this.#followers.update(this.#leader.learners),
-      onTouched: (sessionId, timeoutMs) => this.#service?.sessions.touched(sessionId, timeoutMs),
-      onStayed: (learner, sessionId, timeoutMs) =>
-        this.#service?.sessions.stayed(learner, sessionId, timeoutMs),
-      onClientCount: (learner, count) => this.balance.onCount(learner, count),
-      onProfile: (learner, data) =>
-        this.#parts.directory.onProfile(learner, data, this.#leader.learners),
-      onHistorySent: (learner) => this.secrets.add(learner),
-      onSecrets: (learner, data) => this.secrets.onReport(learner, data),
-      capabilities: () => this.#updateCapabilities(),
-      onActive: (learner, joined) => {
-        this.#parts.directory.onLearnerActive(learner);
-        if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
-      },
+      capabilities: () => this.#keeperMembers.update(),
       whenProposed: (run) => {
         if (this.#service?.writes.isPreparing === true) this.#service.writes.whenIdle(run);
         else run();
@@ -455,19 +448,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   /**
-   * Returns the capabilities for the present members, and tells all servers if they have changed.
-   */
-  #updateCapabilities(): LeaderCapabilities {
-    const { keeper, largeMultis } = this.#keeperMembers?.decide() ?? NO_KEEPER;
-    if (keeper === this.#capabilities.keeper && largeMultis === this.#capabilities.largeMultis)
-      return this.#capabilities;
-    this.#capabilities = { ...this.#capabilities, keeper, largeMultis };
-    this.#parts.clients.keeper?.follow(this.#capabilities);
-    for (const learner of this.#leader.learners) learner.updateCapabilities(this.#capabilities);
-    return this.#capabilities;
-  }
-
-  /**
    * Delays further commits until the end of the turn. After a slow sync, a quorum acknowledges many
    * large multis at once. Without PINGs in between, the learners would leave this leader.
    */
@@ -479,15 +459,27 @@ export class LeadingRole implements Role, Quorum, LogListener {
     });
   }
 
-  readonly #onRevalidate: LeaderEffects<Request>['onRevalidate'] = (learner, id, timeoutMs) => {
-    if (equalInt64(id, LEASE_QUESTION)) {
-      const nowMs = this.#parts.clock.monotonicMs();
-      learner.leased(nowMs - this.#leader.confirmedMs(nowMs));
-    } else {
-      const answer = (isValid: boolean): void => learner.revalidated(id, isValid);
-      this.#service?.sessions.revalidate(learner, id, timeoutMs, answer);
-    }
-  };
+  /** Handles what learners report and ask about the sessions of their clients. */
+  #registerSessions(): void {
+    const { side } = this.#leader;
+    side.on('PING', (_, data) =>
+      visitTouched(data, (id, timeoutMs) => this.#service?.sessions.touched(id, timeoutMs)),
+    );
+    side.on('STAYED', (learner, data) =>
+      visitTouched(data, (id, timeoutMs) => this.#service?.sessions.stayed(learner, id, timeoutMs)),
+    );
+    side.on('REVALIDATE', (learner, data) => {
+      const { id, timeoutMs } = decodeRevalidate(data);
+      if (equalInt64(id, LEASE_QUESTION)) {
+        const nowMs = this.#parts.clock.monotonicMs();
+        learner.tell('REVALIDATE', encodeLeaseAnswer(nowMs - this.#leader.confirmedMs(nowMs)));
+      } else {
+        this.#service?.sessions.revalidate(learner, id, timeoutMs, (isValid) =>
+          learner.tell('REVALIDATE', encodeRevalidated(id, isValid)),
+        );
+      }
+    });
+  }
 
   readonly #onRequest: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     if (this.#leader.handOver.defers(learner)) {
@@ -543,7 +535,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     }
     // The change that this leader has completed makes another server lead.
     if (this.#leader.isLeaving) return;
-    this.#updateCapabilities();
+    this.#keeperMembers.update();
     this.secrets.onEstablished();
     const parts = serviceParts();
     const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.#followers]);
@@ -575,7 +567,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     if (this.#isOver || !this.#leader.propose(request, this.#recordChange)) return;
     this.#pace.onProposed(request.packet.length);
     this.#parts.replica.append(zxid, txn);
-    if (request.type === OpCode.reconfig) this.#updateCapabilities();
+    if (request.type === OpCode.reconfig) this.#keeperMembers.update();
   }
 
   readonly #recordChange = (request: Request): EnsembleChange | null => {

@@ -1,12 +1,20 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
 import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
 import type { SnapshotReceiver } from '../../../../election/zab/leader-stream.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
-import { int64ToNumber } from '../../../../protocol/int64.ts';
+import { equalInt64, int64ToNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { encodeInt, encodeTouched } from '../../../../protocol/quorum-bodies.ts';
+import {
+  decodeInt,
+  decodeLeaseAge,
+  decodeLong,
+  decodeRevalidated,
+  encodeInt,
+  encodeRevalidate,
+  encodeTouched,
+  LEASE_QUESTION,
+} from '../../../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import { SnapshotLoader } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { logLostAcls } from '../../../../storage/tree/lost-acls.ts';
@@ -19,7 +27,7 @@ import type { CommitListener } from '../../store/live-database.ts';
 import type { SyncChange } from '../../store/replica-files.ts';
 import type { LeaderEpochs, LogListener, ReplicaStore } from '../../store/replica-store.ts';
 import { type Role, type RoleParts, whenStored } from '../role.ts';
-import { SecretReceiver } from '../secret-sharing.ts';
+import { SecretReceiver, type SharingParts } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
@@ -44,7 +52,6 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #observers: ObserverMasterPort | null = null;
   #isOver = false;
   #hasWarnedOfLimits = false;
-  #isProfileWanted = false;
   readonly #times = new TxnTimes();
   readonly #members: LearnedMembers;
   readonly #secrets: SecretReceiver;
@@ -58,9 +65,6 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#parts = parts;
     this.#kind = kind;
     this.#members = new LearnedMembers(parts, kind);
-    this.#secrets = new SecretReceiver(parts, (data) => {
-      if (!this.#isOver) this.#learner.tell('SECRETS', data);
-    });
     const { config, ensemble, serverId, replica, epochs, clock } = parts;
     const [master] = masters;
     this.#learner = new Learner(
@@ -89,6 +93,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       clock.monotonicMs(),
     );
     this.#connection = new LeaderConnection(parts, masters, this.#learner, (why) => this.#end(why));
+    this.#secrets = registerMember(this.#learner, parts, parts.clients);
   }
 
   get learner(): Learner {
@@ -118,7 +123,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   onSettingsChanged(): void {
-    if (this.#isProfileWanted) this.#learner.tell('PROFILE', this.#parts.directory.profile());
+    this.#parts.directory.report(this.#learner);
   }
 
   resetObserverStats(): void {
@@ -223,54 +228,29 @@ export class LearningRole implements Role, LogListener, CommitListener {
       activate: (designatedLeader) => this.#endFor(this.#members.onActivated(designatedLeader)),
       configure: (text) => this.#members.onNewLeader(text),
       serve: () => this.#serve(),
-      isMemoryLow: () => memory?.isLowSoon === true,
-      diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
-      takeTouched: () => this.#running.sessions.takeTouched(),
-      onReported: () => this.#running.sessions.lease.ask(),
-      onLeased: (ageMs) => this.#running.sessions.lease.onAnswer(ageMs),
-      onRevalidated: (sessionId, isValid) => {
-        if (this.#observers?.onRevalidated(sessionId, isValid) === true) return;
-        this.#running.sessions.onRevalidated(sessionId, isValid);
-      },
-      onSynced: () => this.#running.forwarder.onSynced(),
-      onHandOver: (next) => this.#onHandOver(next),
-      onCapabilities: () => {
-        clients.keeper?.follow(this.#learner.leaderCapabilities);
-        this.#observers?.onCapabilities();
-      },
-      onProfile: (data) => {
-        const reply = this.#parts.directory.onLeaderNote(data);
-        if (reply === null) return;
-        this.#isProfileWanted = true;
-        this.#learner.tell('PROFILE', reply);
-      },
-      onSecrets: (data) => this.#secrets.onSecrets(data),
-      onClientBalance: (target) => {
-        if (target !== null) clients.moves.balance(target);
-        else this.#learner.tell('CLIENTS', encodeInt(clients.moves.balancedCount));
-      },
-      onMoved: (sessionId) => {
-        this.#running.sessions.onMoved(sessionId);
-        this.#observers?.onMoved(sessionId);
-      },
+      report: () => ({
+        touched: this.#running.sessions.takeTouched(),
+        isMemoryLow: memory?.isLowSoon === true,
+        diskWaitMs: this.#parts.progress.recentDiskWaitMs,
+      }),
       rejected: (why) => host.rejected(why),
       ended: (why) => this.#end(why),
     };
   }
 
-  /** As in LearnerEffects. The reply follows the requests that were forwarded before. */
-  #onHandOver(next: Int64 | null): void {
-    const { clients, host } = this.#parts;
-    const leader = next === null ? undefined : serverIdFromInt64(next);
-    if (next === null) {
-      clients.deferRequests();
-      this.#learner.tell('HANDOVER', encodeInt(host.canTakeOver ? 1 : 0));
-    } else if (leader === undefined) {
-      clients.resumeRequests();
-    } else {
-      host.handedOver(leader);
-      this.#end(`the leader has handed over to server ${leader}`);
-    }
+  /** Handles what the leader says about the sessions and syncs of this server's clients. */
+  #registerService({ sessions, forwarder }: LearnerService): void {
+    const { side } = this.#learner;
+    // The answer to the question acknowledges the report in the reply to this PING.
+    side.on('PING', () => sessions.lease.ask());
+    side.on('SYNC', () => forwarder.onSynced());
+    side.on('MOVED', (data) => sessions.onMoved(decodeLong(data)));
+    side.on('REVALIDATE', (data) => {
+      const { id, valid } = decodeRevalidated(data);
+      if (equalInt64(id, LEASE_QUESTION)) sessions.lease.onAnswer(decodeLeaseAge(data));
+      else if (this.#observers?.onRevalidated(id, valid) !== true)
+        sessions.onRevalidated(id, valid);
+    });
   }
 
   /** Warns once if the leader has accepted a longer transaction than this server would have. */
@@ -298,7 +278,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   #serve(): void {
-    const { replica, serviceParts, host, metrics, clock, ensemble } = this.#parts;
+    const { replica, serviceParts, host, metrics, clock, ensemble, clients } = this.#parts;
     const { epoch } = this.#learner;
     const syncTime =
       this.#kind === 'follower' ? metrics.follower_sync_time : metrics.observer_sync_time;
@@ -309,7 +289,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endFor(this.#members.onUpToDate(replica.database.lastProcessedZxid));
     if (this.#isOver) return;
     this.#secrets.onUpToDate();
-    this.#parts.clients.keeper?.follow(this.#learner.leaderCapabilities);
+    const follow = (): void => clients.keeper?.follow(this.#learner.leaderCapabilities);
+    follow();
+    this.#learner.side.on('CAPABILITIES', follow);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
       ...this.#learner.leaderCapabilities,
       // Requests of clients whose connections are being closed are not forwarded.
@@ -317,15 +299,13 @@ export class LearningRole implements Role, LogListener, CommitListener {
         if (this.#learner.isServing) this.#learner.request(request, ids);
       },
       revalidate: (sessionId, timeoutMs) => {
-        if (!this.#learner.isServing) return;
         this.#observers?.onRevalidating(sessionId, null);
-        this.#learner.revalidate(sessionId, timeoutMs);
+        this.#learner.tell('REVALIDATE', encodeRevalidate(sessionId, timeoutMs));
       },
-      askForLease: () => {
-        if (this.#learner.isServing) this.#learner.askForLease();
-      },
+      askForLease: () => this.#learner.tell('REVALIDATE', encodeRevalidate(LEASE_QUESTION, 0)),
       stayed: (sessions) => this.#learner.tell('STAYED', encodeTouched(sessions)),
     });
+    this.#registerService(this.#service);
     const port = this.#kind === 'follower' ? ensemble.observerMasterPort : null;
     if (port !== null) {
       this.#observers = new ObserverMasterPort(this.#parts, port, {
@@ -367,6 +347,39 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#parts.replica.restore();
     if (why !== null) this.#parts.host.ended(why);
   }
+}
+
+/**
+ * Registers the side protocols in which witnesses take part too: profiles, the balance of clients,
+ * hand-overs, and secrets, whose receiver it returns.
+ *
+ * @param clients null for a witness, which has no clients and cannot lead
+ */
+export function registerMember(
+  learner: Learner,
+  parts: SharingParts & Pick<RoleParts, 'directory' | 'host'>,
+  clients: RoleParts['clients'] | null,
+): SecretReceiver {
+  const { directory, host } = parts;
+  directory.follow(learner);
+  learner.side.on('CLIENTS', (data) => {
+    if (data === null) learner.tell('CLIENTS', encodeInt(clients?.moves.balancedCount ?? -1));
+    else clients?.moves.balance(decodeInt(data));
+  });
+  learner.side.on('HANDOVER', (data) => {
+    const next = data === null ? null : serverIdFromInt64(decodeLong(data));
+    if (next === null) {
+      // The reply follows the last request that this server forwards.
+      clients?.deferRequests();
+      learner.tell('HANDOVER', encodeInt(clients !== null && host.canTakeOver ? 1 : 0));
+    } else if (next === undefined) {
+      clients?.resumeRequests();
+    } else {
+      host.handedOver(next);
+      learner.end(`the leader has handed over to server ${next}`);
+    }
+  });
+  return new SecretReceiver(parts, learner);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type Int64, JuteWriter } from 'jute-ts';
+import { serverIdToInt64 } from '../../../../election/membership/server-id.ts';
 import { listeningEndpointsOfLine } from '../../../../election/membership/server-line.ts';
 import type { Listener } from '../../../../election/ports.ts';
 import type { Learner } from '../../../../election/zab/learner.ts';
@@ -15,10 +16,18 @@ import { writeDeleteRequest } from '../../../../protocol/generated/proto.ts';
 import { equalInt64, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import {
+  decodeLong,
+  decodeRevalidate,
+  encodeLeaseAnswer,
   encodeRelayedObservers,
+  encodeRevalidate,
+  encodeRevalidated,
   LEASE_QUESTION,
   type LearnerRequest,
+  type TouchedSession,
+  visitTouched,
 } from '../../../../protocol/quorum-bodies.ts';
+import { announceCapabilities } from '../leader/keeper-members.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
 import type { SecretReceiver } from '../secret-sharing.ts';
@@ -98,7 +107,7 @@ export class ObserverMasterPort {
       },
       replica.live.window,
       replica.database.lastTxnZxid,
-      this.#effects(secrets),
+      this.#effects(),
       clock.monotonicMs(),
     );
     const host = this.#master;
@@ -117,11 +126,35 @@ export class ObserverMasterPort {
     );
     const { memory } = parts.serviceParts();
     this.connections = new LearnerConnections({ ...parts, host, memory });
+    this.#register(secrets);
   }
 
-  /** Called when the capabilities of the leader have changed. */
-  onCapabilities(): void {
-    this.#master.onCapabilities();
+  /** Registers the side protocols, which this server relays between leader and observers. */
+  #register(secrets: SecretReceiver): void {
+    const learner = this.#learner;
+    const { side, observers } = this.#master;
+    secrets.sender.register(side, () => secrets.report());
+    const reportObservers = ({ hasAcceptedEpoch }: LearnerHandler): void => {
+      if (!hasAcceptedEpoch) return;
+      secrets.report();
+      if (learner.leaderCapabilities.largeMultis === 'none') return;
+      const relayed = [...observers]
+        .filter((it) => it.hasAcceptedEpoch)
+        .map(({ sid, capabilities }) => ({ sid: serverIdToInt64(sid!), ...capabilities }));
+      learner.tell('CAPABILITIES', encodeRelayedObservers(relayed));
+    };
+    side.on('accepted', reportObservers);
+    side.on('closed', reportObservers);
+    side.on('PING', (_, data) =>
+      visitTouched(data, (id, timeoutMs) => this.#service.sessions.relayTouched(id, timeoutMs)),
+    );
+    side.on('REVALIDATE', (observer, data) => this.#revalidate(observer, decodeRevalidate(data)));
+    learner.side.on('CAPABILITIES', () =>
+      announceCapabilities(observers, learner.leaderCapabilities),
+    );
+    learner.side.on('MOVED', (data) => {
+      for (const observer of observers) observer.sessionMoved(decodeLong(data));
+    });
   }
 
   get syncedCount(): number {
@@ -185,13 +218,8 @@ export class ObserverMasterPort {
     // The session may have been closed before the question, or never have existed.
     const isGone = !isValid && this.#parts.replica.database.sessions.get(key) === undefined;
     if (isGone && others.length === 0) this.#owners.delete(key);
-    observer.revalidated(sessionId, isValid);
+    observer.tell('REVALIDATE', encodeRevalidated(sessionId, isValid));
     return true;
-  }
-
-  /** As in ObserverMaster. */
-  onMoved(sessionId: Int64): void {
-    this.#master.onMoved(sessionId);
   }
 
   /** Called when a session was closed on all servers. */
@@ -226,55 +254,40 @@ export class ObserverMasterPort {
     }
   }
 
+  /** Passes an observer's question about a session on, because only the leader can answer it. */
+  #revalidate(observer: LearnerHandler, { id, timeoutMs }: TouchedSession): void {
+    if (equalInt64(id, LEASE_QUESTION)) {
+      this.#onLeaseQuestion(observer);
+      return;
+    }
+    this.onRevalidating(id, observer);
+    this.#owners.set(int64Key(id), observer);
+    // To the leader, this server and its observers are the same server, so that it would not notice
+    // that the client has moved.
+    this.#service.sessions.connectionOf(id)?.closeForSession();
+    this.#learner.tell('REVALIDATE', encodeRevalidate(id, timeoutMs));
+  }
+
   /** Answers an observer with the lease of this server, when the leader has its reports. */
   #onLeaseQuestion(observer: LearnerHandler): void {
     const { lease } = this.#service.sessions;
-    const answer = (ageMs: number | null): void => observer.leased(ageMs);
+    const answer = (ms: number | null): void => observer.tell('REVALIDATE', encodeLeaseAnswer(ms));
     // The first question comes before the first PING, and the first clients wait for its answer.
     if (this.#leased.has(observer)) lease.answerAfterReport(answer);
     else lease.answer(answer);
     this.#leased.add(observer);
   }
 
-  #effects(secrets: SecretReceiver): ObserverMasterEffects {
+  #effects(): ObserverMasterEffects {
     const { log } = this.#parts;
     return {
       examineLog: (observer, zxid) => this.connections.examineLog(observer, zxid),
       beginSnapshot: (observer) => this.connections.beginSnapshot(observer),
-      onHistorySent: (observer) => {
-        secrets.sender.add(observer);
-        secrets.report();
-      },
-      onSecrets: (observer, data) => {
-        secrets.sender.onReport(observer, data);
-        secrets.report();
-      },
-      onRelayed: () => {
-        secrets.report();
-        if (!this.#learner.isServing || this.#learner.leaderCapabilities.largeMultis === 'none')
-          return;
-        this.#learner.tell('CAPABILITIES', encodeRelayedObservers(this.#master.relayed));
-      },
       onRequest: (observer, request, ids) => {
         if (!this.#learner.isServing) return;
         const passedOn = this.#hasMoved(observer, request) ? failing(request) : request;
         this.#service.forwarder.relay(passedOn, ids, () => this.#master.onSynced(observer));
         if (this.#toLeader.isFull) this.connections.throttle(observer, true);
-      },
-      onTouched: (sessionId, timeoutMs) =>
-        this.#service.sessions.relayTouched(sessionId, timeoutMs),
-      revalidate: (observer, sessionId, timeoutMs) => {
-        if (!this.#learner.isServing) return;
-        if (equalInt64(sessionId, LEASE_QUESTION)) {
-          this.#onLeaseQuestion(observer);
-          return;
-        }
-        this.onRevalidating(sessionId, observer);
-        this.#owners.set(int64Key(sessionId), observer);
-        // To the leader, this server and its observers are the same server, so that it would not
-        // notice that the client has moved.
-        this.#service.sessions.connectionOf(sessionId)?.closeForSession();
-        this.#learner.revalidate(sessionId, timeoutMs);
       },
       wake: (observer) => this.connections.wake(observer),
       close: (observer, why) => {

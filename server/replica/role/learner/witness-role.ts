@@ -1,16 +1,14 @@
-import type { Int64 } from 'jute-ts';
-import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
+import type { ServerId } from '../../../../election/membership/server-id.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
-import { encodeInt } from '../../../../protocol/quorum-bodies.ts';
 import type { Gauges } from '../../../metrics/server-metrics.ts';
 import type { ObserverStatus } from '../../../server-status.ts';
 import type { WitnessPosition } from '../../store/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
 import { type Role, type RoleParts, whenStored } from '../role.ts';
-import { SecretReceiver } from '../secret-sharing.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
+import { registerMember } from './learning-role.ts';
 
 /**
  * Role of a witness that has a leader. It connects the state machine of the learner with the
@@ -22,13 +20,11 @@ export class WitnessRole implements Role {
   readonly #position: WitnessPosition;
   readonly #connection: LeaderConnection;
   readonly #members: LearnedMembers;
-  readonly #secrets: SecretReceiver;
   readonly learner: Learner;
   readonly gauges: Gauges = {};
   readonly proposalSizes: null = null;
   readonly observers: readonly ObserverStatus[] = [];
   #isOver = false;
-  #isProfileWanted = false;
 
   /** @param masters addresses of the leader, tried in this order */
   constructor(
@@ -39,9 +35,6 @@ export class WitnessRole implements Role {
     this.#parts = parts;
     this.#position = position;
     this.#members = new LearnedMembers(parts, 'follower');
-    this.#secrets = new SecretReceiver(parts, (data) => {
-      if (!this.#isOver) this.learner.tell('SECRETS', data);
-    });
     const { config, ensemble, serverId, epochs, clock, host } = parts;
     const { epoch, zxid } = position.current;
     this.learner = new Learner(
@@ -62,6 +55,7 @@ export class WitnessRole implements Role {
       clock.monotonicMs(),
     );
     this.#connection = new LeaderConnection(parts, masters, this.learner, (why) => this.#end(why));
+    registerMember(this.learner, parts, null);
   }
 
   get isTentative(): boolean {
@@ -73,7 +67,7 @@ export class WitnessRole implements Role {
   }
 
   onSettingsChanged(): void {
-    if (this.#isProfileWanted) this.learner.tell('PROFILE', this.#parts.directory.profile());
+    this.#parts.directory.report(this.learner);
   }
 
   resetObserverStats(): void {
@@ -89,7 +83,7 @@ export class WitnessRole implements Role {
   }
 
   #effects(): LearnerEffects {
-    const { epochs, host } = this.#parts;
+    const { epochs, host, progress } = this.#parts;
     return {
       send: (packets) => this.#connection.send(packets),
       writeAcceptedEpoch: (epoch, ids) =>
@@ -119,43 +113,13 @@ export class WitnessRole implements Role {
       configure: (text) => this.#members.onNewLeader(text),
       serve: () => this.#serve(),
       rejected: (why) => host.rejected(why),
-      onProfile: (data) => {
-        const reply = this.#parts.directory.onLeaderNote(data);
-        if (reply === null) return;
-        this.#isProfileWanted = true;
-        this.learner.tell('PROFILE', reply);
-      },
-      onSecrets: (data) => this.#secrets.onSecrets(data),
-      onClientBalance: (target) => {
-        if (target === null) this.learner.tell('CLIENTS', encodeInt(-1));
-      },
-      onHandOver: (next) => this.#onHandOver(next),
       ended: (why) => this.#end(why),
-      isMemoryLow: () => false,
-      diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
-      takeTouched: () => [],
-      // A witness has neither a history nor clients.
+      report: () => ({ touched: [], isMemoryLow: false, diskWaitMs: progress.recentDiskWaitMs }),
+      // A witness has no history.
       commit: () => {},
       truncate: () => {},
       receiveSnapshot: () => {},
-      onReported: () => {},
-      onLeased: () => {},
-      onRevalidated: () => {},
-      onSynced: () => {},
-      onMoved: () => {},
-      onCapabilities: () => {},
     };
-  }
-
-  /** As in LearnerEffects. A witness has no clients that must wait, and cannot lead. */
-  #onHandOver(next: Int64 | null): void {
-    const leader = next === null ? undefined : serverIdFromInt64(next);
-    if (next === null) {
-      this.learner.tell('HANDOVER', encodeInt(0));
-    } else if (leader !== undefined) {
-      this.#parts.host.handedOver(leader);
-      this.#end(`the leader has handed over to server ${leader}`);
-    }
   }
 
   #serve(): void {

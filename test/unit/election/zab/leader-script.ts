@@ -8,7 +8,13 @@ import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts
 import type { EnsembleChange } from '../../../../election/zab/quorum-in-force.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
-import { encodeEpochAck, encodeLearnerInfo } from '../../../../protocol/quorum-bodies.ts';
+import {
+  decodeRevalidate,
+  encodeEpochAck,
+  encodeLearnerInfo,
+  encodeRevalidated,
+  visitTouched,
+} from '../../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../../protocol/quorum-packet.ts';
 import { firstZxidOf } from '../../../../protocol/zxid.ts';
 import { packetTexts, zxid, zxidText } from './packet-text.ts';
@@ -85,15 +91,6 @@ export class LeaderScript {
         activate: ({ zxid: id }, sid) => this.#note(`activate ${zxidText(id)}, ${sid} leads`),
         onRequest: (learner, { type, body }) =>
           this.#note(`request ${type} ${body.toString()} of ${learner.sid}`),
-        onRevalidate: (learner, id) => learner.revalidated(id, id.lo % 2 === 0),
-        onPingAnswered: () => {},
-        onTouched: ({ lo }, timeoutMs) => this.#note(`touched ${lo} ${timeoutMs}`),
-        onStayed: (learner, { lo }) => this.#note(`${lo} has stayed on ${learner.sid}`),
-        onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
-        onActive: () => {},
-        onProfile: () => {},
-        onHistorySent: () => {},
-        onSecrets: () => {},
         capabilities: () => ({
           canRaise: true,
           fencesSessions: true,
@@ -113,6 +110,14 @@ export class LeaderScript {
       },
       this.#nowMs,
     );
+    const { side } = this.leader;
+    side.on('PING', (_, data) =>
+      visitTouched(data, ({ lo }, timeoutMs) => this.#note(`touched ${lo} ${timeoutMs}`)),
+    );
+    side.on('REVALIDATE', (learner, data) => {
+      const { id } = decodeRevalidate(data);
+      learner.tell('REVALIDATE', encodeRevalidated(id, id.lo % 2 === 0));
+    });
     this.leader.start();
   }
 

@@ -3,6 +3,7 @@ import { toServerId } from '../../../../election/membership/server-id.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerOptions } from '../../../../election/zab/learner-effects.ts';
 import type { PacketType } from '../../../../protocol/packet-type.ts';
+import { decodeRevalidated } from '../../../../protocol/quorum-bodies.ts';
 import { packetTexts, zxid, zxidText } from './packet-text.ts';
 
 /** Half a tick of these learners in ms. */
@@ -46,24 +47,25 @@ export class LearnerScript {
         activate: ({ lo }) => this.#note(`activate, ${lo} leads`),
         configure: (text) => this.#note(`configure ${text?.toString() ?? 'nothing'}`),
         serve: () => this.#note('serve'),
-        isMemoryLow: () => false,
-        diskWaitMs: () => null,
-        takeTouched: () => [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
-        onReported: () => {},
-        onLeased: () => {},
-        onRevalidated: ({ lo }, valid) => this.#note(`revalidated ${lo} ${valid}`),
-        onSynced: () => this.#note('synced'),
-        onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),
-        onProfile: () => {},
-        onSecrets: () => {},
-        onCapabilities: () => this.#note(`abilities: ${this.learner.leaderCapabilities.keeper}`),
-        onClientBalance: (target) => this.#note(`clients: ${target}`),
-        onMoved: ({ lo }) => this.#note(`moved ${lo}`),
+        report: () => ({
+          touched: [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
+          isMemoryLow: false,
+          diskWaitMs: null,
+        }),
         rejected: ({ conflict, leaderEpoch, historyEpoch }) =>
           this.#note(`rejected: ${conflict}, leader at ${leaderEpoch}, history at ${historyEpoch}`),
         ended: (why) => this.#note(`ended: ${why}`),
       },
       this.#nowMs,
+    );
+    const { side } = this.learner;
+    side.on('REVALIDATE', (data) => {
+      const { id, valid } = decodeRevalidated(data);
+      this.#note(`revalidated ${id.lo} ${valid}`);
+    });
+    side.on('SYNC', () => this.#note('synced'));
+    side.on('CAPABILITIES', () =>
+      this.#note(`abilities: ${this.learner.leaderCapabilities.keeper}`),
     );
     this.learner.start();
   }

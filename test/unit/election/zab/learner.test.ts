@@ -4,6 +4,7 @@ import { PacketType } from '../../../../protocol/packet-type.ts';
 import {
   encodeInt,
   encodeLeaderInfo,
+  encodeRevalidate,
   encodeRevalidated,
 } from '../../../../protocol/quorum-bodies.ts';
 import { LearnerScript } from './learner-script.ts';
@@ -232,7 +233,7 @@ test('a learner forwards requests, sessions and syncs', () => {
   const script = serving();
   const sessionId = { hi: 0, lo: 4 };
   script.learner.request({ sessionId, cxid: 1, type: 9, body: Buffer.alloc(0) }, null);
-  script.learner.revalidate(sessionId, 400);
+  script.learner.tell('REVALIDATE', encodeRevalidate(sessionId, 400));
   assert.deepEqual(script.take(), [
     'REQUEST -1 00000000000000040000000100000009',
     'REVALIDATE -1 000000000000000400000190',

@@ -7,7 +7,12 @@ import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts
 import { ObserverMaster } from '../../../../election/zab/observer-master.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
-import { encodeEpochAck, encodeLearnerInfo } from '../../../../protocol/quorum-bodies.ts';
+import {
+  decodeRevalidate,
+  encodeEpochAck,
+  encodeLearnerInfo,
+  visitTouched,
+} from '../../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../../protocol/quorum-packet.ts';
 import { packetTexts, zxid, zxidText } from './packet-text.ts';
 
@@ -52,15 +57,17 @@ class MasterScript {
         examineLog: (observer, id) => this.#note(`look for ${zxidText(id)} of ${observer.sid}`),
         beginSnapshot: (observer, id) => this.#note(`snapshot ${zxidText(id)} for ${observer.sid}`),
         onRequest: (observer, { type }) => this.#note(`request ${type} of ${observer.sid}`),
-        onHistorySent: () => {},
-        onSecrets: () => {},
-        onTouched: ({ lo }, timeoutMs) => this.#note(`touched ${lo} ${timeoutMs}`),
-        onRelayed: () => {},
-        revalidate: (observer, { lo }) => this.#note(`revalidate ${lo} of ${observer.sid}`),
         wake: () => {},
         close: (observer, why) => this.#note(`close ${observer.sid ?? '?'}: ${why}`),
       },
       this.#nowMs,
+    );
+    const { side } = this.master;
+    side.on('PING', (_, data) =>
+      visitTouched(data, ({ lo }, timeoutMs) => this.#note(`touched ${lo} ${timeoutMs}`)),
+    );
+    side.on('REVALIDATE', ({ sid }, data) =>
+      this.#note(`revalidate ${decodeRevalidate(data).id.lo} of ${sid}`),
     );
   }
 

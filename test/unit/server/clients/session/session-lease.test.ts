@@ -1,7 +1,9 @@
 /** Leases of sessions that move, get another timeout, or expire while their client is connected. */
+
 import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { ObserverMaster } from '../../../../../election/zab/observer-master.ts';
+import type { Int64 } from 'jute-ts';
+import { LearnerHandler } from '../../../../../election/zab/learner-handler.ts';
 import { CreateMode } from '../../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
@@ -112,7 +114,14 @@ test('a late handshake with a shorter timeout does not undercut the lease on ano
 
 test('a session lives for the timeout that an observer reports, which has not heard of its move', async (t) => {
   // Followers of Apache ZooKeeper do not pass the notice on.
-  t.mock.method(ObserverMaster.prototype, 'onMoved', () => {});
+  const { sessionMoved } = LearnerHandler.prototype;
+  t.mock.method(
+    LearnerHandler.prototype,
+    'sessionMoved',
+    function (this: LearnerHandler, id: Int64) {
+      if (!this.isObserver) sessionMoved.call(this, id);
+    },
+  );
   // Nor do the observers of those releases know fences.
   t.mock.method(LearnerSessions.prototype, 'onFenced', () => {});
   const settings = { observerMasterPort: 2191 };

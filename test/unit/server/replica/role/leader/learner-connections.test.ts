@@ -7,6 +7,7 @@ import {
 } from '../../../../../../election/zab/learner-handler.ts';
 import type { LearnerHost } from '../../../../../../election/zab/learner-stream.ts';
 import type { QuorumLink } from '../../../../../../election/zab/quorum-link.ts';
+import { SideProtocols } from '../../../../../../election/zab/side-protocols.ts';
 import { ServerMetrics } from '../../../../../../server/metrics/server-metrics.ts';
 import { LearnerConnections } from '../../../../../../server/replica/role/leader/learner-connections.ts';
 import { Database } from '../../../../../../storage/database.ts';
@@ -26,16 +27,13 @@ const DATA = Buffer.alloc(10_000, 1);
 
 const nothing = (): void => {};
 const MASTER: LearnerMaster = {
+  side: new SideProtocols(),
   onLearnerInfo: nothing,
   onEpochAck: nothing,
   onNewLeaderAck: nothing,
   onAck: nothing,
   onRequest: nothing,
-  onRevalidate: nothing,
-  onTouched: nothing,
-  onHistorySent: nothing,
   onPingAnswered: nothing,
-  onOther: nothing,
   wake: nothing,
   refuse: nothing,
 };

@@ -3,7 +3,7 @@
  *
  * Runs N seeds, starting with S (both default to 1). `--seed new` draws S, and prints it.
  * `--brief` omits the counts of events at the end. Stops at the first failure, prints how to
- * reproduce it, and exits with code 1.
+ * reproduce it, and exits with code 1. `--keep-going` prints one line for each failure instead.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -19,6 +19,7 @@ import { RepairRun } from './repair/repair-run.ts';
 import { retentionRun } from './retention/retention-run.ts';
 import type { RunSeed } from './runner.ts';
 import { commitOfSeed, RunFailure, runSeeds } from './runner.ts';
+import { sickRun } from './sick/sick-run.ts';
 import { FAULTS } from './storage/profile.ts';
 import { StorageRun } from './storage/storage-run.ts';
 import { ThreadsSimulation } from './threads/threads-simulation.ts';
@@ -29,6 +30,7 @@ const OPTIONS = {
   seeds: { type: 'string', default: '1' },
   filter: { type: 'string' },
   brief: { type: 'boolean' },
+  'keep-going': { type: 'boolean' },
 } as const;
 
 const threads = new ThreadsSimulation();
@@ -47,6 +49,7 @@ const SIMULATIONS: ReadonlyMap<string, RunSeed> = new Map([
   ['keeper', (seed) => new EnsembleRun({ seed, profile: KEEPER }).run()],
   ['overload', (seed) => overloadRun({ seed }).run()],
   ['retention', (seed) => retentionRun({ seed }).run()],
+  ['sick', (seed) => sickRun({ seed }).run()],
   ['recipes', (seed) => recipesRun({ seed }).run()],
   ['backup', (seed) => new BackupRun({ seed }).run()],
   ['declared', (seed) => new DeclaredRun({ seed }).run()],
@@ -83,12 +86,28 @@ async function main(): Promise<number> {
     process.stdout.write(`new seeds at commit ${commitOfSeed()}: ${command}\n`);
   }
   const startMs = performance.now();
+  let failedCount = 0;
+  const keepGoing: RunSeed = async (seed) => {
+    try {
+      return await run(seed);
+    } catch (error) {
+      if (!(error instanceof RunFailure)) throw error;
+      failedCount += 1;
+      process.stdout.write(`${error.summary.split('\n')[0]}\n`);
+      return {};
+    }
+  };
   try {
-    const total = await runSeeds(withProgress(first, count), run);
+    const total = await runSeeds(
+      withProgress(first, count),
+      values['keep-going'] ? keepGoing : run,
+    );
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
     const result = values.brief ? 'the simulation has passed' : JSON.stringify(total);
-    process.stdout.write(`${count} seeds in ${seconds} s: ${result}\n`);
-    return 0;
+    process.stdout.write(
+      `${count} seeds in ${seconds} s: ${failedCount > 0 ? `${failedCount} failed` : result}\n`,
+    );
+    return failedCount > 0 ? 1 : 0;
   } catch (error) {
     if (!(error instanceof RunFailure)) throw error;
     process.stderr.write(error.message);

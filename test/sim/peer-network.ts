@@ -31,6 +31,14 @@ export type PeerNetworkOptions = {
   readonly bandwidth?: BandwidthOptions | undefined;
 };
 
+/** One direction of a connection, or of an attempt to connect. */
+export type Flow = {
+  readonly from: string;
+  readonly to: string;
+  /** The end that was dialled. */
+  readonly listener: PeerEndpoint;
+};
+
 /** Runs an event in a process. The order of the calls is kept. */
 export type Perform = (event: () => void) => void;
 
@@ -56,9 +64,12 @@ export class SimPeerNetwork {
   readonly #unknown = new Set<string>();
   readonly #refusing = new Set<string>();
   readonly #listenDelays = new Map<string, number>();
-  readonly #pipes = new Set<Pipe>();
+  readonly #pipes = new Map<Pipe, Flow>();
+  #firewall: (flow: Flow) => boolean = () => false;
   readonly #rates = new Map<string, number>();
   readonly synRetryMs: number;
+  /** Called with each write of a process, before the bytes are on their way. */
+  onWrite: (flow: Flow, bytes: Buffer) => void = () => {};
 
   constructor(options: PeerNetworkOptions) {
     const { clock, random, latencyMs = [1, 5], retransmitMs = 500 } = options;
@@ -154,16 +165,29 @@ export class SimPeerNetwork {
 
   unblock(from: string, to: string): void {
     if (!this.#blocked.delete(`${from}>${to}`)) return;
-    for (const pipe of this.#pipes) {
+    for (const pipe of this.#pipes.keys()) {
       if (pipe.from === from && pipe.to === to) pipe.resume(this.#options.retransmitMs);
     }
+  }
+
+  /** Interrupts the flows that `drops` selects, as `block` does, if `bandwidth` is unlimited. */
+  setFirewall(drops: (flow: Flow) => boolean): void {
+    const before = this.#firewall;
+    this.#firewall = drops;
+    for (const [pipe, flow] of this.#pipes) {
+      if (before(flow) && !drops(flow)) pipe.resume(this.#options.retransmitMs);
+    }
+  }
+
+  isDropped(flow: Flow): boolean {
+    return this.isBlocked(flow.from, flow.to) || this.#firewall(flow);
   }
 
   /**
    * Closes the connections between two hosts. Both sides are notified, and data in transit is lost.
    */
   reset(a: string, b: string): void {
-    for (const pipe of [...this.#pipes]) {
+    for (const pipe of [...this.#pipes.keys()]) {
       if (pipe.from === a && pipe.to === b) pipe.lose('connection reset');
       if (pipe.from === b && pipe.to === a) pipe.lose('connection reset');
     }
@@ -175,17 +199,22 @@ export class SimPeerNetwork {
   }
 
   /** One direction of a connection. */
-  openPipe(from: string, to: string, receiver: SimLink): Pipe {
-    const way = { from, to, receiver };
+  openPipe(flow: Flow, receiver: SimLink): Pipe {
+    const way = { ...flow, receiver };
     const onOver = (): void => {
       this.#pipes.delete(pipe);
     };
-    const pipe =
+    const pipe: Pipe =
       this.bandwidth === null
         ? new UnmeteredPipe(this, way, this.#options.sendBufferBytes, onOver)
         : new MeteredPipe(this, way, this.bandwidth, onOver);
     receiver.incoming = pipe;
-    this.#pipes.add(pipe);
+    this.#pipes.set(pipe, flow);
+    const write = pipe.write.bind(pipe);
+    pipe.write = (bytes, done) => {
+      this.onWrite(flow, bytes);
+      write(bytes, done);
+    };
     return pipe;
   }
 }
@@ -241,8 +270,7 @@ export class SimPeerHost implements Network {
     });
     const onSyn = (leftMs: number): void => {
       const { synRetryMs } = network;
-      const isCut =
-        network.isBlocked(this.name, endpoint.host) || network.isBlocked(endpoint.host, this.name);
+      const isCut = flowsOf(this.name, endpoint).some((flow) => network.isDropped(flow));
       if (!isCut && !this.#connect(link, endpoint)) fail(network.latency(), 'connection refused');
       if (!isCut || synRetryMs >= leftMs) return;
       network.clock.setTimer(synRetryMs, () => onSyn(leftMs - synRetryMs));
@@ -290,7 +318,8 @@ export class SimPeerHost implements Network {
     for (const link of [...this.#links]) link.destroy();
   }
 
-  #connect(link: SimLink, { host, port }: PeerEndpoint): boolean {
+  #connect(link: SimLink, endpoint: PeerEndpoint): boolean {
+    const { host, port } = endpoint;
     const target = this.#network.hostOf(host);
     if (target === undefined || this.#network.isRefusing(host)) return false;
     const listener = target.#listeners.get(port);
@@ -303,8 +332,9 @@ export class SimPeerHost implements Network {
       onDrain: () => events.taker.onDrain?.(),
       onClosed: (reason) => events.taker.onClosed?.(reason),
     });
-    other.outgoing = this.#network.openPipe(host, this.name, link);
-    link.outgoing = this.#network.openPipe(this.name, host, other);
+    const [forth, back] = flowsOf(this.name, endpoint);
+    other.outgoing = this.#network.openPipe(back, link);
+    link.outgoing = this.#network.openPipe(forth, other);
     // The operating system accepts the connection; the process is notified later.
     target.#perform(() => {
       if (target.#isCrashed) return;
@@ -323,6 +353,13 @@ export class SimPeerHost implements Network {
     this.#links.add(link);
     return link;
   }
+}
+
+function flowsOf(dialler: string, listener: PeerEndpoint): [forth: Flow, back: Flow] {
+  return [
+    { from: dialler, to: listener.host, listener },
+    { from: listener.host, to: dialler, listener },
+  ];
 }
 
 /** One end of a connection. */
@@ -424,6 +461,7 @@ class UnmeteredPipe implements Pipe {
   readonly from: string;
   readonly to: string;
   readonly #network: SimPeerNetwork;
+  readonly #flow: Flow;
   readonly #receiver: PipeReceiver;
   readonly #bufferBytes: number;
   readonly #onOver: () => void;
@@ -437,10 +475,16 @@ class UnmeteredPipe implements Pipe {
   #lastAtMs = 0;
   #isEnded = false;
 
-  constructor(network: SimPeerNetwork, way: PipeWay, bufferBytes: number, onOver: () => void) {
+  constructor(
+    network: SimPeerNetwork,
+    way: PipeWay & Flow,
+    bufferBytes: number,
+    onOver: () => void,
+  ) {
     this.#network = network;
     this.from = way.from;
     this.to = way.to;
+    this.#flow = way;
     this.#receiver = way.receiver;
     this.#bufferBytes = bufferBytes;
     this.#onOver = onOver;
@@ -512,7 +556,7 @@ class UnmeteredPipe implements Pipe {
 
   #deliver(): void {
     const { clock } = this.#network;
-    while (!this.#network.isBlocked(this.from, this.to)) {
+    while (!this.#network.isDropped(this.#flow)) {
       const next = this.#items[0];
       if (next === undefined || next.atMs > clock.monotonicMs()) return;
       // A close is delivered nevertheless, because it reaches a process that does not read.

@@ -1,21 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Lineage } from '../../../election/membership/lineage.ts';
 import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { ServerLine } from '../../../election/membership/server-line.ts';
 import type { LookInput } from '../../../election/vote/election-events.ts';
+import type { ElectionService } from '../../../election/vote/election-service.ts';
 import { type Candidate, compareHistories } from '../../../election/vote/vote.ts';
 import type { LeaderEnd } from '../../../election/zab/leader-effects.ts';
-import type { Damage } from '../store/damage.ts';
+import { int64FromNumber } from '../../../protocol/int64.ts';
+import type { HistoryPosition } from '../../server-status.ts';
+import type { Repair } from '../store/repair.ts';
 import type { DeclaredMembers } from './declared/declared-members.ts';
-import type { Conflicts } from './joining/conflicts.ts';
+import { Conflicts, type ConflictsParts } from './joining/conflicts.ts';
 import { EmptyVoter } from './joining/empty-voter.ts';
-import {
-  formatReport,
-  isIntact,
-  type PeerReport,
-  type Position,
-  votersOf,
-} from './joining/peer-report.ts';
+import { formatReport, isIntact, type PeerReport, votersOf } from './joining/peer-report.ts';
 import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
@@ -27,35 +23,27 @@ import {
   type VoteEligibility,
 } from './joining/vote-eligibility.ts';
 import { VoterData, type VoterDataParts } from './joining/voter-data.ts';
-import type { RoleParts } from './role.ts';
 
 /** The member that joins. */
-export type JoiningMember = {
-  readonly position: () => Position;
-  readonly damage: () => Damage | null;
-  /** Returns whether it has stored the history of a leader, or has data from elsewhere. */
-  readonly hasEpoch: () => boolean;
-  /** Returns the leader of the present role; null if there is no role. */
-  readonly elected: () => ServerId | null;
-  readonly hasRole: () => boolean;
-  /** Returns the leader whose history this server serves; null if there is none. */
-  readonly leader: () => ServerId | null;
-  /** Returns what another server has last sent in an election; undefined for Apache's. */
-  readonly lineageOf: (id: ServerId) => Lineage | undefined;
-  /** Returns the candidate that a voter has last proposed; undefined if there is none. */
-  readonly proposalOf: (id: ServerId) => Candidate | undefined;
-  /** Makes a voter repeat its last vote. By itself, Apache's server can take a minute. */
-  readonly connect: (id: ServerId) => void;
-  /** Ends a running election, because `limits` is about to change. */
-  readonly lookAgain: () => void;
+export interface JoiningMember {
+  readonly position: HistoryPosition;
+  readonly repair: Pick<Repair, 'damage'>;
+  /** Whether it has a role, or is about to follow a designated leader. */
+  readonly hasRole: boolean;
+  /** The leader of the present role; null if there is no role. */
+  readonly leaderId: ServerId | null;
+  /** The leader whose history this server serves; null if there is none. */
+  readonly servedLeader: ServerId | null;
+  /** Begins another election if one runs, because `limits` is about to change. */
+  lookAgain(): void;
   /** Ends the role of this server if it leads. */
-  readonly stepDown: (why: LeaderEnd) => void;
-};
+  stepDown(why: LeaderEnd): void;
+}
 
 export type JoiningParts = VoterDataParts &
-  Pick<RoleParts, 'log' | 'epochs'> & {
+  ConflictsParts & {
     readonly member: JoiningMember;
-    readonly conflicts: Conflicts;
+    readonly election: Pick<ElectionService, 'proposalOf' | 'connect'>;
     /** Null without `declaredSize`. */
     readonly declared: DeclaredMembers | null;
   };
@@ -85,6 +73,7 @@ const FOLLOWERS_SYNCHRONIZE = reason('synchronizing', [], 'the leader synchroniz
  * has a reason, and applies `eligibilityOf`. It alone tells why the member does not serve.
  */
 export class Joining {
+  readonly conflicts: Conflicts;
   readonly #parts: JoiningParts;
   readonly #rounds: Rounds;
   /** Null with `declaredSize`. */
@@ -107,23 +96,24 @@ export class Joining {
 
   constructor(parts: JoiningParts) {
     this.#parts = parts;
+    this.conflicts = new Conflicts(parts);
     this.#rounds = new Rounds(parts.clock, () => this.#round());
     this.#voterData = parts.declared === null ? new VoterData(parts) : null;
     this.#empty = new EmptyVoter({
       own: () => this.#own,
       acceptedEpoch: () => parts.epochs.accepted,
     });
-    this.#firstEpoch = parts.member.position().peerEpoch.lo;
+    this.#firstEpoch = parts.member.position.epoch;
     this.#leaderlessSinceMs = parts.clock.monotonicMs();
   }
 
   /** Why this server does not serve; null if it does. */
   get reason(): Reason | null {
-    const { member, declared, conflicts } = this.#parts;
-    if (member.leader() !== null) return null;
+    const { member, declared } = this.#parts;
+    if (member.servedLeader !== null) return null;
     const ordinary = declared === null ? SYNCHRONIZING : FOLLOWERS_SYNCHRONIZE;
-    const isOrdinary = !this.isCatchingUp || (declared === null && member.damage() === null);
-    if (member.hasRole() && isOrdinary) return conflicts.rejection ?? ordinary;
+    const isOrdinary = !this.isCatchingUp || (declared === null && member.repair.damage === null);
+    if (member.hasRole && isOrdinary) return this.conflicts.rejection ?? ordinary;
     if (!this.#needsReplies) return eligibilityOf(this.#facts).reason;
     return this.#decided?.reason ?? ELECTING;
   }
@@ -143,7 +133,7 @@ export class Joining {
   /** Why clients should not be sent to this server, as far as the members decide; else null. */
   get readinessProblem(): string | null {
     const { member, membership, serverId, declared } = this.#parts;
-    if (member.leader() === null) return this.waitsFor;
+    if (member.servedLeader === null) return this.waitsFor;
     // A rolling upgrade restarts the servers without the key only when this one is ready.
     if (declared === null || this.#others?.some(({ hasDeclaredSize }) => !hasDeclaredSize))
       return null;
@@ -162,7 +152,7 @@ export class Joining {
 
   /** How this server may take part in an election that begins now; null if it may not. */
   get limits(): VoteLimits | null {
-    const { serverId, member } = this.#parts;
+    const { serverId, election } = this.#parts;
     const decided = this.#needsReplies ? this.#decided : eligibilityOf(this.#facts);
     if (decided === null) return this.#hasServed ? {} : null;
     // A vote for this server can be from before it lost its disk, and name a history that it lacks.
@@ -182,7 +172,9 @@ export class Joining {
     if (voterData === null) return { votesFor: isOther };
     const accepts = (it: Candidate): boolean => {
       if (this.#emptyVoter?.accepts(it) !== false) {
-        return dataElsewhere(voterData.bootstrap, it, member.lineageOf(it.leader) ?? null) === null;
+        return (
+          dataElsewhere(voterData.bootstrap, it, election.lineageOf(it.leader) ?? null) === null
+        );
       }
       this.wake();
       return false;
@@ -214,7 +206,7 @@ export class Joining {
   /** Called when this server has the history of an established leader on its disk. */
   onServing(): void {
     this.#parts.membership.confirm();
-    this.#parts.conflicts.rejection = null;
+    this.conflicts.rejection = null;
     this.#decided = null;
     this.#hasServed = true;
     if (this.#voterData !== null) this.#others = null;
@@ -241,38 +233,41 @@ export class Joining {
   /** An intact static member votes without them, and asks only to learn why it has no leader. */
   get #needsReplies(): boolean {
     const { declared, member } = this.#parts;
-    return declared !== null || member.damage() !== null || this.#emptyVoter?.isInDoubt === true;
+    return (
+      declared !== null || member.repair.damage !== null || this.#emptyVoter?.isInDoubt === true
+    );
   }
 
   /** Null unless this server is a static voter without an epoch, and has found no damage. */
   get #emptyVoter(): EmptyVoter | null {
-    const { declared, member, membership, serverId } = this.#parts;
-    if (declared !== null || member.hasEpoch() || member.damage() !== null) return null;
+    const { declared, member, membership, serverId, epochs, position } = this.#parts;
+    const hasEpoch = position === null ? epochs.source !== 'none' : member.position.epoch > 0;
+    if (declared !== null || hasEpoch || member.repair.damage !== null) return null;
     return votersOf(membership).includes(serverId) ? this.#empty : null;
   }
 
   get #own(): ProbeRound['own'] {
-    const { member, membership, serverId: id, declared, conflicts } = this.#parts;
+    const { member, membership, serverId: id, declared } = this.#parts;
     const { committed, proposed, isKnown, isStored, earlierVoters } = membership;
-    const position = member.position();
-    const hasMovedOn = declared === null && position.peerEpoch.lo !== this.#firstEpoch;
+    const { epoch, zxid } = member.position;
+    const hasMovedOn = declared === null && epoch !== this.#firstEpoch;
     return {
       id,
       hasDeclaredSize: declared !== null,
       members: isKnown && !this.#emptyVoter?.isInDoubt ? { committed, proposed } : null,
-      damage: member.damage(),
+      damage: member.repair.damage,
       isSettled: declared === null || (isStored && !declared.isChanging),
       earlierVoters: hasMovedOn ? [] : earlierVoters,
-      position,
-      lineage: conflicts.lineage,
-      leader: member.leader(),
+      position: { peerEpoch: int64FromNumber(epoch), zxid },
+      lineage: this.conflicts.lineage,
+      leader: member.servedLeader,
       wanted: declared?.wanted(this.#others ?? []) ?? [],
       intent: declared?.intent ?? 'staying',
     };
   }
 
   get #facts(): ProbeRound {
-    const { membership, ensemble, declared, conflicts, network, clock } = this.#parts;
+    const { membership, ensemble, declared, network, clock } = this.#parts;
     const nowMs = clock.monotonicMs();
     return {
       own: this.#own,
@@ -285,8 +280,8 @@ export class Joining {
       bootstrap: this.#voterData?.bootstrap ?? null,
       sinceAskedMs: nowMs - this.#askedAtMs,
       unopposedMs: nowMs - (this.#unopposedSinceMs ?? nowMs),
-      rejection: conflicts.rejection,
-      obstacle: conflicts.obstacle,
+      rejection: this.conflicts.rejection,
+      obstacle: this.conflicts.obstacle,
       network,
     };
   }
@@ -304,16 +299,16 @@ export class Joining {
     ]);
     if (this.#rounds.isStopped) return IDLE_DELAY_MS;
     if (others !== null) this.#onReplies(others.map((it) => this.#withPosition(it)));
-    else if (member.leader() !== null) this.#others = null;
+    else if (member.servedLeader !== null) this.#others = null;
     endRound?.(others && this.#facts);
     const waitedMs = this.#logWaiting();
     if (declared !== null) {
-      if (!asks) return member.leader() === null ? MAX_WAITING_DELAY_MS : IDLE_DELAY_MS;
+      if (!asks) return member.servedLeader === null ? MAX_WAITING_DELAY_MS : IDLE_DELAY_MS;
       return declared.intent === 'stopping' ? 0 : Math.min(waitedMs / 4, MAX_WAITING_DELAY_MS);
     }
     if (this.reason?.kind === 'voter-starting') return 0;
     if (this.#voterQuestions.length > 0) return VOTER_DELAY_MS;
-    if (member.leader() !== null) return IDLE_DELAY_MS;
+    if (member.servedLeader !== null) return IDLE_DELAY_MS;
     const leaderlessMs = clock.monotonicMs() - this.#leaderlessSinceMs;
     const leastMs = this.#needsReplies ? 0 : EXPLAIN_AFTER_MS;
     return Math.min(Math.max(leaderlessMs / 8, leastMs), MAX_STATIC_DELAY_MS);
@@ -322,21 +317,21 @@ export class Joining {
   /** A voter that follows, and the leader of the wanted members, cause no traffic. */
   get #hasQuestions(): boolean {
     const { member, membership, serverId, declared, clock } = this.#parts;
-    if (member.leader() !== null) return declared?.hasQuestions === true;
+    if (member.servedLeader !== null) return declared?.hasQuestions === true;
     if (!this.#needsReplies) {
-      if (this.#emptyVoter?.hasQuestions && !member.hasRole()) return true;
+      if (this.#emptyVoter?.hasQuestions && !member.hasRole) return true;
       return clock.monotonicMs() - this.#leaderlessSinceMs >= EXPLAIN_AFTER_MS;
     }
     // With TLS, questions of all to all would delay the connections to the new leader.
     const isVoter = membership.isKnown && membership.committed.voters.has(serverId);
-    return !(member.hasRole() && (isVoter || declared === null));
+    return !(member.hasRole && (isVoter || declared === null));
   }
 
   get #voterQuestions(): readonly ServerId[] {
-    const { member } = this.#parts;
+    const { member, election } = this.#parts;
     if (this.#needsReplies) return [];
-    const hasJoined = (id: ServerId): boolean => member.lineageOf(id) !== undefined;
-    return this.#voterData?.questions(hasJoined, member.elected() !== null) ?? [];
+    const hasJoined = (id: ServerId): boolean => election.lineageOf(id) !== undefined;
+    return this.#voterData?.questions(hasJoined, member.leaderId !== null) ?? [];
   }
 
   async #askVoter(id: ServerId): Promise<void> {
@@ -349,8 +344,8 @@ export class Joining {
     this.#decided = eligibilityOf(this.#facts);
     if (!this.#voterData!.hasVoted || isCandidate === stood) return;
     // A follower may be receiving the data. If its leader has none, that one steps down.
-    if (member.elected() === null) member.lookAgain();
-    else if (member.elected() === serverId && !isCandidate) {
+    if (member.leaderId === null) member.lookAgain();
+    else if (member.leaderId === serverId && !isCandidate) {
       member.stepDown('a voter has data, and this ensemble has none');
     }
   }
@@ -390,19 +385,19 @@ export class Joining {
    * proposes has at least that history, unless the proposal is from before its last leader.
    */
   #withPosition(report: PeerReport): PeerReport {
-    const { member, declared } = this.#parts;
+    const { election, declared } = this.#parts;
     if (report.position !== null || report.leader !== null || declared !== null) return report;
-    const proposal = member.proposalOf(report.id);
+    const proposal = election.proposalOf(report.id);
     if (proposal !== undefined && proposal.peerEpoch.lo >= (report.voteEpoch ?? 0)) {
       return { ...report, position: { peerEpoch: proposal.peerEpoch, zxid: proposal.zxid } };
     }
-    if (!isIntact(this.#own)) member.connect(report.id);
+    if (!isIntact(this.#own)) election.connect(report.id);
     return report;
   }
 
   #onReplies(replies: readonly PeerReport[]): void {
     const { member } = this.#parts;
-    if (this.#emptyVoter?.onReplies(replies) && !member.hasRole()) member.lookAgain();
+    if (this.#emptyVoter?.onReplies(replies) && !member.hasRole) member.lookAgain();
     for (const { id, members, lineage } of replies) {
       if (members !== null || lineage?.hasZnodes) this.#holders.add(id);
       else this.#holders.delete(id);
@@ -420,7 +415,7 @@ export class Joining {
         this.#decided = decided;
         member.stepDown('another ensemble has superseded or outnumbers this one');
       }
-    } else if (this.#needsReplies && !member.hasRole()) {
+    } else if (this.#needsReplies && !member.hasRole) {
       this.#apply(eligibilityOf(facts));
     }
   }
@@ -447,7 +442,7 @@ export class Joining {
 
   /** Logs a reason that lasts. Returns for how long it has, in ms. */
   #logWaiting(): number {
-    const { clock, log, declared, conflicts } = this.#parts;
+    const { clock, log, declared } = this.#parts;
     const text = this.waitsFor;
     const nowMs = clock.monotonicMs();
     if (text !== this.#waiting?.text) {
@@ -461,7 +456,7 @@ export class Joining {
     const kind = this.reason?.kind;
     if (declared !== null) {
       log.warn({ size: declared.size, kind, reason: text }, 'waiting for the declared members');
-    } else if (!conflicts.hasLogged(waiting.text)) {
+    } else if (!this.conflicts.hasLogged(waiting.text)) {
       log.warn({ kind }, waiting.text);
     }
     return waitedMs;

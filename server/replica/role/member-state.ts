@@ -1,26 +1,45 @@
-import type { LeadingRole } from './leader/leading-role.ts';
+import type { ServerId } from '../../../election/membership/server-id.ts';
+import { NOT_RETAINED, type Retention } from '../../clients/connection/retained-clients.ts';
+import { LeadingRole } from './leader/leading-role.ts';
 import type { LearningRole } from './learner/learning-role.ts';
-import type { WitnessRole } from './learner/witness-role.ts';
+import { WitnessRole } from './learner/witness-role.ts';
+import type { RoleParts } from './role.ts';
 
 export type MemberRole = LeadingRole | LearningRole | WitnessRole;
 
-/** What a member of an ensemble is doing. */
+/** Time without a message after which a silence has ended a role, not a closed connection. */
+const SILENT_MS = 1000;
+
+/** What a member knows from the end of one service until the next one, through all elections. */
+export type Search = {
+  /** Monotonic time in ms at which the member last entered `preparing`. */
+  readonly sinceMs: number;
+  /** The leader of the last role, if the member has left it because it was silent; else null. */
+  readonly silentLeader: ServerId | null;
+  /** Epoch of the last service; 0 before the first. */
+  readonly servedEpoch: number;
+  /** Whether a silence has ended the last service. Apache's server tolerates a longer one. */
+  readonly hasLeftEarly: boolean;
+};
+
+type SearchKind = 'new' | 'preparing' | 'electing' | 'claiming' | 'backoff';
+type Elected = { readonly role: MemberRole; readonly leader: ServerId };
+
+/** The states in which a member has a role. */
+export type RoleState =
+  | (Elected & { readonly kind: 'synchronizing'; readonly search: Search })
+  | (Elected & {
+      readonly kind: 'established' | 'handing over';
+      readonly epoch: number;
+      /** Monotonic time in ms at which the service started. */
+      readonly sinceMs: number;
+      readonly hideGauges: () => void;
+    });
+
+/** What a member is doing. "Server states" in docs/internals/replication.md describes each kind. */
 export type MemberState =
-  | { readonly kind: 'new' }
-  /** Waits until everything that earlier roles have written is on disk, to vote with it. */
-  | { readonly kind: 'preparing' }
-  /** An election runs, or its result has not reached the member yet. */
-  | { readonly kind: 'electing' }
-  /** Writes an epoch with which its data wins against an ensemble that has none. */
-  | { readonly kind: 'claiming' }
-  /** Has a leader, whose history a quorum may not have yet. */
-  | { readonly kind: 'synchronizing'; readonly role: MemberRole }
-  /** Runs the service of its role. */
-  | { readonly kind: 'established'; readonly role: MemberRole }
-  /** The next leader is named, the clients are retained, and the role is about to end. */
-  | { readonly kind: 'handing over'; readonly role: MemberRole }
-  /** Takes part in no election for some time, because its roles have failed. */
-  | { readonly kind: 'backoff' }
+  | { readonly kind: SearchKind; readonly search: Search }
+  | RoleState
   | { readonly kind: 'stopped' };
 
 type Kind = MemberState['kind'];
@@ -37,3 +56,37 @@ export const MEMBER_TRANSITIONS: Readonly<Record<Kind, readonly Kind[]>> = {
   backoff: ['preparing', 'stopped'],
   stopped: [],
 };
+
+/** Returns what the member takes into the next election when the role of `state` ends. */
+export function searchAfter(state: RoleState): Search {
+  const { role } = state;
+  const silentLeader = 'learner' in role && role.learner.hasLeftSilentLeader ? state.leader : null;
+  if (state.kind === 'synchronizing') return { ...state.search, silentLeader };
+  const silentMs = role instanceof WitnessRole ? 0 : role.silentMs;
+  const hasLeftEarly = state.kind === 'established' && silentMs >= SILENT_MS;
+  return { sinceMs: state.sinceMs, silentLeader, servedEpoch: state.epoch, hasLeftEarly };
+}
+
+/**
+ * Returns the terms on which clients wait for the next leader when the role of `state` ends, or the
+ * reason for which they are disconnected.
+ */
+export function retentionAfter(
+  { kind, role }: RoleState,
+  { config, ensemble, replica }: Pick<RoleParts, 'config' | 'ensemble' | 'replica'>,
+): Retention | string {
+  // Clients move just before Apache's server would disconnect them.
+  const patienceMs = config.tickTimeMs * (ensemble.syncLimitTicks - 0.5);
+  // With a leader of any release, no request is pending, and each MOVED has arrived.
+  if (kind === 'handing over') return { limitMs: patienceMs, keepsRequests: true };
+  if (role instanceof WitnessRole) return NOT_RETAINED.observerMaster;
+  const limitMs = patienceMs - role.silentMs;
+  if (role instanceof LeadingRole) {
+    const isLate = kind === 'established' && limitMs <= 0;
+    return isLate ? NOT_RETAINED.late : { limitMs, keepsRequests: true };
+  }
+  // The learner has not read from its leader, because its own log made no progress.
+  if (replica.isLogBehind && role.silentMs >= SILENT_MS) return NOT_RETAINED.disk;
+  const keepsRequests = role.learner.leaderCapabilities.fencesSessions;
+  return { limitMs: keepsRequests ? limitMs : 0, keepsRequests };
+}

@@ -6,7 +6,7 @@ import type { Network } from '../../../election/ports.ts';
 import type { ConfigVersions } from '../../../election/vote/config-versions.ts';
 import { ElectionService, type EnsembleFacts } from '../../../election/vote/election-service.ts';
 import type { Outcome } from '../../../election/vote/vote-tracker.ts';
-import type { QuorumFailure } from '../../../election/zab/leader-effects.ts';
+import type { LeaderEnd, QuorumFailure } from '../../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../../election/zab/learner-effects.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import {
@@ -28,19 +28,24 @@ import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
 import { DigestComparison } from './digests/digest-comparison.ts';
 import type { AskWord } from './joining/ask-voter.ts';
-import { Conflicts } from './joining/conflicts.ts';
-import { Joining, type VoteLimits } from './joining.ts';
+import { Joining, type JoiningMember, type VoteLimits } from './joining.ts';
 import { LeadingRole } from './leader/leading-role.ts';
 import { PlannedHandOver } from './leader/planned-hand-over.ts';
-import type { LearnerMasterAddress } from './learner/leader-connection.ts';
 import { learnerMasters } from './learner/learner-masters.ts';
 import { LearningRole } from './learner/learning-role.ts';
 import { WitnessRole } from './learner/witness-role.ts';
-import { MEMBER_TRANSITIONS, type MemberRole, type MemberState } from './member-state.ts';
+import {
+  MEMBER_TRANSITIONS,
+  type MemberRole,
+  type MemberState,
+  type RoleState,
+  retentionAfter,
+  type Search,
+  searchAfter,
+} from './member-state.ts';
 import { Membership } from './membership.ts';
 import { PortChanges } from './port-changes.ts';
 import { ReadOnlyMode } from './read-only-mode.ts';
-import { reportOtherList } from './report-other-list.ts';
 import { ENSEMBLE_CHANGED, type RoleHost, type RoleParts } from './role.ts';
 import { RoleBackoff } from './role-backoff.ts';
 
@@ -49,8 +54,6 @@ import { RoleBackoff } from './role-backoff.ts';
  * only send, the others would elect it again, and try to connect to it for `initLimit`.
  */
 const LISTEN_MS = 1000;
-/** Time without a message after which a silence has ended a role, not a closed connection. */
-const SILENT_MS = 1000;
 
 export type MemberParts = Omit<RoleParts, 'host'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
@@ -82,95 +85,121 @@ const VOTE_RETRY_MS = 50;
  * A member of an ensemble. It looks for a leader, then leads, follows or observes, and starts again
  * when that role has ended; see {@link MemberState}.
  */
-export class Member implements RoleHost {
-  readonly #parts: MemberParts;
-  readonly #election: ElectionService;
-  #hideRoleGauges = (): void => {};
-  readonly #conflicts: Conflicts;
-  readonly joining: Joining;
-  readonly #digests: DigestComparison;
+export class Member implements RoleHost, JoiningMember {
+  readonly serverId: ServerId;
+  readonly directory: MemberParts['directory'];
+  readonly repair: Repair;
+  readonly epochs: Epochs;
   readonly membership: Membership;
   /** Null without `declaredSize`. */
   readonly declared: DeclaredMembers | null;
+  readonly joining: Joining;
+  readonly handOvers: PlannedHandOver;
+  readonly #parts: MemberParts;
+  readonly #election: ElectionService;
+  readonly #digests: DigestComparison;
+  readonly #portChanges: PortChanges;
+  readonly #readOnly: ReadOnlyMode;
+  readonly #backoff = new RoleBackoff();
+  /** Only `#enter` changes it, which asserts that a server has one role and service at a time. */
+  #state: MemberState = {
+    kind: 'new',
+    search: { sinceMs: 0, silentLeader: null, servedEpoch: 0, hasLeftEarly: false },
+  };
+  /** Timer of the present state. */
+  #timer: Timer | null = null;
   /** Leader that the previous one has designated; null if an election decides. */
   #designated: ServerId | null = null;
   /** Leader by a hand-over, until the next election. Only Okapi's servers take part in one. */
   #successor: ServerId | null = null;
-  readonly handOvers: PlannedHandOver;
-  #state: MemberState = { kind: 'new' };
-  /** Timer of the present state. */
-  #timer: Timer | null = null;
-  /** The last server that was elected; null before the first election. */
-  leaderId: ServerId | null = null;
-  readonly #portChanges: PortChanges;
-  /** The leader that this server has left because it was silent; null if there is none. */
-  #silentLeader: ServerId | null = null;
-  /** Time in ms for which the last role that served had heard nothing when it ended. */
-  #silentMs = 0;
-  /** Epoch in which this server has last served. */
-  #servedEpoch = 0;
-  readonly #backoff: RoleBackoff;
-  readonly #readOnly: ReadOnlyMode;
-  /** False after this server was elected and could not listen for followers. */
+  /** False while this server stands aside; see `cannotLead`. */
   #canLead = true;
-  #lookingSinceMs = 0;
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
-    this.#backoff = new RoleBackoff(parts.clock);
+    const { config, ensemble, serverId, replica, epochs, position, clock, log, random } = parts;
+    this.serverId = serverId;
+    this.directory = parts.directory;
+    this.repair = parts.repair;
+    this.epochs = epochs;
+    this.#portChanges = new PortChanges(config);
     this.#readOnly = new ReadOnlyMode({
-      ...parts,
-      isEnabled: parts.config.readOnlyModeEnabled && parts.position === null,
-      hasLeftEarly: () => this.#silentMs >= SILENT_MS,
+      config,
+      replica,
+      clock,
+      log,
+      clients: parts.clients,
+      serviceParts: parts.serviceParts,
+      isEnabled: config.readOnlyModeEnabled && position === null,
+      hasLeftEarly: () => this.#search.hasLeftEarly,
       serve: (service) => this.#serveClients(service, 'with clients'),
     });
     this.handOvers = new PlannedHandOver({
-      clock: parts.clock,
-      leading: () => (this.role instanceof LeadingRole ? this.role : null),
+      clock,
+      leading: () => this.#leading,
       abstain: () => this.cannotLead(),
     });
-    this.#conflicts = new Conflicts({
-      ...parts,
-      voters: () => this.membership.committed.voters,
-      lineageOf: (id) => this.#election.lineageOf(id),
-      obstacle: () => this.#election.obstacle,
-    });
-    const { ensemble, serverId, electionNetwork, clock, log, config, epochs } = parts;
-    this.#portChanges = new PortChanges(config);
     this.membership = new Membership({
       serverId,
       ensemble,
       isChangeable: config.reconfigEnabled || ensemble.declared !== null,
-      tree: parts.replica.database.tree,
-      lastLogged: parts.replica.isLogging ? parts.replica.lastZxid : null,
+      tree: replica.database.tree,
+      lastLogged: replica.isLogging ? replica.lastZxid : null,
       isOwnHistory: epochs.source === 'files' || epochs.standalone === epochs.current,
       files: parts.configFiles,
       log,
       versions: () => this.configVersions,
       onChanged: () => this.#onMembersChanged(),
     });
+    this.#election = this.#makeElection();
     this.declared = this.#makeDeclared();
-    this.joining = this.#makeJoining();
+    this.joining = new Joining({
+      config,
+      ensemble,
+      serverId,
+      replica,
+      epochs,
+      position,
+      network: parts.electionNetwork,
+      clock,
+      random,
+      log,
+      askWord: parts.askWord,
+      membership: this.membership,
+      declared: this.declared,
+      election: this.#election,
+      member: this,
+    });
     this.#digests = new DigestComparison({
-      ...parts,
-      network: electionNetwork,
+      serverId,
+      ensemble,
+      replica,
+      position,
+      network: parts.electionNetwork,
+      clock,
+      log,
+      random,
       members: () => this.membership,
-      leader: () => (this.state === 'established' ? this.leaderId : null),
+      leader: () => this.servedLeader,
       isOkapi: (id) => this.isOkapi(id),
       onOutvoted: (problem) => this.#onOutvoted(problem),
     });
-    parts.replica.live.onDigestMismatch = (zxid) => this.#digests.onMismatch(zxid);
-    this.#election = new ElectionService(
+    replica.live.onDigestMismatch = (zxid) => this.#digests.onMismatch(zxid);
+  }
+
+  #makeElection(): ElectionService {
+    const { ensemble, electionNetwork, oracle, position, clock, log, server } = this.#parts;
+    return new ElectionService(
       {
-        myId: serverId,
+        myId: this.serverId,
         ...this.#ensembleFacts,
-        oracle: parts.oracle,
+        oracle,
         line: this.membership.own,
         reconfigEnabled: this.membership.isChangeable,
         allowsStaticMembers: ensemble.declared !== null,
         onProbe: (from) => this.#digests.onProbe(from) + this.joining.onProbe(),
-        isWitness: parts.position !== null,
-        lineage: () => this.#conflicts.lineage,
+        isWitness: position !== null,
+        lineage: () => this.joining.conflicts.lineage,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',
         minNotificationIntervalMs: ensemble.minNotificationIntervalMs,
         maxNotificationIntervalMs: ensemble.maxNotificationIntervalMs,
@@ -193,59 +222,31 @@ export class Member implements RoleHost {
           if (this.#state.kind === 'backoff') this.#look();
         },
         onVoterLooking: (from) => this.#onVoterLooking(from),
-        onConflict: (voter, conflict) => this.#conflicts.onConflict(voter, conflict),
+        onConflict: (voter, conflict) => this.joining.conflicts.onConflict(voter, conflict),
         onEmptyLeader: (leader, epoch) => this.#onEmptyLeader(leader, epoch),
-        onOtherList: (voter, difference) =>
-          reportOtherList(log, this.membership.committed.voters, voter, difference),
+        onOtherList: (voter, difference) => this.joining.conflicts.onOtherList(voter, difference),
         onListening: (port) => log.info({ port }, 'waiting for votes'),
         onListenFailed: (reason) =>
-          parts.server.fatal(new StartError(reason), 'cannot listen on the election port'),
+          server.fatal(new StartError(reason), 'cannot listen on the election port'),
       },
     );
   }
 
   #makeDeclared(): DeclaredMembers | null {
-    const { ensemble, readDeclaredSize: readSize } = this.#parts;
+    const { ensemble, serverId, clock, random, log, readDeclaredSize: readSize } = this.#parts;
     if (ensemble.declared === null) return null;
     assert(readSize !== undefined, 'declaredSize needs a reader');
     return new DeclaredMembers({
-      ...this.#parts,
+      serverId,
+      clock,
+      random,
+      log,
       readSize,
       lines: ensemble.declared.lines,
       membership: this.membership,
-      leading: () =>
-        this.state === 'established' && this.role instanceof LeadingRole ? this.role : null,
+      leading: () => (this.state === 'established' ? this.#leading : null),
       handOver: (to) => void this.handOvers.request(to),
       wake: () => this.joining.wake(),
-    });
-  }
-
-  #makeJoining(): Joining {
-    return new Joining({
-      ...this.#parts,
-      network: this.#parts.electionNetwork,
-      membership: this.membership,
-      conflicts: this.#conflicts,
-      declared: this.declared,
-      member: {
-        position: () => ({
-          peerEpoch: int64FromNumber(this.position.epoch),
-          zxid: this.position.zxid,
-        }),
-        damage: () => this.repair.damage,
-        hasEpoch: () =>
-          this.#parts.position === null ? this.epochs.source !== 'none' : this.position.epoch > 0,
-        elected: () => (this.role === null ? null : this.leaderId),
-        hasRole: () => this.role !== null || this.#designated !== null,
-        leader: () => (this.state === 'established' ? this.leaderId : null),
-        lineageOf: (id) => this.#election.lineageOf(id),
-        proposalOf: (id) => this.#election.proposalOf(id),
-        connect: (id) => this.#election.connect(id),
-        lookAgain: () => this.#lookAgain(),
-        stepDown: (why) => {
-          if (this.role instanceof LeadingRole) this.role.leader.end(why);
-        },
-      },
     });
   }
 
@@ -263,38 +264,42 @@ export class Member implements RoleHost {
     return 'role' in this.#state ? this.#state.role : null;
   }
 
-  /** The role that calls a method of RoleHost. */
-  get #caller(): MemberRole {
-    const { role } = this;
-    assert(role !== null, 'a role that has ended must report nothing');
-    return role;
+  get leaderId(): ServerId | null {
+    return 'role' in this.#state ? this.#state.leader : null;
+  }
+
+  get servedLeader(): ServerId | null {
+    return this.#state.kind === 'established' ? this.#state.leader : null;
+  }
+
+  get #leading(): LeadingRole | null {
+    return this.role instanceof LeadingRole ? this.role : null;
+  }
+
+  /** The state of the role that calls a method of RoleHost. */
+  get #caller(): RoleState {
+    assert('role' in this.#state, 'a role that has ended must report nothing');
+    return this.#state;
+  }
+
+  get #search(): Search {
+    assert('search' in this.#state, 'a member that serves or has stopped looks for no leader');
+    return this.#state.search;
   }
 
   /** Changes the state, and cancels the timer of the previous one. */
   #enter(next: MemberState): void {
-    const { kind } = this.#state;
+    const { state: kind, role } = this;
     assert(
       MEMBER_TRANSITIONS[kind].includes(next.kind),
       `member: ${next.kind} cannot follow ${kind}`,
     );
+    if ('role' in next && next.role !== role) {
+      assert(role === null, 'a role starts only after the previous one has ended');
+      assert(this.#parts.clients.current === null, 'a role starts only while no service runs');
+    }
     this.#timer?.cancel();
     this.#state = next;
-  }
-
-  get serverId(): ServerId {
-    return this.#parts.serverId;
-  }
-
-  get directory(): MemberParts['directory'] {
-    return this.#parts.directory;
-  }
-
-  get repair(): Repair {
-    return this.#parts.repair;
-  }
-
-  get epochs(): Epochs {
-    return this.#parts.epochs;
   }
 
   /** How far the history of this server reaches, or what it has acknowledged as a witness. */
@@ -317,8 +322,8 @@ export class Member implements RoleHost {
   /** The ensemble as this server sees it; null while there is no leader. */
   get quorumStatus(): QuorumStatus | null {
     const { serverId, config } = this.#parts;
-    const { leaderId, role } = this;
-    if (role === null || leaderId === null) return null;
+    if (!('role' in this.#state)) return null;
+    const { leader: leaderId, role } = this.#state;
     const servers = [...this.membership.committed.servers.values()];
     const { clientPortAddress: clientHost } = config;
     return { serverId, leaderId, clientHost, servers, observers: role.observers };
@@ -347,14 +352,13 @@ export class Member implements RoleHost {
 
   /** Distributes the clients evenly over all members. Returns null if this server does not lead. */
   balanceClients(): Promise<BalanceResult> | null {
-    return this.role instanceof LeadingRole ? this.role.balance.start() : null;
+    return this.#leading?.balance.start() ?? null;
   }
 
-  /** As in LeaderSecrets. Returns undefined if this server does not lead. */
+  /** Replaces the admin token of the ensemble. Returns undefined if this server does not lead. */
   rotateToken(): Promise<readonly number[]> | undefined {
-    const { role } = this;
-    if (!(role instanceof LeadingRole && role.leader.isEstablished)) return undefined;
-    return role.secrets.rotateToken(role.leader.epoch);
+    const role = this.#leading;
+    return role?.leader.isEstablished ? role.secrets.rotateToken(role.leader.epoch) : undefined;
   }
 
   /** Keeps the others from depending on a disk that makes no progress. Called periodically. */
@@ -371,7 +375,7 @@ export class Member implements RoleHost {
     } else if (state === 'electing') {
       this.#look();
     } else if (role instanceof LeadingRole && !this.#backoff.hasFailed) {
-      // Only once, because no other disk may be faster.
+      // The leader steps down only once, because the other disks may be as slow.
       this.cannotLead();
       role.leader.end('its disk is stalled or full');
     }
@@ -386,7 +390,7 @@ export class Member implements RoleHost {
     replica.discard(problem, recorded);
     this.joining.onDamaged();
     this.#designated = null;
-    const role = this.#caller;
+    const { role } = this.#caller;
     assert(!(role instanceof WitnessRole), 'a witness has no digest');
     const why = 'its data differs from that of a quorum';
     if (role instanceof LeadingRole) role.leader.end(why);
@@ -404,42 +408,34 @@ export class Member implements RoleHost {
   // -- RoleHost -----------------------------------------------------------------------------------
 
   serve(service: Service, epoch: number): void {
-    const { log, metrics, clock, ensemble, clients } = this.#parts;
-    const role = this.#caller;
-    this.#enter({ kind: 'established', role });
+    const { log, metrics, clock, ensemble, clients, epochs, repair } = this.#parts;
+    const { role, leader } = this.#caller;
+    const { servedEpoch, sinceMs: lookedMs } = this.#search;
+    const { mode } = service;
+    const sinceMs = clock.monotonicMs();
+    const quorumSize = (): number => this.membership.committed.voters.size;
+    const hideGauges = metrics.show({ quorum_size: quorumSize, ...role.gauges });
+    this.#enter({ kind: 'established', role, leader, epoch, sinceMs, hideGauges });
     this.#election.establishEpoch(int64FromNumber(epoch));
-    const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
-    metrics.unavailable_time.add(ms);
-    this.#backoff.onServing(epoch > this.#servedEpoch);
-    this.repair.complete(this.epochs.ids);
+    if (epoch > servedEpoch) this.#backoff.onNewLeader();
+    repair.complete(epochs.ids);
     this.joining.onServing();
     this.#digests.onServing();
     // Servers that an operator adds to the lines later have had no vote in this epoch.
-    const { isChangeable, committed } = this.membership;
-    const isOnlyVoter = service.mode === 'leader' && committed.voters.size === 1;
-    if (isOnlyVoter && !isChangeable) this.epochs.recordAlone();
+    const isOnlyVoter = mode === 'leader' && quorumSize() === 1;
+    if (isOnlyVoter && !this.membership.isChangeable) epochs.recordAlone();
     this.#canLead = true;
-    if (service.mode === 'leader') metrics.leader_unavailable_time.add(ms);
-    const quorumSize = (): number => this.membership.committed.voters.size;
-    this.#hideRoleGauges = metrics.show({ quorum_size: quorumSize, ...role.gauges });
-    const { mode } = service;
+    const ms = Math.round(sinceMs - lookedMs);
+    metrics.unavailable_time.add(ms);
+    if (mode === 'leader') metrics.leader_unavailable_time.add(ms);
     log.info({ mode, epoch, ms }, mode === 'witness' ? 'voting without data' : 'serving clients');
-    const isAlone = service.mode === 'leader' && !ensemble.leaderServes;
-    const hasNoClients = isAlone || service.mode === 'witness';
-    if (this.#mayHaveMissedApache(epoch)) clients.disconnectClients(NOT_RETAINED.apache);
-    this.#servedEpoch = epoch;
-    this.#silentMs = 0;
+    // Apache's server may have led while clients were retained. It commits no fences, and its
+    // followers forget the ids of earlier epochs.
+    const isMissed = epoch > servedEpoch + 1 && !epochs.ids.has(servedEpoch);
+    if (isMissed && clients.state === 'retaining') clients.disconnectClients(NOT_RETAINED.apache);
+    const hasNoClients = mode === 'witness' || (mode === 'leader' && !ensemble.leaderServes);
     this.#serveClients(service, hasNoClients ? 'without clients' : 'with clients');
-    if (this.leaderId !== null) this.handOvers.onLeader(this.leaderId);
-  }
-
-  /**
-   * Whether Apache's server may have led while clients were retained. It commits no fences, and its
-   * followers forget the ids of earlier epochs.
-   */
-  #mayHaveMissedApache(epoch: number): boolean {
-    const isMissed = epoch > this.#servedEpoch + 1 && !this.epochs.ids.has(this.#servedEpoch);
-    return isMissed && this.#parts.clients.state === 'retaining';
+    this.handOvers.onLeader(leader);
   }
 
   get configVersions(): ConfigVersions {
@@ -455,11 +451,11 @@ export class Member implements RoleHost {
   }
 
   refusesHistoryOf(id: ServerId): boolean {
-    return this.#conflicts.refuses(id);
+    return this.joining.conflicts.refuses(id);
   }
 
   endangers(voter: ServerId, lastZxid: Zxid): boolean {
-    const isEndangered = this.#conflicts.endangers(voter, lastZxid);
+    const isEndangered = this.joining.conflicts.endangers(voter, lastZxid);
     if (isEndangered) this.cannotLead();
     return isEndangered;
   }
@@ -479,7 +475,7 @@ export class Member implements RoleHost {
   rejected(why: Rejection): void {
     // A leader that has lost its quorum without noticing it can also have an earlier epoch, but not
     // twice in a row.
-    if (this.#backoff.hasFailed) this.#conflicts.onRejected(this.#caller.masterId, why);
+    if (this.#backoff.hasFailed) this.joining.conflicts.onRejected(this.#caller.role.masterId, why);
   }
 
   get learnerType(): 'participant' | 'observer' {
@@ -509,13 +505,12 @@ export class Member implements RoleHost {
     this.designated(leader);
     // An observer has had no notification from a voter that started after it.
     this.#successor = leader;
-    // Followers may serve this observer next. They cannot tell the leader which clients have
-    // stayed.
+    // A follower that serves this observer could not tell the leader which clients have stayed.
     if (this.#designated === null || this.#masterPort !== null) return;
-    this.#enter({ kind: 'handing over', role: this.#caller });
-    // With a leader of any release, no request is pending, and each MOVED has arrived.
-    const retention = { limitMs: this.#patienceMs, keepsRequests: true };
-    this.#parts.clients.retainClients('hand-over', retention);
+    const state = this.#caller;
+    assert(state.kind === 'established', 'only an established leader hands over');
+    this.#enter({ ...state, kind: 'handing over' });
+    this.#stopServing();
   }
 
   handOverCancelled(refusal: string): void {
@@ -526,50 +521,33 @@ export class Member implements RoleHost {
   ended(why: string, failure?: QuorumFailure): void {
     // The other servers may be unable to connect to this one, which wins each election.
     if (failure === 'NOT_CONNECTED' && this.#backoff.hasFailed) this.cannotLead();
-    const role = this.#caller;
-    const isHandingOver = this.#state.kind === 'handing over';
-    const delayMs = this.#designated === null ? this.#takeBackoff(role, failure) : 0;
+    const state = this.#caller;
+    const isHandingOver = state.kind === 'handing over';
+    const delayMs = this.#designated === null ? this.#takeBackoff(state, failure) : 0;
     if (isHandingOver) this.#parts.log.info({ why }, 'following the next leader');
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
-    const hasLeft = 'learner' in role && role.learner.hasLeftSilentLeader;
-    this.#silentLeader = hasLeft ? this.leaderId : null;
-    this.#hideRoleGauges();
-    this.joining.onLooking(isHandingOver || this.state === 'established');
-    if (!isHandingOver) this.#stopServing(role);
+    const search = searchAfter(state);
+    if (state.kind !== 'synchronizing') state.hideGauges();
+    this.joining.onLooking(state.kind !== 'synchronizing');
+    if (!isHandingOver) this.#stopServing();
     if (delayMs > 0) {
-      this.#enter({ kind: 'backoff' });
+      this.#enter({ kind: 'backoff', search });
       this.#election.pause();
       this.#after(delayMs, () => this.#look());
     } else {
-      this.#look();
+      this.#look(search);
     }
   }
 
-  /** Ends the service of a role that has failed. As a rule, clients wait for the next leader. */
-  #stopServing(role: MemberRole): void {
-    const { clients, replica } = this.#parts;
-    if (role instanceof WitnessRole || this.#masterPort !== null) {
-      clients.disconnectClients(NOT_RETAINED.observerMaster);
-      return;
-    }
-    const isLeader = role instanceof LeadingRole;
-    const keepsRequests = isLeader || role.learner.leaderCapabilities.fencesSessions;
-    const limitMs = keepsRequests ? this.#patienceMs - role.silentMs : 0;
-    const hasServed = this.#state.kind === 'established';
-    if (hasServed) this.#silentMs = role.silentMs;
-    if (hasServed && isLeader && limitMs <= 0) {
-      clients.disconnectClients(NOT_RETAINED.late);
-    } else if (!isLeader && replica.isLogBehind && role.silentMs >= SILENT_MS) {
-      // It has not read from its leader, because its log made no progress.
-      clients.disconnectClients(NOT_RETAINED.disk);
-    } else {
-      clients.retainClients('election', { limitMs, keepsRequests });
-    }
-  }
-
-  /** Time without a leader after which clients must move: just before Apache's server says so. */
-  get #patienceMs(): number {
-    return this.#parts.config.tickTimeMs * (this.#parts.ensemble.syncLimitTicks - 0.5);
+  /** Ends the service of the role. As a rule, its clients wait for the next leader. */
+  #stopServing(): void {
+    const { clients } = this.#parts;
+    const retention =
+      this.#masterPort === null
+        ? retentionAfter(this.#caller, this.#parts)
+        : NOT_RETAINED.observerMaster;
+    if (typeof retention === 'string') clients.disconnectClients(retention);
+    else clients.retainClients(this.state === 'handing over' ? 'hand-over' : 'election', retention);
   }
 
   cannotLead(): void {
@@ -577,12 +555,29 @@ export class Member implements RoleHost {
   }
 
   /** Returns how long to wait after a role, in ms. */
-  #takeBackoff(role: MemberRole, failure?: QuorumFailure): number {
+  #takeBackoff(state: RoleState, failure?: QuorumFailure): number {
+    const { role } = state;
     const isLeader = role instanceof LeadingRole;
-    const delayMs = this.#backoff.onEnded(isLeader);
+    const servedMs = 'epoch' in state ? this.#parts.clock.monotonicMs() - state.sinceMs : null;
+    const delayMs = this.#backoff.onEnded(servedMs, isLeader);
     if (failure === 'LOST' && isLeader && !role.hasHeardVoter) return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
+  }
+
+  // -- JoiningMember ------------------------------------------------------------------------------
+
+  get hasRole(): boolean {
+    return this.role !== null || this.#designated !== null;
+  }
+
+  lookAgain(): void {
+    this.#election.pause();
+    if (this.state === 'electing' || this.state === 'backoff') this.#look();
+  }
+
+  stepDown(why: LeaderEnd): void {
+    this.#leading?.leader.end(why);
   }
 
   // -- members ------------------------------------------------------------------------------------
@@ -617,10 +612,9 @@ export class Member implements RoleHost {
    * Starts an election. This server votes with everything that earlier roles have logged, so that
    * must be on disk first.
    */
-  #look(): void {
+  #look(search: Search = this.#search): void {
     const { replica, epochs, position, clock, metrics } = this.#parts;
-    this.#enter({ kind: 'preparing' });
-    this.#lookingSinceMs = clock.monotonicMs();
+    this.#enter({ kind: 'preparing', search: { ...search, sinceMs: clock.monotonicMs() } });
     metrics.looking_count.add(1);
     this.#leaveElectionIfWaiting();
     this.#releaseClientsIfStalled();
@@ -631,8 +625,7 @@ export class Member implements RoleHost {
       .then(() => position?.settled())
       .then(() => {
         if (this.#state.kind === 'stopped') return;
-        // There can be many observers, so they wait for a random time
-        // (`observer.election.DelayMs`).
+        // There can be many observers, so each waits for a random time.
         const { observerElectionDelayMs } = this.#parts.ensemble;
         const waits = this.#isObserver && this.#designated === null;
         const delayMs = waits ? this.#parts.random() * observerElectionDelayMs : 0;
@@ -640,15 +633,9 @@ export class Member implements RoleHost {
       });
   }
 
-  /** A server that may have lost data serves none of it. */
+  /** Prepares the read-only mode, unless this server may have lost data. */
   #expectReadOnly(): void {
     if (this.joining.hasOwnData) this.#readOnly.expect();
-  }
-
-  /** Begins another election, because the limits of this server's vote have changed. */
-  #lookAgain(): void {
-    this.#election.pause();
-    if (this.state === 'electing' || this.state === 'backoff') this.#look();
   }
 
   /** Stops reporting the previous leader while the disk delays the vote; others would follow it. */
@@ -662,7 +649,7 @@ export class Member implements RoleHost {
   #voteWhenAble(): void {
     const { progress, clock } = this.#parts;
     // The operations of a slow disk can overlap for ever, and the quorum may need this vote.
-    const isOverdue = clock.monotonicMs() - this.#lookingSinceMs >= progress.limitMs;
+    const isOverdue = clock.monotonicMs() - this.#search.sinceMs >= progress.limitMs;
     const waits = isOverdue ? progress.isDiskStalled : progress.isDiskSlow;
     const limits = waits ? null : this.joining.limits;
     if (limits === null) this.#after(VOTE_RETRY_MS, () => this.#voteWhenAble());
@@ -679,7 +666,7 @@ export class Member implements RoleHost {
     const designated = this.#designated;
     this.#designated = null;
     if (designated !== this.#successor) this.#successor = null;
-    this.#enter({ kind: 'electing' });
+    this.#enter({ kind: 'electing', search: this.#search });
     if (designated !== null) {
       this.#election.follow(designated, zxid, currentEpoch);
       return;
@@ -694,7 +681,7 @@ export class Member implements RoleHost {
       isCandidateByChange: this.#backoff.hasFailedRepeatedly,
       completesQuorum: !this.#backoff.hasFailed,
     };
-    this.#election.look(look, this.#silentLeader);
+    this.#election.look(look, this.#search.silentLeader);
     this.#expectCandidate();
   }
 
@@ -705,7 +692,7 @@ export class Member implements RoleHost {
     this.#after(STAND_ASIDE_MS, () => {
       // No other server could be elected, and this one may be able to lead now.
       this.#canLead = true;
-      this.#lookAgain();
+      this.lookAgain();
     });
   }
 
@@ -716,13 +703,13 @@ export class Member implements RoleHost {
 
   #onElected(role: Exclude<PeerState, 'LOOKING'>, { vote }: Outcome): void {
     if (this.#isOutdated('electing')) return;
-    const { log, clock, metrics } = this.#parts;
-    const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
+    const { log, clock, metrics, repair } = this.#parts;
+    const search = this.#search;
+    assert(role !== 'LEADING' || !repair.damage?.needsQuorum, 'unreadable data must not lead');
+    const ms = Math.round(clock.monotonicMs() - search.sinceMs);
     metrics.election_time.add(ms);
     log.info({ role, leader: vote.leader, zxid: zxidToString(vote.zxid), ms }, 'leader elected');
     this.#readOnly.end();
-    this.#backoff.onStarted();
-    this.leaderId = vote.leader;
     // A leader with a shorter history fails again and again if its quorum needs this server.
     const { epoch, zxid } = this.position;
     const isAhead = (epoch - vote.peerEpoch.lo || compareInt64(zxid, vote.zxid)) > 0;
@@ -731,14 +718,20 @@ export class Member implements RoleHost {
     const isApache = role !== 'LEADING' && !this.isOkapi(vote.leader);
     if (isApache) this.#parts.clients.disconnectClients(NOT_RETAINED.apache);
     const next = this.#newRole(role, vote.leader);
-    this.#enter({ kind: 'synchronizing', role: next });
+    this.#enter({ kind: 'synchronizing', role: next, leader: vote.leader, search });
     next.start();
   }
 
   #newRole(role: Exclude<PeerState, 'LOOKING'>, leader: ServerId): MemberRole {
     const parts = { ...this.#parts, host: this };
     if (role === 'LEADING') return new LeadingRole(parts);
-    const masters = this.#mastersOf(leader);
+    const masters = learnerMasters(leader, {
+      membership: this.membership,
+      ensemble: parts.ensemble,
+      random: parts.random,
+      observerMasterPort: this.#masterPort,
+      hasFailed: this.#backoff.hasFailedRepeatedly,
+    });
     if (parts.position !== null) return new WitnessRole(parts, parts.position, masters);
     return new LearningRole(parts, role === 'OBSERVING' ? 'observer' : 'follower', masters);
   }
@@ -746,8 +739,8 @@ export class Member implements RoleHost {
   /** Gives up a role that has changed nothing yet, because the election continues. */
   #onRevoked(): void {
     if (this.#isOutdated('synchronizing')) return;
-    this.#caller.stop();
-    this.#enter({ kind: 'electing' });
+    this.#caller.role.stop();
+    this.#enter({ kind: 'electing', search: this.#search });
     this.#expectReadOnly();
     this.#expectCandidate();
   }
@@ -766,24 +759,24 @@ export class Member implements RoleHost {
   }
 
   #onVoterLooking(voter: ServerId): void {
-    const { role } = this;
-    if (!(role instanceof LeadingRole)) return;
+    const role = this.#leading;
+    if (role === null) return;
     role.onVoterLooking();
     const historyEpoch = this.historyEpochOf(voter);
-    if (historyEpoch !== null && this.#conflicts.mustYieldTo(voter)) {
+    if (historyEpoch !== null && this.joining.conflicts.mustYieldTo(voter)) {
       role.stepDownFor(historyEpoch);
     }
   }
 
   #onEmptyLeader(leader: ServerId, epoch: number): void {
-    // A witness has nothing to give.
+    // A witness has no data to give to an empty ensemble.
     if (this.#parts.position !== null || this.#isOutdated('electing')) return;
-    const claimed = this.#conflicts.claimedEpoch(leader, epoch);
+    const claimed = this.joining.conflicts.claimedEpoch(leader, epoch);
     if (claimed === null) return;
-    this.#enter({ kind: 'claiming' });
+    this.#enter({ kind: 'claiming', search: this.#search });
     this.#election.pause();
     this.#readOnly.end();
-    this.#conflicts.claim(claimed, () => {
+    this.joining.conflicts.claim(claimed, () => {
       if (this.#state.kind !== 'stopped') this.#look();
     });
   }
@@ -799,15 +792,6 @@ export class Member implements RoleHost {
   /** Port on which followers serve this server; null if only the leader does. */
   get #masterPort(): number | null {
     return this.#isObserver ? this.#parts.ensemble.observerMasterPort : null;
-  }
-
-  #mastersOf(leader: ServerId): readonly LearnerMasterAddress[] {
-    return learnerMasters(leader, {
-      ...this.#parts,
-      membership: this.membership,
-      observerMasterPort: this.#masterPort,
-      hasFailed: this.#backoff.hasFailedRepeatedly,
-    });
   }
 
   /** Runs a task after a delay, unless the state changes first. */

@@ -1,5 +1,4 @@
 import { RetryDelay } from '../../../lib/retry-delay.ts';
-import type { Clock } from '../../ports.ts';
 
 /**
  * Minimum time between the ends of roles that served no clients, or only for a short time, from the
@@ -12,16 +11,9 @@ const MAX_FAILED_ROLES = 2;
 
 /** Records how the roles of a member went, and how long it waits before the next one. */
 export class RoleBackoff {
-  readonly #clock: Clock;
   readonly #delay = new RetryDelay(RETRY);
-  /** Monotonic time in ms since which the role serves; null if it does not yet. */
-  #servesSinceMs: number | null = null;
   /** Number of consecutive roles that ended before this server could serve. */
   #failedCount = 0;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
 
   /** Whether the last role ended before this server could serve. */
   get hasFailed(): boolean {
@@ -33,27 +25,22 @@ export class RoleBackoff {
     return this.#failedCount >= MAX_FAILED_ROLES;
   }
 
-  onStarted(): void {
-    this.#servesSinceMs = null;
-  }
-
-  /** @param hasNewLeader whether the epoch has changed, so that this server was not at fault */
-  onServing(hasNewLeader: boolean): void {
-    if (hasNewLeader) this.#delay.reset();
-    this.#servesSinceMs = this.#clock.monotonicMs();
+  /** Called when this server serves in a later epoch, so that the last failure was not its own. */
+  onNewLeader(): void {
+    this.#delay.reset();
   }
 
   /**
    * Returns how long to wait after a role, in ms.
    *
-   * @param hasLed whether it was that of the leader
+   * @param servedMs for how long the role has served; null if it never has
+   * @param hasLed whether the role was that of the leader
    */
-  onEnded(hasLed: boolean): number {
-    const since = this.#servesSinceMs;
-    this.#failedCount = since === null ? this.#failedCount + 1 : 0;
-    // A quorum has followed it, and nobody serves until there is another leader.
-    if (hasLed && since !== null) return 0;
-    const servedMs = since === null ? 0 : this.#clock.monotonicMs() - since;
+  onEnded(servedMs: number | null, hasLed: boolean): number {
+    this.#failedCount = servedMs === null ? this.#failedCount + 1 : 0;
+    if (servedMs === null) return this.#delay.next();
+    // A quorum has followed this leader, and nobody serves until there is another one.
+    if (hasLed) return 0;
     if (servedMs >= RETRY.maxMs) this.#delay.reset();
     return Math.max(0, this.#delay.next() - servedMs);
   }

@@ -103,7 +103,7 @@ export interface RoleHost {
   readonly membership: Membership;
   /** Role that this server has in the committed configuration. */
   readonly learnerType: 'participant' | 'observer';
-  /** The server that was elected last; null before the first election. */
+  /** The leader of the present role; null while there is none. */
   readonly leaderId: ServerId | null;
   /**
    * Called before `ended`, when the ensemble was changed and its leader has designated `leader` as

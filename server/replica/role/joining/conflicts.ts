@@ -6,12 +6,13 @@ import {
   withEpochId,
 } from '../../../../election/membership/lineage.ts';
 import type { ServerId } from '../../../../election/membership/server-id.ts';
-import type { Obstacle } from '../../../../election/vote/election-events.ts';
+import type { ElectionService } from '../../../../election/vote/election-service.ts';
+import type { ListDifference } from '../../../../election/vote/other-lists.ts';
 import type { Rejection } from '../../../../election/zab/learner-effects.ts';
 import { compareInt64 } from '../../../../protocol/int64.ts';
 import { epochOf, type Zxid } from '../../../../protocol/zxid.ts';
-import { UNSAFE_LINES } from '../report-other-list.ts';
 import type { RoleParts } from '../role.ts';
+import type { KnownMembers } from './peer-report.ts';
 import {
   conflictMessage,
   conflictWith,
@@ -25,15 +26,14 @@ export type ConflictsParts = Pick<
   RoleParts,
   'config' | 'serverId' | 'replica' | 'epochs' | 'position' | 'random' | 'log'
 > & {
-  /** Returns the voters of the ensemble. */
-  readonly voters: () => ReadonlySet<ServerId>;
-  /**
-   * Returns what a server last reported about its history; undefined if it has reported nothing,
-   * such as an Apache server.
-   */
-  readonly lineageOf: (id: ServerId) => Lineage | undefined;
-  readonly obstacle: () => Obstacle | null;
+  readonly membership: KnownMembers;
+  readonly election: Pick<ElectionService, 'lineageOf' | 'obstacle'>;
 };
+
+const UNSAFE_LINES =
+  'the server lines of a server are so different that each list could elect a leader of its own: until they are equal, a server that was started with new lines elects one only with a quorum of both lists; make the lines equal, and add or remove one voter at a time';
+const OTHER_LINES =
+  'a server has other server lines: make them equal on all servers, unless they are being changed on one after the other';
 
 const KINDS = {
   'another ensemble': 'foreign-data',
@@ -70,7 +70,7 @@ export class Conflicts {
 
   /** What the votes of the present election show. */
   get obstacle(): Reason | null {
-    const obstacle = this.#parts.obstacle();
+    const { obstacle } = this.#parts.election;
     if (obstacle === null) return null;
     const { server, kind } = obstacle;
     if (kind === 'server lines') return conflictWith('server-lines', server, UNSAFE_LINES);
@@ -84,7 +84,7 @@ export class Conflicts {
 
   /** Returns whether a server has reported a history that lacks a committed write of this one. */
   refuses(server: ServerId): boolean {
-    const lineage = this.#parts.lineageOf(server);
+    const lineage = this.#parts.election.lineageOf(server);
     return lineage !== undefined && lineageConflict(this.lineage, lineage) === 'lost writes';
   }
 
@@ -92,6 +92,15 @@ export class Conflicts {
   onConflict(server: ServerId, conflict: LineageConflict): void {
     // If that server leads, `claimedEpoch` decides. If not, it receives the data of its leader.
     if (conflict !== 'no data') this.#log(server, conflictMessage(KINDS[conflict]));
+  }
+
+  /** Logs that the server lines of a voter differ from the own ones, before this can cause harm. */
+  onOtherList(server: ServerId, { list, isUnsafe }: ListDifference): void {
+    const { log, membership } = this.#parts;
+    const voters = [...membership.committed.voters];
+    const facts = { server, voters, votersOfServer: [...list.voters] };
+    if (isUnsafe) log.error(facts, UNSAFE_LINES);
+    else log.warn(facts, OTHER_LINES);
   }
 
   /**
@@ -115,9 +124,9 @@ export class Conflicts {
    * unsafe or unnecessary.
    */
   claimedEpoch(leader: ServerId, epoch: number): number | null {
-    const { epochs, voters, serverId, log } = this.#parts;
-    const silent = [...voters()].filter(
-      (sid) => sid !== serverId && this.#parts.lineageOf(sid) === undefined,
+    const { epochs, membership, election, serverId, log } = this.#parts;
+    const silent = [...membership.committed.voters].filter(
+      (sid) => sid !== serverId && election.lineageOf(sid) === undefined,
     );
     if (silent.length > 0) {
       // One of these servers may have data that was written a moment ago, which an Apache server
@@ -160,7 +169,7 @@ export class Conflicts {
     const { current, standalone, ids } = this.#parts.epochs;
     const base = ids.bases?.get(current);
     if (current !== standalone || base === undefined) return false;
-    if (this.#parts.lineageOf(voter)?.epochIds.bases !== undefined) return false;
+    if (this.#parts.election.lineageOf(voter)?.epochIds.bases !== undefined) return false;
     if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
     this.#reject(
       'diverged',
@@ -175,9 +184,9 @@ export class Conflicts {
    * leader and has data.
    */
   mustYieldTo(voter: ServerId): boolean {
-    const { lineageOf, replica } = this.#parts;
+    const { election, replica } = this.#parts;
     if (replica.hasZnodes) return false;
-    const lineage = lineageOf(voter);
+    const lineage = election.lineageOf(voter);
     return lineage === undefined || lineageConflict(lineage, this.lineage) !== null;
   }
 

@@ -13,7 +13,7 @@ export type VoterDataParts = Pick<
   RoleParts,
   'config' | 'ensemble' | 'serverId' | 'replica' | 'clock'
 > &
-  ProbePorts & { readonly askWord?: AskWord; readonly membership: Membership };
+  ProbePorts & { readonly askWord: AskWord | undefined; readonly membership: Membership };
 
 /** The replies of the other voters to a static member, for as long as that has no znodes. */
 export class VoterData {

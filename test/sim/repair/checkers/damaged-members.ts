@@ -43,6 +43,8 @@ export class DamagedMembers {
   readonly #counts = new Map<SimMember, number>();
   /** Members that can still have a damaged log or snapshot, which their start has not needed. */
   readonly #latent = new Set<SimMember>();
+  /** The leader of the last role of each process, which may have ended since. */
+  readonly #lastLeaders = new WeakMap<object, number>();
   /** When each member last had a running server. */
   readonly #ranAtMs = new Map<SimMember, number>();
 
@@ -120,6 +122,8 @@ export class DamagedMembers {
     const { peer } = member;
     if (peer === null) return;
     this.#ranAtMs.set(member, this.#site.world.nowMs);
+    const leader = peer.member?.leaderId ?? null;
+    if (leader !== null) this.#lastLeaders.set(peer, leader);
     const known = this.#cases.get(member);
     // After a stop before both are on disk, the member has no vote again.
     if (known?.repairedBy !== peer || !peer.member!.membership.isStored) return;
@@ -147,7 +151,7 @@ export class DamagedMembers {
     if (loss === null || !voters.includes(member) || epoch <= checkers.proposals.lastEpoch) return;
     const { leaderId } = member.peer!.member!;
     const intact = voters.filter(
-      (it) => this.lossOf(it) === null && it.peer?.member?.leaderId === leaderId,
+      (it) => this.lossOf(it) === null && it.peer && this.#lastLeaders.get(it.peer) === leaderId,
     );
     if (2 * intact.length > voters.length) return;
     const { atMs, hasLeader } = this.#cases.get(member)!;

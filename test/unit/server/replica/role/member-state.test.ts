@@ -138,7 +138,7 @@ for (const [state, scenario] of Object.entries(REACHED_BY)) {
     member.stop();
     await script.run(20_000);
     assert.equal(member.state, 'stopped');
-    assert.throws(() => member.start(), /preparing cannot follow stopped/);
+    assert.throws(() => member.start(), /has stopped looks for no leader/);
     assert.throws(() => member.ended('late'), /a role that has ended must report nothing/);
   });
 }

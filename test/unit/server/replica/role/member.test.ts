@@ -156,7 +156,7 @@ test('a leader follows another server when its voter has changed its mind in the
     onClosed: (reason) => assert.fail(reason),
   });
   const { peer } = script.ensemble.member(1);
-  await script.until(() => peer?.member?.leaderId === 1);
+  await script.until(() => script.narrative.some((it) => /leader elected.*LEADING/.test(it)));
   await script.run(300);
   assert.equal(peer?.member?.leaderId, 3);
   assert.equal(peer?.member?.peerState, 'FOLLOWING');

@@ -57,7 +57,7 @@ export class ConnectedLearners {
     return this.#parts.verifier().containsQuorum(voters);
   }
 
-  /** See `QuorumVerifier.containsLeader`. */
+  /** Returns whether one of these servers could be elected under the quorum rule in force. */
   containsLeader(servers: Iterable<ServerId>): boolean {
     return this.#parts.verifier().containsLeader(servers);
   }

@@ -11,7 +11,7 @@ import { LOOK_INTO_THE_LOG, planSync, type SyncFacts, type SyncPlan } from './sy
 
 /** State of the leader that synchronization needs. */
 export interface SyncSource {
-  /** See SyncFacts. */
+  /** `SyncFacts` describes the first four fields. */
   readonly lastCommittedZxid: Zxid;
   readonly lastProcessedZxid: Zxid;
   readonly epochStart: Zxid;

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
@@ -70,7 +71,7 @@ export class ObserverMaster implements LearnerMaster {
   readonly #ahead = new Set<LearnerHandler>();
   /** Zxid of the last committed transaction on this server. */
   #lastTxn: Zxid;
-  /** The same, or the start of the epoch if that is later. */
+  /** `#lastTxn`, or the start of the epoch if that is later. It never decreases. */
   #lastCommitted: Zxid;
   #nextAnonymousSid = -1;
   #deadlineMs: number;
@@ -138,7 +139,6 @@ export class ObserverMaster implements LearnerMaster {
     return observer;
   }
 
-  /** See `Leader.onPacket`. */
   onPacket(observer: LearnerHandler, packet: QuorumPacket): void {
     observer.onPacket(packet);
   }
@@ -236,6 +236,7 @@ export class ObserverMaster implements LearnerMaster {
   }
 
   onNewLeaderAck(observer: LearnerHandler): void {
+    assert(!this.#isAhead(observer), 'an observer must keep what it has seen committed');
     this.#sync.onSynchronized(observer);
     observer.activate(this.#options.leaderCapabilities);
   }
@@ -265,15 +266,17 @@ export class ObserverMaster implements LearnerMaster {
   // -----------------------------------------------------------------------------------------------
 
   /**
-   * Starts to synchronize an observer, unless it has later transactions of this epoch than this
-   * server. These are committed, so they must not be truncated. Later transactions of an earlier
-   * epoch are not committed, because this server has the whole history with which its leader
-   * started.
+   * Whether an observer has later transactions of this epoch than this server. These are committed,
+   * so they must not be truncated. Later transactions of an earlier epoch are not committed,
+   * because this server has the whole history with which its leader started.
    */
+  #isAhead({ lastZxid }: LearnerHandler): boolean {
+    const isLater = compareInt64(lastZxid, this.#lastCommitted) > 0;
+    return isLater && epochOf(lastZxid) === this.#options.epoch;
+  }
+
   #beginInTime(observer: LearnerHandler): void {
-    const { lastZxid } = observer;
-    const isAhead = compareInt64(lastZxid, this.#lastCommitted) > 0;
-    if (isAhead && epochOf(lastZxid) === this.#options.epoch) return;
+    if (this.#isAhead(observer)) return;
     this.#ahead.delete(observer);
     this.#sync.begin(observer, 'unknown');
   }

@@ -64,6 +64,7 @@ export class QuorumInForce {
 
   /** Puts the rule of the new ensemble into force, because the change is committed. */
   complete({ verifier, keepsLeader }: EnsembleChange): void {
+    assert(!this.#isLeaving, 'a leader that a change has replaced must commit nothing more');
     this.#pending = null;
     this.#verifier = verifier;
     this.#broadcast.change(verifier);

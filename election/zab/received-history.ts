@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
@@ -54,13 +55,14 @@ export class ReceivedHistory {
    * @param epoch epoch of the leader
    */
   begin(zxid: Zxid, epoch: number): void {
+    assert(!this.#isApplying, 'a history that is being applied cannot be replaced');
     this.#epoch = epoch;
     this.#lastZxid = zxid;
     this.#lastDurable = zxid;
     this.#role.begin(zxid);
   }
 
-  /** As `begin`, for a snapshot of `zxid`. */
+  /** Starts with a snapshot of the leader's state at `zxid`. */
   beginWithSnapshot(zxid: Zxid, epoch: number): void {
     this.#snapshotZxid = zxid;
     this.begin(zxid, epoch);
@@ -74,6 +76,7 @@ export class ReceivedHistory {
 
   /** Starts to acknowledge transactions, because NEWLEADER is acknowledged. */
   acknowledge(): void {
+    assert(this.isDurable, 'NEWLEADER may be acknowledged only when its history is on disk');
     this.#role.acknowledge();
   }
 

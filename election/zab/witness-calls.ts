@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { WITNESS_DIFF } from '../../protocol/quorum-bodies.ts';
@@ -85,7 +86,7 @@ export class WitnessCalls {
     if (this.#isAsking) this.#ask();
   }
 
-  /** Whether the servers with data that are a quorum have not been given the time to become one. */
+  /** Whether witnesses may get the epoch: the servers with data are no quorum, or are late. */
   get #isTimeToSynchronize(): boolean {
     if (this.#phase === 'broadcast') return true;
     const withEpoch = [this.#options.sid, ...this.#learners.synchronizedFollowers()];
@@ -114,7 +115,7 @@ export class WitnessCalls {
     return this.#stored.get(sid) ?? INT64_MINUS_ONE;
   }
 
-  /** Last transaction that can be acknowledged: see the class. */
+  /** Last transaction that is on the disk of a server that could be elected with it. */
   get #askable(): Zxid {
     const sids = [...this.#stored.keys()];
     sids.sort((a, b) => compareInt64(this.#storedBy(b), this.#storedBy(a)));
@@ -124,6 +125,7 @@ export class WitnessCalls {
 
   /** Tells a witness the end of the leader's history, in place of sending it. */
   #synchronize(witness: LearnerHandler): void {
+    assert(this.#phase !== 'writing the epoch', 'the leader must store an epoch before a witness');
     if (witness.sid !== null) this.#source.forgetAcks(witness.sid);
     witness.synchronize();
     witness.send(encodePacket(PacketType.DIFF, this.#options.lastZxid, WITNESS_DIFF));
@@ -131,6 +133,7 @@ export class WitnessCalls {
   }
 
   #ask(): void {
+    assert(this.#phase === 'broadcast', 'only an established leader may ask a witness');
     const zxid = this.#askable;
     for (const learner of this.#learners.all) {
       if (!learner.isWitness || learner.state !== 'active') continue;

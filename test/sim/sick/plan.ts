@@ -113,7 +113,7 @@ export function drawPlan(random: Random, choices: Choices): Plan {
     synRetryMs: 1000,
     hasFiles: changes,
     settings: {
-      ...(phase === 'SNAP' && { commitLogCount: 10, snapshotSizeFactor: -1 }),
+      ...(phase === 'SNAP' && { snapshotSizeFactor: -1 }),
       ...(changes && { reconfigEnabled: true, standaloneEnabled: false, skipACL: 'yes' }),
     },
     ...(sickness === 'slow link' && {

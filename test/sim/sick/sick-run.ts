@@ -47,7 +47,12 @@ class SickMember implements Applications {
     this.#plan = plan;
     this.#random = run.world.random.fork();
     this.#liveness = new Liveness(run);
-    for (const member of run.ensemble.members) member.compacts = false;
+    for (const member of run.ensemble.members) {
+      member.compacts = false;
+      if (plan.phase !== 'SNAP') continue;
+      // zoo.cfg allows no window of less than 500 transactions.
+      member.configChanges = { ensemble: { ...member.config.ensemble!, commitLogCount: 10 } };
+    }
   }
 
   start(): void {}

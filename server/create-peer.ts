@@ -12,7 +12,6 @@ import { type FoundData, type Recovery, recover } from '../storage/recovery/reco
 import { SecretStore } from './clients/secrets/secret-store.ts';
 import { ServerOps, type ServerOpsPorts } from './ops/server-ops.ts';
 import { QuorumPeer } from './quorum-peer.ts';
-import { forgetMembersIfLogLost } from './replica/role/declared/lost-log.ts';
 import { configIn } from './replica/role/membership.ts';
 import { checkDamagedMembers } from './replica/store/damaged-members.ts';
 import { openEpochs } from './replica/store/open-epochs.ts';
@@ -107,8 +106,6 @@ async function recoverPeer(
     { ...ports, inspect },
   );
   checkDamagedMembers(config, repair.damage === null ? configIn(recovery.database.tree) : null);
-  const checked =
-    salvaged === null ? await forgetMembersIfLogLost(config, recovery.lastZxid, ports) : config;
   const epochs = await openEpochs(config, recovery, ports, salvaged);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');
@@ -130,17 +127,7 @@ async function recoverPeer(
     config.ensemble === null ? await openStandaloneCommits(config, history, ports) : undefined;
   const secrets = await SecretStore.open(config, ports);
   const peer = new QuorumPeer(
-    {
-      config: checked,
-      start,
-      tree,
-      epochs,
-      repair,
-      standaloneCommits,
-      position,
-      configFiles,
-      secrets,
-    },
+    { config, start, tree, epochs, repair, standaloneCommits, position, configFiles, secrets },
     ports,
   );
   countRecovery(peer, recovery);

@@ -1,7 +1,7 @@
 /**
  * Names of the small files that a replica keeps beside its data, by the directory that has them;
- * `snapDir` is `<dataDir>/version-2`. A name that ends with a dot is the prefix of several files,
- * and `recovery.*` are folders. docs/reference/data-directory.md describes each of them.
+ * `snapDir` and `logDir` are the `version-2` directories. A name that ends with a dot is the prefix
+ * of several files, and `recovery.*` are folders. docs/reference/data-directory.md describes each.
  */
 export const METADATA = {
   dataDir: {
@@ -14,6 +14,7 @@ export const METADATA = {
     rootUnprotected: 'root-unprotected',
   },
   dataLogDir: { initialize: 'initialize' },
+  logDir: { volume: 'txnlog-volume' },
   snapDir: {
     acceptedEpoch: 'acceptedEpoch',
     currentEpoch: 'currentEpoch',

@@ -3,6 +3,7 @@ import {
   isAcrossRecovery,
   NO_EPOCH_IDS,
   parseEpochIds,
+  RECOVERY_EPOCH_STEP,
 } from '../../../election/membership/lineage.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import { epochOf, type Zxid, zxidToString } from '../../../protocol/zxid.ts';
@@ -33,6 +34,8 @@ export type Inspection = {
   readonly writes: 'log' | 'position' | 'epochs';
   /** Whether `version-2` has a directory that only a server with data creates. */
   readonly hasRemains: boolean;
+  /** Whether the separate `dataLogDir` of a declared member shows no sign of an earlier start. */
+  readonly isLogVolumeNew?: boolean;
 };
 
 /** Files that are replaced atomically, so that no crash leaves them invalid. */
@@ -85,6 +88,12 @@ export function lossOf(inspection: Inspection): string | null {
   }
   const invalid = CHECKED_FILES.find((name) => metadata[name].kind === 'invalid');
   if (invalid !== undefined) return `the file ${invalid} is damaged`;
+  // A restore or recovery writes no log. It leaves an epoch in which nothing is acknowledged, or
+  // with `--exact` neither epoch ids nor a commit record.
+  const hasServed = record !== null || metadata.epochIds.kind !== 'absent';
+  if (inspection.isLogVolumeNew && hasServed && (current ?? 0) % RECOVERY_EPOCH_STEP !== 0) {
+    return 'dataLogDir is empty, so its volume may have been replaced';
+  }
   const hasRun = (current ?? 0) > 0 || (accepted === null && hasRemains);
   if (!hasRun || writes === 'epochs') return null;
   if (writes === 'position') {
@@ -190,7 +199,7 @@ export function salvaged(inspection: Inspection): ReplicaMetadata {
  * Returns the epoch with which a history that may have lost its end takes part in elections. By the
  * recorded one, an old snapshot would win against the whole log of a server that was down.
  */
-export function epochReached(recorded: number, lastZxid: Zxid, { bases }: EpochIds): number {
+function epochReached(recorded: number, lastZxid: Zxid, { bases }: EpochIds): number {
   const base = bases?.get(recorded);
   if (base !== undefined && compareInt64(lastZxid, base) >= 0) return recorded;
   return Math.min(recorded, Math.max(0, epochOf(lastZxid)));

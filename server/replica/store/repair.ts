@@ -9,6 +9,8 @@ import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { type StartWritePorts, writeAtStart } from '../../../storage/disk/retry-while-disk-full.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
+import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
+import { namesIn } from '../../../storage/files/newest-data.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import {
   type CompletedRepair,
@@ -48,6 +50,7 @@ const DAMAGED =
 
 /** Directories in `version-2` that `rm version-2/*` leaves. */
 const REMAINS = /^(checkpoint|authors)$/;
+const LOG_VOLUME = METADATA.logDir.volume;
 
 /**
  * The damage that a member has found, until it has caught up, and its recent repairs.
@@ -91,14 +94,21 @@ export class Repair {
    */
   async inspect(found: FoundData, ports: StartWritePorts): Promise<ReplicaMetadata | null> {
     const metadata = await this.judge(found);
-    if (this.#damage === null) return null;
-    const { text: pending, remedy } = this.#damage;
-    this.#ports.log.error(
-      { dir: dataDirectories(this.#config).snapDir, damage: pending, withoutQuorum: remedy },
-      DAMAGED,
-    );
-    if (pending !== this.#record.pending) {
-      await writeAtStart(this.#path, () => this.#store({ ...this.#record, pending }), ports);
+    const { disk, log } = this.#ports;
+    const { snapDir, logDir } = dataDirectories(this.#config);
+    if (this.#damage !== null) {
+      const { text: pending, remedy } = this.#damage;
+      log.error({ dir: snapDir, damage: pending, withoutQuorum: remedy }, DAMAGED);
+      if (pending !== this.#record.pending) {
+        await writeAtStart(this.#path, () => this.#store({ ...this.#record, pending }), ports);
+      }
+    }
+    // A snapshot from the leader leaves no log, so a file marks the volume, once its loss has been
+    // recorded. A full disk must not stop the start: a missing mark costs at most one more repair.
+    if ((await namesOnLogVolume(this.#config, disk))?.includes(LOG_VOLUME) === false) {
+      await replaceFile(disk, `${logDir}/${LOG_VOLUME}`, Buffer.alloc(0)).catch((error: unknown) =>
+        log.warn({ dir: logDir, error: String(error) }, 'cannot mark the volume of the log'),
+      );
     }
     return metadata;
   }
@@ -111,11 +121,13 @@ export class Repair {
     const metadata = await readMetadata(snapDir, disk);
     for (const it of Object.values(metadata)) if (it.kind === 'unreadable') throw it.error;
     const entries = (await disk.listDirectory(snapDir)) ?? [];
+    const names = await namesOnLogVolume(config, disk);
     const inspection: Inspection = {
       found,
       metadata,
       writes: isWitness(config) ? 'position' : isLogging(config) ? 'log' : 'epochs',
       hasRemains: entries.some(({ name }) => REMAINS.test(name)),
+      isLogVolumeNew: names?.some((it) => it === LOG_VOLUME || zxidOfLogFile(it)) === false,
     };
     this.#record = storedValue(metadata.repairs) ?? this.#record;
     // No leader replaces this file, which says nothing about the history after a repair.
@@ -248,6 +260,12 @@ export class Repair {
       await removeIfThere(disk, this.#obsolete);
     await replaceFile(disk, this.#path, encodeRepairRecord(record));
   }
+}
+
+/** Returns the names beside the logs if they have a volume that is replaced without an operator. */
+async function namesOnLogVolume(config: Config, disk: Disk): Promise<readonly string[] | null> {
+  const { snapDir, logDir } = dataDirectories(config);
+  return config.ensemble?.declared && logDir !== snapDir ? namesIn(logDir, disk) : null;
 }
 
 /** Whether a member starts with files that it would refuse, because the others can be a quorum. */

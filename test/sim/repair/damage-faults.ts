@@ -2,7 +2,6 @@ import type { Random } from '../../support/random.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Loss } from './checkers/loss.ts';
 import { drawDamage } from './damage.ts';
-import { hasForgottenMembers, mayForgetMembers } from './empty-log.ts';
 import type { Site } from './site.ts';
 
 /** One more would stop the member (docs/guarantees.md#lost-and-damaged-files). */
@@ -31,9 +30,7 @@ export class DamageFaults {
     const random = this.#random;
     const { damaged, voters, ensemble, leader, world } = this.#site;
     const member = random.pick([...ensemble.members, leader ?? voters[0]!]);
-    const struck = voters.filter(
-      (it) => it === member || damaged.all.includes(it) || mayForgetMembers(it),
-    );
+    const struck = voters.filter((it) => it === member || damaged.all.includes(it));
     // A member that is down may be within the replacement of its history, where `lossOf` cannot
     // judge a damage.
     const isEligible = this.#site.serves(member) && 2 * struck.length < voters.length;
@@ -42,18 +39,6 @@ export class DamageFaults {
     await this.strike(member, random.chance(50) ? DETECTABLE : undefined);
     this.#interruptSometimes(member);
     world.in(random.below(1000), () => member.start());
-  }
-
-  /**
-   * Whether members that take their empty dataLogDir for a lost one have left the intact voters
-   * without a quorum, beside one that is unreadable
-   * (docs/guarantees.md#lost-and-damaged-files).
-   */
-  get hasReachedLimit(): boolean {
-    const { damaged, voters } = this.#site;
-    const lacking = voters.filter((it) => damaged.lossOf(it) !== null || hasForgottenMembers(it));
-    const isUnreadable = voters.some((it) => damaged.lossOf(it) === 'unreadable');
-    return isUnreadable && 2 * lacking.length > voters.length;
   }
 
   async stop(member: SimMember): Promise<void> {

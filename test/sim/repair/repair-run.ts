@@ -84,12 +84,6 @@ export class RepairRun {
   async #runEnding(): Promise<void> {
     const { site } = this;
     const { ending } = this.profile;
-    const isOver = (): boolean => site.ensemble.members.every(site.serves);
-    await site.until('that all serve', () => isOver() || this.#damages.hasReachedLimit);
-    if (!isOver()) {
-      site.world.count('empty logs that cost the quorum');
-      return this.#checkWaiting();
-    }
     await site.converge();
     if (ending === 'outage') await this.#runOutage();
     if (ending === 'damaged majority') await this.#damageMajority();

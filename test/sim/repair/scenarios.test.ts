@@ -1,11 +1,11 @@
 /** The checkers of `Site` judge each step, so a scenario that converges has lost nothing. */
-import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { usualOrFull } from '../../support/full-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { checkReasons } from './checkers/reasons.ts';
 import { dirsOf } from './damage.ts';
-import { hasForgottenMembers } from './empty-log.ts';
 import { Site } from './site.ts';
 import {
   damageLog,
@@ -210,23 +210,55 @@ for (const harm of ['flipped bit', 'truncated'] as const) {
   });
 }
 
-test('a declared member without a log waits beside an unreadable one, and discards nothing', async () => {
+/** Returns stopped declared members. The first has had no write since a snapshot from the leader. */
+async function afterSnapshot(): Promise<[Site, SimMember, SimMember]> {
   const site = await started({ layout: { kind: 'declared', hasLogDir: true } });
   const [first, second] = site.voters.filter((it) => it !== site.leader) as [SimMember, SimMember];
-  // After the snapshot of its repair, the first has no log until the next write.
   first.stop('kill');
   await damageLog(site, first, 'unreadable');
   site.writer.client.die();
-  await site.world.run(1000);
+  await site.world.run(10_000);
   first.start();
   await site.until('the repair', () => site.damaged.all.length === 0);
   for (const member of site.voters) member.stop('kill');
+  throws(() => toNewest(first, 'log', 'lost'), /there is no log/);
+  return [site, first, second];
+}
+
+test('a declared member that has no log after a snapshot votes beside an unreadable one', async () => {
+  const [site, first, second] = await afterSnapshot();
   await damageLog(site, second, 'unreadable');
   site.ensemble.start();
-  await checkReasons(site);
-  ok(hasForgottenMembers(first));
-  equal(site.leader?.name, undefined);
-  site.damaged.checkFiles(second);
+  await site.until('that all serve', () => site.voters.every(site.serves));
+  equal(first.peer!.member!.repair.recent.length, 1);
+});
+
+test('a declared member remembers that the volume of its log was empty', async () => {
+  const [site, first, second] = await afterSnapshot();
+  const dirs = [dataDirectories(first.config).logDir];
+  equal(await site.damage(first, { kind: 'emptied', dirs }), 'incomplete');
+  second.start();
+  for (const _ of ['the start that finds it', 'the next one']) {
+    first.stop('crash');
+    first.start();
+    await checkReasons(site);
+    match(first.peer!.member!.repair.damage!.text, /dataLogDir is empty/);
+    equal(site.leader?.name, undefined);
+  }
+  site.ensemble.start();
+  await site.until('that all serve', () => site.voters.every(site.serves));
+});
+
+test('a declared member of an earlier release, which has logs and no mark, is intact', async () => {
+  const site = await started({ layout: { kind: 'declared', hasLogDir: true } });
+  const member = site.voters[0]!;
+  member.stop('kill');
+  const mark = toNewest(member, 'txnlog-volume', 'lost');
+  equal(await site.damage(member, mark), 'harmless');
+  member.start();
+  await site.converge();
+  deepEqual(member.peer!.member!.repair.recent, []);
+  ok(member.disk.contentOf(mark.path));
 });
 
 test('an unreadable majority waits, and keeps its files', async () => {

@@ -21,6 +21,7 @@ import { RecoveryError } from '../../../../storage/recovery-error.ts';
 import { SimClock } from '../../clock.ts';
 import type { Volume } from '../../ensemble/sim-member.ts';
 import { SIM_GZIP } from '../../sim-gzip.ts';
+import { filesIn } from '../damage.ts';
 
 /** What a damage has done to a volume. */
 export type Loss =
@@ -43,6 +44,8 @@ export type Content = {
   readonly mayBeIntact: boolean;
   readonly metadata: ReplicaMetadata;
   readonly members: string | null;
+  /** Whether the directory of the logs has any file. */
+  readonly hasLogVolume: boolean;
 };
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
@@ -69,7 +72,8 @@ export async function contentOf({ disk, checkpoints }: Volume, config: Config): 
   const stored = parseStoredMembers(disk.isSpoiled(file) ? '' : `${disk.contentOf(file) ?? ''}`);
   const members = typeof stored === 'string' ? null : formatStoredMembers(stored);
   const metadata = await readMetadata(directories.snapDir, disk);
-  return { lastZxid, mayBeIntact, metadata, members };
+  const hasLogVolume = filesIn(disk, [directories.logDir]).length > 0;
+  return { lastZxid, mayBeIntact, metadata, members, hasLogVolume };
 }
 
 /**
@@ -104,6 +108,7 @@ export function lossOf(
   if (config.ensemble?.declared && before.members !== null && after.members === null) {
     return 'incomplete';
   }
+  if (config.ensemble?.declared && !after.hasLogVolume) return 'incomplete';
   const isEmpty = equalInt64(lastZxid, INT64_ZERO) && accepted === null && current === null;
   if (isEmpty && !config.dbAutocreate) {
     // The disk of a static member may be unmounted, and have the only copy of the last writes.

@@ -1,7 +1,6 @@
 import type { Reason } from '../../../../server/replica/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
-import { hasForgottenMembers } from '../empty-log.ts';
 import type { Site } from '../site.ts';
 
 /** Time without a change after which each member knows why it waits, in ms. */
@@ -32,7 +31,7 @@ export function describeReason({ peer }: SimMember): string {
 function isTrue({ kind, servers }: Reason, member: SimMember, site: Site): boolean {
   const { ensemble, damaged, voters, leader } = site;
   const named = servers.map((id) => ensemble.member(id));
-  const isDamaged = (it: SimMember): boolean => damaged.all.includes(it) || hasForgottenMembers(it);
+  const isDamaged = (it: SimMember): boolean => damaged.all.includes(it);
   // Beside a leader, nothing in this simulation keeps a member out.
   if (leader !== undefined) return false;
   switch (kind) {

@@ -125,7 +125,8 @@ test('the manual lists exactly the metadata files', async () => {
   const page = await readFile(`${REPOSITORY}/docs/reference/data-directory.md`, 'utf8');
   const section = page.split(/^#+ /m).find((it) => it.startsWith('Metadata')) ?? '';
   const paths = Object.entries(METADATA).flatMap(([place, names]) => {
-    const dir = place === 'snapDir' ? '<dataDir>/version-2' : `<${place}>`;
+    const inside = { snapDir: '<dataDir>/version-2', logDir: '<dataLogDir>/version-2' }[place];
+    const dir = inside ?? `<${place}>`;
     return Object.values(names).map((name) => `${dir}/${name.replace(/\.$/, '.*')}`);
   });
   assert.deepEqual(section.match(/(?<=^\| `)[^`]+/gm), paths);

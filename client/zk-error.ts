@@ -59,6 +59,10 @@ function explain(code: number, operation: string): string {
 }
 
 const EXPLANATIONS: ReadonlyMap<number, string> = new Map([
+  [
+    ErrorCode.SYSTEMERROR,
+    'refused, usually because a server is low on disk space or memory (SYSTEMERROR)',
+  ],
   [ErrorCode.CONNECTIONLOSS, 'the connection was lost before the reply'],
   [ErrorCode.SESSIONEXPIRED, 'the session has expired, or the client is closed'],
   [ErrorCode.AUTHFAILED, 'the server rejected the authentication'],

@@ -10,16 +10,9 @@ import {
   nameOf,
   servingIdsOf,
 } from './learned-ensemble.ts';
-import { logsDespiteStall, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
-
-/** Exit codes of `okapi status`. */
-export const StatusExit = {
-  ALL_SERVE: 0,
-  /** The only server that was asked does not serve. */
-  DOES_NOT_SERVE: 1,
-  SOME_DO_NOT_SERVE: 3,
-  NO_QUORUM: 4,
-} as const;
+import { factsOf, logsDespiteStall, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
+import { causesOf, judgeRefusals, type Refusals, type Refused } from './refusals.ts';
+import { StatusExit, withRefusals } from './srvr-answer.ts';
 
 export type Verdict = {
   readonly exitCode: number;
@@ -35,11 +28,21 @@ export type Verdict = {
   readonly declaredSize?: number | null;
   /** What the servers wait for; absent if nothing. */
   readonly waitsFor?: readonly string[];
+  /** What is refused although servers serve; absent if nothing. */
+  readonly refuses?: readonly Refused[];
 };
 
 /** Judges a whole ensemble, whichever of its members were named. */
 export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   let verdict = judgeMembers(ensemble);
+  const refusals = refusalsOf(ensemble);
+  const { refuses, errors, warnings } = refusals;
+  verdict = {
+    ...verdict,
+    exitCode: withRefusals(verdict.exitCode, refusals),
+    text: [...errors, verdict.text, ...warnings].join(' '),
+    ...(refuses.length > 0 && { refuses }),
+  };
   const declaredSize = declaredSizeOf(ensemble);
   if (declaredSize !== undefined) {
     const text = `${verdict.text} The declared size is ${declaredSize ?? 'unknown'}.`;
@@ -49,6 +52,18 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   return waitsFor.length === 0
     ? verdict
     : withFailure({ ...verdict, waitsFor }, `${waitsFor.join('. ')}.`);
+}
+
+/** Judges what the servers refuse. A member that has not answered is taken to refuse nothing. */
+export function refusalsOf({ config, members, others }: LearnedEnsemble): Refusals {
+  const listed = members
+    .filter(({ state }) => state !== 'missing')
+    .map((it) => ({ name: nameOf(it), facts: factsOf(it.probeResult) }));
+  const named = others
+    .map(({ probeResult }) => probeResult)
+    .filter(saysItServes)
+    .map((it) => ({ name: nameAt(it), facts: factsOf(it) }));
+  return judgeRefusals(config === null ? named : listed);
 }
 
 function restoreWaitOf({ members, others }: LearnedEnsemble): readonly string[] {
@@ -74,10 +89,19 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
     listed.filter((it) => it.state === state).map(nameOf);
   const absent = [...named('missing'), ...(unlocated.length > 0 ? dead : [])];
   const unknown = named('unknown');
-  const least = toleratedFailureCount(config, serving, witnesses);
+  // A member without room for more data still votes, but as the leader it would refuse creates.
+  const full = members.filter(({ probeResult }) =>
+    causesOf(factsOf(probeResult)).some((cause) => cause === 'disk' || cause === 'memory'),
+  );
+  const cannotLead = new Set([...witnesses, ...full.map(({ id }) => id)]);
+  const toleratedBy = (ids: ReadonlySet<ServerId>): number =>
+    Math.min(
+      toleratedFailureCount(config, ids, witnesses),
+      Math.max(0, toleratedFailureCount(config, ids, cannotLead)),
+    );
+  const least = toleratedBy(serving);
   const possible = listed.filter(({ state }) => state !== 'missing').map(({ id }) => id);
-  const isCertain =
-    least >= 0 && least === toleratedFailureCount(config, new Set(possible), witnesses);
+  const isCertain = least >= 0 && least === toleratedBy(new Set(possible));
   const strangers = others.filter(({ kind }) => kind === 'foreign' || kind === 'unproven');
   const outside = [
     ...(unlocated.length > 0 ? [] : dead),

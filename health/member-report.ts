@@ -80,6 +80,8 @@ const MEMBER_REPORT = objectOf(
   {
     /** Why it makes no progress; absent if it does. */
     stall: TEXT,
+    /** As in `srvr`, which a leader without clients does not answer; absent if there are none. */
+    refusalCauses: listOf(TEXT),
     /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
     withholdsKeeperFlags: TRUE,
     /** Why it does not serve, or not with the declared members, with a remedy. */

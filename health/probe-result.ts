@@ -4,7 +4,7 @@ import type { QuorumConfig } from '../election/membership/quorum-config.ts';
 import { type ServerId, toServerId } from '../election/membership/server-id.ts';
 import { parseNotifiedConfig } from '../election/vote/notified-config.ts';
 import { MEMBERS } from '../protocol/admin-words.ts';
-import { isLogWorking, NO_FACTS } from '../protocol/word-replies.ts';
+import { isLogWorking, type MemberFacts, NO_FACTS } from '../protocol/word-replies.ts';
 import type { Address } from './address.ts';
 import type { ProbePorts } from './ensemble-ports.ts';
 import { examineMember, type MemberAnswer, NO_LEADER } from './member-answer.ts';
@@ -27,6 +27,11 @@ export type ProbeResult = {
 
 /** Shared settings in the reply to `conf`. */
 const CONF_KEYS: readonly KeyName[] = ['tickTime', 'initLimit', 'syncLimit'];
+
+/** Returns what a server has said of itself; null if it does not serve. */
+export function factsOf(seen: ProbeResult | null): MemberFacts | null {
+  return seen?.answer.kind === 'serves' ? seen.answer.facts : null;
+}
 
 /** Returns the `Mode:` of a server; null if it does not serve, or does not tell. */
 export function roleOf({ answer }: ProbeResult): string | null {
@@ -101,13 +106,14 @@ export async function identifyBySession(
 }
 
 function withReport(seen: ProbeResult, report: MemberReport): ProbeResult {
-  const { id, members, settings, mode } = report;
+  const { id, members, settings, mode, refusalCauses } = report;
   const identity = { id: toServerId(id), config: parseNotifiedConfig(members), report, settings };
   const { answer } = seen;
   // The report is the later answer. A leader without clients (leaderServes=no) answers only it.
   if (mode === null && answer.kind === 'serves') return { ...seen, ...identity, answer: NO_LEADER };
   if (answer.kind === 'unavailable' && mode !== 'leader') return { ...seen, ...identity };
-  const facts = { ...(answer.kind === 'serves' ? answer.facts : NO_FACTS), role: mode };
+  const told = { role: mode, ...(refusalCauses && { refusalCauses }) };
+  const facts = { ...(answer.kind === 'serves' ? answer.facts : NO_FACTS), ...told };
   return { ...seen, ...identity, answer: { kind: 'serves', facts } };
 }
 

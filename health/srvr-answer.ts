@@ -5,6 +5,7 @@ import {
   restoreWaitText,
   type SrvrReply,
 } from '../protocol/word-replies.ts';
+import { judgeRefusals, type Refusals } from './refusals.ts';
 
 /** Result of asking a server for `srvr`. */
 export type SrvrAnswer =
@@ -44,28 +45,52 @@ export function runsWithoutServing({ kind }: SrvrAnswer): boolean {
   return ['notServing', 'notWhitelisted', 'closed', 'unrecognized'].includes(kind);
 }
 
+/** Exit codes of `okapi status`. */
+export const StatusExit = {
+  ALL_SERVE: 0,
+  /** The only server that was asked does not serve. */
+  DOES_NOT_SERVE: 1,
+  SOME_DO_NOT_SERVE: 3,
+  NO_QUORUM: 4,
+  /** Reads continue, but writes that add data, or new clients, are refused. */
+  REFUSES: 5,
+} as const;
+
+/** Returns an exit code of `okapi status`, made worse by what the servers refuse. */
+export function withRefusals(exitCode: number, { errors, warnings }: Refusals): number {
+  if (exitCode !== StatusExit.ALL_SERVE && exitCode !== StatusExit.SOME_DO_NOT_SERVE)
+    return exitCode;
+  if (errors.length > 0) return StatusExit.REFUSES;
+  return warnings.length > 0 ? StatusExit.SOME_DO_NOT_SERVE : exitCode;
+}
+
 /** The message of zkServer.sh, for scripts that search for it. */
 export const NOT_RUNNING = 'Error contacting service. It is probably not running.';
 
 /**
- * Returns the output of `okapi status` and its exit code: 0 if the server serves clients, otherwise
- * 1.
+ * Returns the output of `okapi status` for one server, and its exit code.
  *
  * The line `Mode: …` is that of `zkServer.sh status`, for scripts that read it.
  */
 export function statusReport(
   answer: SrvrAnswer,
   address: string,
-): { readonly text: string; readonly exitCode: 0 | 1 } {
-  const failure = (text: string) => ({ text, exitCode: 1 }) as const;
+): { readonly text: string; readonly exitCode: number } {
+  const failure = (text: string) => ({ text, exitCode: StatusExit.DOES_NOT_SERVE });
   const notServing = (why: string) =>
     failure(`The server at ${address} runs, but does not serve clients: ${why}`);
   switch (answer.kind) {
     case 'serving': {
       const { role, stall, restoreWaitSeconds: wait } = answer.facts;
-      const remark = wait === undefined ? '' : `\nRestored: ${restoreWaitText(wait)}`;
-      if (stall === undefined) return { text: `Mode: ${role}${remark}`, exitCode: 0 };
-      return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
+      if (stall !== undefined) {
+        return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
+      }
+      const refusals = judgeRefusals([{ name: address, facts: answer.facts }]);
+      const waits = wait === undefined ? [] : [`Restored: ${restoreWaitText(wait)}`];
+      const text = [`Mode: ${role}`, ...waits, ...refusals.errors, ...refusals.warnings].join('\n');
+      if (role === 'read-only') return failure(text);
+      // The wait after a restore is no failure, because a restart would begin it again.
+      return { text, exitCode: withRefusals(StatusExit.ALL_SERVE, refusals) };
     }
     case 'notServing':
       return notServing(answer.obstacle === undefined ? NOT_SERVING : `it ${answer.obstacle}`);

@@ -10,7 +10,7 @@ import {
   type OtherAddress,
 } from './learned-ensemble.ts';
 import type { MemberReport } from './member-report.ts';
-import { type ProbeResult, roleOf, stallOf } from './probe-result.ts';
+import { factsOf, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 /** A server as `okapi status` and the console show it. */
 export type StatusRow = {
@@ -112,11 +112,6 @@ function waitingOf(seen: ProbeResult | null, problem: string | null): Pick<Statu
   const answer = seen?.answer;
   if (answer?.kind !== 'unavailable' || !answer.isStarting || answer.why !== problem) return {};
   return { waitsFor: answer.isLoading ? 'data' : 'leader' };
-}
-
-/** Returns what a server has said of itself; null if it does not serve. */
-export function factsOf(seen: ProbeResult | null): MemberFacts | null {
-  return seen?.answer.kind === 'serves' ? seen.answer.facts : null;
 }
 
 /** Returns whether no member besides the one at an address is known to accept clients. */

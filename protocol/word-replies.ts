@@ -26,6 +26,8 @@ export type MemberFacts = {
   readonly isDraining: boolean;
   /** Time for which it still opens no session after a restore; absent if it does. */
   readonly restoreWaitSeconds?: number;
+  /** Keys of `CAUSES` in health/refusals.ts, or of a later release; absent if it has none. */
+  readonly refusalCauses?: readonly string[];
   /** Why it makes no progress; absent if it does. */
   readonly stall?: string;
   /** Number of packets that it has received since it took its role, or since `srst`. */
@@ -94,10 +96,12 @@ function parseFacts(text: string): MemberFacts {
   const [min, avg, max] = (line('Latency min/avg/max') ?? '').split('/').map(Number);
   const connectionCount = numberOf(line('Connections'));
   const stall = line('Stalled');
+  const refusalCauses = line('Refusal causes')?.split(', ');
   const wait = /\d+/.exec(line('Restored') ?? '')?.[0];
   return {
     ...NO_FACTS,
     ...(stall !== undefined && { stall }),
+    ...(refusalCauses && { refusalCauses }),
     ...(wait !== undefined && { restoreWaitSeconds: Number(wait) }),
     role: line('Mode') ?? null,
     zxid: int64FromHex((line('Zxid') ?? '').replace(/^0x/, '')) ?? null,

@@ -38,6 +38,8 @@ export type ServingStatus = {
   readonly mode: ServerMode;
   /** Whether an operator has moved the clients to other servers. */
   readonly isDraining: boolean;
+  /** See `StatusReporter`. */
+  readonly refusalCauses: readonly string[];
   /** See `Service`. */
   readonly restoreWaitSeconds: number;
   /** Why the server makes no progress; null if it does. */

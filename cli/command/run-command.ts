@@ -12,7 +12,7 @@ import type { ApiChangeDetails } from '../../subtree/api/tree-types.ts';
 import { ExportError } from '../../subtree/transfer/export-lines.ts';
 import { OutputClosedError } from '../output/output.ts';
 import type { AnyArguments, Command } from './command.ts';
-import type { Context } from './context.ts';
+import type { Context, Target } from './context.ts';
 import { CommandError, Exit, InvocationError } from './exit.ts';
 import { explainSystemError } from './system-error.ts';
 
@@ -34,6 +34,7 @@ const EXPLAINED = [
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INVALIDACL, 'check its schemes and ids, and log in if it has the entry auth'],
   [ErrorCode.MARSHALLINGERROR, 'a request can have at most 1 MiB; shorten or split the data'],
+  [ErrorCode.QUOTAEXCEEDED, 'delete znodes, or raise it with okapi quota'],
   [ErrorCode.NOAUTH, ACL_COMMAND_REMEDY],
   [
     ErrorCode.AUTHFAILED,
@@ -51,14 +52,29 @@ export async function runCommand(
   args: AnyArguments,
   context: Context,
 ): Promise<number> {
+  const targets: Target[] = [];
+  const openTarget: Context['openTarget'] = async (...given) => {
+    const target = await context.openTarget(...given);
+    targets.push(target);
+    return target;
+  };
   try {
-    return await command.run(args, context);
+    return await command.run(args, { ...context, openTarget });
   } catch (error) {
     context.progress.end();
     if (error instanceof OutputClosedError) return Exit.FINE;
     context.out.error(`okapi ${command.text.name}: ${explain(error)}`);
+    if (isRefusal(error)) {
+      context.out.error(await (await import('./explain-refusal.ts')).explainRefusal(targets));
+    }
     return INVALID.some((it) => error instanceof it) ? Exit.INVALID_INVOCATION : Exit.FOUND_PROBLEM;
   }
+}
+
+/** Returns whether an error is SYSTEMERROR, or was caused by it. */
+function isRefusal(error: unknown): boolean {
+  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
+  return code === ErrorCode.SYSTEMERROR || (cause !== undefined && isRefusal(cause));
 }
 
 function explain(error: unknown): string {

@@ -22,6 +22,7 @@ const WITHDRAWN = {
 const TONES: Record<ApiVerdict['state'], Tone> = {
   healthy: 'ok',
   degraded: 'warn',
+  refusing: 'bad',
   noQuorum: 'bad',
   unknown: 'warn',
 };

@@ -38,6 +38,7 @@ const TABS: readonly (readonly [Screen, IconName])[] = [
 const TONES: Record<ApiVerdict['state'], Tone> = {
   healthy: 'ok',
   degraded: 'warn',
+  refusing: 'bad',
   noQuorum: 'bad',
   unknown: 'info',
 };

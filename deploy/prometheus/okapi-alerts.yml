@@ -31,6 +31,32 @@ groups:
             /readyz?verbose has the reason.
           runbook: docs/troubleshooting.md#no-quorum
 
+      - alert: OkapiWritesRefused
+        expr: okapi_refusing{job="okapi", refuses="writes"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes that add data: {{ $labels.cause }}'
+          description: >-
+            Clients cannot create znodes or take locks; reads continue. `okapi status --all` prints
+            the cause and the remedy.
+          runbook: docs/troubleshooting.md#refused-writes-or-clients
+
+      - alert: OkapiClientsRefused
+        # Some server refuses clients, and no server with a role for clients is left that does not.
+        expr: >-
+          count by (job) (okapi_refusing{job="okapi", refuses="clients"} > 0)
+          unless on (job) (okapi_role{job="okapi", role!~"witness|read-only"} > 0
+          unless on (instance) okapi_refusing{job="okapi", refuses="clients"} > 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No server of {{ $labels.job }} accepts new clients'
+          description: >-
+            Each member is drained, or at a connection limit. `okapi status --all` prints the cause
+            and the remedy.
+          runbook: docs/troubleshooting.md#refused-writes-or-clients
+
       - alert: OkapiVoterMissing
         expr: synced_followers{job="okapi"} < quorum_size{job="okapi"} - 1
         for: 2m
@@ -88,7 +114,7 @@ groups:
         expr: okapi_disk_usable_bytes{job="okapi"} <= 0
         labels: { severity: critical }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is full: clients cannot add data'
+          summary: 'The disk of {{ $labels.instance }} is below its low-water mark'
           description: >-
             Free disk space or enlarge the volume; the server resumes automatically. Do not delete
             transaction logs by hand. The usual cause is backups or other files on the same disk.

@@ -250,6 +250,10 @@ export class MetricTable extends ApacheMetrics {
     ['role'],
     '1 for the current role. All are 0 while the server has none, or accepts no clients and is not a witness.',
   );
+  readonly okapi_refusing = gaugeSet(
+    ['refuses', 'cause'],
+    '1 while the server refuses writes that add data, or new clients, for this cause.',
+  );
   readonly okapi_fsync_seconds = new BucketHistogram(
     [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10],
     'Histogram of the time to write the transaction log to the disk.',

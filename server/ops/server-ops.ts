@@ -109,6 +109,7 @@ export class ServerOps {
           isStopping: peer.isStopping,
           isDraining: clients.moves.isDraining,
           mode: peer.mode,
+          refusalCauses: this.#reporter.refusalCauses,
           acceptsClients: clients.serving,
           memberProblem: peer.member?.joining.readinessProblem ?? null,
           diskProblem: progress.logProblem,
@@ -125,14 +126,11 @@ export class ServerOps {
         loaded: {
           traffic: this.#traffic,
           usedBytes: () => this.#reporter.usedBytes(),
-          resources: () => {
-            const disk = replica.diskSpace.monitor.tightest;
-            return {
-              freeBytes: disk?.freeBytes ?? null,
-              isDiskLow: disk !== null && disk.freeBytes < disk.lowWaterBytes,
-              isMemoryLow: peer.memory?.isLow === true,
-            };
-          },
+          resources: () => ({
+            freeBytes: replica.diskSpace.monitor.tightest?.freeBytes ?? null,
+            isDiskLow: replica.diskSpace.isLow,
+            isMemoryLow: peer.memory?.isLow === true,
+          }),
         },
       },
       blame: this.blame,

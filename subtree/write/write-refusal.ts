@@ -118,8 +118,8 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
     case ErrorCode.SYSTEMERROR:
       return [
         'UNAVAILABLE',
-        'the server is low on disk space or memory',
-        'free some, or delete znodes',
+        'a server is low on disk space or memory',
+        'okapi status --all names it; free some, or delete znodes',
       ];
     case ErrorCode.THROTTLEDOP:
       return ['BUSY', 'the server is overloaded', 'try again'];

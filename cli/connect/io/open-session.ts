@@ -5,6 +5,8 @@ import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isKerberos } from '../../../client/sasl-options.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { CAUSES, causesOf, causeText } from '../../../health/refusals.ts';
+import { statusReport } from '../../../health/srvr-answer.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { restoreWaitText } from '../../../protocol/word-replies.ts';
 import { CommandError } from '../../command/exit.ts';
@@ -23,6 +25,9 @@ const PROBE_AFTER_MS = 1000;
 const MAX_RESTORE_WAIT_SECONDS = 120;
 /** Enough for the names of millions of children. */
 const MAX_REPLY_BYTES = 256 << 20;
+
+const NO_CAUSE =
+  'serves, and reports no cause; look in its log for maxClientCnxns, maxCnxns or the connection throttle';
 
 type SessionOptions = Pick<
   ConnectOptions,
@@ -81,11 +86,26 @@ function tryOpening(options: SessionOptions, { sasl, identity }: Login): Promise
       throw new CommandError(`cannot log in at ${String(error.cause)}`, { code: 'LOGIN_REJECTED' });
     }
     if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
-    throw new CommandError(
-      `cannot connect to ${(await findRefusal(options)) ?? String(error.cause)}`,
-      { code: 'UNREACHABLE' },
-    );
+    const [refusal, causes] = await Promise.all([findRefusal(options), findCauses(options)]);
+    const lines = [`cannot connect to ${refusal ?? String(error.cause)}`, ...causes];
+    throw new CommandError(lines.join('\n'), { code: 'UNREACHABLE' });
   });
+}
+
+/** Resolves with a line for each cause for which a server that runs may open no session. */
+async function findCauses({ servers, tls }: SessionOptions): Promise<readonly string[]> {
+  const options = { timeoutMs: PROBE_TIMEOUT_MS, sockets: socketsOf(tls) };
+  const lines = parseConnectString(servers).endpoints.map(async (endpoint) => {
+    const [name, answer] = [endpointToString(endpoint), await askServer(endpoint, options)];
+    if (['notServing', 'loading'].includes(answer.kind)) return statusReport(answer, name).text;
+    if (answer.kind !== 'serving') return [];
+    const { facts } = answer;
+    if (facts.stall || facts.restoreWaitSeconds) return statusReport(answer, name).text;
+    if (facts.role === 'witness') return `${name} is a witness; connect to another member`;
+    const causes = causesOf(facts).filter((it) => ['clients', 'quorum'].includes(CAUSES[it].topic));
+    return causes.length > 0 ? causes.map((it) => causeText(it, [name])) : `${name} ${NO_CAUSE}`;
+  });
+  return (await Promise.all(lines)).flat();
 }
 
 /** Resolves with a server that refuses the TLS of this client, and the reason; else with null. */

@@ -288,5 +288,6 @@ function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): 
     isUnchanged
       ? `nothing was changed: ${why}; for a new plan, run: ${repeat}`
       : `the undo is incomplete: ${why}; to continue, run: ${repeat}`,
+    { cause: failure },
   );
 }

@@ -239,6 +239,7 @@ export class CopyCommand {
         const hint = isLost ? ' (if this recurs, set --max-bytes below jute.maxbuffer)' : '';
         throw new CommandError(
           `${error.message}; the copy has stopped after ${toPlural(copy.writtenCount, 'znode')}; ${remedy}${hint}${aclHint(error)}`,
+          { cause: error },
         );
       });
     progress.end();

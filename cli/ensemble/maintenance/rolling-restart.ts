@@ -10,8 +10,7 @@ import {
   nameOf,
   serverOf,
 } from '../../../health/learned-ensemble.ts';
-import type { ProbeResult } from '../../../health/probe-result.ts';
-import { factsOf } from '../../../health/status-rows.ts';
+import { factsOf, type ProbeResult } from '../../../health/probe-result.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { parseSrvr } from '../../../protocol/word-replies.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';

@@ -10,8 +10,8 @@ import {
   nameOf,
   serverOf,
 } from '../../../health/learned-ensemble.ts';
-import { roleOf } from '../../../health/probe-result.ts';
-import { factsOf, lagOf } from '../../../health/status-rows.ts';
+import { factsOf, roleOf } from '../../../health/probe-result.ts';
+import { lagOf } from '../../../health/status-rows.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Options, Values } from '../../command/command.ts';

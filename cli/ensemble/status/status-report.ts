@@ -21,6 +21,7 @@ import type { MemberReport } from '../../../health/member-report.ts';
 import { namedServers } from '../../../health/named-servers.ts';
 import { anonymousProbeResult, roleOf } from '../../../health/probe-result.ts';
 import { ProbeSet } from '../../../health/probe-set.ts';
+import { causesOf, causesText } from '../../../health/refusals.ts';
 import { areDifferentLines } from '../../../health/same-ensemble.ts';
 import { type Ask, NOT_RUNNING } from '../../../health/srvr-answer.ts';
 import { rowsOf, type StatusRow, toldIn } from '../../../health/status-rows.ts';
@@ -123,7 +124,8 @@ function successorOf(
 export function reportText(report: StatusReport, style?: TextStyle): readonly string[] {
   const lines = modeLines(report);
   const isSingle = report.rows.length === 1 && report.hints.possible === undefined;
-  const isPlain = report.rows[0]?.reason === undefined && report.verdict.waitsFor === undefined;
+  const [row] = report.rows;
+  const isPlain = !row?.reason && !report.verdict.waitsFor && !causesText(row?.facts ?? null);
   if (lines.length > 0 && isSingle && isPlain) return [...lines, ...repairLines(report)];
   const table = membersTable(report.rows, { hasHeading: true, style });
   return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
@@ -139,7 +141,15 @@ export function reportLines(report: StatusReport, time: string): readonly string
 export function reportJson({ rows, verdict, ensemble }: StatusReport): readonly object[] {
   const { toleratedFailureCount: toleratedFailures, missing, unknown, text: summary } = verdict;
   const { differences } = ensemble;
-  const result = { toleratedFailures, missing, unknown, differences, summary };
+  const { refuses } = verdict;
+  const result = {
+    toleratedFailures,
+    missing,
+    unknown,
+    differences,
+    summary,
+    ...(refuses && { refuses }),
+  };
   return [...rows.map(rowJson), { ...result, ...declaredJson(verdict) }];
 }
 
@@ -209,11 +219,11 @@ function membersTable(
 }
 
 function cellsOf({ name, state, facts, lag, problem }: StatusRow): readonly string[] {
-  const { role, clientCount, latencyMs, version, permitsSrvr, isDraining } = facts ?? NO_FACTS;
+  const { role, clientCount, latencyMs, version, permitsSrvr } = facts ?? NO_FACTS;
   const unknown = permitsSrvr ? NOTHING : 'no srvr';
   const wait = facts?.restoreWaitSeconds;
-  const drained = isDraining ? 'drained: its clients are moved to other servers' : [];
-  const remark = problem ?? (wait === undefined ? drained : restoreWaitText(wait));
+  const remark =
+    problem ?? (wait === undefined ? (causesText(facts) ?? []) : restoreWaitText(wait));
   return [
     name,
     state === 'unknown' ? 'unknown' : (role ?? unknown),
@@ -241,6 +251,7 @@ function rowJson(row: StatusRow): object {
   };
   if (facts === null) return head;
   const { role, zxid, clientCount, latencyMs, version, isDraining, restoreWaitSeconds } = facts;
+  const refusalCauses = causesOf(facts);
   return {
     ...head,
     role,
@@ -248,6 +259,7 @@ function rowJson(row: StatusRow): object {
     lagTxns: lag,
     clients: clientCount,
     isDrained: isDraining,
+    ...(refusalCauses.length > 0 && { refusalCauses }),
     ...(restoreWaitSeconds !== undefined && { restoreWaitSeconds }),
     latencyMs,
     version,

@@ -304,6 +304,9 @@ function body(status: ServingStatus): string {
     lines.push(`Restored: ${restoreWaitText(status.restoreWaitSeconds)}`);
   }
   if (status.isDraining) lines.push('Draining: clients are moved to other servers');
+  // `Mode:` shows a read-only server, whose reply remains that of Apache's server.
+  const causes = status.refusalCauses.filter((cause) => cause !== 'readOnly');
+  if (causes.length > 0) lines.push(`Refusal causes: ${causes.join(', ')}`);
   return `${lines.join('\n')}\n`;
 }
 

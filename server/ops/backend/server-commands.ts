@@ -57,13 +57,16 @@ export class ServerCommands implements CommandHost {
    */
   executeWord(word: FourLetterWord, argument: Buffer | undefined): string {
     const report = word === MEMBERS ? reportMember(this.#peer) : null;
-    if (report !== null) return `${JSON.stringify(report)}\n`;
+    const { reporter, users } = this.#parts;
+    if (report !== null) {
+      const { refusalCauses } = reporter;
+      return `${JSON.stringify({ ...report, ...(refusalCauses.length > 0 && { refusalCauses }) })}\n`;
+    }
     if (word === 'srst') this.resetStats();
     if (word === 'crst') this.resetConnectionStats();
     if (word === 'stmk' && argument !== undefined) {
       this.setTraceMask({ hi: argument.readInt32BE(0), lo: argument.readInt32BE(4) });
     }
-    const { reporter, users } = this.#parts;
     return fourLetterWord(word, reporter.status(), wordNames(this.#peer.config, users));
   }
 

@@ -1,10 +1,12 @@
 import { isAbsolute } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
+import { ALL_CAUSES, CAUSES, type RefusalCause, refusedFor } from '../../../health/refusals.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { isOutOfFiles } from '../../../storage/disk/disk-full.ts';
 import { ClientConnection } from '../../clients/connection/client-connection.ts';
+import { clientsWithin } from '../../clients/connection/open-file-limit.ts';
 import type { Service } from '../../clients/connection/service.ts';
 import type { SessionExpiry } from '../../clients/session/session-tracker.ts';
 import type { Watcher, WatchManager } from '../../clients/watch/watch-manager.ts';
@@ -12,6 +14,7 @@ import type { WatchTable } from '../../clients/watch/watch-table.ts';
 import type { Gauges } from '../../metrics/server-metrics.ts';
 import type { PeerSystem } from '../../ports.ts';
 import type { QuorumPeer, QuorumPeerPorts } from '../../quorum-peer.ts';
+import { LeadingRole } from '../../replica/role/leader/leading-role.ts';
 import type {
   ConfStatus,
   ConnectionStatus,
@@ -53,12 +56,15 @@ export class StatusReporter {
   readonly #ports: StatusPorts;
   #traceMask: Int64 = DEFAULT_TRACE_MASK;
   readonly #directories: DirectoryFacts;
+  /** As the client port has read it at the start; 0 or less if it is unknown. */
+  readonly #openFileLimit: number;
 
   constructor(peer: QuorumPeer, version: string, ports: StatusPorts) {
     this.#peer = peer;
     this.#version = version;
     this.#ports = ports;
     this.#directories = new DirectoryFacts(ports);
+    this.#openFileLimit = ports.system.maxFileDescriptorCount();
     peer.metrics.show(this.#gauges());
   }
 
@@ -75,6 +81,33 @@ export class StatusReporter {
   /** Returns the status of the current role, also that of a leader that accepts no clients. */
   statusOfRole(): ServerStatus {
     return this.#statusOf(this.#peer.clients.current);
+  }
+
+  /** The causes for which this server refuses work, or would do so as the leader. */
+  get refusalCauses(): readonly RefusalCause[] {
+    const { config, clients, replica, memory, member, mode } = this.#peer;
+    const learners = member?.role instanceof LeadingRole ? [...member.role.leader.learners] : [];
+    // Probes, such as the one that asks, have no session, and give way to clients.
+    const byAddress = new Map<string, number>();
+    for (const { session, transport } of clients.connections) {
+      const address = transport.remoteAddress;
+      if (session !== null) byAddress.set(address, (byAddress.get(address) ?? 0) + 1);
+    }
+    const { clientCount, isDraining } = clients.moves;
+    const { maxCnxns, maxClientCnxns } = config;
+    const holds: Record<RefusalCause, boolean> = {
+      disk: replica.diskSpace.isLow,
+      memory: memory?.isLow === true,
+      followerMemory: learners.some((it) => it.isMemoryLow && !it.isObserver),
+      readOnly: mode === 'read-only',
+      drained: isDraining,
+      leaderServes: mode === 'leader' && clients.state === 'without clients',
+      maxCnxns: maxCnxns > 0 && clientCount >= maxCnxns,
+      openFiles: this.#openFileLimit > 0 && clientCount >= clientsWithin(this.#openFileLimit),
+      maxClientCnxns:
+        maxClientCnxns > 0 && [...byAddress.values()].some((n) => n >= maxClientCnxns),
+    };
+    return ALL_CAUSES.filter((cause) => holds[cause]);
   }
 
   /** Returns the last measured size of the snapshots and logs; null if it is unknown. */
@@ -101,6 +134,9 @@ export class StatusReporter {
       mode,
       stall: this.#peer.progress.problem,
       isDraining: clients.moves.isDraining,
+      get refusalCauses() {
+        return self.refusalCauses;
+      },
       restoreWaitSeconds: service.restoreWaitSeconds,
       member: mode === 'read-only' ? null : (member?.status ?? null),
       get quorum() {
@@ -241,6 +277,13 @@ export class StatusReporter {
       txn_log_held_time_ms: () => Math.floor(progress.heldMs),
       disk_free_bytes: () => diskSpace.tightest?.freeBytes ?? -1,
       disk_low_water_bytes: () => diskSpace.tightest?.lowWaterBytes ?? -1,
+      okapi_refusing: () => {
+        const causes = this.refusalCauses.filter((it) => refusedFor(it, clients.mode) !== null);
+        return ALL_CAUSES.filter((cause) => CAUSES[cause].refuses !== null).map((cause) => [
+          { refuses: `${CAUSES[cause].refuses}`, cause },
+          Number(causes.includes(cause)),
+        ]);
+      },
       long_data_count: () => tree().largeNodeCounts.data,
       long_child_list_count: () => tree().largeNodeCounts.lists,
       quota_count_limit_per_namespace: quotas('countLimits'),

@@ -8,6 +8,8 @@ export type HealthCheck = {
    * holds.
    */
   readonly problem: string | null;
+  /** What the server refuses, or may soon refuse, although clients should still be sent to it. */
+  readonly warning?: string;
 };
 
 /**
@@ -17,9 +19,10 @@ export type HealthCheck = {
 export function healthReply({ query }: HttpRequest, checks: readonly HealthCheck[]): HttpReply {
   const problems = checks.filter(({ problem }) => problem !== null);
   const isVerbose = query.has('verbose');
-  const lines = (isVerbose ? checks : problems).map(({ name, problem }) =>
-    problem === null ? `[+] ${name}: ok` : `[-] ${name}: ${problem}`,
-  );
+  const lines = (isVerbose ? checks : problems).map(({ name, problem, warning }) => {
+    if (problem !== null) return `[-] ${name}: ${problem}`;
+    return warning === undefined ? `[+] ${name}: ok` : `[!] ${name}: ${warning}`;
+  });
   const summary = problems.length === 0 ? 'ok' : 'not ready';
   const status = problems.length === 0 ? 200 : 503;
   return textReply(status, `${[...lines, summary].join('\n')}\n`, { 'cache-control': 'no-store' });

@@ -1,3 +1,10 @@
+import {
+  CAUSES,
+  causeText,
+  REFUSED,
+  type RefusalCause,
+  refusedFor,
+} from '../../../health/refusals.ts';
 import { restoreWaitText } from '../../../protocol/word-replies.ts';
 import type { Clock } from '../../ports.ts';
 import type { ServerMode } from '../../server-mode.ts';
@@ -10,6 +17,8 @@ export type ReadinessFacts = {
   readonly isDraining: boolean;
   /** Null while there is no leader. */
   readonly mode: ServerMode | null;
+  /** See `StatusReporter`; absent if there are none. */
+  readonly refusalCauses?: readonly RefusalCause[];
   /** Whether sessions can be opened. */
   readonly acceptsClients: boolean;
   /** What keeps this server from being a member with a leader; else null or absent. */
@@ -52,13 +61,25 @@ export class ReadyDelay {
  * Returns the conditions under which clients should be sent to a server. A follower or observer
  * that accepts clients has received everything that was committed when its leader was elected, and
  * is disconnected if it falls behind.
+ *
+ * A limit is only a warning. Without a ready server, clients could not read, nor delete the znodes
+ * that fill it.
  */
 export function readinessOf(facts: ReadinessFacts): readonly HealthCheck[] {
-  return [
+  const checks = [
     { name: 'quorum', problem: quorumProblem(facts) ?? facts.commitProblem },
     { name: 'clients', problem: clientsProblem(facts) },
     { name: 'disk', problem: facts.diskProblem },
+    { name: 'memory', problem: null },
   ];
+  return checks.map((check) => {
+    const causes = facts.refusalCauses?.filter((it) => CAUSES[it].topic === check.name) ?? [];
+    const warnings = causes.map((cause) => {
+      const work = refusedFor(cause, facts.mode);
+      return causeText(cause, [work ? `refuses ${REFUSED[work]}: this server` : 'this server']);
+    });
+    return warnings.length === 0 ? check : { ...check, warning: warnings.join('. ') };
+  });
 }
 
 function quorumProblem({ mode, memberProblem }: ReadinessFacts): string | null {

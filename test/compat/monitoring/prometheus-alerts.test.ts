@@ -26,7 +26,8 @@ const PROVOKED = {
   ensemble: ['OkapiServerDown', 'OkapiNotServing', 'OkapiVoterMissing', 'OkapiElections'],
   server: ['OkapiPauses', 'OkapiNearSizeLimit', 'OkapiConnectionsRejected', 'OkapiFileDescriptors'],
   request: ['OkapiRequestTooLong'],
-  marks: ['OkapiDiskFull', 'OkapiMemoryLow'],
+  marks: ['OkapiDiskFull', 'OkapiMemoryLow', 'OkapiWritesRefused'],
+  clients: ['OkapiClientsRefused'],
   disk: ['OkapiLogWaits'],
   commits: ['OkapiWritesStalled'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
@@ -185,6 +186,21 @@ test('alerts report low disk space and low memory', { skip }, async (t) => {
     return text;
   };
   await assertFires(PROVOKED.marks, await read(healthy), await read(low));
+});
+
+test('an alert reports that no server accepts clients', { skip }, async (t) => {
+  const server = await start(t, { config: { maxCnxns: '1' } });
+  const before = await scrape(server.port);
+  const client = await connect({ servers: `127.0.0.1:${server.port}` });
+  t.after(() => client.close());
+  await assertFires(PROVOKED.clients, before, await scrape(server.port));
+  const input_series = [
+    'okapi_refusing{job="okapi",instance="a",refuses="clients",cause="drained"}',
+    'okapi_role{job="okapi",instance="a",role="leader"}',
+    'okapi_role{job="okapi",instance="b",role="follower"}',
+  ].map((series) => ({ series, values: '1+0x10' }));
+  const quiet = { expr: 'count(ALERTS)', eval_time: '9m', exp_samples: [] };
+  assert.equal(await testRules([{ interval: '1m', input_series, promql_expr_test: [quiet] }]), '');
 });
 
 test('an alert reports a log that waits for disk space', { skip }, async (t) => {

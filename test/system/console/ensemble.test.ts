@@ -192,3 +192,19 @@ test('a standalone server with the default configuration says what unlocks more'
   assert.equal(await page.getByRole('button', { name: 'Drain' }).count(), 0);
   await assertAccessible(page);
 });
+
+test('an ensemble that refuses writes says so, with cause and remedy', { skip }, async (t) => {
+  const servers = await startServers({ diskLowWaterInKb: String(2 ** 40) });
+  t.after(() => servers.stop());
+  const page = await openPage(t, servers.url('#/ensemble', 1));
+  await verdict(page, /refuses writes that add data: .* low on disk space; free disk space/);
+  await page.getByRole('link', { name: /refuses writes/ }).waitFor();
+  await page.getByRole('region', { name: 'Verdict' }).locator('.bad').first().waitFor();
+  await card(page, 2).getByText('Is low on disk space.').waitFor();
+  await page
+    .getByRole('region', { name: 'Advice' })
+    .getByText('enlarge the volume')
+    .first()
+    .waitFor();
+  await assertAccessible(page);
+});

@@ -69,10 +69,7 @@ test('members are restarted and drained, and clients keep their sessions', async
   assert.match(drained.stdout, /^1 clients? move.*\nThe server has no clients/, drained.stderr);
   await client.sync('/');
   assert.notEqual(`127.0.0.1:${client.endpoint?.port}`, used);
-  assert.match(
-    (await runOkapi(['status', servers.join()])).stdout,
-    /drained: its clients are moved/,
-  );
+  assert.match((await runOkapi(['status', servers.join()])).stdout, / drained$/m);
   assert.equal((await runOkapi(['drain', ...options, '--undo'])).exitCode, 0);
   const balanced = await runOkapi(['rebalance', ...options]);
   assert.match(balanced.stdout, /The clients are evenly distributed/, balanced.stderr);

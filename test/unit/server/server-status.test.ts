@@ -32,7 +32,22 @@ async function ask(handle: (socket: Socket) => void, timeoutMs: number): Promise
 }
 
 test('the report is the line of zkServer.sh when the server serves, otherwise the reason and a remedy', () => {
-  const cases: readonly [answer: SrvrAnswer, text: string, exitCode: 0 | 1][] = [
+  const cases: readonly [answer: SrvrAnswer, text: string, exitCode: number][] = [
+    [
+      parseSrvr('Mode: leader\nRefusal causes: disk\n'),
+      'Mode: leader\nThe server refuses writes that add data: zk:2181 is low on disk space; free disk space or enlarge the volume.',
+      5,
+    ],
+    [
+      parseSrvr('Mode: follower\nRefusal causes: disk\n'),
+      'Mode: follower\nWarning: zk:2181 is low on disk space; free disk space or enlarge the volume.',
+      3,
+    ],
+    [
+      parseSrvr('Mode: read-only\n'),
+      'Mode: read-only\nThe server refuses writes that add data: zk:2181 is read-only, without a quorum; start the missing members, or repair the network.',
+      1,
+    ],
     [parseSrvr('Mode: leader\n'), 'Mode: leader', 0],
     [
       parseSrvr('This ZooKeeper instance is not currently serving requests\n'),

@@ -86,6 +86,7 @@ export const edit = defineCommand(TEXT, async (args, context) => {
     const command = opened === null ? `${set} ${input}` : `gzip ${input} | ${set}`;
     throw new CommandError(
       `${(error as Error).message}; your text is in ${file}\nTo store it regardless: ${command}`,
+      { cause: error },
     );
   }
   await rm(directory, { recursive: true, force: true });

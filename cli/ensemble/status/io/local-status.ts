@@ -34,7 +34,8 @@ export async function printLocalStatus(
   if (place === null) throw new CommandError(`${path} names no port for clients; add clientPort`);
   const answer = await askServerAt(place, TIMEOUT_MS);
   const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
-  // A stall is only printed: scripts restart the server after a failure, which repairs no disk.
+  // Stalls and refusals are only printed: after a failure, scripts restart the server, which
+  // repairs no disk.
   const isFine = IS_FINE[question](answer);
   out.line(isFine ? text : `${text}\n${NOT_RUNNING}`);
   return isFine ? Exit.FINE : exitCode;

@@ -41,8 +41,11 @@ export type ApiEnsemble = {
 };
 
 export type ApiVerdict = {
-  /** `healthy`: all members serve. `degraded`: there is a quorum, but not all are known to. */
-  readonly state: 'healthy' | 'degraded' | 'noQuorum' | 'unknown';
+  /**
+   * `healthy`: all members serve. `degraded`: there is a quorum, but not all are known to, or one
+   * is at a limit. `refusing`: there is a quorum, but it refuses new data or new clients.
+   */
+  readonly state: 'healthy' | 'degraded' | 'refusing' | 'noQuorum' | 'unknown';
   readonly toleratedFailureCount: number | null;
   /** A few words, as in `tolerates 1 more failure`, `no quorum` or `standalone`. */
   readonly summary: string;

@@ -1,6 +1,7 @@
 import type { EnsemblePorts } from '../../../../health/ensemble-ports.ts';
-import { judgeEnsemble, StatusExit, type Verdict } from '../../../../health/ensemble-verdict.ts';
+import { judgeEnsemble, type Verdict } from '../../../../health/ensemble-verdict.ts';
 import { learnEnsemble } from '../../../../health/learn-ensemble.ts';
+import { StatusExit } from '../../../../health/srvr-answer.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import { CLIENT_PORT } from '../../ensemble/sim-process.ts';

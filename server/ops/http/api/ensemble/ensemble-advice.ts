@@ -1,4 +1,5 @@
 import { differenceText, SAME_VALUE_REMEDY } from '../../../../../health/difference-text.ts';
+import { CAUSES, causesOf, refusedFor } from '../../../../../health/refusals.ts';
 import type { ApiAdvice, ApiFinding } from '../ensemble-types.ts';
 import type { EnsembleCaller } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
@@ -34,18 +35,15 @@ function memberFindings(
       'start it if it is not running; otherwise read its log, and run okapi doctor there';
     add(severity, 'members', `${server} is ${state}: ${problem}`, remedy);
   }
-  if (facts?.isDraining === true) {
-    const remedy = 'undrain it when the work is done';
-    add('note', 'members', `${server} is drained, and accepts no clients`, remedy);
-  }
+  const causes = new Set(causesOf(facts));
+  // A member of 0.5.0 reports these only in its vitals.
   const resources = caller.allowsWord('mntr') ? probe?.resources : null;
-  if (resources?.isDiskLow === true) {
-    const remedy = 'free space, or enlarge the disk; until then, writes that add data can fail';
-    add('error', 'disk', `the disk of ${server} is almost full`, remedy);
-  }
-  if (resources?.isMemoryLow === true) {
-    const remedy = 'delete znodes, or add memory; until then, writes that add data can fail';
-    add('error', 'memory', `the memory of ${server} is almost full`, remedy);
+  if (resources?.isDiskLow === true) causes.add('disk');
+  if (resources?.isMemoryLow === true) causes.add('memory');
+  for (const cause of causes) {
+    const { severity, topic, state: condition, remedy } = CAUSES[cause];
+    const isError = refusedFor(cause, facts?.role ?? null) !== null && severity === 'warning';
+    if (severity) add(isError ? 'error' : severity, topic, `${server} is ${condition}`, remedy);
   }
   return found;
 }

@@ -1,13 +1,11 @@
 import { toServerId } from '../../../../../election/membership/server-id.ts';
 import { addressText } from '../../../../../health/address.ts';
-import {
-  blockedByStalls,
-  judgeEnsemble,
-  StatusExit,
-} from '../../../../../health/ensemble-verdict.ts';
+import { blockedByStalls, judgeEnsemble } from '../../../../../health/ensemble-verdict.ts';
 import { keepsQuorumWithout } from '../../../../../health/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../../../health/learned-ensemble.ts';
 import { logsDespiteStall } from '../../../../../health/probe-result.ts';
+import { causesText } from '../../../../../health/refusals.ts';
+import { StatusExit } from '../../../../../health/srvr-answer.ts';
 import { int64ToHex } from '../../../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../../../protocol/word-replies.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
@@ -53,8 +51,16 @@ function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): 
 }
 
 function verdictJson({ ensemble, rows }: Round): ApiVerdict {
-  const { exitCode, toleratedFailureCount, missing, unknown, text, waitsFor, declaredSize } =
-    judgeEnsemble(ensemble);
+  const {
+    exitCode,
+    toleratedFailureCount,
+    missing,
+    unknown,
+    text,
+    waitsFor,
+    declaredSize,
+    refuses,
+  } = judgeEnsemble(ensemble);
   const verdict = (state: ApiVerdict['state'], summary: string): ApiVerdict => ({
     state,
     toleratedFailureCount,
@@ -77,11 +83,12 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     const isCertain = unknown.length === 0 || ensemble.answers.length > 0;
     return isCertain ? verdict('noQuorum', 'no quorum') : verdict('unknown', 'quorum unknown');
   }
+  if (refuses) return verdict('refusing', `refuses ${refuses.join(' and ')}`);
   if (waitsFor !== undefined && missing.length === 0) {
     const isResizing = declaredSize !== undefined && rows.every(({ reason }) => !reason);
     return verdict('degraded', isResizing ? 'waits for its declared size' : 'a member waits');
   }
-  const state = missing.length === 0 ? 'healthy' : 'degraded';
+  const state = exitCode === StatusExit.ALL_SERVE ? 'healthy' : 'degraded';
   if (rows.some(({ facts }) => facts?.role === 'standalone') && ensemble.config === null) {
     return verdict(state, 'standalone');
   }
@@ -95,7 +102,9 @@ function memberJson(
   ensemble: LearnedEnsemble,
   caller: EnsembleCaller,
 ): Omit<ApiMember, 'isSelf'> {
-  const { name, id, state, problem, lag, probe } = row;
+  const { name, id, state, lag, probe } = row;
+  const causes = causesText(row.facts);
+  const problem = row.problem ?? (causes && `is ${causes}`);
   const { role, version, isDraining, zxid, clientCount, nodeCount, latencyMs } =
     row.facts ?? NO_FACTS;
   const usedBytes = caller.allowsWord('dirs') ? (probe?.usedBytes ?? null) : null;

@@ -21,6 +21,8 @@ export type ModelServer = {
   isWitness: boolean;
   settings: SettingValues;
   withholdsKeeperFlags?: true;
+  /** Further lines of the reply to `srvr`. */
+  remarks?: string;
   clientPortAddress?: string;
   hasClientPortKey?: true;
   startedMs: number;
@@ -126,7 +128,7 @@ export class ModelNetwork implements EnsemblePorts {
       return `zk_uptime\t${this.nowMs - server.startedMs}\nzk_synced_followers\t${count}\nzk_synced_non_voting_followers\t0\n`;
     }
     const version = ensemble.kind === 'okapi' ? '3.9.5-okapi.0.1.0' : '3.9.5';
-    return `Zookeeper version: ${version}, built\nLatency min/avg/max: 0/0.44/9\nReceived: ${server.receivedCount}\nConnections: 1201\nZxid: 0x200000064\nMode: ${role}\n`;
+    return `Zookeeper version: ${version}, built\nLatency min/avg/max: 0/0.44/9\nReceived: ${server.receivedCount}\nConnections: 1201\nZxid: 0x200000064\nMode: ${role}\n${server.remarks ?? ''}`;
   }
 
   async askSession(address: Address): Promise<SessionFacts | null> {

@@ -368,3 +368,104 @@ test('the result says when ClickHouse gets no feature flags', async () => {
   const text = reportText(await status(network, 'zk2,zk1')).join('\n');
   assert.match(text, /^warning: ClickHouse gets no feature flags, because a member lacks/m);
 });
+
+const DISK = 'low on disk space; free disk space or enlarge the volume.';
+const ONE_MORE = 'The ensemble tolerates 1 more failure; no member is missing.';
+const NO_MORE = 'The ensemble tolerates no more failures; no member is missing.';
+const WRITES = 'The ensemble refuses writes that add data:';
+
+/** Returns three members, of which the first leads, with these causes in `srvr`. */
+function refusing(...causes: readonly string[]): ModelNetwork {
+  const network = new ModelNetwork();
+  for (const [at, server] of network.add('okapi', linesOf(1, 2, 3)).servers.entries()) {
+    if (causes[at]) server.remarks = `Refusal causes: ${causes[at]}\n`;
+  }
+  return network;
+}
+
+for (const [title, causes, exitCode, text] of [
+  [
+    'a leader without disk space refuses for all',
+    ['disk'],
+    5,
+    `${WRITES} zk1:2181 is ${DISK} ${ONE_MORE}`,
+  ],
+  [
+    'a follower without disk space is a warning',
+    ['', 'disk'],
+    3,
+    `${ONE_MORE} Warning: zk2:2181 is ${DISK}`,
+  ],
+  [
+    'the failure of the last member with disk space is not tolerated',
+    ['', 'disk', 'disk'],
+    3,
+    `${NO_MORE} Warning: zk2:2181, zk3:2181 are ${DISK}`,
+  ],
+  [
+    'all members without disk space are named',
+    ['disk', 'disk', 'disk'],
+    5,
+    `${WRITES} zk1:2181, zk2:2181, zk3:2181 are ${DISK} ${NO_MORE}`,
+  ],
+  [
+    'a follower without memory stops the leader',
+    ['followerMemory', '', 'memory'],
+    5,
+    /refuses writes.*zk1:2181 is leading a follower .* zk3:2181 is low on memory/,
+  ],
+  [
+    'a learner that refuses only its own clients is a warning',
+    ['', 'memory'],
+    3,
+    /Warning: zk2:2181 is low on memory/,
+  ],
+  ['drained members are fine while one accepts clients', ['drained', 'drained'], 0, ONE_MORE],
+  [
+    'a member at its limit of connections is a warning',
+    ['', 'openFiles'],
+    3,
+    /Warning: zk2:2181 is at the limit on open files; raise/,
+  ],
+  [
+    'different causes can leave no member for clients',
+    ['leaderServes', 'drained', 'maxCnxns'],
+    5,
+    /^The ensemble refuses new clients: zk1:2181 .*leaderServes=no.*zk2:2181 is drained.*zk3:2181 is at the limit maxCnxns/,
+  ],
+  [
+    'one client cannot fail the status',
+    ['maxClientCnxns', 'maxClientCnxns', 'maxClientCnxns'],
+    0,
+    ONE_MORE,
+  ],
+  ['a cause of a later release is ignored', ['later'], 0, ONE_MORE],
+] as const) {
+  test(title, async () => {
+    const { verdict } = await status(refusing(...causes), 'zk2');
+    assert.equal(verdict.exitCode, exitCode);
+    if (typeof text === 'string') assert.equal(verdict.text, text);
+    else assert.match(verdict.text, text);
+  });
+}
+
+test('drained members of 0.5.0 refuse clients, and a witness or a missing member takes none', async () => {
+  for (const change of [{ isWitness: true }, { state: 'down' }]) {
+    const network = new ModelNetwork();
+    const [one, two, three] = network.add('okapi', linesOf(1, 2, 3)).servers;
+    for (const it of [one!, two!]) it.remarks = 'Draining: clients are moved to other servers\n';
+    Object.assign(three!, change);
+    const { exitCode, refuses } = (await status(network, 'zk1')).verdict;
+    assert.deepEqual([exitCode, refuses], [5, ['clients']]);
+  }
+});
+
+test('the table and the JSON have the causes, also for a single server', async () => {
+  const network = refusing('disk, drained', 'disk');
+  assert.match(reportText(await status(network, 'zk1'))[1]!, / low on disk space, drained$/);
+  const leader = await status(network, 'zk1', false);
+  const [row, result] = reportJson(leader) as Record<string, unknown>[];
+  assert.deepEqual(row!['refusalCauses'], ['disk', 'drained']);
+  assert.deepEqual([leader.verdict.exitCode, result!['refuses']], [5, ['writes', 'clients']]);
+  assert.equal((await status(network, 'zk2', false)).verdict.exitCode, 3);
+});

@@ -58,6 +58,8 @@ test('a leader rejects growth while the memory of a follower is low', async () =
   await script.run(3000);
   equal(await client.errorOf(create('/b')), ErrorCode.SYSTEMERROR);
   equal(await client.errorOf(setData('/a', 'xx')), ErrorCode.SYSTEMERROR);
+  ok((await script.client(3).word('srvr')).endsWith('Refusal causes: followerMemory\n'));
+  ok((await script.client(1).word('srvr')).endsWith('Refusal causes: memory\n'));
   equal(await client.errorOf(setData('/a', 'y')), ErrorCode.OK);
   equal(await client.errorOf(read(OpCode.getData, '/a')), ErrorCode.OK);
   equal(await client.errorOf(remove('/a')), ErrorCode.OK);

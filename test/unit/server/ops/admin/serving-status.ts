@@ -88,6 +88,7 @@ export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
     version: APACHE_VERSION,
     mode: 'standalone',
     isDraining: false,
+    refusalCauses: [],
     restoreWaitSeconds: 0,
     stall: null,
     stats: new ServerStats(new ServerMetrics()),

@@ -56,11 +56,20 @@ test('readyz replies with 503 and the reason when a condition does not hold', as
   }
 });
 
+test('readyz stays 200 at a limit, and shows it only with verbose', async () => {
+  const facts = { mode: 'leader', refusalCauses: ['followerMemory', 'maxCnxns'] } as const;
+  assert.equal((await answer(request('/readyz'), { facts })).body, 'ok\n');
+  const { status, body } = await answer(request('/readyz?verbose'), { facts });
+  assert.equal(status, 200);
+  assert.match(body as string, /^\[!\] clients: refuses new clients: .* maxCnxns; /m);
+  assert.match(body as string, /^\[!\] memory: refuses writes that add data: .* follower/m);
+});
+
 test('readyz lists all conditions when the query has verbose', async () => {
   const { body } = await answer(request('/readyz?verbose'), { facts: { diskProblem: 'full' } });
   assert.match(
     body as string,
-    /^\[\+\] quorum: ok\n\[\+\] clients: ok\n\[-\] disk: .*\nnot ready\n$/,
+    /^\[\+\] quorum: ok\n\[\+\] clients: ok\n\[-\] disk: .*\n\[\+\] memory: ok\nnot ready\n$/,
   );
 });
 

@@ -28,14 +28,14 @@ async function adviceFor(words: readonly string[]): Promise<string[]> {
 }
 
 const NOTES = [
-  'note: zk1 is drained, and accepts no clients',
+  'note: zk1 is drained',
   'note: the members have different versions: 3.9.5, okapi 0.2.0',
 ];
 
 test('the advice names what is wrong with the members, errors first', async () => {
   assert.deepEqual(await adviceFor(['mntr', 'conf']), [
-    'error: the disk of zk2 is almost full',
-    'error: the memory of zk2 is almost full',
+    'error: zk2 is low on memory',
+    'warning: zk2 is low on disk space',
     'warning: tickTime is not set on server 2, but 500 on server 1',
     ...NOTES,
   ]);

@@ -52,7 +52,8 @@ export class VoteTracker {
   readonly #lists: OtherLists;
   readonly #oracle: Oracle | null;
   readonly #own: Candidate | null;
-  #completesQuorum: boolean;
+  readonly #completesQuorum: boolean;
+  #hasStalled = false;
   readonly #accepts: (candidate: Candidate) => boolean;
   #round: Int64;
   #proposal: Candidate | null;
@@ -104,7 +105,7 @@ export class VoteTracker {
 
   /** Lets this server count itself for a leader from now on; see `completesQuorum`. */
   completeQuorums(): void {
-    this.#completesQuorum = true;
+    this.#hasStalled = true;
   }
 
   /**
@@ -222,11 +223,13 @@ export class VoteTracker {
 
   /**
    * Returns whether this server would follow a leader that needs it. One with an earlier history
-   * could not lead with the vote of this server.
+   * could not lead with the vote of this server. But a vote has the zxid of its election, and the
+   * leader may have committed much since, so only the epoch counts once this election has stalled.
    */
   #completesQuorumOf(vote: Vote): boolean {
-    if (!this.#completesQuorum) return false;
-    return this.#own === null || compareHistories(vote, this.#own) >= 0;
+    const own = this.#own ?? vote;
+    if (this.#hasStalled) return compareInt64(vote.peerEpoch, own.peerEpoch) >= 0;
+    return this.#completesQuorum && compareHistories(vote, own) >= 0;
   }
 
   /**

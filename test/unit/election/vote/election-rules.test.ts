@@ -207,6 +207,13 @@ test('LOOKING: a leader with an earlier history is not accepted without a quorum
   deepEqual(looking(THREE).hear(1, { state: 'LEADING', round: 7, zxid: '1.4' }), []);
 });
 
+test('LOOKING: in a stalled election, only the epoch of a leader that lacks this server counts', () => {
+  const server = looking(THREE);
+  server.timeout();
+  deepEqual(server.hear(1, { state: 'LEADING', round: 7, zxid: '0.4', epoch: 0 }), []);
+  deepEqual(server.hear(1, { state: 'LEADING', round: 7, zxid: '0.4' }), ['FOLLOWING 1']);
+});
+
 test('LOOKING: a follower that looks again does not count for its leader', () => {
   const server = looking(FIVE);
   server.hear(1, { state: 'FOLLOWING', leader: 4 });

@@ -216,6 +216,7 @@ export class QuorumPeer {
       ]),
       memory: this.memory,
       keeper: this.clients.keeper,
+      shares: this.clients.shares,
       clock,
       log: clientLog,
       stats,

@@ -1,5 +1,6 @@
 import type { Config } from '../../../config/config-type.ts';
 import { FairQueue } from '../../../lib/fair-queue.ts';
+import { Fifo } from '../../../lib/fifo.ts';
 import type { FrameReader } from '../../../protocol/framing.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
@@ -39,9 +40,8 @@ const MAX_PASSED_BYTES = 64 << 10;
  */
 export class AdmissionControl {
   readonly #parts: AdmissionControlParts;
-  /** Connections that the request throttle has paused. */
-  readonly #throttled: ClientConnection[] = [];
-  #isResuming = false;
+  /** Connections that the request throttle has paused. The first stays while it has its turn. */
+  readonly #throttled = new Fifo<ClientConnection>();
   #largeBytes = 0;
   /** Connections that wait for room in the window. */
   readonly #waiting = new FairQueue<ClientConnection>();
@@ -71,7 +71,7 @@ export class AdmissionControl {
       return false;
     }
     const { maxRequests } = config.requestThrottle;
-    if (maxRequests === null || inPipeline < maxRequests) {
+    if (maxRequests === null || (inPipeline < maxRequests && this.#isNext(connection))) {
       const isFree = this.#waiting.count === 0 && pipeline.window.hasRoom;
       const isInTurn = connection === this.#inTurn;
       if (isInTurn) this.#inTurn = undefined;
@@ -82,6 +82,17 @@ export class AdmissionControl {
     connection.pauseFor(PauseReason.THROTTLED);
     this.#throttled.push(connection);
     return false;
+  }
+
+  /** Room below the limit of the throttle is for the connections that wait for it. */
+  #isNext(connection: ClientConnection): boolean {
+    return (this.#throttled.first ?? connection) === connection;
+  }
+
+  get #mayResumeThrottled(): boolean {
+    const { pipeline, config } = this.#parts;
+    if (this.#throttled.count === 0) return false;
+    return pipeline.requestCount < (config.requestThrottle.maxRequests ?? Infinity);
   }
 
   /** Returns whether the next frame needs no room in the window. If it does, it waits for that. */
@@ -106,14 +117,19 @@ export class AdmissionControl {
 
   #scheduleTurns(): void {
     const { pipeline, clock } = this.#parts;
-    if (this.#waiting.count === 0 || this.#areTurnsDue || !pipeline.window.hasRoom) return;
+    const isDue = this.#mayResumeThrottled || (this.#waiting.count > 0 && pipeline.window.hasRoom);
+    if (!isDue || this.#areTurnsDue) return;
     this.#areTurnsDue = true;
     clock.afterTurn(() => {
+      while (this.#mayResumeThrottled) {
+        this.#resume(this.#throttled.first as ClientConnection);
+        this.#throttled.shift();
+      }
       for (let left = TurnBudget.INPUTS; left > 0 && pipeline.window.hasRoom; left--) {
         this.#passedBytes = 0;
         this.#inTurn = this.#waiting.shift();
         if (this.#inTurn === undefined) break;
-        this.#inTurn.resumeFor(PauseReason.WINDOW);
+        this.#inTurn.resumeNow(PauseReason.WINDOW);
       }
       this.#inTurn = undefined;
       this.#areTurnsDue = false;
@@ -175,7 +191,6 @@ export class AdmissionControl {
         connection.resumeFor(PauseReason.OUTSTANDING);
       }
     }
-    this.#resumeThrottled();
     this.#scheduleTurns();
   }
 
@@ -183,19 +198,6 @@ export class AdmissionControl {
     this.#release(connection, connection.largeBytes);
     this.#waiting.delete(connection);
     this.#scheduleTurns();
-  }
-
-  #resumeThrottled(): void {
-    const { pipeline, config } = this.#parts;
-    const { maxRequests } = config.requestThrottle;
-    // A request that is executed at once calls this method again. The loop below handles it;
-    // otherwise each of many such requests would add to the depth of the stack.
-    if (maxRequests === null || this.#isResuming) return;
-    this.#isResuming = true;
-    while (this.#throttled.length > 0 && pipeline.requestCount < maxRequests) {
-      this.#resume(this.#throttled.shift() as ClientConnection);
-    }
-    this.#isResuming = false;
   }
 
   #resume(connection: ClientConnection): void {
@@ -209,7 +211,7 @@ export class AdmissionControl {
       connection.reject('staleRequest', { waitedMs: Math.round(waitedMs) });
       return;
     }
-    connection.resumeFor(PauseReason.THROTTLED);
+    connection.resumeNow(PauseReason.THROTTLED);
   }
 
   #isLarge(requestBytes: number): boolean {

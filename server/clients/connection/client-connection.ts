@@ -59,6 +59,7 @@ export const LEASE_ENDED = 'this server cannot confirm that the session is alive
 
 /** The methods of the server that a connection calls. */
 export interface ConnectionHost extends ReplyHost<ClientConnection> {
+  readonly shares: ShareScheduler;
   /**
    * Returns the length of the argument that follows a four-letter word, in bytes; undefined if
    * `code` is not a four-letter word.
@@ -126,7 +127,6 @@ export type ConnectionContext = {
   readonly clock: Clock;
   readonly log: Log;
   readonly warnOfRefusal: WarnOfRefusal;
-  readonly shares: ShareScheduler;
   readonly outputPool: OutputPool;
   /** Memory for long requests. */
   readonly requestBuffers: BufferPool;
@@ -217,7 +217,7 @@ export class ClientConnection
   constructor(transport: Transport, context: ConnectionContext, handshakeTimeoutMs: number) {
     this.transport = transport;
     this.#context = context;
-    this.#input = new RequestInput(this, context.clock, context.shares, context.maxFrameBytes);
+    this.#input = new RequestInput(this, context.clock, context.host.shares, context.maxFrameBytes);
     this.replies = new ReplyLimiter<ClientConnection>(this, this.#input, context);
     this.#frames = this.replies.output.frames;
     this.idleTimeoutMs = handshakeTimeoutMs;
@@ -320,13 +320,17 @@ export class ClientConnection
     this.#context.listener.onReleased(this);
   }
 
-  /** As in RequestInput, like the next three. */
+  /** As in RequestInput, like the next four. */
   pauseFor(reason: number): void {
     this.#input.pauseFor(reason);
   }
 
   resumeFor(reason: number): void {
     this.#input.resumeFor(reason);
+  }
+
+  resumeNow(reason: number): void {
+    this.#input.resumeNow(reason);
   }
 
   readAhead(onRead: ((bufferedBytes: number) => void) | null): void {
@@ -485,6 +489,7 @@ export class ClientConnection
   processFrame(frames: FrameReader): boolean {
     const { host } = this.#context;
     if (this.#state === 'new' && this.#handshake !== null) {
+      if (!host.admit(this, frames)) return false;
       if (!this.#refuseWithoutService()) this.#connect(this.#handshake);
       return true;
     }

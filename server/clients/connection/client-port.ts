@@ -16,7 +16,6 @@ import { clientsWithin } from './open-file-limit.ts';
 import { OutputPool } from './output-pool.ts';
 import { refusalLog } from './refusal-log.ts';
 import { SessionLog } from './session-log.ts';
-import { ShareScheduler } from './share-scheduler.ts';
 
 export type ClientPortParts = {
   readonly config: Config;
@@ -102,7 +101,6 @@ export class ClientPort {
       clock,
       log,
       warnOfRefusal: refusalLog(log, clock),
-      shares: new ShareScheduler(clock),
       outputPool: new OutputPool({
         onUsed: (bytes) => budget.addOutput(bytes),
         onGarbage: (bytes) => parts.memory?.garbage?.onSent(bytes),

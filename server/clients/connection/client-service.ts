@@ -48,6 +48,7 @@ import { NOT_RETAINED, RetainedClients, type Retention } from './retained-client
 import type { Service } from './service.ts';
 import { SERVICE_TRANSITIONS, type ServiceState } from './service-state.ts';
 import type { SessionEnd, SessionLog } from './session-log.ts';
+import { ShareScheduler } from './share-scheduler.ts';
 import { TurnOutput } from './turn-output.ts';
 
 export type ClientServiceParts = {
@@ -107,6 +108,7 @@ export class ClientService implements ConnectionHost {
   readonly #idle: ExpiryQueue<ClientConnection>;
   readonly #idleTimer: DeadlineTimer;
   readonly output: TurnOutput<ClientConnection>;
+  readonly shares: ShareScheduler;
   readonly budget: MemoryBudget;
   /** Moves clients to other servers. */
   readonly moves: ClientMoves;
@@ -124,6 +126,7 @@ export class ClientService implements ConnectionHost {
     this.#parts = parts;
     this.moves = new ClientMoves(parts.clock, this.#connections);
     const { clock, config } = parts;
+    this.shares = new ShareScheduler(clock);
     this.keeper =
       config.keeper === null
         ? null
@@ -138,8 +141,10 @@ export class ClientService implements ConnectionHost {
       clock,
       isDeferred: () => this.defersEvents,
       send: (connection) => {
+        this.shares.busyCount += 1;
         connection.replies.flush();
         this.moves.onFlushed(connection);
+        this.shares.busyCount -= 1;
       },
     });
     this.#watchRemovals = new TurnQueue(clock, TurnBudget.REMOVED_WATCHES, ([watches, watcher]) =>
@@ -382,10 +387,10 @@ export class ClientService implements ConnectionHost {
   }
 
   #resume(reasons: number): void {
-    for (const connection of [...this.#connections]) connection.resumeFor(reasons);
+    for (const connection of this.#connections) connection.resumeFor(reasons);
   }
 
-  /** Lets socket threads answer reads, unless a resumed request has ended the service. */
+  /** Lets socket threads answer reads, unless a resubmitted write has ended the service. */
   #startReaders(): void {
     const { kind, service } = this.#state;
     if (kind !== 'serving') return;
@@ -396,11 +401,13 @@ export class ClientService implements ConnectionHost {
 
   /** As in ApplyListener, like the next one. A running service learns of its own transactions. */
   onApplying(txn: EncodedTxn): void {
+    this.shares.busyCount += 1;
     if (this.#state.kind === 'retaining') this.#state.retained.onApplying(txn);
   }
 
   onApplied(txn: EncodedTxn, result: TxnResult): void {
     if (this.#state.kind === 'retaining') this.#state.retained.onApplied(txn, result);
+    this.shares.busyCount -= 1;
   }
 
   /** Returns the watches of the retained clients; null if there are none on `database`. */

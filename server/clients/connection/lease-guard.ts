@@ -57,10 +57,8 @@ export class LeaseGuard {
       if (this.#isLeased(session, nowMs)) untilMs = Math.min(untilMs, session.leaseEndMs);
       else ended.push(connection);
     }
-    // Closing a connection can let another one continue, which must not start a second check.
-    this.untilMs = untilMs;
     for (const connection of ended) connection.refuse(LEASE_ENDED);
-    this.#guardUntil(this.untilMs);
+    this.#guardUntil(untilMs);
     if (ended.length === 0) return;
     log.info(
       { clients: ended.length },

@@ -12,7 +12,7 @@ export const PauseReason = {
   THROTTLED: 16,
   /** The leader of the ensemble is about to change. */
   DEFERRED: 32,
-  /** The client has had its share of this turn. */
+  /** Its input waits in the ready queue; see ShareScheduler. */
   SHARE: 64,
   /** A reply takes several turns. */
   STREAMED_REPLY: 128,

@@ -134,8 +134,8 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     const { output } = this;
     this.#connection.countSent(frameBytes);
     output.onWritten(frameBytes);
-    // The next long reply can then use the same memory. Not while changes are applied: `flush` can
-    // resume the connection, which processes requests.
+    // The next long reply of this share can then use the same memory. Other output waits for
+    // TurnOutput, which knows whether it may be sent.
     if (this.#input.isProcessing && output.frames.bytes >= LONG_OUTPUT_BYTES) this.flush();
     if (this.#isTooMuch(output.unsentBytes) && this.#connection.isOpen) {
       this.pauseFor(PauseReason.BACKLOG);
@@ -158,7 +158,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     // The client's pings wait unread, but it is alive as long as it receives.
     connection.heardMs = this.#context.clock.monotonicMs();
     this.#context.host.requestDeferred(connection);
-    if (!this.#isTooMuch(2 * this.output.unsentBytes)) this.resumeFor(PauseReason.BACKLOG);
+    if (!this.#isTooMuch(2 * this.output.unsentBytes)) this.#input.resumeFor(PauseReason.BACKLOG);
   }
 
   #isTooMuch(unsentBytes: number): boolean {
@@ -186,7 +186,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     this.#context.host.output.onReply(this.#connection);
     if (this.output.hasStreamedReply) return;
     if (this.#reservedFor === 'streamed reply') this.release();
-    this.resumeFor(PauseReason.STREAMED_REPLY);
+    this.#input.resumeFor(PauseReason.STREAMED_REPLY);
   }
 
   // -- reservations -------------------------------------------------------------------------------
@@ -209,7 +209,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
   }
 
   resumeFor(reason: number): void {
-    this.#input.resumeFor(reason);
+    this.#input.resumeNow(reason);
   }
 
   disconnectStalled(reservedBytes: number): void {
@@ -302,7 +302,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     this.#logSlowReader(unsentBytes);
     this.#isDropped = true;
     this.pauseFor(PauseReason.CLOSING);
-    // Not now: a transaction may be half applied, and closing can resume other connections.
+    // A transaction may be half applied, and closing would remove watches while they fire.
     this.#context.clock.afterTurn(() => this.#connection.destroy());
   }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { BufferPool } from '../../../lib/reused-buffers.ts';
 import { FrameReader } from '../../../protocol/framing.ts';
 import type { Clock, Transport } from '../../ports.ts';
@@ -33,6 +34,9 @@ export interface InputOwner {
  * Frames are processed in shares, between which other clients are served. A client is greedy from
  * when it has more requests in flight than fit into a share until it sends a single request. Its
  * shares are small while other clients send single requests.
+ *
+ * Requests run only when input arrives or ends, and at the end of a turn. So a commit, a flush or a
+ * close can resume a connection without being interrupted by its requests.
  */
 export class RequestInput {
   readonly #owner: InputOwner;
@@ -45,7 +49,6 @@ export class RequestInput {
   #isGreedy = false;
   /** Number of requests that were processed in the current share. */
   #shareCount = 0;
-  #isProcessing = false;
   /** Not null while the transport is read in spite of a pause; see `readAhead`. */
   #onReadAhead: ((bufferedBytes: number) => void) | null = null;
 
@@ -57,7 +60,7 @@ export class RequestInput {
   }
 
   get isProcessing(): boolean {
-    return this.#isProcessing;
+    return this.#shares.running === this;
   }
 
   get isPaused(): boolean {
@@ -114,24 +117,31 @@ export class RequestInput {
     else this.#owner.transport.pause();
   }
 
-  /**
-   * Removes a reason. If it was the last, reading resumes, starting with the bytes that have
-   * already arrived.
-   */
+  /** Removes a reason. If it was the last, the bytes that have arrived join the ready queue. */
   resumeFor(reason: number): void {
-    if (!this.isPausedFor(reason)) return;
+    if (!this.#unpause(reason)) return;
+    // A deferred handshake has left the buffer, but must be processed again.
+    if (this.#frames.bufferedBytes > 0 || !this.#owner.hasSession) this.#awaitShare();
+    else this.#setReading(true);
+  }
+
+  /** As `resumeFor`, but processes a share in this call. For callbacks of `afterTurn` only. */
+  resumeNow(reason: number): void {
+    if (this.#unpause(reason)) this.#processShare();
+  }
+
+  /** Returns whether `reason` was the last one of an open connection. */
+  #unpause(reason: number): boolean {
+    if (!this.isPausedFor(reason)) return false;
     this.#pausedFor &= ~reason;
-    const owner = this.#owner;
-    if (this.#pausedFor !== 0 || !owner.isOpen) return;
-    owner.heardMs = this.#clock.monotonicMs();
-    // Requests that came with the handshake have had no share yet.
-    if (reason === PauseReason.SESSION) this.#processArrived();
-    else this.#processShare();
+    if (this.#pausedFor !== 0 || !this.#owner.isOpen) return false;
+    this.#owner.heardMs = this.#clock.monotonicMs();
+    return true;
   }
 
   /** Processes the requests that only wait for their share, because the connection ends. */
   processRest(): void {
-    while (this.awaitsShare) this.resumeFor(PauseReason.SHARE);
+    while (this.awaitsShare) this.resumeNow(PauseReason.SHARE);
   }
 
   /** Processes new input at once, unless it is long and this turn has no time left for that. */
@@ -152,7 +162,7 @@ export class RequestInput {
 
   /** Whether a complete request of a session can be processed. */
   #hasRequest(): boolean {
-    if (this.#pausedFor !== 0 || this.#isProcessing || !this.#owner.hasSession) return false;
+    if (!this.#owner.hasSession) return false;
     return LENGTH_BYTES + (this.#frames.peekInt() ?? 0) <= this.#frames.bufferedBytes;
   }
 
@@ -166,29 +176,27 @@ export class RequestInput {
   }
 
   #processShare(): void {
-    if (this.#isProcessing) return;
-    this.#isProcessing = true;
+    const shares = this.#shares;
+    assert(shares.running === null && shares.busyCount === 0, 'requests must not be re-entrant');
+    shares.running = this;
     const owner = this.#owner;
     const frames = this.#frames;
     const bytesAfterShare = frames.bufferedBytes - TurnBudget.SHARE_BYTES;
     if (owner.outstandingCount > TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
-    const isSmall = this.#isGreedy && this.#shares.isContended(owner.heardMs);
+    const isSmall = this.#isGreedy && shares.isContended(owner.heardMs);
     const maxCount = isSmall ? TurnBudget.SMALL_SHARE_REQUESTS : TurnBudget.SHARE_REQUESTS;
     // A small share spans chunks, because many short chunks can arrive in one turn.
     if (!isSmall) this.#shareCount = 0;
-    try {
-      while (this.#pausedFor === 0 && owner.isOpen) {
-        const leftBytes = frames.bufferedBytes;
-        const isUsedUp = this.#shareCount >= maxCount || leftBytes <= bytesAfterShare;
-        if (isUsedUp && leftBytes > 0) {
-          if (this.#shareCount === TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
-          this.#awaitShare();
-        } else if (owner.processFrame(frames)) this.#shareCount += 1;
-        else break;
-      }
-    } finally {
-      this.#isProcessing = false;
+    while (this.#pausedFor === 0 && owner.isOpen) {
+      const leftBytes = frames.bufferedBytes;
+      const isUsedUp = this.#shareCount >= maxCount || leftBytes <= bytesAfterShare;
+      if (isUsedUp && leftBytes > 0) {
+        if (this.#shareCount === TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
+        this.#awaitShare();
+      } else if (owner.processFrame(frames)) this.#shareCount += 1;
+      else break;
     }
+    shares.running = null;
     // Reading resumes only now, so that input does not arrive faster than it is processed.
     if (!this.#isReading && this.#pausedFor === 0 && owner.isOpen) this.#setReading(true);
   }
@@ -196,6 +204,6 @@ export class RequestInput {
   #awaitShare(): void {
     this.#shareCount = 0;
     this.pauseFor(PauseReason.SHARE);
-    this.#shares.add(this.#frames.bufferedBytes, () => this.resumeFor(PauseReason.SHARE));
+    this.#shares.add(this.#frames.bufferedBytes, () => this.resumeNow(PauseReason.SHARE));
   }
 }

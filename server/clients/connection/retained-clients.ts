@@ -114,8 +114,6 @@ export class RetainedClients {
       if (connection.session === null) return false;
       connection.replies.flush();
       if (connection.hasClosedSession) connection.closeAfterReplies();
-      // A request that is answered while the others are submitted again would resume the client.
-      else connection.pauseFor(PauseReason.DEFERRED);
       return connection.isOpen;
     });
   }

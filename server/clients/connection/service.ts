@@ -29,6 +29,7 @@ import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
 import { AdmissionControl } from './admission-control.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { KeeperClients } from './keeper-clients.ts';
+import type { ShareScheduler } from './share-scheduler.ts';
 
 /** Configuration and dependencies that all services of a server share. */
 export type ServiceParts = {
@@ -44,6 +45,7 @@ export type ServiceParts = {
   readonly memory: MemoryGuard | null;
   /** Null without `clickhouse.enabled`. */
   readonly keeper: KeeperClients | null;
+  readonly shares: ShareScheduler;
   readonly observer: RequestObserver;
   readonly sampler: ReplySampler;
   /** Has the watches of clients that have stayed connected since the last service. */
@@ -111,6 +113,7 @@ export class Service implements PipelineOwner {
       sessionEvents: role.sessions,
       observer: parts.observer,
       owner: this,
+      shares: parts.shares,
       replies: new ReplyReports(
         parts.sampler,
         new SlowRequestLog({

@@ -3,14 +3,22 @@ import { Fifo } from '../../../lib/fifo.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 
 /**
- * Divides the time of the main thread among clients. A share is the part of one client's requests
- * that is executed without a break; see {@link RequestInput}.
+ * The ready queue, which divides the time of the main thread among clients. A share is the part of
+ * one client's requests that is executed without a break; see {@link RequestInput}.
  *
- * Long input has a time budget in each turn, and waits here beyond it. There is a queue for each
- * power of two of its length, and the queues take turns. So shorter input passes a crowd of long
- * requests, and every queue advances in every turn.
+ * Input waits here for the end of the turn if its connection was resumed, or if it is long and the
+ * time for that is used up. There is a queue for each power of two of its length, and the queues
+ * take turns. So shorter input passes a crowd of long requests, and every queue advances in every
+ * turn.
  */
 export class ShareScheduler {
+  /** The input whose share is being executed; null if there is none. */
+  running: object | null = null;
+  /**
+   * Number of applies, commits and flushes on the stack. No request may start inside one: it could
+   * see half of a change, overtake a reply, or end the role.
+   */
+  busyCount = 0;
   readonly #clock: Pick<TurnClock, 'monotonicMs' | 'afterTurn'>;
   /** The shortest input first. */
   readonly #queues = Array.from({ length: 33 }, () => new Fifo<() => void>());

@@ -80,7 +80,7 @@ export class TurnOutput<C extends OutputMarks> {
     if (this.#withEvents.count > 0 && !this.#ports.isDeferred()) this.#schedule();
   };
 
-  /** `send` can resume a connection, whose requests then call this object again. */
+  /** `send` touches or closes its connection, and so can call `sendIfLate` again. */
   #send(): void {
     const { isDeferred, send } = this.#ports;
     if (isDeferred()) return;

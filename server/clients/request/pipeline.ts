@@ -87,6 +87,8 @@ export type PipelineParts = {
   readonly sessionEvents: SessionEvents;
   readonly observer: RequestObserver;
   readonly owner: PipelineOwner;
+  /** As in ShareScheduler. */
+  readonly shares: { busyCount: number };
   readonly replies: ReplyReports;
   readonly clock: Clock;
   readonly log: Log;
@@ -241,6 +243,7 @@ export class RequestPipeline {
     body: Buffer,
     xid: number = 0,
   ): Request {
+    assert(this.#parts.shares.busyCount === 0, 'requests must not be re-entrant');
     const request = new Request(origin, xid, type, this.#parts.clock.monotonicMs(), body);
     request.isWaiting = true;
     this.#requestCount += 1;
@@ -303,7 +306,8 @@ export class RequestPipeline {
    * is null if this server has none.
    */
   committed(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
-    const { metrics, sessionEvents, owner, clock } = this.#parts;
+    const { metrics, sessionEvents, owner, clock, shares } = this.#parts;
+    shares.busyCount += 1;
     const { clientId } = txn.header;
     if (result.err === ErrorCode.OK) this.#countWrites(txn);
     const nowMs = clock.recent.monotonicMs();
@@ -330,9 +334,11 @@ export class RequestPipeline {
     if (txn.type === OpCode.closeSession) sessionEvents.onSessionClosed(clientId);
     else if (connection?.isOpen === true) this.#drain(connection);
     else if (isFence(txn, result)) sessionEvents.onFenced?.(clientId);
-    if (request === null) return;
-    owner.onRequestDone(connection, request.bytes, nowMs);
-    connection?.releaseRequest(request.buffer);
+    if (request !== null) {
+      owner.onRequestDone(connection, request.bytes, nowMs);
+      connection?.releaseRequest(request.buffer);
+    }
+    shares.busyCount -= 1;
   }
 
   #countWrites(txn: EncodedTxn): void {

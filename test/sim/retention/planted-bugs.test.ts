@@ -55,7 +55,10 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'overlook the fence of a client that has left': {
     sabotage: ({ clients }) => {
       const onApplying = clients.onApplying.bind(clients);
-      clients.onApplying = (txn) => txn.header.cxid !== FENCE.xid && onApplying(txn);
+      clients.onApplying = (txn) => {
+        if (txn.header.cxid === FENCE.xid) clients.shares.busyCount += 1;
+        else onApplying(txn);
+      };
     },
     property: 'RepliesFollowWrites',
     events: ['leave a learner unnoticed'],

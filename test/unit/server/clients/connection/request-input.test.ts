@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../../config/config-type.ts';
+import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
 import { EventType } from '../../../../../protocol/watch-event.ts';
 import { TurnBudget } from '../../../../../server/turn-budgets.ts';
+import type { EncodedTxn } from '../../../../../storage/txn/encoded-txn.ts';
 import { SimClock } from '../../../../sim/clock.ts';
-import { InProcessServer } from '../../../../sim/in-process-server.ts';
+import { InProcessServer, simConfig } from '../../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../../sim/network-client.ts';
 import { create, read, setData, setWatches } from '../../../../support/vectors/requests.ts';
 
@@ -160,4 +163,61 @@ test('a client that waits to restore its watches is not read, and keeps its sess
   server.settle();
   assert.deepEqual(last.takeNotes().slice(1), ['reply 1 0', 'reply 2 0', 'reply -2 0']);
   assert.equal(last.request(create('/mine', { flags: 1 })).err, 0);
+});
+
+/** Returns a server that has just committed `/a`, and has not ended that turn. `/b` is ready. */
+async function readyWrite(
+  config: Partial<Config>,
+): Promise<[InProcessServer, NetworkClient, NetworkClient]> {
+  const server = await InProcessServer.start({ config });
+  const [client, other] = [server.session(), server.session()];
+  server.isDiskHeld = true;
+  client.sendTogether([create('/a'), create('/b')]);
+  server.settle();
+  const { proposal_count: proposals, commit_count: commits } = server.peer.metrics;
+  const [proposed, committed] = [proposals.value, commits.value];
+  while (commits.value === committed) assert.ok(server.disk.step());
+  assert.equal(proposals.value, proposed, 'no request runs inside the commit');
+  server.isDiskHeld = false;
+  return [server, client, other];
+}
+
+const ONE_AT_A_TIME = { globalOutstandingLimit: 0 };
+
+test('a request that a commit has resumed runs at the end of the same turn', async () => {
+  const [server] = await readyWrite(ONE_AT_A_TIME);
+  const before = server.peer.metrics.proposal_count.value;
+  server.clock.endTurn();
+  assert.equal(server.peer.metrics.proposal_count.value, before + 1);
+});
+
+test('a request in the ready queue is executed although its client leaves', async () => {
+  const [server, client, other] = await readyWrite(ONE_AT_A_TIME);
+  client.connection.reset();
+  while (client.connection.step());
+  server.settle();
+  assert.equal(other.request(read(OpCode.exists, '/b')).err, ErrorCode.OK);
+});
+
+test('a request in the ready queue is not executed after the server has closed its connection', async () => {
+  const [server, , other] = await readyWrite(ONE_AT_A_TIME);
+  [...server.peer.clients.connections][0]!.refuse('for the test');
+  server.settle();
+  assert.equal(other.request(read(OpCode.exists, '/b')).err, ErrorCode.NONODE);
+});
+
+test('a new request does not take the room of one that the throttle has paused', async () => {
+  const requestThrottle = { ...simConfig().requestThrottle, maxRequests: 1 };
+  const [server, , other] = await readyWrite({ requestThrottle });
+  other.send(read(OpCode.exists, '/b'));
+  while (other.connection.step());
+  server.settle();
+  assert.deepEqual(other.takeNotes(), ['reply 1 0']);
+});
+
+test('a request that starts while a transaction is applied stops the server', async () => {
+  const [server, client] = await twoClients();
+  server.peer.clients.onApplying({} as EncodedTxn);
+  client.send(EXISTS);
+  assert.throws(() => server.settle(), /re-entrant/);
 });

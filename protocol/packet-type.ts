@@ -73,6 +73,11 @@ export const PacketType = {
   CAPABILITIES: 1012,
   /** Both directions, from before NEWLEADER on: the admin token and the session keys. JSON. */
   SECRETS: 1013,
+  /**
+   * Both directions, until UPTODATE: the sender is running; see `election/zab/silence.ts`. Ld→L: to
+   * a learner whose first packet asks for it, with the silence limit. L→Ld: after such a packet.
+   */
+  ALIVE: 1014,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

@@ -26,7 +26,7 @@ export const PROTOCOL_VERSION = 0x10000;
 /**
  * Decodes FOLLOWERINFO and OBSERVERINFO:
  *
- *     data = sid:long  {protocolVersion:int  configVersion:long?}?
+ *     data = sid:long  {protocolVersion:int  {configVersion:long  wantsAlive:byte?}?}?
  *
  * Older servers omit the later fields (`LearnerHandler.run`). Null if the server has no sid yet.
  *
@@ -42,10 +42,16 @@ export function decodeLearnerInfo(data: Buffer | null): LearnerInfo | null {
   return { serverid, protocolVersion, configVersion: INT64_ZERO };
 }
 
-export function encodeLearnerInfo(info: LearnerInfo): Buffer {
-  const writer = new JuteWriter().reset(Buffer.allocUnsafe(20));
+/** @param wantsAlive whether to ask for ALIVE, in a byte at which other leaders do not look */
+export function encodeLearnerInfo(info: LearnerInfo, wantsAlive = false): Buffer {
+  const writer = new JuteWriter().reset(Buffer.alloc(wantsAlive ? 21 : 20, 1));
   writeLearnerInfo(writer, info);
   return writer.buffer;
+}
+
+/** Returns whether FOLLOWERINFO or OBSERVERINFO asks for ALIVE. */
+export function decodeWantsAlive(data: Buffer | null): boolean {
+  return data?.[20] === 1;
 }
 
 /**

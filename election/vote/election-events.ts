@@ -73,6 +73,13 @@ export type LookInput = {
   readonly votesFor?: (candidate: Candidate) => boolean;
   /** Whether this server may follow a leader that others have elected. By default it may. */
   readonly follows?: (leader: Candidate) => boolean;
+  /**
+   * A leader that has just lost its followers by silence, and may be frozen or unreachable. It
+   * often has the best vote, and would be elected again. If it is another server, this one neither
+   * waits for it, votes for it nor follows it. If it is this server, it is no candidate, and
+   * supports no shorter history, whose leader its own would end.
+   */
+  readonly suspect?: ServerId | undefined;
 };
 
 /** A voter whose notifications keep this server from electing a leader with it. */
@@ -152,7 +159,7 @@ export type ElectionOutput =
   | ({ readonly kind: 'otherList'; readonly from: ServerId } & ListDifference)
   /** This server has data and looks for a leader, but the leader of `epoch` has never had data. */
   | { readonly kind: 'emptyLeader'; readonly id: ServerId; readonly epoch: number }
-  /** This server leads, and a voter looks for a leader (`leader.maxTimeToWaitForEpoch`). */
+  /** This server has a leader or is one, and a voter looks for a leader. */
   | { readonly kind: 'voterLooks'; readonly from: ServerId }
   /**
    * This server takes part in no election now, and the servers that look for a leader have no

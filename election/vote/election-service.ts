@@ -80,7 +80,7 @@ export interface ElectionServiceEvents {
   onRevoked(): void;
   /** A notification contains a newer configuration. The owner passes it to `reconfigure`. */
   onNewerConfig(config: QuorumConfig): void;
-  /** This server leads, and a voter looks for a leader. */
+  /** This server has a leader or is one, and a voter looks for a leader. */
   onVoterLooking(from: ServerId): void;
   /**
    * This server takes part in no election, and the other voters cannot elect a leader without it.
@@ -177,15 +177,9 @@ export class ElectionService {
     this.#listen(1);
   }
 
-  /**
-   * Starts an election, because this server needs a leader. `onElected` reports the result.
-   *
-   * @param silent server that is frozen or cut off, although its connection is open. The election
-   *   does not wait for its vote
-   */
-  look(input: Omit<LookInput, 'kind'>, silent: ServerId | null = null): void {
+  /** Starts an election, because this server needs a leader. `onElected` reports the result. */
+  look(input: Omit<LookInput, 'kind'>): void {
     this.#stepElection({ kind: 'look', ...input });
-    if (silent !== null) this.#stepElection({ kind: 'unreached', id: silent });
   }
 
   /** Dials the servers without a connection now, because the cause of failures has ended. */

@@ -209,12 +209,15 @@ export class FastLeaderElection {
   #becomeLooking(): void {
     assert(this.#look !== null, 'the history of this server must be known before an election');
     const { zxid, currentEpoch: peerEpoch, completesQuorum = true } = this.#look;
-    const { isCandidate = true, isCandidateByChange = false, votesFor = () => true } = this.#look;
+    const { isCandidate = true, isCandidateByChange = false, suspect } = this.#look;
+    const votesFor = (candidate: Candidate): boolean =>
+      this.#look?.votesFor?.(candidate) !== false && !this.#avoids(candidate);
     const { myId, oracle = null, isWitness = false } = this.#options;
     const self: Candidate = { leader: myId, zxid, peerEpoch };
     const { committed, voters } = this.#view;
     const isVoter = (isCandidateByChange ? voters : committed.voters).has(myId);
-    const own = isCandidate && isVoter && this.#lists.accepts(myId) ? self : null;
+    const stands = isCandidate && suspect !== myId && isVoter && this.#lists.accepts(myId);
+    const own = stands ? self : null;
     // A server that cannot lead joins the round of the other voters. Round 0 makes them reply with
     // theirs. Its vote may be needed although it is no voter itself: other servers may know a
     // change of the ensemble that makes it one.
@@ -237,8 +240,17 @@ export class FastLeaderElection {
     const leadsAtOnce = (id: ServerId): boolean => id === myId || this.#isOkapi(id);
     const options = { ...this.#options, leadsAtOnce };
     this.#state = new RunningElection(tracker, options, this.#now);
+    if (suspect !== undefined && suspect !== myId) this.#state.onUnreached(this.#now, suspect);
     this.#trace.info(voteFacts(own, round), 'new election');
     this.#broadcast(tracker);
+  }
+
+  /** Returns whether `LookInput.suspect` keeps this server from supporting a candidate. */
+  #avoids(candidate: Candidate): boolean {
+    const own = this.#own;
+    const suspect = this.#look?.suspect;
+    if (own === null || suspect !== own.leader) return candidate.leader === suspect;
+    return compareHistories(candidate, own) < 0;
   }
 
   // -- notifications ------------------------------------------------------------------------------
@@ -286,7 +298,7 @@ export class FastLeaderElection {
     if (body.state !== 'LOOKING') return;
     if (this.#configs.mustTell(this.#now, from, body, committed)) this.#answer(from, this.#round);
     else this.#answerVoter(from, state.vote.electionEpoch);
-    if (state.role === 'LEADING') this.#out.push({ kind: 'voterLooks', from });
+    this.#out.push({ kind: 'voterLooks', from });
   }
 
   /** This server with the history that it had when it last looked for a leader; null before. */
@@ -449,7 +461,7 @@ export class FastLeaderElection {
           if (from === vote.leader) this.#onUnsupportedLeader(from);
           break;
         }
-        if (this.#look?.follows?.(vote) === false) break;
+        if (this.#look?.follows?.(vote) === false || this.#avoids(vote)) break;
         const { round } = tracker;
         const joined = tracker.onSettledVote(from, vote);
         this.#settleWith(state, joined ?? state.count(this.#now));

@@ -1,6 +1,7 @@
 import { RecentMax } from '../../lib/recent-max.ts';
 import { encodeInt } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import type { LeaderOptions } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
@@ -37,7 +38,7 @@ export class Heartbeat {
   #stepAtMs: number;
   #confirmedMs: number;
   #unconfirmedSteps = 0;
-  /** Silence limit for the next PINGs, encoded. Null if `syncLimit` applies. */
+  /** Silence limit for the next PINGs and ALIVEs, encoded. Null if `syncLimit` applies. */
   #silenceLimit: Buffer | null = null;
   /** Limits that followers may act on: those since the last PINGs that a quorum has answered. */
   #announcements: readonly Announcement[] = [];
@@ -45,6 +46,8 @@ export class Heartbeat {
   #delays: RecentMax | null = null;
   /** Time until which no silence limit is announced; see `expectPause`. */
   #patientUntilMs: number = -Infinity;
+  /** Okapi voters that look for a leader, with the value of `#steps` when each began to. */
+  readonly #lookingVoters = new Map<ServerId, number>();
   /** Time at which `step` is due, in ms of the clock given to it. */
   deadlineMs: number;
 
@@ -89,7 +92,7 @@ export class Heartbeat {
     this.#steps++;
     this.#unconfirmedSteps++;
     if (this.#steps % this.#stepsOfHalfTick === 0) this.#onHalfTick();
-    this.#checkSilence();
+    if (this.#isQuorumLost) this.#parts.onQuorumLost();
     this.#announce(nowMs);
     for (const learner of learners.all) {
       learner.onStep();
@@ -111,8 +114,26 @@ export class Heartbeat {
 
   ping(learner: LearnerHandler): void {
     const { lastProposed, round } = this.#parts;
-    if (learner.state !== 'active') return;
-    learner.ping(lastProposed(), { round: round(), sentMs: this.#stepAtMs }, this.#silenceLimit);
+    if (learner.state !== 'active') learner.keepAlive(this.#silenceLimit);
+    else
+      learner.ping(lastProposed(), { round: round(), sentMs: this.#stepAtMs }, this.#silenceLimit);
+  }
+
+  /** Tells a learner that has identified itself the silence limit, before any other packet. */
+  onIdentified(learner: LearnerHandler): void {
+    this.forget(learner);
+    this.#announce(this.#stepAtMs);
+    learner.keepAlive(this.#silenceLimit);
+  }
+
+  /** Records that an Okapi voter looks for a leader, and so could help to elect another one. */
+  onVoterLooking(voter: ServerId): void {
+    if (!this.#lookingVoters.has(voter)) this.#lookingVoters.set(voter, this.#steps);
+  }
+
+  /** Forgets that a server has looked for a leader, because it has connected or disconnected. */
+  forget({ sid }: LearnerHandler): void {
+    if (sid !== null) this.#lookingVoters.delete(sid);
   }
 
   /** Called when a follower has answered a PING. */
@@ -150,44 +171,47 @@ export class Heartbeat {
     onHalfTick();
   }
 
-  /**
-   * Ends the leader if its quorum has been silent for a limit that the followers may act on. A
-   * limit binds the leader until a quorum has answered later PINGs, whatever happens to the
-   * connections meanwhile.
-   */
-  #checkSilence(): void {
+  /** Whether the quorum has been silent for so long that another server should lead. */
+  get #isQuorumLost(): boolean {
+    const { learners } = this.#parts;
+    if (this.#delays === null) {
+      // The voters that elected this server may be frozen, or unable to connect to it. That matters
+      // only if another one has looked for a leader for as long.
+      const limitSteps = (this.#options.startLimitMs ?? Infinity) / this.#stepMs;
+      if (this.#steps - Math.min(...this.#lookingVoters.values()) <= limitSteps) return false;
+      return !learners.isQuorum((it) => !it.sendsAlive || !it.isSilent(limitSteps));
+    }
+    // A limit binds the leader until a quorum has answered later PINGs, whatever happens to the
+    // connections meanwhile.
     this.#announcements = this.#announcements.filter(({ atMs }) => atMs >= this.#confirmedMs);
-    if (this.#announcements.length === 0) return;
+    if (this.#announcements.length === 0) return false;
     const limitMs = Math.min(...this.#announcements.map((each) => each.limitMs));
     const limitSteps = Math.floor(limitMs / this.#stepMs);
-    const isHeard = (learner: LearnerHandler): boolean =>
-      learner.isSynchronized && !learner.isSilent(limitSteps);
-    if (!this.#parts.learners.isQuorum(isHeard)) this.#parts.onQuorumLost();
+    return !learners.isQuorum(
+      (it) => (it.isSynchronized || it.sendsAlive) && !it.isSilent(limitSteps),
+    );
   }
 
-  /** Determines the silence limit for the next PINGs. */
+  /** Determines the silence limit for the next PINGs and ALIVEs. */
   #announce(nowMs: number): void {
     const { silenceLimitMs, tickTimeMs, syncLimitTicks } = this.#options;
+    const { learners } = this.#parts;
     this.#silenceLimit = null;
-    if (silenceLimitMs === null || this.#delays === null || nowMs < this.#patientUntilMs) return;
-    this.#delays.add(nowMs - this.#confirmedMs - this.#stepMs);
-    const delayMs = this.#delays.read(nowMs);
+    if (silenceLimitMs === null || nowMs < this.#patientUntilMs) return;
+    this.#delays?.add(nowMs - this.#confirmedMs - this.#stepMs);
+    const delayMs = this.#delays?.read(nowMs) ?? 0;
     const busyMs = Math.round(Math.min(DELAYS_OF_LIMIT * delayMs, delayMs + MAX_RESERVE_MS));
     const limitMs = Math.max(silenceLimitMs, busyMs);
-    if (limitMs >= tickTimeMs * syncLimitTicks || !this.#isReplaceable) return;
-    this.#announcements = [...this.#announcements, { atMs: nowMs, limitMs }];
-    this.#silenceLimit = encodeInt(limitMs);
-  }
-
-  /**
-   * Whether the followers can elect another leader without this server, and no learner would go on
-   * confirming sessions that the next leader expires.
-   */
-  get #isReplaceable(): boolean {
-    const { learners } = this.#parts;
+    if (limitMs >= tickTimeMs * syncLimitTicks) return;
+    // A learner without leases would go on confirming sessions that the next leader expires.
     for (const learner of learners.all) {
-      if (learner.isForwarding && !learner.capabilities.knowsSilenceLimit) return false;
+      if (learner.isForwarding && !learner.capabilities.knowsSilenceLimit) return;
     }
-    return learners.containsQuorum(learners.votersThat(({ state }) => state === 'active'));
+    const others = learners.votersThat((it) => it.state === 'active' || it.sendsAlive);
+    const isReplaceable = learners.containsQuorum(new Set([...others, ...this.#lookingVoters.keys()]));
+    this.#silenceLimit = encodeInt(isReplaceable ? limitMs : -limitMs);
+    if (!isReplaceable) return;
+    const earlier = this.#delays === null ? [] : this.#announcements;
+    this.#announcements = [...earlier, { atMs: nowMs, limitMs }];
   }
 }

@@ -48,6 +48,11 @@ export type LeaderOptions = {
    * can be elected. Null for `syncLimit`.
    */
   readonly silenceLimitMs: number | null;
+  /**
+   * Time in ms for which this server waits for a silent quorum before it is established, while a
+   * voter looks for a leader. Null or absent for `initLimit`.
+   */
+  readonly startLimitMs?: number | null;
   /** Longest time between two PINGs in ms, for the leases of sessions. Absent for half a tick. */
   readonly maxPingIntervalMs?: number;
   /**

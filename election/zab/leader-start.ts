@@ -25,6 +25,8 @@ export type LeaderStartParts = {
   >;
   /** Returns the quorum rule in force. */
   readonly verifier: () => QuorumVerifier;
+  /** Called when a learner is admitted, before it is sent any packet. */
+  readonly identified: (learner: LearnerHandler) => void;
   /** Called when a quorum has the history of this server, so that it can propose. */
   readonly established: () => void;
   /** As `confirm` and `end` of Leader. */
@@ -159,6 +161,7 @@ export class LeaderStart {
     }
     if (learnerInfo.sid !== null) this.#replace(learnerInfo.sid, learner);
     learner.admit(learnerInfo.sid ?? toServerId(this.#nextAnonymousSid--));
+    this.#parts.identified(learner);
     const voter = this.#voterOf(learner);
     if (this.epoch > 0 && voter !== null && learnerInfo.acceptedEpoch > this.epoch) {
       this.#onLaterEpoch(learner, voter);

@@ -80,12 +80,7 @@ export class LeaderStream {
     }
     const isLogBehind = this.#isLogBehind();
     this.#learner.setLogBehind(isLogBehind);
-    this.#setPaused(this.#learner.wants === 'nothing' || this.#isStoring || isLogBehind);
-  }
-
-  /** Whether the snapshot has been received and is being stored. */
-  get #isStoring(): boolean {
-    return this.#learner.wants === 'snapshot' && this.#receiver === null;
+    this.#setPaused(this.#learner.wants === 'nothing' || isLogBehind);
   }
 
   /**
@@ -118,6 +113,7 @@ export class LeaderStream {
       return false;
     }
     this.#receiver = null;
+    this.#learner.onSnapshotReceived();
     receiver.store();
     return true;
   }

@@ -130,6 +130,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       witnesses: this.#witnesses,
       effects,
       verifier: () => this.#quorum.verifier,
+      identified: (learner) => this.#heartbeat.onIdentified(learner),
       established: () => this.#establish(),
       confirm: (confirmed) => this.confirm(confirmed),
       end: (why) => this.end(why),
@@ -139,7 +140,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       lastProposed: () => this.#lastProposed,
       round: () => this.#pendingSyncs.round,
       onHalfTick: () => this.#onHalfTick(),
-      onQuorumLost: () => this.fail('LOST'),
+      onQuorumLost: () => this.fail(this.isEstablished ? 'LOST' : 'NOT_CONNECTED'),
     };
     this.#heartbeat = new Heartbeat(options, heartbeat, nowMs);
   }
@@ -434,6 +435,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   // -- time ---------------------------------------------------------------------------------------
 
+  /** As in Heartbeat. */
+  onVoterLooking(voter: ServerId): void {
+    this.#heartbeat.onVoterLooking(voter);
+  }
+
   /** Handles a passed deadline. */
   onTimeout(nowMs: number): void {
     if (this.#hasEnded) return;
@@ -622,6 +628,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   #forget(learner: LearnerHandler): void {
     learner.close();
     this.#learners.delete(learner);
+    this.#heartbeat.forget(learner);
     this.#pendingSyncs.forget((waiter) => waiter === learner);
     this.#sync.forget(learner);
     this.#witnesses.update();

@@ -35,6 +35,11 @@ export type LearnerOptions = {
   readonly initLimitTicks: number;
   /** Time limit for a silent leader while this server serves clients, in ticks (`syncLimit`). */
   readonly syncLimitTicks: number;
+  /**
+   * Time in ms for which this server waits at least for a silent leader before it serves, and at
+   * most for its first packet. Null or absent for `initLimit`, if the leader may not be Okapi.
+   */
+  readonly startLimitMs?: number | null;
 };
 
 /** Reason for which a learner does not replace its history with that of the leader. */

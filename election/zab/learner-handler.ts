@@ -14,6 +14,7 @@ import {
   decodeEpochAck,
   decodeLearnerInfo,
   decodeRequest,
+  decodeWantsAlive,
   encodeLeaderCapabilities,
   encodeLeaderInfo,
   encodeLong,
@@ -40,6 +41,8 @@ export type LearnerInfo = {
   readonly sid: ServerId | null;
   readonly acceptedEpoch: number;
   readonly configVersion: Int64;
+  /** Whether it expects ALIVE until UPTODATE, and sends it in return; see `silence.ts`. */
+  readonly wantsAlive: boolean;
 };
 
 /** A PING: its round (see `PendingSyncs`), and a time in ms at which it was not sent yet. */
@@ -157,6 +160,11 @@ export class LearnerHandler {
     return this.#sid;
   }
 
+  /** Whether the learner is heard at each step in every state, unless it is frozen or cut off. */
+  get sendsAlive(): boolean {
+    return this.#learnerInfo?.wantsAlive === true;
+  }
+
   get isObserver(): boolean {
     return this.#learnerInfo?.kind === 'observer';
   }
@@ -266,8 +274,10 @@ export class LearnerHandler {
   /** Handles a packet. An invalid one closes the connection. */
   onPacket(packet: QuorumPacket): void {
     if (this.#state === 'closed') return;
-    this.#silentHalfTicks = 0;
     this.#silentSteps = 0;
+    // ALIVE shows no progress, so a learner whose disk hangs is still disconnected.
+    if (packet.type === PacketType.ALIVE && this.sendsAlive) return;
+    this.#silentHalfTicks = 0;
     this.#arrived = 'packets';
     this.traffic.onReceived(packet);
     try {
@@ -361,9 +371,17 @@ export class LearnerHandler {
     else if (this.#state === 'accepted' && this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
 
+  /** Shows a learner that gets no PINGs yet that this server is running, and the silence limit. */
+  keepAlive(silenceLimit: Buffer | null): void {
+    if (!this.sendsAlive || this.#state === 'closed') return;
+    this.queue.alive = encodePacket(PacketType.ALIVE, INT64_MINUS_ONE, silenceLimit);
+    this.#master.wake(this);
+  }
+
   /** Lets the learner serve clients, because it belongs to the established quorum. */
   activate(capabilities: LeaderCapabilities): void {
     this.#state = 'active';
+    this.queue.alive = null;
     this.send(
       encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderCapabilities(capabilities)),
     );
@@ -465,6 +483,7 @@ export class LearnerHandler {
       sid,
       acceptedEpoch: epochOf(zxid),
       configVersion: info?.configVersion ?? INT64_MINUS_ONE,
+      wantsAlive: decodeWantsAlive(asBuffer(data)),
     };
     this.#master.onLearnerInfo(this, this.#learnerInfo);
   }

@@ -29,6 +29,11 @@ export class LearnerQueue {
   /** At least the size of the longest item, and at most `#bytes`. */
   #longestBytes = 0;
   #progress = 0;
+  /**
+   * ALIVE, if it is due. It is no item, because it must pass a range of the log that waits for the
+   * disk, and because sending it is no progress.
+   */
+  alive: Buffer | null = null;
 
   /** Size of the queued packets, in bytes, without snapshots and ranges of the log. */
   get bytes(): number {

@@ -55,7 +55,12 @@ export class LearnerSender {
    */
   readonly pump = (): void => {
     while (!this.#isClosed && !this.#link.isFull) {
-      if (this.#source === null ? !this.#next() : !this.#read(this.#source)) return;
+      if (this.#source === null ? this.#next() : this.#read(this.#source)) continue;
+      // The body of a snapshot has no place for a packet.
+      if (this.#queue.alive === null || this.#source?.isSnapshot === true) return;
+      this.#link.send(this.#queue.alive);
+      this.#queue.alive = null;
+      return;
     }
   };
 

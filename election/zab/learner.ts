@@ -27,7 +27,7 @@ import { LeaderLineage } from './leader-lineage.ts';
 import type { LearnerEffects, LearnerOptions, Rejection } from './learner-effects.ts';
 import { ReceivedHistory } from './received-history.ts';
 import { type SidePacket, SideProtocols } from './side-protocols.ts';
-import { LeaderSilence } from './silence.ts';
+import { LeaderSilence, silenceLimitOf } from './silence.ts';
 import { CANNOT_TRUNCATE } from './sync-plan.ts';
 import { SyncProgress } from './sync-progress.ts';
 
@@ -54,6 +54,7 @@ const WANTS = {
   'writing the epoch ids': 'nothing',
   truncating: 'nothing',
   'receiving a snapshot': 'snapshot',
+  'storing a snapshot': 'nothing',
   /** The history is being received, up to NEWLEADER. */
   synchronizing: 'packets',
   /** The history is complete, but not on disk. */
@@ -70,11 +71,13 @@ type State = keyof typeof WANTS;
 /** Bytes in a step without a PING from which on a learner reports that it is receiving. */
 const BUSY_STEP_BYTES = 4096;
 const NOTHING: Buffer = Buffer.alloc(0);
+const ALIVE: Buffer = encodePacket(PacketType.ALIVE, INT64_MINUS_ONE, null);
 
 /** States between the start of the leader's history and the ACK of NEWLEADER. */
 const SYNCHRONIZING: ReadonlySet<State> = new Set([
   'truncating',
   'receiving a snapshot',
+  'storing a snapshot',
   'synchronizing',
   'syncing the history',
   'writing the current epoch',
@@ -108,6 +111,8 @@ export class Learner {
   #hasLeftSilentLeader = false;
   /** Whether the leader knows the packet PROGRESS. */
   #isProgressWanted = false;
+  /** Whether the leader has sent ALIVE, and so expects it until UPTODATE. */
+  #isAliveWanted = false;
   /** Number of bytes that have arrived in this step; −∞ if they include a PING. */
   #stepBytes = 0;
   #isLogBehind = false;
@@ -120,7 +125,13 @@ export class Learner {
     this.#lineage = new LeaderLineage(options);
     this.#history = new ReceivedHistory(options, effects);
     this.#silence = new LeaderSilence(options);
+    if (this.startLimitMs !== null) this.#silence.setLimit(silenceLimitOf(options));
     this.#deadlineMs = nowMs + this.#silence.stepMs;
+  }
+
+  /** As in LearnerOptions. */
+  get startLimitMs(): number | null {
+    return this.#options.startLimitMs ?? null;
   }
 
   /** Sends the first packet on a new connection. */
@@ -128,7 +139,10 @@ export class Learner {
     const { kind, sid, acceptedEpoch, configVersion } = this.#options;
     const type = kind === 'observer' ? PacketType.OBSERVERINFO : PacketType.FOLLOWERINFO;
     const serverid = serverIdToInt64(sid);
-    const info = encodeLearnerInfo({ serverid, protocolVersion: PROTOCOL_VERSION, configVersion });
+    const info = encodeLearnerInfo(
+      { serverid, protocolVersion: PROTOCOL_VERSION, configVersion },
+      this.startLimitMs !== null,
+    );
     this.#effects.send(encodePacket(type, firstZxidOf(acceptedEpoch), info));
   }
 
@@ -236,8 +250,12 @@ export class Learner {
     if (this.#isStill('truncating')) this.#enter('synchronizing');
   }
 
+  onSnapshotReceived(): void {
+    if (this.#isStill('receiving a snapshot')) this.#enter('storing a snapshot');
+  }
+
   onSnapshotStored(): void {
-    if (this.#isStill('receiving a snapshot')) this.#enter('synchronizing');
+    if (this.#isStill('storing a snapshot')) this.#enter('synchronizing');
   }
 
   /** Records that the history is on disk up to `zxid`. */
@@ -282,32 +300,36 @@ export class Learner {
   onTimeout(nowMs: number): void {
     const { initLimitTicks, syncLimitTicks } = this.#options;
     this.#deadlineMs = nowMs + this.#silence.stepMs;
-    if (this.isSynchronizing && this.progress.takeNews()) {
-      // The leader is not read while a snapshot is being stored.
-      if (this.wants === 'snapshot' && this.progress.hasUsedDisk) this.#silence.end();
-      if (this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
-    }
+    const hasNews = this.isSynchronizing && this.progress.takeNews();
+    if (hasNews && this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
+    else if (this.#isAliveWanted && !this.isServing) this.#effects.send(ALIVE);
     // The PINGs wait behind proposals, so the leader would hear nothing from this server.
     const isReceiving = this.#stepBytes >= BUSY_STEP_BYTES || this.#isLogBehind;
     if (isReceiving && this.isServing && this.#isProgressWanted) this.tell('PROGRESS', NOTHING);
     this.#stepBytes = 0;
-    // The connection is not read in this state, so the leader is not silent.
-    if (this.wants === 'nothing') return;
-    const limitTicks = this.#state === 'serving' ? syncLimitTicks : initLimitTicks;
-    if (!this.#silence.step(limitTicks)) return;
-    if (this.#isLogBehind) {
-      this.end('the disk of the log of this server is full or too slow');
-      return;
-    }
-    this.#hasLeftSilentLeader = true;
-    this.end('nothing was received from the leader in time');
+    // The connection is not read while this server waits for its disk, so the leader is not silent.
+    if (this.wants === 'nothing' || (this.#isLogBehind && !this.isServing)) return;
+    const isOver = this.isServing
+      ? this.#silence.step(syncLimitTicks, 0)
+      : this.#silence.step(initLimitTicks, this.startLimitMs ?? 0);
+    if (!isOver) return;
+    if (this.#isLogBehind) this.end('the disk of the log of this server is full or too slow');
+    else this.end('nothing was received from the leader in time', true);
+  }
+
+  /** As in LeaderSilence. */
+  onVoterLooking(): void {
+    this.#silence.onVoterLooking();
   }
 
   /**
    * Stops following, because the connection was closed or the leader has sent an invalid packet.
+   *
+   * @param isSilent whether the reason is that the leader does not answer
    */
-  end(why: string): void {
+  end(why: string, isSilent = false): void {
     if (this.#state === 'ended') return;
+    this.#hasLeftSilentLeader = isSilent;
     this.#enter('ended');
     this.#effects.ended(why);
   }
@@ -315,6 +337,12 @@ export class Learner {
   // -- by state -----------------------------------------------------------------------------------
 
   #onPacket(packet: QuorumPacket): void {
+    if (packet.type === PacketType.ALIVE) {
+      this.#isAliveWanted = true;
+      this.#silence.setLimit(decodeSilenceLimit(asBuffer(packet.data)));
+      this.progress.onReceived(-ALIVE.length - (packet.data?.length ?? 0));
+      return;
+    }
     // Secrets count only from a leader whose history this server has accepted.
     const hasHistory = this.#state !== 'identifying' && this.#state !== 'accepted';
     if (packet.type === PacketType.SECRETS && hasHistory) {
@@ -349,6 +377,8 @@ export class Learner {
     if (packet.type !== PacketType.LEADERINFO) {
       throw invalidPacket('the leader', packet, 'expected LEADERINFO');
     }
+    // A leader that has sent no ALIVE is silent while it waits for its disk or for other learners.
+    if (!this.#isAliveWanted) this.#silence.setLimit(null);
     const epoch = epochOf(packet.zxid);
     const { acceptedEpoch, kind } = this.#options;
     // No leader steps down for an observer, so its promise would keep it out for good. It only

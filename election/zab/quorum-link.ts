@@ -52,8 +52,10 @@ export function dialQuorum(
   onFailed: (reason: string) => void,
 ): () => void {
   let handler: QuorumLinkHandler | null = null;
+  let isOpen = false;
   const link = network.dial(endpoint, timeoutMs, {
     onOpen: () => {
+      isOpen = true;
       handler = accept(new LinkStream(link));
     },
     onData: (chunk) => handler?.onBytes(chunk),
@@ -61,7 +63,7 @@ export function dialQuorum(
     onClosed: (reason) => (handler === null ? onFailed(reason) : handler.onClosed(reason)),
   });
   return () => {
-    if (handler === null) link.destroy();
+    if (!isOpen) link.destroy();
   };
 }
 

@@ -1,14 +1,18 @@
 /**
- * Detection of a leader that is frozen or cut off, long before `syncLimit`.
+ * Detection of a leader that is frozen or cut off, long before `syncLimit` or `initLimit`.
  *
- * A leader announces in its PINGs after which silence a learner leaves it, and sends at least eight
- * PINGs in that time. It announces this only while its followers could elect another leader without
- * it, and while all of its learners keep leases on their sessions. In all other cases, `syncLimit`
- * applies, as in Apache ZooKeeper. The limit grows when the quorum's answers are late, as on a busy
- * machine.
+ * A leader announces after which silence a learner leaves it, and sends at least eight packets in
+ * that time: PINGs to the learners that serve clients, and ALIVE to the others, however long their
+ * synchronization or its own disk takes. It announces the limit only while all of its learners keep
+ * leases on their sessions. Otherwise the limits of Apache ZooKeeper apply. The limit grows when the
+ * quorum's answers are late, as on a busy machine.
  *
- * In return, the leader steps down if it hears nothing for the same time from so many followers
- * that it has no quorum. Its clients can then go to the next leader. See `Heartbeat`.
+ * Leaving gains nothing unless the others can elect another leader. A leader that knows of too few
+ * other voters therefore announces a negative limit, which applies only after a voter has appeared
+ * that looks for a leader.
+ *
+ * A positive limit binds the leader, too: it steps down if it hears nothing for that time from so
+ * many followers that it has no quorum. Its clients can then go to the next leader. See `Heartbeat`.
  *
  * A learner counts steps without a message from the leader, not time. A step is counted after the
  * messages that have arrived were handled. A pause of the learner itself, however long, is
@@ -55,8 +59,11 @@ export function pingsOfHalfTick(tickTimeMs: number, silenceLimitMs: number | nul
 /** Counts for how long a learner has heard nothing from its leader. */
 export class LeaderSilence {
   readonly #syncLimit: SyncLimit;
-  #limitMs: number | null = null;
+  /** As announced, and so shorter than `syncLimit`; 0 if there is none. */
+  #limitMs = 0;
   #stepCount = 0;
+  /** Whether a voter has looked for a leader during the present silence. */
+  #hasVoterLooked = false;
   /** Longest silences that the leader has ended, in ms. Only counted in short steps. */
   readonly #ended: RecentMax = new RecentMax();
   /** Sum of the steps, in ms. */
@@ -68,8 +75,8 @@ export class LeaderSilence {
 
   /** Time until the next call of `step`, in ms. */
   get stepMs(): number {
-    if (this.#limitMs === null) return this.#syncLimit.tickTimeMs / 2;
-    return Math.ceil(this.#limitMs / STEPS_OF_LIMIT);
+    if (this.#limitMs === 0) return this.#syncLimit.tickTimeMs / 2;
+    return Math.ceil(Math.abs(this.#limitMs) / STEPS_OF_LIMIT);
   }
 
   /** Length of the present silence in ms, without pauses of this process. */
@@ -79,9 +86,15 @@ export class LeaderSilence {
 
   /** Records that something was received from the leader. */
   end(): void {
+    this.#hasVoterLooked = false;
     if (this.#stepCount === 0) return;
-    if (this.#limitMs !== null) this.#ended.add(this.#stepCount * this.stepMs);
+    if (this.#limitMs !== 0) this.#ended.add(this.silentMs);
     this.#stepCount = 0;
+  }
+
+  /** Records that a voter looks for a leader, so that a negative limit applies. */
+  onVoterLooking(): void {
+    this.#hasVoterLooked = true;
   }
 
   /**
@@ -90,26 +103,24 @@ export class LeaderSilence {
    */
   setLimit(limitMs: number | null): void {
     const { tickTimeMs, syncLimitTicks } = this.#syncLimit;
-    const isShorter = limitMs !== null && limitMs > 0 && limitMs < tickTimeMs * syncLimitTicks;
-    this.#limitMs = isShorter ? limitMs : null;
+    const isShorter = limitMs !== null && Math.abs(limitMs) < tickTimeMs * syncLimitTicks;
+    this.#limitMs = isShorter ? limitMs : 0;
   }
 
   /**
    * Counts a step. Returns whether the leader has been silent for too long.
    *
-   * @param limitTicks limit that applies if the leader has announced none, in ticks
+   * @param maxTicks limit that applies in any case, in ticks
+   * @param minMs time that this server waits whatever the leader has announced
    */
-  step(limitTicks: number): boolean {
-    const { tickTimeMs, syncLimitTicks } = this.#syncLimit;
+  step(maxTicks: number, minMs: number): boolean {
+    const { stepMs } = this;
     this.#stepCount++;
-    this.#elapsedMs += this.stepMs;
-    if (this.#limitMs === null) return this.#stepCount > 2 * limitTicks;
+    this.#elapsedMs += stepMs;
+    if (this.silentMs > maxTicks * this.#syncLimit.tickTimeMs) return true;
+    if (this.#limitMs === 0 || (this.#limitMs < 0 && !this.#hasVoterLooked)) return false;
     const longestMs = this.#ended.read(this.#elapsedMs);
-    const recentMs = Math.min(
-      2 * longestMs,
-      longestMs + MAX_RESERVE_MS,
-      tickTimeMs * syncLimitTicks,
-    );
-    return this.#stepCount > Math.max(STEPS_OF_LIMIT, recentMs / this.stepMs);
+    const recentMs = Math.min(2 * longestMs, longestMs + MAX_RESERVE_MS);
+    return this.silentMs > Math.max(STEPS_OF_LIMIT * stepMs, recentMs, minMs);
   }
 }

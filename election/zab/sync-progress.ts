@@ -9,16 +9,13 @@ import type { Progress } from '../../storage/ports.ts';
 export class SyncProgress implements Progress {
   #hasNews = false;
   #receivedBytes = 0;
+  /** Value of `#receivedBytes` at the last call of `takeNews`. */
+  #reportedBytes = 0;
   #lastLogged: Zxid | null = null;
   /** The last operation on the disk; null if there was none. */
   #operation: { readonly what: string; readonly totalBytes: number | null } | null = null;
   /** Bytes of each operation. On a full disk it is repeated, which is progress only beyond them. */
   readonly #doneBytes = new Map<string, number>();
-
-  /** Whether a state has begun to be read or written. */
-  get hasUsedDisk(): boolean {
-    return this.#operation !== null;
-  }
 
   /** For logs, as in `received 250 MB; writing snapshot.100000a3b, 40 %`. */
   get text(): string {
@@ -35,14 +32,15 @@ export class SyncProgress implements Progress {
 
   /** Returns whether there was progress since the last call. */
   takeNews(): boolean {
-    const hasNews = this.#hasNews;
+    const hasNews = this.#hasNews || this.#receivedBytes > this.#reportedBytes;
+    this.#reportedBytes = this.#receivedBytes;
     this.#hasNews = false;
     return hasNews;
   }
 
+  /** @param byteCount negative to take back bytes that turn out to be no part of the history */
   onReceived(byteCount: number): void {
     this.#receivedBytes += byteCount;
-    this.#hasNews = true;
   }
 
   /** Records that the log is on disk up to `zxid`. */

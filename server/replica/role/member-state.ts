@@ -14,8 +14,10 @@ const SILENT_MS = 1000;
 export type Search = {
   /** Monotonic time in ms at which the member last entered `preparing`. */
   readonly sinceMs: number;
-  /** The leader of the last role, if the member has left it because it was silent; else null. */
-  readonly silentLeader: ServerId | null;
+  /** As in LookInput, for a short time after the last role has ended by silence. */
+  readonly suspect?: ServerId | undefined;
+  /** Number of roles that have ended by silence before they served. */
+  readonly silentCount: number;
   /** Epoch of the last service; 0 before the first. */
   readonly servedEpoch: number;
   /** Whether a silence has ended the last service. Apache's server tolerates a longer one. */
@@ -57,14 +59,27 @@ export const MEMBER_TRANSITIONS: Readonly<Record<Kind, readonly Kind[]>> = {
   stopped: [],
 };
 
-/** Returns what the member takes into the next election when the role of `state` ends. */
-export function searchAfter(state: RoleState): Search {
+/**
+ * Returns what the member takes into the next election when the role of `state` ends.
+ *
+ * @param lacksQuorum whether the role is that of a leader without a quorum
+ */
+export function searchAfter(state: RoleState, lacksQuorum: boolean): Search {
   const { role } = state;
-  const silentLeader = 'learner' in role && role.learner.hasLeftSilentLeader ? state.leader : null;
-  if (state.kind === 'synchronizing') return { ...state.search, silentLeader };
+  const isSilent = 'learner' in role ? role.learner.hasLeftSilentLeader : lacksQuorum;
+  const suspect = isSilent ? state.leader : undefined;
+  if (state.kind === 'synchronizing') {
+    return { ...state.search, suspect, silentCount: state.search.silentCount + Number(isSilent) };
+  }
   const silentMs = role instanceof WitnessRole ? 0 : role.silentMs;
   const hasLeftEarly = state.kind === 'established' && silentMs >= SILENT_MS;
-  return { sinceMs: state.sinceMs, silentLeader, servedEpoch: state.epoch, hasLeftEarly };
+  return {
+    sinceMs: state.sinceMs,
+    suspect,
+    silentCount: 0,
+    servedEpoch: state.epoch,
+    hasLeftEarly,
+  };
 }
 
 /**

@@ -8,6 +8,7 @@ import { ElectionService, type EnsembleFacts } from '../../../election/vote/elec
 import type { Outcome } from '../../../election/vote/vote-tracker.ts';
 import type { LeaderEnd, QuorumFailure } from '../../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../../election/zab/learner-effects.ts';
+import { silenceLimitOf } from '../../../election/zab/silence.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import {
   compareInt64,
@@ -49,13 +50,7 @@ import { ReadOnlyMode } from './read-only-mode.ts';
 import { ENSEMBLE_CHANGED, type RoleHost, type RoleParts } from './role.ts';
 import { RoleBackoff } from './role-backoff.ts';
 
-/**
- * A leader that has lost its quorum sends no vote for this time, unless it receives one. If it can
- * only send, the others would elect it again, and try to connect to it for `initLimit`.
- */
-const LISTEN_MS = 1000;
-
-export type MemberParts = Omit<RoleParts, 'host'> & {
+export type MemberParts = Omit<RoleParts, 'host' | 'startLimitMs'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
   readonly electionNetwork: Network;
   readonly askWord?: AskWord;
@@ -76,6 +71,12 @@ const BIND_RETRY_DELAY_MS = 1000;
  */
 const MAX_HANDSHAKES = 64;
 const MAX_NON_MEMBERS = 64;
+/**
+ * Time for which a leader is a suspect after a silence, in its own eyes and in those of a learner.
+ * The others notice the silence in that time, and elect another leader. A learner that alone was
+ * cut off loses its time, so that is shorter.
+ */
+const SUSPECT_MS = { leader: 1000, learner: 500 } as const;
 /** Time for which a server that could not lead votes only for others. */
 const STAND_ASIDE_MS = 10_000;
 /** Interval at which a server whose vote waits for its disk or for replies checks again. */
@@ -104,7 +105,7 @@ export class Member implements RoleHost, JoiningMember {
   /** Only `#enter` changes it, which asserts that a server has one role and service at a time. */
   #state: MemberState = {
     kind: 'new',
-    search: { sinceMs: 0, silentLeader: null, servedEpoch: 0, hasLeftEarly: false },
+    search: { sinceMs: 0, silentCount: 0, servedEpoch: 0, hasLeftEarly: false },
   };
   /** Timer of the present state. */
   #timer: Timer | null = null;
@@ -523,10 +524,10 @@ export class Member implements RoleHost, JoiningMember {
     if (failure === 'NOT_CONNECTED' && this.#backoff.hasFailed) this.cannotLead();
     const state = this.#caller;
     const isHandingOver = state.kind === 'handing over';
-    const delayMs = this.#designated === null ? this.#takeBackoff(state, failure) : 0;
+    const delayMs = this.#designated === null ? this.#takeBackoff(state) : 0;
     if (isHandingOver) this.#parts.log.info({ why }, 'following the next leader');
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
-    const search = searchAfter(state);
+    const search = searchAfter(state, failure !== undefined);
     if (state.kind !== 'synchronizing') state.hideGauges();
     this.joining.onLooking(state.kind !== 'synchronizing');
     if (!isHandingOver) this.#stopServing();
@@ -555,12 +556,10 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   /** Returns how long to wait after a role, in ms. */
-  #takeBackoff(state: RoleState, failure?: QuorumFailure): number {
-    const { role } = state;
-    const isLeader = role instanceof LeadingRole;
+  #takeBackoff(state: RoleState): number {
+    const isLeader = state.role instanceof LeadingRole;
     const servedMs = 'epoch' in state ? this.#parts.clock.monotonicMs() - state.sinceMs : null;
     const delayMs = this.#backoff.onEnded(servedMs, isLeader);
-    if (failure === 'LOST' && isLeader && !role.hasHeardVoter) return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
   }
@@ -672,7 +671,7 @@ export class Member implements RoleHost, JoiningMember {
       return;
     }
     this.joining.onVote();
-    const look = {
+    this.#election.look({
       ...limits,
       zxid,
       currentEpoch,
@@ -680,15 +679,23 @@ export class Member implements RoleHost, JoiningMember {
       // No other server may be able to lead, if this one has the longest history.
       isCandidateByChange: this.#backoff.hasFailedRepeatedly,
       completesQuorum: !this.#backoff.hasFailed,
-    };
-    this.#election.look(look, this.#search.silentLeader);
+      suspect: this.#search.suspect,
+    });
     this.#expectCandidate();
   }
 
-  /** Stands for election again if no other server is elected in time. */
+  /** Lets a suspect, and then this server, stand again if no other one is elected in time. */
   #expectCandidate(): void {
     // Earlier notifications may have decided the election already.
-    if (this.#canLead || this.#state.kind !== 'electing') return;
+    if (this.#state.kind !== 'electing') return;
+    const { suspect, ...cleared } = this.#search;
+    if (suspect !== undefined) {
+      this.#after(SUSPECT_MS[suspect === this.serverId ? 'leader' : 'learner'], () => {
+        this.#election.pause();
+        this.#look(cleared);
+      });
+    }
+    if (this.#canLead || suspect !== undefined) return;
     this.#after(STAND_ASIDE_MS, () => {
       // No other server could be elected, and this one may be able to lead now.
       this.#canLead = true;
@@ -723,11 +730,17 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   #newRole(role: Exclude<PeerState, 'LOOKING'>, leader: ServerId): MemberRole {
-    const parts = { ...this.#parts, host: this };
+    const { config, ensemble } = this.#parts;
+    const limitMs = silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs });
+    const isOkapi = role === 'LEADING' || (this.isOkapi(leader) && this.#masterPort === null);
+    // A busy machine or a slow handshake can look like silence, so the limit doubles each time.
+    const startLimitMs =
+      isOkapi && limitMs !== null ? limitMs * 2 ** this.#search.silentCount : null;
+    const parts = { ...this.#parts, host: this, startLimitMs };
     if (role === 'LEADING') return new LeadingRole(parts);
     const masters = learnerMasters(leader, {
       membership: this.membership,
-      ensemble: parts.ensemble,
+      ensemble,
       random: parts.random,
       observerMasterPort: this.#masterPort,
       hasFailed: this.#backoff.hasFailedRepeatedly,
@@ -759,9 +772,12 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   #onVoterLooking(voter: ServerId): void {
-    const role = this.#leading;
-    if (role === null) return;
-    role.onVoterLooking();
+    const { role } = this;
+    if (!(role instanceof LeadingRole)) {
+      role?.learner.onVoterLooking();
+      return;
+    }
+    role.onVoterLooking(voter);
     const historyEpoch = this.historyEpochOf(voter);
     if (historyEpoch !== null && this.joining.conflicts.mustYieldTo(voter)) {
       role.stepDownFor(historyEpoch);

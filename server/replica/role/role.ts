@@ -94,6 +94,8 @@ export type RoleParts = {
   readonly serviceParts: () => ServiceParts;
   readonly clients: ClientService;
   readonly host: RoleHost;
+  /** As in LeaderOptions and LearnerOptions. */
+  readonly startLimitMs: number | null;
 };
 
 export interface RoleHost {

@@ -97,6 +97,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
    */
   #service: LeaderService | null = null;
   #listener: Listener | null = null;
+  #isListening = false;
   readonly #timer: DeadlineTimer;
   readonly balance: ClientBalance;
   readonly resignation: Resignation;
@@ -120,8 +121,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
    * was elected; null if there is none.
    */
   #disloyalSinceMs: number | null = null;
-  /** Monotonic time in ms at which a voter has last looked for a leader. */
-  #lastVoteMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: RoleParts) {
     this.#parts = parts;
@@ -162,6 +161,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         initLimitTicks: ensemble.initLimitTicks,
         syncLimitTicks: ensemble.syncLimitTicks,
         silenceLimitMs: silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs }),
+        startLimitMs: parts.startLimitMs,
         maxPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, config.minSessionTimeoutMs / 4),
         maxConcurrentSnapSyncs: ensemble.maxConcurrentSnapSyncs,
         maxConcurrentDiffSyncs: ensemble.maxConcurrentDiffSyncs,
@@ -241,11 +241,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
     return this.#leader.silentMs;
   }
 
-  /** Whether a vote has arrived since a quorum has last confirmed this leader. */
-  get hasHeardVoter(): boolean {
-    return this.#lastVoteMs > this.#leader.confirmedMs(this.#parts.clock.monotonicMs());
-  }
-
   get observers(): readonly ObserverStatus[] {
     return this.#connections.observers;
   }
@@ -289,7 +284,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
       listeningEndpointsOfLine(host.membership.own, ({ port }) => port, ensemble.listensOnAllIps),
       {
         accept: (link, remote) => this.#connections.accept(link, remote),
-        onListening: (port) => log.info({ port }, 'waiting for learners'),
+        onListening: (port) => {
+ this.#isListening = true;
+ log.info({ port }, 'waiting for learners');
+},
         onFailed: (reason) => {
           this.#parts.host.cannotLead();
           this.#end(`cannot listen on the quorum port of server.${serverId}: ${reason}`);
@@ -308,9 +306,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
    * Called when a voter looks for a leader, although this server was elected
    * (`leader.maxTimeToWaitForEpoch`).
    */
-  onVoterLooking(): void {
+  onVoterLooking(voter: ServerId): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    this.#lastVoteMs = nowMs;
+    // Until the port is open, as with a slow name server, no voter can be expected to connect.
+    if (this.#isListening && this.#parts.host.isOkapi(voter)) this.#leader.onVoterLooking(voter);
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
     const { isEstablished, isSynchronizing } = this.#leader;
     if (isSynchronizing) this.#disloyalSinceMs = null;

@@ -30,15 +30,11 @@ export class LeaderConnection {
   #stream: LeaderStream | null = null;
   #isClosed = false;
 
-  /**
-   * @param masters servers that send transactions, tried in this order
-   * @param onFailed called if none can be reached; the end of a connection ends the learner
-   */
+  /** @param masters servers that send transactions, tried in this order */
   constructor(
     { config, ensemble, network, clock, host, log, replica }: RoleParts,
     masters: readonly LearnerMasterAddress[],
     learner: Learner,
-    onFailed: (why: string) => void,
   ) {
     this.#masters = masters;
     this.#learner = learner;
@@ -55,17 +51,20 @@ export class LeaderConnection {
         syncLog.logIfDue('still synchronizing with the leader', fields);
       },
     );
+    const connectLimitMs = config.tickTimeMs * ensemble.connectLimitTicks;
     this.#dial = new LeaderDial(
       {
         endpoints: masters.map(({ endpoint }) => endpoint),
-        limitMs: config.tickTimeMs * ensemble.connectLimitTicks,
+        limitMs: Math.min(connectLimitMs, learner.startLimitMs ?? connectLimitMs),
+        lookUpLimitMs: connectLimitMs,
         retryDelayMs: ensemble.connectRetryDelayMs,
         isSlow: masters.some(({ sid }) => !host.isOkapi(sid)),
       },
       { network, clock },
       {
         accept: (link) => this.#connected(link),
-        onFailed: (reason) => onFailed(`cannot connect to the leader: ${reason}`),
+        onFailed: (reason, isSilent) =>
+          learner.end(`cannot connect to the leader: ${reason}`, isSilent),
       },
     );
   }

@@ -10,8 +10,10 @@ import type { Clock } from '../../../ports.ts';
 export type LeaderDialOptions = {
   /** Addresses of the leader, tried in this order. */
   readonly endpoints: readonly PeerEndpoint[];
-  /** Time limit for all attempts together. */
+  /** Time after which no further attempt begins, once each address was tried. */
   readonly limitMs: number;
+  /** Time limit of an attempt including the look-up of its name, which `limitMs` does not end. */
+  readonly lookUpLimitMs: number;
   /** Longest pause between two rounds of attempts. */
   readonly retryDelayMs: number;
   /** Whether the leader may need long until it listens, as a JVM does that has just started. */
@@ -37,10 +39,10 @@ const FIRST_RETRY_DELAY_MS = 5;
 const QUICK_START_MS = 50;
 
 /**
- * Timeout of an attempt in the first round, if there are several addresses. It doubles in each
- * further round.
+ * Timeout of an attempt in the first round, with several addresses and with one. It doubles in each
+ * further round. Each attempt looks the name up again, because the leader may have a new address.
  */
-const QUICK_CONNECT_MS = 500;
+const CONNECT_MS = { several: 500, one: 2000 } as const;
 
 /**
  * Connects to a leader: tries all addresses in turn, in several rounds. The pauses between rounds
@@ -51,11 +53,12 @@ export class LeaderDial {
   readonly #network: Network;
   readonly #clock: Clock;
   readonly #accept: (link: QuorumLink) => QuorumLinkHandler;
-  readonly #onFailed: (reason: string) => void;
+  readonly #onFailed: (reason: string, isSilent: boolean) => void;
   readonly #startedAtMs: number;
   #attempt = 0;
   #pauseMs: number = FIRST_RETRY_DELAY_MS;
-  #cancelDial: () => void = () => {};
+  /** Ends the attempt in progress; null if there is none. */
+  #cancelDial: (() => void) | null = null;
   #timer: Timer | null = null;
 
   constructor(
@@ -63,7 +66,7 @@ export class LeaderDial {
     ports: { readonly network: Network; readonly clock: Clock },
     events: {
       readonly accept: (link: QuorumLink) => QuorumLinkHandler;
-      readonly onFailed: (reason: string) => void;
+      readonly onFailed: (reason: string, isSilent: boolean) => void;
     },
   ) {
     this.#options = options;
@@ -80,29 +83,37 @@ export class LeaderDial {
   }
 
   start(): void {
-    const { endpoints } = this.#options;
+    const { endpoints, lookUpLimitMs } = this.#options;
     const endpoint = endpoints[this.#attempt % endpoints.length]!;
+    const timeoutMs = this.#timeoutMs;
     this.#attempt += 1;
-    this.#cancelDial = dialQuorum(
-      this.#network,
-      { endpoint, timeoutMs: this.#timeoutMs },
-      this.#accept,
-      (reason) => {
-        if (this.#isOver) this.#onFailed(`${endpoint.host}:${endpoint.port}: ${reason}`);
-        else this.#timer = this.#clock.setTimer(this.#takePause(), () => this.start());
-      },
-    );
+    const fail = (reason: string, isSilent = false): void => {
+      this.cancel();
+      if (this.#isOver) this.#onFailed(`${endpoint.host}:${endpoint.port}: ${reason}`, isSilent);
+      else this.#timer = this.#clock.setTimer(this.#takePause(), () => this.start());
+    };
+    const accept = (link: QuorumLink): QuorumLinkHandler => {
+      this.cancel();
+      return this.#accept(link);
+    };
+    const cancel = dialQuorum(this.#network, { endpoint, timeoutMs: lookUpLimitMs }, accept, fail);
+    this.#cancelDial = cancel;
+    // A slow name server is no silence of the leader, so the timeout begins with its answer.
+    const beginTimeout = (): void => {
+      if (this.#cancelDial !== cancel) return;
+      const reason = `no connection within ${timeoutMs} ms`;
+      this.#timer = this.#clock.setTimer(timeoutMs, () => fail(reason, true));
+    };
+    this.#network.addressesOf(endpoint.host).then(beginTimeout, beginTimeout);
   }
 
-  /**
-   * Timeout of the attempt that starts now. If there are several addresses, one that cannot be
-   * reached must not take long.
-   */
+  /** Timeout of the next attempt. */
   get #timeoutMs(): number {
     const { endpoints, limitMs } = this.#options;
-    const leftMs = Math.max(1, Math.ceil((limitMs - this.#elapsedMs) / endpoints.length));
-    const round = Math.floor((this.#attempt - 1) / endpoints.length);
-    return endpoints.length === 1 ? leftMs : Math.min(leftMs, QUICK_CONNECT_MS * 2 ** round);
+    const round = Math.floor(this.#attempt / endpoints.length);
+    const firstMs = endpoints.length === 1 ? CONNECT_MS.one : CONNECT_MS.several;
+    const leftMs = Math.max(CONNECT_MS.several, Math.ceil(limitMs - this.#elapsedMs));
+    return Math.min(leftMs, firstMs * 2 ** round);
   }
 
   get #elapsedMs(): number {
@@ -114,7 +125,8 @@ export class LeaderDial {
     const elapsedMs = this.#elapsedMs;
     const hasTriedAll = this.#attempt >= MIN_ROUNDS * endpoints.length;
     const minMs = Math.max((MIN_ROUNDS - 1) * retryDelayMs, isSlow ? SLOW_START_MS : 0);
-    return elapsedMs >= limitMs || (hasTriedAll && elapsedMs >= minMs);
+    if (hasTriedAll && elapsedMs >= minMs) return true;
+    return elapsedMs >= limitMs && this.#attempt >= endpoints.length;
   }
 
   /** Returns the pause before the next attempt: none between the addresses of a round. */
@@ -128,6 +140,7 @@ export class LeaderDial {
 
   cancel(): void {
     this.#timer?.cancel();
-    this.#cancelDial();
+    this.#cancelDial?.();
+    this.#cancelDial = null;
   }
 }

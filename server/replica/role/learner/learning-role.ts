@@ -88,11 +88,12 @@ export class LearningRole implements Role, LogListener, CommitListener {
         tickTimeMs: config.tickTimeMs,
         initLimitTicks: ensemble.initLimitTicks,
         syncLimitTicks: ensemble.syncLimitTicks,
+        startLimitMs: parts.startLimitMs,
       },
       this.#effects(),
       clock.monotonicMs(),
     );
-    this.#connection = new LeaderConnection(parts, masters, this.#learner, (why) => this.#end(why));
+    this.#connection = new LeaderConnection(parts, masters, this.#learner);
     this.#secrets = registerMember(this.#learner, parts, parts.clients);
   }
 

@@ -50,11 +50,12 @@ export class WitnessRole implements Role {
         tickTimeMs: config.tickTimeMs,
         initLimitTicks: ensemble.initLimitTicks,
         syncLimitTicks: ensemble.syncLimitTicks,
+        startLimitMs: parts.startLimitMs,
       },
       this.#effects(),
       clock.monotonicMs(),
     );
-    this.#connection = new LeaderConnection(parts, masters, this.learner, (why) => this.#end(why));
+    this.#connection = new LeaderConnection(parts, masters, this.learner);
     registerMember(this.learner, parts, null);
   }
 

@@ -233,7 +233,7 @@ test('LOOKING: a leader of another round is accepted from a quorum, together wit
   server.hear(1, { state: 'FOLLOWING', leader: 4, round: 7 });
   server.hear(3, { state: 'FOLLOWING', leader: 4, round: 6 });
   deepEqual(server.hear(4, { state: 'LEADING', round: 8 }), ['FOLLOWING 4']);
-  deepEqual(server.hear(1, { round: 1 }), ['to 1: FOLLOWING 4 round 8 epoch 1']);
+  deepEqual(server.hear(1, { round: 1 }), ['to 1: FOLLOWING 4 round 8 epoch 1', 'voterLooks']);
 });
 
 test('LOOKING: followers of different epochs do not form a quorum for a leader', () => {
@@ -308,7 +308,7 @@ const SETTLED: readonly (readonly [what: string, from: number, said: Said, does:
     'who looks is told, with the round of the vote',
     1,
     { round: 9 },
-    ['to 1: FOLLOWING 3 round 1 epoch 4'],
+    ['to 1: FOLLOWING 3 round 1 epoch 4', 'voterLooks'],
   ],
   ['who does not look is not answered', 1, { state: 'FOLLOWING', leader: 1, round: 9 }, []],
   ['a stranger that looks is told', 8, {}, ['to 8: FOLLOWING 3 round 1 epoch 4']],
@@ -353,7 +353,7 @@ test('a server that does not vote does not reply to voters, which would reply ag
   deepEqual(server.hear(3, { round: 1 }), []);
   server.hear(3, { state: 'FOLLOWING', leader: 4 });
   deepEqual(server.hear(4, { state: 'LEADING' }), ['OBSERVING 4']);
-  deepEqual(server.hear(1, { round: 9 }), []);
+  deepEqual(server.hear(1, { round: 9 }), ['voterLooks']);
 });
 
 test('a server sends nothing before its election starts', () => {
@@ -415,8 +415,8 @@ test('a server without a vote tells its newer configuration to a voter, but not 
   server.hear(1, { state: 'FOLLOWING', leader: 3 });
   deepEqual(server.hear(3, { state: 'LEADING' }), ['FOLLOWING 3']);
   const older = { config: THREE.text };
-  deepEqual(server.hear(1, older), ['to 1: FOLLOWING 3 round 1 epoch 1']);
-  deepEqual(server.hear(1, older), []);
+  deepEqual(server.hear(1, older), ['to 1: FOLLOWING 3 round 1 epoch 1', 'voterLooks']);
+  deepEqual(server.hear(1, older), ['voterLooks']);
 });
 
 test('a witness supports only servers of Okapi that have what it has acknowledged', () => {
@@ -476,7 +476,7 @@ test('a server with a leader ignores newer configurations in notifications', () 
   const server = looking(THREE, { reconfigEnabled: true });
   server.hear(3, {});
   server.timeout();
-  deepEqual(server.hear(1, { config: NEW_CONFIG.text }), ['to 1: FOLLOWING 3 round 1 epoch 1']);
+  deepEqual(server.hear(1, { config: NEW_CONFIG.text }), ['to 1: FOLLOWING 3 round 1 epoch 1', 'voterLooks']);
 });
 
 test('a server without a vote supports the leader of others, who may know that it has one', () => {
@@ -490,7 +490,7 @@ test('a server accepts the leader that the previous one has designated', () => {
   const own = { zxid: toZxid('1.5'), currentEpoch: int64FromNumber(1) };
   const leader = toServerId(3);
   deepEqual(server.step({ kind: 'designated', leader, ...own }), ['FOLLOWING 3']);
-  deepEqual(server.hear(1, {}), ['to 1: FOLLOWING 3 round 0 epoch 1']);
+  deepEqual(server.hear(1, {}), ['to 1: FOLLOWING 3 round 0 epoch 1', 'voterLooks']);
 });
 
 test('a quorum of the committed configuration shows an established leader during a change', () => {
@@ -559,3 +559,25 @@ test('a resting server sends no votes, and continues with the next round', () =>
 function toThree(what: string): string[] {
   return [1, 3].map((id) => `to ${id}: ${what}`);
 }
+
+function suspecting(suspect: number): Server {
+  const server = new Server(THREE, WITH_DATA);
+  const own = { zxid: toZxid('1.5'), currentEpoch: int64FromNumber(1) };
+  server.step({ kind: 'look', ...own, suspect: toServerId(suspect) });
+  return server;
+}
+
+test('a server neither votes for a suspect nor follows it, and does not wait for its vote', () => {
+  deepEqual(suspecting(3).hear(3, { zxid: '1.9' }), []);
+  deepEqual(suspecting(3).hear(3, { state: 'LEADING', zxid: '1.9' }), []);
+  deepEqual(suspecting(3).hear(1, { leader: 2 }), ['LEADING 2']);
+});
+
+test('a server that is the suspect is no candidate, and supports no shorter history', () => {
+  const server = suspecting(2);
+  const vote = (leader: string, epoch: string): string[] =>
+    toAllOfThree(`LOOKING ${leader} round 1 epoch ${epoch}`);
+  deepEqual(server.hear(3, { zxid: '1.4' }), vote('8000000000000000', '8000000000000000'));
+  deepEqual(server.hear(3, { state: 'LEADING', zxid: '1.4' }), []);
+  deepEqual(server.hear(1, { zxid: '1.5' }), vote('1', '1'));
+});

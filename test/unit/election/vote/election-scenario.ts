@@ -189,6 +189,7 @@ export class ElectionScenario {
         );
         break;
       case 'voterLooks':
+        if (this.machine(id).peerState !== 'LEADING') break;
         this.#lines.push(`${id} hears that ${output.from} looks`);
         break;
       case 'voteNeeded':

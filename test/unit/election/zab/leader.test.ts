@@ -351,7 +351,7 @@ function withSilenceLimit() {
   return { script, answers, step };
 }
 
-test('the leader announces a silence limit only if all learners know it, and its followers are a quorum', () => {
+test('the leader announces a silence limit only if all learners know it, and a negative one if the others are no quorum', () => {
   const { script, step } = withSilenceLimit();
   assert.deepEqual(step(2, 3), ['to 2: PING 2:0 00000064', 'to 3: PING 2:0 00000064']);
   script.greets(9, 1, PacketType.OBSERVERINFO);
@@ -360,7 +360,9 @@ test('the leader announces a silence limit only if all learners know it, and its
   script.leader.disconnected(script.learner(9));
   assert.deepEqual(step(2, 3), ['to 2: PING 2:0 00000064', 'to 3: PING 2:0 00000064']);
   script.leader.disconnected(script.learner(3));
-  assert.deepEqual(step(2), ['to 2: PING 2:0']);
+  assert.deepEqual(step(2), ['to 2: PING 2:0 ffffff9c']);
+  script.leader.onVoterLooking(toServerId(3));
+  assert.deepEqual(step(2), ['to 2: PING 2:0 00000064']);
 });
 
 for (const loses of [null, 3]) {

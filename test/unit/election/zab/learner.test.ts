@@ -122,6 +122,7 @@ test('SNAP: later packets are processed when the snapshot is stored', () => {
   script.hears(SNAP, '1:8');
   assert.deepEqual(script.take(), ['receive snapshot 1:8']);
   assert.equal(script.learner.wants, 'snapshot');
+  script.learner.onSnapshotReceived();
   script.learner.onSnapshotStored();
   script.hears(PROPOSAL, '1:9', 'nine');
   script.hears(COMMIT, '1:9');
@@ -144,6 +145,7 @@ for (const kind of ['follower', 'observer'] as const) {
   test(`SNAP: a ${kind} skips txns that the snapshot already has`, () => {
     const script = accepted({ kind });
     script.hears(SNAP, '1:8');
+    script.learner.onSnapshotReceived();
     script.learner.onSnapshotStored();
     script.take();
     for (const id of ['1:7', '1:8']) {
@@ -565,6 +567,7 @@ test('completions have no effect after the learner has ended', () => {
   script.learner.onTruncated();
   script.learner.onAcceptedEpochWritten();
   script.learner.onCurrentEpochWritten();
+  script.learner.onSnapshotReceived();
   script.learner.onSnapshotStored();
   script.durable('1:5');
   assert.deepEqual(script.take(), ['truncate 1:3', 'ended: the connection is gone']);

@@ -7,10 +7,10 @@ import {
 } from '../../../../election/zab/silence.ts';
 
 /** Time until a leader that is silent from now on is left, in ms. */
-function patienceMs(silence: LeaderSilence, limitTicks: number): number {
+function patienceMs(silence: LeaderSilence, limitTicks: number, minMs = 0): number {
   for (let ms = 0; ; ) {
     ms += silence.stepMs;
-    if (silence.step(limitTicks)) return ms;
+    if (silence.step(limitTicks, minMs)) return ms;
   }
 }
 
@@ -42,7 +42,7 @@ test('the limit grows with the longest silence of the last minutes, by 1.4 s at 
   const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
   silence.setLimit(1600);
   const isSilentFor = (steps: number): void => {
-    for (let i = 0; i < steps; i++) assert.equal(silence.step(5), false);
+    for (let i = 0; i < steps; i++) assert.equal(silence.step(5, 0), false);
     silence.end();
   };
   isSilentFor(4);
@@ -62,9 +62,42 @@ test('the limit grows with the longest silence of the last minutes, by 1.4 s at 
 });
 
 test('an announced limit is ignored when it is not shorter than the own syncLimit, or invalid', () => {
-  for (const limitMs of [10_000, 0, -1]) {
+  for (const limitMs of [10_000, 0, -10_000]) {
     const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
     silence.setLimit(limitMs);
     assert.equal(patienceMs(silence, 5), 11_000);
+  }
+});
+
+test('a negative limit applies only if a voter has looked for a leader during the silence', () => {
+  const patienceAfter = (events: (silence: LeaderSilence) => void): number => {
+    const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
+    silence.setLimit(-1600);
+    events(silence);
+    return patienceMs(silence, 5);
+  };
+  assert.equal(
+    patienceAfter(() => {}),
+    10_200,
+  );
+  assert.equal(
+    patienceAfter((silence) => silence.onVoterLooking()),
+    1800,
+  );
+  const isHeardAgain = (silence: LeaderSilence): void => {
+    silence.onVoterLooking();
+    silence.end();
+  };
+  assert.equal(patienceAfter(isHeardAgain), 10_200);
+});
+
+test('a learner that has failed before waits longer than announced, up to initLimit', () => {
+  for (const [minMs, expectedMs] of [
+    [3200, 3400],
+    [60_000, 20_200],
+  ]) {
+    const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
+    silence.setLimit(1600);
+    assert.equal(patienceMs(silence, 10, minMs), expectedMs);
   }
 });

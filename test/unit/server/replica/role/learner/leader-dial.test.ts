@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import type { LinkEvents, Network, PeerEndpoint } from '../../../../../../election/ports.ts';
 import {
   LeaderDial,
@@ -9,20 +10,32 @@ import { SimClock } from '../../../../../sim/clock.ts';
 
 const LEADER = { host: 'zk1', port: 2888 };
 
-/**
- * A network on which a leader starts to listen at a given time. Records each dial with its time.
- */
+type Conditions = {
+  /** Time from which the leader listens. */
+  readonly fromMs?: number;
+  /** Returns whether the packets of an attempt that starts at this time are dropped. */
+  readonly drops?: (host: string, nowMs: number) => boolean;
+  readonly lookUpMs?: number;
+};
+
+/** A network with one leader. Records each dial with its time. */
 class LateLeader implements Network {
   readonly clock: SimClock = new SimClock({ monotonicMs: 0 });
   readonly dials: string[] = [];
-  readonly #fromMs: number;
+  readonly #conditions: Conditions;
 
-  constructor(fromMs: number) {
-    this.#fromMs = fromMs;
+  constructor(conditions: Conditions | number) {
+    this.#conditions = typeof conditions === 'number' ? { fromMs: conditions } : conditions;
   }
 
-  addressesOf(): never {
-    assert.fail();
+  addressesOf(host: string): Promise<string[]> {
+    return new Promise((resolve) => this.#afterLookUp(() => resolve([host])));
+  }
+
+  #afterLookUp(run: () => void): void {
+    const { lookUpMs } = this.#conditions;
+    if (lookUpMs === undefined) this.clock.afterTurn(run);
+    else this.clock.setTimer(lookUpMs, run);
   }
 
   dial(
@@ -30,21 +43,17 @@ class LateLeader implements Network {
     _timeoutMs: number,
     events: LinkEvents,
   ): ReturnType<Network['dial']> {
+    const { fromMs = 0, drops } = this.#conditions;
     const nowMs = this.clock.monotonicMs();
     this.dials.push(`${host} ${nowMs}`);
-    this.clock.afterTurn(() => {
-      if (nowMs >= this.#fromMs) events.onOpen();
+    this.#afterLookUp(() => {
+      if (drops?.(host, nowMs) === true) return;
+      if (nowMs >= fromMs) events.onOpen();
       else events.onClosed('refused');
     });
     const nothing = (): void => {};
-    const link = {
-      write: nothing,
-      pause: nothing,
-      resume: nothing,
-      end: nothing,
-      destroy: nothing,
-    };
-    return { ...link, unsentBytes: 0 };
+    const link = { write: nothing, pause: nothing, resume: nothing, end: nothing };
+    return { ...link, destroy: nothing, unsentBytes: 0 };
   }
 
   listen(): never {
@@ -53,54 +62,57 @@ class LateLeader implements Network {
 }
 
 /** Dials until the connection succeeds or fails. Returns the result and its time. */
-function dial(network: LateLeader, options: Partial<LeaderDialOptions> = {}): string {
+async function dial(
+  network: LateLeader,
+  options: Partial<LeaderDialOptions> = {},
+): Promise<string> {
   const { clock } = network;
-  let end: string | undefined;
-  const settings = { endpoints: [LEADER], limitMs: 10_000, retryDelayMs: 100, ...options };
+  const ends: string[] = [];
+  const limits = { limitMs: 10_000, lookUpLimitMs: 20_000, retryDelayMs: 100 };
   const handler = { onBytes: () => {}, onDrain: () => {}, onClosed: () => {} };
   new LeaderDial(
-    settings,
+    { endpoints: [LEADER], ...limits, ...options },
     { network, clock },
     {
       accept: () => {
-        end = `connected at ${clock.monotonicMs()}`;
+        ends.push(`connected at ${clock.monotonicMs()}`);
         return handler;
       },
-      onFailed: (reason) => {
-        end = `given up at ${clock.monotonicMs()}: ${reason}`;
-      },
+      onFailed: (reason, isSilent) =>
+        ends.push(`${isSilent ? 'silent' : 'given up'} at ${clock.monotonicMs()}: ${reason}`),
     },
   ).start();
-  while (end === undefined) {
+  // All timers run out, so that one which outlives its attempt is found.
+  for (;;) {
     while (clock.endTurn());
-    if (end !== undefined || clock.nextTimerMs === undefined) break;
+    await setImmediate();
+    if (clock.nextTimerMs === undefined) return ends.join(', then ');
     clock.pass(clock.nextTimerMs - clock.monotonicMs());
     clock.fireTimers();
   }
-  return end ?? 'nothing happens any more';
 }
 
-test('a learner connects within milliseconds when the leader listens shortly after its election', () => {
-  assert.equal(dial(new LateLeader(3)), 'connected at 5');
-  assert.equal(dial(new LateLeader(30)), 'connected at 30');
+test('a learner connects within milliseconds when the leader listens shortly after its election', async () => {
+  assert.equal(await dial(new LateLeader(3)), 'connected at 5');
+  assert.equal(await dial(new LateLeader(30)), 'connected at 30');
 });
 
-test('a learner stops connecting after the same time as Apache’s when the leader never listens', () => {
+test('a learner stops connecting after the same time as Apache’s when the leader never listens', async () => {
   const network = new LateLeader(Number.POSITIVE_INFINITY);
-  assert.match(dial(network), /^given up at 4\d\d: zk1:2888: refused$/);
+  assert.match(await dial(network), /^given up at 4\d\d: zk1:2888: refused$/);
   assert.deepEqual(network.dials.slice(0, 4), ['zk1 0', 'zk1 5', 'zk1 10', 'zk1 15']);
 });
 
-test('a learner tries longer when the leader may be a JVM that has just started', () => {
-  assert.match(dial(new LateLeader(1800), { isSlow: true }), /^connected at (?:18|19)\d\d$/);
+test('a learner tries longer when the leader may be a JVM that has just started', async () => {
+  assert.match(await dial(new LateLeader(1800), { isSlow: true }), /^connected at (?:18|19)\d\d$/);
   const never = new LateLeader(Number.POSITIVE_INFINITY);
-  assert.match(dial(never, { isSlow: true }), /^given up at 2\d\d\d: /);
+  assert.match(await dial(never, { isSlow: true }), /^given up at 2\d\d\d: /);
 });
 
-test('a learner tries the addresses of a leader without a pause between them', () => {
+test('a learner tries the addresses of a leader without a pause between them', async () => {
   const network = new LateLeader(12);
   const endpoints = [LEADER, { host: 'zk1b', port: 2888 }];
-  assert.equal(dial(network, { endpoints }), 'connected at 15');
+  assert.equal(await dial(network, { endpoints }), 'connected at 15');
   assert.deepEqual(network.dials, [
     'zk1 0',
     'zk1b 0',
@@ -112,48 +124,42 @@ test('a learner tries the addresses of a leader without a pause between them', (
   ]);
 });
 
-test('a learner tries the next address of a leader after half a second when one is unreachable', () => {
-  const clock = new SimClock({ monotonicMs: 0 });
-  const timeouts: string[] = [];
-  let end = '';
-  const nothing = (): void => {};
-  const link = { write: nothing, pause: nothing, resume: nothing, end: nothing, destroy: nothing };
-  const network: Network = {
-    dial: ({ host }, timeoutMs, events) => {
-      timeouts.push(`${host} ${timeoutMs}`);
-      if (host === 'far') clock.setTimer(timeoutMs, () => events.onClosed('no connection'));
-      else clock.afterTurn(() => events.onOpen());
-      return { ...link, unsentBytes: 0 };
-    },
-    listen: () => assert.fail(),
-    addressesOf: () => assert.fail(),
-  };
-  new LeaderDial(
-    {
-      endpoints: [{ host: 'far', port: 2888 }, LEADER],
-      limitMs: 20_000,
-      retryDelayMs: 100,
-    },
-    { network, clock },
-    {
-      accept: () => {
-        end = `connected at ${clock.monotonicMs()}`;
-        return { onBytes: nothing, onDrain: nothing, onClosed: nothing };
-      },
-      onFailed: (reason) => assert.fail(reason),
-    },
-  ).start();
-  while (end === '') {
-    while (clock.endTurn());
-    if (end !== '' || clock.nextTimerMs === undefined) break;
-    clock.pass(clock.nextTimerMs - clock.monotonicMs());
-    clock.fireTimers();
-  }
-  assert.equal(end, 'connected at 500');
-  assert.deepEqual(timeouts, ['far 500', 'zk1 500']);
+test('a learner tries the next address of a leader after half a second when one is unreachable', async () => {
+  const network = new LateLeader({ drops: (host) => host === 'far' });
+  assert.equal(
+    await dial(network, { endpoints: [{ host: 'far', port: 2888 }, LEADER] }),
+    'connected at 500',
+  );
 });
 
-test('a learner stops connecting at the time limit when the pauses are longer than it', () => {
-  const end = dial(new LateLeader(Number.POSITIVE_INFINITY), { limitMs: 200, retryDelayMs: 1000 });
+test('a learner tries each address of a leader, however short the time limit is', async () => {
+  const network = new LateLeader({ drops: (host) => host === 'far' });
+  const endpoints = [...Array(4).fill({ host: 'far', port: 2888 }), LEADER];
+  assert.equal(await dial(network, { endpoints, limitMs: 1667 }), 'connected at 2000');
+});
+
+test('a learner looks the name up again when its leader does not answer, and then gives up', async () => {
+  assert.equal(
+    await dial(new LateLeader({ drops: (_, nowMs) => nowMs < 1000 })),
+    'connected at 2005',
+  );
+  assert.match(
+    await dial(new LateLeader({ drops: () => true }), { limitMs: 1667 }),
+    /^silent at 1667: zk1:2888: no connection within 1667 ms$/,
+  );
+});
+
+test('a slow name server does not count as silence of the leader', async () => {
+  assert.equal(
+    await dial(new LateLeader({ lookUpMs: 5000 }), { limitMs: 1667 }),
+    'connected at 5000',
+  );
+});
+
+test('a learner stops connecting at the time limit when the pauses are longer than it', async () => {
+  const end = await dial(new LateLeader(Number.POSITIVE_INFINITY), {
+    limitMs: 200,
+    retryDelayMs: 1000,
+  });
   assert.match(end, /^given up at 205/);
 });

@@ -3,16 +3,20 @@ import type { Clock } from '../../ports.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
 import { PauseReason } from './pause-reason.ts';
-import { CHECK_MS, type Reader, SlowReaders, STALL_CHECKS } from './slow-readers.ts';
+import { type Reader, SlowReaders } from './slow-readers.ts';
+import { CHECK_MS, STALL_CHECKS, StallDetector } from './stall-detector.ts';
 
 /** Size of the budget on a machine with enough memory; see `bufferLimit`. */
 export const MAX_BUDGET_BYTES: number = 64 << 20;
 /** Length up to which a reply never waits for the budget. */
 export const SHORT_REPLY_BYTES: number = 16 << 10;
-/** A holder has stalled if it moves fewer bytes than these during `STALL_CHECKS`. */
-const STALL_BYTES = 16 << 10;
-/** The same as a part of its reservation, so that none takes more than about a minute. */
-const STALL_PART = 1 / 32;
+/** A holder lags if it would need more checks than these for its reservation: about a minute. */
+const TRANSFER_CHECKS = 256;
+/**
+ * Waiting clients fill the buffers of their sockets, which congests the link unseen. So many of
+ * them can keep it busy for one check.
+ */
+const WAITERS_PER_CHECK = 32;
 
 /** Growth of all output between two searches for the longest backlogs. */
 const SEARCH_BYTES = 1 << 20;
@@ -41,13 +45,6 @@ export type MemoryBudgetParts = {
   readonly clock: Clock;
 };
 
-type Reservation = {
-  bytes: number;
-  /** `Holder.movedBytes` at its last progress, and the number of checks since. */
-  movedBytes: number;
-  checkCount: number;
-};
-
 type Overdraft = {
   readonly holder: Holder;
   readonly bytes: number;
@@ -67,6 +64,7 @@ type Wait = { readonly bytes: number; readonly inputBytes: number };
  *   turn, even if it needs more than the budget.
  * - Watch events and short replies cannot wait. {@link SlowReaders} bounds them.
  * - If the first waiting connection makes no headway, holders that have stalled are disconnected.
+ *   {@link StallDetector} tells them from those that a congested link starves.
  */
 export class MemoryBudget {
   readonly limitBytes: number;
@@ -74,7 +72,18 @@ export class MemoryBudget {
   readonly #parts: MemoryBudgetParts;
   /** Output that stalled clients may keep: each of them, and all together while others wait. */
   readonly #shareBytes: number;
-  readonly #reservations = new Map<Holder, Reservation>();
+  /** The reserved bytes of each holder. */
+  readonly #reservations = new Map<Holder, number>();
+  readonly #stalls = new StallDetector<Holder>({
+    movedBytesOf: (holder) => holder.movedBytes,
+    lagAfter: (lagCount, movedBytes, holder) => {
+      if (holder.isHeldBack) return 0;
+      const gainedCount = (TRANSFER_CHECKS * movedBytes) / this.#reservedBy(holder);
+      // A lag counts only while the first waiting connection makes no headway.
+      return Math.max(0, Math.min(lagCount + 1 - gainedCount, this.#stuckCount));
+    },
+    movesInSteps: false,
+  });
   /** The oldest first. */
   readonly #waiting = new Map<Holder, Wait>();
   #reservedBytes = 0;
@@ -153,7 +162,7 @@ export class MemoryBudget {
   /** Ends the reservation of a connection, and its wait for one. */
   release(holder: Holder): void {
     this.#endWait(holder);
-    this.#reservedBytes -= this.#reservations.get(holder)?.bytes ?? 0;
+    this.#reservedBytes -= this.#reservedBy(holder);
     this.#reservations.delete(holder);
     if (holder === this.#overdraft?.holder) {
       this.#overdraft.endBytes ??= holder.output.sentBytes + holder.owedBytes;
@@ -200,6 +209,10 @@ export class MemoryBudget {
     return this.#outputBytes - this.#longestBytes;
   }
 
+  #reservedBy(holder: Holder): number {
+    return this.#reservations.get(holder) ?? 0;
+  }
+
   #take(holder: Holder, bytes: number): boolean {
     const turnBytes = this.#turnBytes;
     if (turnBytes > 0 && turnBytes + bytes > TurnBudget.LONG_REPLY_BYTES) return false;
@@ -207,7 +220,6 @@ export class MemoryBudget {
     // Waiting input leaves half of the budget, because only a grant can free it.
     const inputBytes = Math.min(this.#inputBytes, this.limitBytes / 2);
     const usedBytes = this.#activeBytes - (overdraft?.bytes ?? 0) + inputBytes;
-    const reservation = this.#reservations.get(holder);
     if (2 * bytes > this.limitBytes - usedBytes) {
       // A long request that has overdrawn it does so for its reply, too.
       if (overdraft !== null && (overdraft.holder !== holder || overdraft.endBytes !== null)) {
@@ -216,8 +228,7 @@ export class MemoryBudget {
       this.#overdraft = { holder, bytes, endBytes: null };
     }
     this.#reservedBytes += bytes;
-    if (reservation !== undefined) reservation.bytes += bytes;
-    else this.#reservations.set(holder, { bytes, movedBytes: holder.movedBytes, checkCount: 0 });
+    this.#reservations.set(holder, this.#reservedBy(holder) + bytes);
     return true;
   }
 
@@ -282,10 +293,10 @@ export class MemoryBudget {
       this.#checkTimer?.stop();
       this.#checkTimer = null;
       this.readers.endChecks();
-      for (const reservation of this.#reservations.values()) reservation.checkCount = 0;
+      this.#stalls.reset();
       return;
     }
-    if (isWaiting()) this.#checkReservations(++this.#stuckCount);
+    if (isWaiting()) this.#checkReservations();
     const isInTheWay = (reader: Reader): boolean =>
       isWaiting()
         ? this.#outputBytes > this.#shareBytes || reader === this.#currentOverdraft()?.holder.output
@@ -296,15 +307,24 @@ export class MemoryBudget {
     this.onFreed();
   }
 
-  #checkReservations(stuckCount: number): void {
-    for (const [holder, reservation] of this.#reservations) {
-      const minBytes = Math.max(STALL_BYTES, reservation.bytes * STALL_PART);
-      if (holder.isHeldBack || holder.movedBytes - reservation.movedBytes >= minBytes) {
-        reservation.movedBytes = holder.movedBytes;
-        reservation.checkCount = 0;
-      } else if (Math.min(++reservation.checkCount, stuckCount) >= STALL_CHECKS) {
-        holder.disconnectStalled(reservation.bytes);
-      }
+  /** Disconnects the holders that have stalled, unless the others will make room without that. */
+  #checkReservations(): void {
+    this.#stuckCount += 1;
+    const idleChecks = STALL_CHECKS + Math.floor(this.#waiting.size / WAITERS_PER_CHECK);
+    const stalled = new Set(this.#stalls.check(this.#reservations.keys(), idleChecks));
+    let [stalledBytes, longestMovingBytes] = [0, 0];
+    for (const [holder, bytes] of this.#reservations) {
+      if (stalled.has(holder)) stalledBytes += bytes;
+      else longestMovingBytes = Math.max(longestMovingBytes, bytes);
+    }
+    // Shorter requests take all room that becomes free, so a longer one needs the overdraft.
+    const [first] = this.#waiting.values();
+    const awaited = first!.bytes > longestMovingBytes ? this.#overdraft?.holder : undefined;
+    const areInTheWay = 2 * stalledBytes > this.#reservedBytes;
+    for (const holder of stalled) {
+      if (!areInTheWay && holder !== awaited) continue;
+      holder.disconnectStalled(this.#reservedBy(holder));
+      this.#isNewestFirst = true;
     }
   }
 }

@@ -112,6 +112,87 @@ for (const [how, bytesPerSecond, isClosed] of [
   });
 }
 
+/** The bytes per second at which the link carries the request of a client, in a certain second. */
+type Link = (client: number, second: number) => number;
+
+/** Starts requests in the given order, and sends their rest as the link permits. */
+async function upload(frames: readonly Buffer[], link: Link, config = {}) {
+  const { server } = await start({ maxClientCnxns: 0, ...config });
+  const clients = frames.map(() => server.session({ timeOutMs: 40_000 }));
+  const sentBytes = frames.map(() => 0);
+  const sendMore = (i: number, bytes: number): void => {
+    send(clients[i]!, frames[i]!.subarray(sentBytes[i], sentBytes[i]! + bytes));
+    sentBytes[i]! += bytes;
+  };
+  for (const i of clients.keys()) {
+    sendMore(i, 20_000);
+    server.settle();
+  }
+  let step = 0;
+  const runUntil = (second: number): void => {
+    for (; step < 4 * second; step++) {
+      for (const i of clients.keys()) sendMore(i, link(i, step / 4) / 4);
+      server.advance(250);
+    }
+  };
+  const closed = () => [...clients.keys()].filter((i) => clients[i]!.ended !== undefined);
+  return { clients, runUntil, closed };
+}
+
+const FAST = 4_000_000;
+const copies = (count: number, frame: Buffer): Buffer[] => new Array(count).fill(frame);
+
+// The budget admits 18 requests of 900 kB, or 168 of 100 kB.
+for (const [how, frames, link] of [
+  ['is slow for all', copies(24, LONG), (_, s) => (s < 30 ? 12_000 : FAST)],
+  ['starves all but one for 8 s', copies(24, LONG), (i, s) => (s >= 8 ? FAST : i ? 0 : 80_000)],
+  [
+    'starves a third for 25 s',
+    copies(24, LONG),
+    (i, s) => (s >= 25 ? FAST : i % 3 < 2 ? 24_000 : 0),
+  ],
+  ['starves each in turn', copies(24, LONG), (i, s) => ((s + i) % 8 < 1 ? 200_000 : 0)],
+  [
+    'is full with the 500 clients that wait',
+    copies(668, write(100_000)),
+    (_, s) => (s < 5 ? 0 : FAST),
+  ],
+] satisfies [string, Buffer[], Link][]) {
+  test(`no writer is disconnected behind a link that ${how}`, async () => {
+    const { clients, runUntil, closed } = await upload(frames, link);
+    runUntil(45);
+    assert.deepEqual(closed(), []);
+    for (const client of clients) assert.deepEqual(client.takeNotes(), ['reply 1 0']);
+  });
+}
+
+for (const [how, bytesPerSecond, seconds] of [
+  ['stall', 0, 11],
+  ['trickle', 4000, 15],
+] as const) {
+  test(`clients that ${how} cannot hold the budget while another keeps the link busy`, async () => {
+    // The first one keeps pace, and needs 50 s.
+    const frames = [write(4_000_000), ...copies(40, LONG), LONG];
+    const link: Link = (i) => (i === 0 ? 80_000 : i <= 40 ? bytesPerSecond : FAST);
+    const { clients, runUntil, closed } = await upload(frames, link, {
+      juteMaxBufferBytes: 32 << 20,
+    });
+    runUntil(seconds);
+    assert.deepEqual(clients.at(-1)!.takeNotes(), ['reply 1 0']);
+    assert.ok(closed().length > 10 && !closed().includes(0), `${closed()}`);
+  });
+}
+
+test('one client that stalls cannot keep the overdraft from a longer request', async () => {
+  const frames = [...copies(18, LONG), write(10_000_000)];
+  const link: Link = (i) => (i < 17 ? 20_000 : i === 17 ? 0 : 10 * FAST);
+  const { clients, runUntil, closed } = await upload(frames, link, {
+    juteMaxBufferBytes: 32 << 20,
+  });
+  runUntil(11);
+  assert.deepEqual([closed(), clients[18]!.takeNotes()], [[17], ['reply 1 0']]);
+});
+
 test('only so many short writes pass a full window that it can empty', async () => {
   const { server, sessions, waitingCount } = await start();
   const [heavy, ...light] = sessions(31);

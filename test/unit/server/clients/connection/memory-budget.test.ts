@@ -174,6 +174,19 @@ test('clients that do not read lose the budget to one that does, however many wa
   assert.equal(metric('memory_budget_used_bytes'), 0);
 });
 
+test('readers that a slow link starves keep their replies while others receive', async () => {
+  const { server, stalled, serveAll } = await start();
+  const herd = stalled(NODE_COUNT);
+  for (const [i, client] of herd.entries()) client.send(get(i));
+  for (const { connection } of herd.slice(0, 8)) {
+    server.advance(1000);
+    connection.unstall();
+    connection.step();
+    connection.stall();
+  }
+  serveAll(herd);
+});
+
 test('clients that pause keep their replies while nobody waits', async () => {
   const { server, stalled, serveAll } = await start(12);
   const paused = stalled(12);
@@ -301,7 +314,7 @@ test('a slow reader that has advanced has longer before it counts as stalled', a
   watcher.connection.unstall();
   watcher.connection.step();
   watcher.connection.stall();
-  server.advance(5000);
+  server.advance(9000);
   assert.equal(watcher.ended, undefined);
   server.advance(2000);
   assert.equal(watcher.ended, 'reset');

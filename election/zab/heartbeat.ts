@@ -208,7 +208,9 @@ export class Heartbeat {
       if (learner.isForwarding && !learner.capabilities.knowsSilenceLimit) return;
     }
     const others = learners.votersThat((it) => it.state === 'active' || it.sendsAlive);
-    const isReplaceable = learners.containsQuorum(new Set([...others, ...this.#lookingVoters.keys()]));
+    const isReplaceable = learners.containsQuorum(
+      new Set([...others, ...this.#lookingVoters.keys()]),
+    );
     this.#silenceLimit = encodeInt(isReplaceable ? limitMs : -limitMs);
     if (!isReplaceable) return;
     const earlier = this.#delays === null ? [] : this.#announcements;

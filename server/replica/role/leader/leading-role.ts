@@ -285,9 +285,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
       {
         accept: (link, remote) => this.#connections.accept(link, remote),
         onListening: (port) => {
- this.#isListening = true;
- log.info({ port }, 'waiting for learners');
-},
+          this.#isListening = true;
+          log.info({ port }, 'waiting for learners');
+        },
         onFailed: (reason) => {
           this.#parts.host.cannotLead();
           this.#end(`cannot listen on the quorum port of server.${serverId}: ${reason}`);

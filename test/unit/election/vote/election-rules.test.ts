@@ -476,7 +476,10 @@ test('a server with a leader ignores newer configurations in notifications', () 
   const server = looking(THREE, { reconfigEnabled: true });
   server.hear(3, {});
   server.timeout();
-  deepEqual(server.hear(1, { config: NEW_CONFIG.text }), ['to 1: FOLLOWING 3 round 1 epoch 1', 'voterLooks']);
+  deepEqual(server.hear(1, { config: NEW_CONFIG.text }), [
+    'to 1: FOLLOWING 3 round 1 epoch 1',
+    'voterLooks',
+  ]);
 });
 
 test('a server without a vote supports the leader of others, who may know that it has one', () => {

@@ -10,6 +10,7 @@ import type { RequestPipeline } from '../request/pipeline.ts';
 import { bytesOfIds, type Requester } from '../request/request.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { PauseReason } from './pause-reason.ts';
+import { REFUSALS } from './refusal-log.ts';
 
 export type AdmissionControlParts = {
   readonly config: Config;
@@ -208,7 +209,7 @@ export class AdmissionControl {
     if (stale || !connection.isOpen) metrics.stale_requests.add(1);
     if (stale && dropStale) {
       metrics.stale_requests_dropped.add(1);
-      connection.reject('staleRequest', { waitedMs: Math.round(waitedMs) });
+      connection.close(REFUSALS.staleRequest, { waitedMs: Math.round(waitedMs) });
       return;
     }
     connection.resumeNow(PauseReason.THROTTLED);

@@ -17,6 +17,7 @@ import type { ServerStats } from '../../metrics/server-stats.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import { type SaslCredentials, SaslExchanges } from '../auth/sasl-exchanges.ts';
 import type { ClientConnection } from './client-connection.ts';
+import { REFUSALS } from './refusal-log.ts';
 
 export type AuthenticatorParts = {
   readonly enforceAuth: EnforceAuthConfig;
@@ -65,7 +66,7 @@ export class Authenticator {
     const { remoteAddress, tls } = connection.transport;
     if (provider?.expectsOther?.(packet.auth) === true) {
       // A reply AUTHFAILED would end its session.
-      connection.reject('otherEnsemble', { scheme: packet.scheme });
+      connection.close(REFUSALS.otherEnsemble, { scheme: packet.scheme });
       return;
     }
     const ids = provider?.authenticate(packet.auth, remoteAddress, tls?.certificate);
@@ -76,7 +77,7 @@ export class Authenticator {
         'authentication failed',
       );
       connection.reply(xid, NO_ZXID, ErrorCode.AUTHFAILED);
-      connection.closeAfterReplies();
+      connection.close();
       return;
     }
     if (!addIds(connection, ids)) {
@@ -85,7 +86,7 @@ export class Authenticator {
         'authentication rejected: the client has too many identities',
       );
       connection.reply(xid, NO_ZXID, ErrorCode.AUTHFAILED);
-      connection.closeAfterReplies();
+      connection.close();
       return;
     }
     connection.reply(xid, NO_ZXID, ErrorCode.OK);
@@ -129,7 +130,7 @@ export class Authenticator {
       }
       const code = isRequired ? ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH : ErrorCode.AUTHFAILED;
       this.#replySasl(connection, xid, code, null);
-      connection.closeAfterReplies();
+      connection.close();
     }
   }
 
@@ -150,7 +151,7 @@ export class Authenticator {
   mayProceed(connection: ClientConnection, xid: number): boolean {
     if (this.isAuthenticated(connection)) return true;
     connection.reply(xid, NO_ZXID, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
-    connection.reject('notAuthenticated', { schemes: this.#parts.enforceAuth.schemes });
+    connection.close(REFUSALS.notAuthenticated, { schemes: this.#parts.enforceAuth.schemes });
     return false;
   }
 
@@ -160,7 +161,7 @@ export class Authenticator {
       return read();
     } catch (error) {
       if (!isMalformed(error)) throw error;
-      connection.reject('malformedRequest', { error: `${what}: ${error.message}` });
+      connection.close(REFUSALS.malformedRequest, { error: `${what}: ${error.message}` });
       return undefined;
     }
   }

@@ -22,8 +22,10 @@ import type { ServerStats } from '../../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, Transport, TransportHandler } from '../../ports.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import {
+  type CloseCause,
   type RequestOrigin,
   RequestQueue,
+  SESSION_GONE,
   type Session,
   type SessionConnection,
   type StreamedReply,
@@ -36,7 +38,7 @@ import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
 import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
-import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
+import { REFUSALS, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
 import type { ReplyBuffer } from './reply-buffer.ts';
 import { type LimitedConnection, type ReplyHost, ReplyLimiter } from './reply-limiter.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
@@ -53,6 +55,9 @@ const HEAD_WAIT_MS = 500;
 const TLS_START = 0x1603;
 
 type State = 'new' | 'connecting' | 'open' | 'closed';
+
+/** The cause of a close whose caller has logged why. */
+const BY_SERVER = { reason: 'closed by this server' };
 
 /** Reason for which a client is disconnected, for the log. */
 export const LEASE_ENDED = 'this server cannot confirm that the session is alive';
@@ -109,9 +114,10 @@ export interface ConnectionHost extends ReplyHost<ClientConnection> {
   /**
    * Called once, when the connection is closed.
    *
+   * @param reason for the log; null if the session determines it
    * @param wasWaiting whether it had waiting requests until then
    */
-  closed(connection: ClientConnection, wasWaiting: boolean): void;
+  closed(connection: ClientConnection, reason: string | null, wasWaiting: boolean): void;
 }
 
 /** Objects that all connections of a server share. */
@@ -179,8 +185,6 @@ export class ClientConnection
   session: Session | null = null;
   /** Monotonic time in ms at which the session was opened or resumed here; null before. */
   sessionSinceMs: number | null = null;
-  /** Reason for which the connection was closed, for the log; null if its session determines it. */
-  endReason: string | null = 'closed by this server';
   /**
    * Timeout of the session, or of the handshake. A connection that is silent for longer is closed.
    */
@@ -305,17 +309,13 @@ export class ClientConnection
   onClose(): void {
     this.replies.stopLingering();
     this.processRest();
-    if (this.#state !== 'closed') {
-      this.#context.metrics.connection_drop_count.add(1);
-      this.endReason = 'closed by the client';
-      this.#closeState();
-    }
-    this.replies.output.end();
-    this.#context.listener.onReleased(this);
+    if (this.isOpen) this.#context.metrics.connection_drop_count.add(1);
+    this.onHandedOver();
   }
 
+  /** The transport is gone, so this connection sends nothing more. */
   onHandedOver(): void {
-    if (this.#state !== 'closed') this.#closeState();
+    if (this.isOpen) this.#onClosed('closed by the client', this.hasWaitingRequests);
     this.replies.output.end();
     this.#context.listener.onReleased(this);
   }
@@ -400,7 +400,7 @@ export class ClientConnection
   sessionOpened(session: Session, passwd: Uint8Array): void {
     if (this.#state !== 'connecting') return;
     if (!this.#context.host.mayConfirm(session)) {
-      this.refuse(LEASE_ENDED);
+      this.close(LEASE_ENDED);
       return;
     }
     this.#state = 'open';
@@ -426,53 +426,42 @@ export class ClientConnection
   sessionRefused(): void {
     if (this.#state !== 'connecting') return;
     this.#answerConnect(0, { hi: 0, lo: 0 }, Buffer.alloc(16));
-    this.closeAfterReplies();
+    this.close();
   }
 
   stopReading(): void {
     this.pauseFor(PauseReason.CLOSING);
   }
 
-  /** Sends the pending output and closes the connection. Nothing more is read. */
-  closeAfterReplies(): void {
-    if (this.replies.isDropped) this.destroy();
-    if (this.#state === 'closed') return;
-    const discardsEvents = this.session !== null && this.#context.host.defersEvents;
-    // Sending must not resume it.
-    if (this.isPaused) this.stopReading();
-    if (discardsEvents) this.replies.end();
-    else this.replies.flushAndEnd();
-    this.#closeState();
-  }
-
-  /** Closes the connection at once and discards unsent output. */
-  destroy(): void {
-    if (this.#state === 'closed') return;
-    // Without its output, a client that does not read would seem to wait.
-    const wasWaiting = this.hasWaitingRequests;
-    this.replies.discard();
-    this.#closeState(wasWaiting);
-  }
-
-  closeForSession(): void {
+  /**
+   * Closes the connection, after its pending output unless the cause discards that. Requests that
+   * have arrived and were not processed are dropped.
+   *
+   * @param facts for the warning of a cause with a remedy
+   */
+  close(cause: CloseCause = BY_SERVER, facts: RefusalFacts = {}): void {
+    const { replies, hasClosedSession, hasWaitingRequests } = this;
+    const { host, log } = this.#context;
+    // The reply to its closeSession would be discarded.
+    if (!this.isOpen || (cause === SESSION_GONE && hasClosedSession && host.defersEvents)) return;
     // If a client does not read its replies, the server does not read its requests either, so its
     // session expires first.
-    if (this.replies.isBacklogged && !this.hasClosedSession) {
-      this.replies.disconnectSlowReader();
+    if (cause === SESSION_GONE && !hasClosedSession && replies.isBacklogged) {
+      replies.disconnectSlowReader();
       return;
     }
-    this.endReason = null;
-    // The reply to its closeSession would be discarded.
-    if (this.hasClosedSession && this.#context.host.defersEvents) return;
-    this.closeAfterReplies();
-  }
-
-  /** Closes the connection because a long request holds memory, and does not advance. */
-  disconnectStalled(requestBytes: number): void {
-    this.#context.metrics.stalled_request_count.add(1);
-    this.#warn('stalledRequest', { requestBytes });
-    this.endReason = REFUSALS.stalledRequest.reason;
-    this.destroy();
+    const row = typeof cause === 'string' ? { reason: cause } : cause;
+    if (row.remedy !== undefined) this.#warn(row, facts);
+    // With a session, the line about its end has the reason.
+    if (row !== cause && !this.hasSession) {
+      log.info({ client: this.remote, reason: cause }, 'connection closed');
+    }
+    // Sending the output must not resume the connection.
+    this.#state = 'closed';
+    if (row.discardsOutput || replies.isDropped) replies.discard();
+    else if (this.session !== null && host.defersEvents) replies.end();
+    else replies.flushAndEnd();
+    this.#onClosed(row.reason, hasWaitingRequests);
   }
 
   /** Counts a reply or an event in the statistics. */
@@ -526,23 +515,23 @@ export class ClientConnection
 
   #onInvalidLength(frames: FrameReader, length: number): void {
     if (this.#state === 'open') {
-      if (length < 0) this.reject('malformedRequest', { error: 'its length is negative' });
+      if (length < 0) this.close(REFUSALS.malformedRequest, { error: 'its length is negative' });
       else this.#onLongRequest(frames, length);
     } else if (length >>> 16 === TLS_START) {
-      this.reject('unexpectedTls');
+      this.close(REFUSALS.unexpectedTls);
     } else {
       // Scanners of ports and mistyped four-letter words are routine.
-      this.refuse('the first bytes are neither a ConnectRequest nor a four-letter word');
+      this.close('the first bytes are neither a ConnectRequest nor a four-letter word');
     }
   }
 
   /** Called with each piece of the request, until its head has arrived. */
   #onLongRequest(frames: FrameReader, requestBytes: number): void {
     const { clock, maxFrameBytes, metrics } = this.#context;
+    const close = (): void => this.close({ reason: REFUSALS.longRequest.reason });
     if (this.#longRequest === null) {
       metrics.onTooLong(requestBytes);
-      this.endReason = REFUSALS.longRequest.reason;
-      const timer = clock.setTimer(HEAD_WAIT_MS, () => this.closeAfterReplies());
+      const timer = clock.setTimer(HEAD_WAIT_MS, close);
       this.#longRequest = { facts: {}, timer };
     }
     const mostBytes = Math.min(requestBytes, HEAD_BYTES);
@@ -550,12 +539,12 @@ export class ClientConnection
     const skippedBytes = this.#frames.wideXids === null ? 0 : WIDE_XID_EXTRA_BYTES;
     const { head, isComplete } = readRequestHead(bytes.subarray(skippedBytes));
     this.#longRequest.facts = { requestBytes, limitBytes: maxFrameBytes, ...head };
-    if (isComplete || bytes.length === mostBytes) this.closeAfterReplies();
+    if (isComplete || bytes.length === mostBytes) close();
   }
 
   #onExtendedHandshake({ extension, request }: ExtendedHandshake): void {
     if (extension !== 'wideXids' || !this.#context.host.acceptsWideXids) {
-      this.reject(extension);
+      this.close(REFUSALS[extension]);
       return;
     }
     this.#frames.wideXids = new WideXids();
@@ -595,7 +584,7 @@ export class ClientConnection
     // A handshake that starts again under the next leader gets no more time.
     this.#handshakeLimit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
       this.#context.metrics.sessionless_connections_expired.add(1);
-      this.refuse(HANDSHAKE_STUCK);
+      this.close(HANDSHAKE_STUCK);
     });
   }
 
@@ -603,7 +592,7 @@ export class ClientConnection
     const { host, metrics } = this.#context;
     if (host.serving) return false;
     metrics.cnxn_closed_without_zk_server_running.add(1);
-    this.refuse('this server is not serving');
+    this.close('this server is not serving');
     return true;
   }
 
@@ -611,7 +600,7 @@ export class ClientConnection
     try {
       return readConnectRequest(new JuteReader().reset(buffer, start, end));
     } catch (error) {
-      this.refuse(`malformed ConnectRequest: ${(error as Error).message}`);
+      this.close(`malformed ConnectRequest: ${(error as Error).message}`);
       return undefined;
     }
   }
@@ -634,7 +623,7 @@ export class ClientConnection
     const answer = host.fourLetterWord(code, frames.peek(4, argumentBytes));
     this.#frames.writeRaw(Buffer.from(answer, 'utf8'));
     stats.packetsSent += 1;
-    this.closeAfterReplies();
+    this.close();
     return true;
   }
 
@@ -650,28 +639,12 @@ export class ClientConnection
     this.replies.onReply(this.#frames.endPlain());
   }
 
-  /** Closes the connection for a routine reason, such as the silence of the client. */
-  refuse(reason: string): void {
-    // With a session, the line about its end has the reason.
-    if (this.sessionSinceMs === null) {
-      this.#context.log.info({ client: this.remote, reason }, 'connection closed');
-    }
-    this.endReason = reason;
-    this.closeAfterReplies();
-  }
-
-  /** Closes the connection for a cause that an operator must correct, with a warning. */
-  reject(refusal: Refusal, facts: RefusalFacts = {}): void {
-    this.#warn(refusal, facts);
-    this.endReason = REFUSALS[refusal].reason;
-    this.closeAfterReplies();
-  }
-
-  #warn(refusal: Refusal, facts: RefusalFacts): void {
+  #warn(refusal: Exclude<CloseCause, string>, facts: RefusalFacts): void {
     const { warnOfRefusal, access } = this.#context;
-    const session = this.hasSession
-      ? { session: this.sessionHex, users: access.usersOf(this.ids) }
-      : {};
+    const session =
+      this.sessionSinceMs !== null
+        ? { session: this.sessionHex, users: access.usersOf(this.ids) }
+        : {};
     warnOfRefusal(refusal, this.transport.remoteAddress, {
       client: this.remote,
       ...session,
@@ -679,14 +652,14 @@ export class ClientConnection
     });
   }
 
-  #closeState(wasWaiting: boolean = this.hasWaitingRequests): void {
+  #onClosed(reason: string | null, wasWaiting: boolean): void {
     this.#handshakeLimit?.cancel();
     if (this.#longRequest !== null) {
       this.#longRequest.timer.cancel();
-      this.#warn('longRequest', this.#longRequest.facts);
+      this.#warn(REFUSALS.longRequest, this.#longRequest.facts);
     }
     this.#state = 'closed';
     this.replies.release();
-    this.#context.host.closed(this, wasWaiting);
+    this.#context.host.closed(this, reason, wasWaiting);
   }
 }

@@ -103,7 +103,7 @@ export class ClientListener {
     const ownCount = this.#countByAddress.get(address) ?? 0;
     const displaced = this.#withoutHandshake.oldestOfAddressAbove(ownCount);
     if (displaced === undefined) return false;
-    displaced.destroy();
+    displaced.close({ reason, discardsOutput: true });
     this.#options.onRejected(displaced.transport.remoteAddress, reason);
     return true;
   }

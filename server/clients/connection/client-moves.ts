@@ -163,10 +163,10 @@ export class ClientMoves implements BalancedClients {
       connection.replies.output.hasStreamedReply
     )
       return;
-    connection.endReason = this.isStopping
+    const reason = this.isStopping
       ? 'this server is stopping'
       : 'the client moves to another server';
-    connection.closeAfterReplies();
+    connection.close({ reason });
   }
 
   onClosed(connection: ClientConnection): void {

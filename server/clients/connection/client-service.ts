@@ -43,6 +43,7 @@ import { LeaseGuard } from './lease-guard.ts';
 import { MAX_BUDGET_BYTES, MemoryBudget } from './memory-budget.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
+import { REFUSALS } from './refusal-log.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { NOT_RETAINED, RetainedClients, type Retention } from './retained-clients.ts';
 import type { Service } from './service.ts';
@@ -380,9 +381,7 @@ export class ClientService implements ConnectionHost {
   ): void {
     this.#parts.readers?.stop();
     for (const connection of [...this.#connections]) {
-      if (!mustClose(connection)) continue;
-      connection.endReason = reason;
-      connection.closeAfterReplies();
+      if (mustClose(connection)) connection.close({ reason });
     }
   }
 
@@ -444,14 +443,14 @@ export class ClientService implements ConnectionHost {
     this.touch(connection);
   }
 
-  closed(connection: ClientConnection, wasWaiting: boolean): void {
+  closed(connection: ClientConnection, reason: string | null, wasWaiting: boolean): void {
     const nowMs = this.#parts.clock.monotonicMs();
     this.output.sendIfLate(nowMs);
     this.#connections.delete(connection);
     this.#idle.remove(connection);
     const { service } = this.#state;
     if (connection.sessionSinceMs !== null) {
-      this.#parts.sessionLog.closed(connection, sessionEndOf(connection, service));
+      this.#parts.sessionLog.closed(connection, sessionEndOf(connection, reason, service));
     }
     if (service !== null) {
       const { session } = connection;
@@ -514,7 +513,7 @@ export class ClientService implements ConnectionHost {
       ? 'the server still prepares its znodes'
       : this.moves.refusalOf(request);
     if (refusal === null) this.#service.sessions.connect(connection, request);
-    else connection.refuse(refusal);
+    else connection.close(refusal);
   }
 
   touch(connection: ClientConnection, nowMs: number = this.#parts.clock.monotonicMs()): void {
@@ -558,7 +557,7 @@ export class ClientService implements ConnectionHost {
     if (!connection.isOpen) return;
     const { admission, sessions, pipeline } = this.#service;
     if (end - start < 8) {
-      connection.reject('malformedRequest', { error: 'it is shorter than its header' });
+      connection.close(REFUSALS.malformedRequest, { error: 'it is shorter than its header' });
       return;
     }
     const xid = readInt32(buffer, start);
@@ -586,7 +585,7 @@ export class ClientService implements ConnectionHost {
     if (operation === undefined) {
       log.warn({ client: connection.remote, type }, 'unknown operation');
       connection.reply(xid, UNKNOWN_ZXID, ErrorCode.UNIMPLEMENTED);
-      connection.closeAfterReplies();
+      connection.close();
       return;
     }
     if (whyTooLong !== null) {
@@ -603,7 +602,7 @@ export class ClientService implements ConnectionHost {
     if (!isThrottled && !admission.reserve(connection, requestBytes)) {
       const { head } = readRequestHead(buffer.subarray(start, Math.min(end, start + HEAD_BYTES)));
       const limitBytes = config.largeRequestMaxBytes;
-      connection.reject('largeRequests', { requestBytes, limitBytes, ...head });
+      connection.close(REFUSALS.largeRequests, { requestBytes, limitBytes, ...head });
       return;
     }
     if (xid > 0) connection.outstandingCount += 1;
@@ -656,17 +655,19 @@ export class ClientService implements ConnectionHost {
     if (connection.session === null) metrics.sessionless_connections_expired.add(1);
     else metrics.connection_drop_count.add(1);
     if (connection.replies.output.unsentBytes > 0) connection.replies.disconnectSlowReader();
-    else if (connection.hasWaitingRequests) connection.refuse(HANDSHAKE_STUCK);
-    else connection.refuse('nothing was received from the client within its timeout');
+    else if (connection.hasWaitingRequests) connection.close(HANDSHAKE_STUCK);
+    else connection.close('nothing was received from the client within its timeout');
   }
 }
 
 /** Returns how the session of a connection goes on after it was closed. */
-function sessionEndOf(connection: ClientConnection, service: Service | null): SessionEnd {
-  const { session, endReason, hasClosedSession } = connection;
-  if (session === null || service === null || endReason !== null) {
-    return { isOver: false, reason: endReason ?? 'closed by this server' };
-  }
+function sessionEndOf(
+  { session, hasClosedSession }: ClientConnection,
+  reason: string | null,
+  service: Service | null,
+): SessionEnd {
+  if (reason !== null) return { isOver: false, reason };
+  assert(session !== null && service !== null, 'a connection with a session must have a service');
   const exists = session.isLocal
     ? service.sessions.connectionOf(session.id) !== null
     : service.database.sessions.has(session.key);

@@ -152,7 +152,7 @@ export class KeeperClients implements KeeperReads {
         'withholding the feature flags of ClickHouse Keeper: the leader lacks its requests; run a release of Okapi with clickhouse.enabled=true on all members',
       );
       for (const connection of this.#believing('flags')) {
-        connection.refuse('the leader lacks the requests of ClickHouse Keeper');
+        connection.close('the leader lacks the requests of ClickHouse Keeper');
       }
     }
   }

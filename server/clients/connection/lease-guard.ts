@@ -57,7 +57,7 @@ export class LeaseGuard {
       if (this.#isLeased(session, nowMs)) untilMs = Math.min(untilMs, session.leaseEndMs);
       else ended.push(connection);
     }
-    for (const connection of ended) connection.refuse(LEASE_ENDED);
+    for (const connection of ended) connection.close(LEASE_ENDED);
     this.#guardUntil(untilMs);
     if (ended.length === 0) return;
     log.info(

@@ -17,6 +17,7 @@ export const REFUSALS = {
   stalledRequest: {
     reason: 'it has stalled in a long request while others wait for the memory',
     remedy: 'check the network of the client, and whether its process pauses',
+    discardsOutput: true,
   },
   staleRequest: {
     reason: 'a request waited longer than the session timeout',
@@ -52,7 +53,7 @@ export const REFUSALS = {
   },
 } as const;
 
-export type Refusal = keyof typeof REFUSALS;
+type Refusal = { readonly reason: string | null; readonly remedy?: string };
 
 /** Fields of the line. They must not contain data of znodes, or credentials. */
 export type RefusalFacts = RequestHead & Readonly<Record<string, unknown>>;
@@ -71,11 +72,10 @@ export type WarnOfRefusal = (refusal: Refusal, address: string, facts: RefusalFa
  */
 export function refusalLog(log: Log, clock: Clock): WarnOfRefusal {
   const limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
-  return (refusal, address, facts) => {
+  return ({ reason, remedy }, address, facts) => {
     const variant = `${address} ${facts.operation} ${facts.path}`;
-    const skipped = limit.admit(refusal, clock.monotonicMs(), variant);
+    const skipped = limit.admit(`${reason}`, clock.monotonicMs(), variant);
     if (skipped === null) return;
-    const { reason, remedy } = REFUSALS[refusal];
     log.warn(
       { ...facts, ...(skipped > 0 && { skipped }) },
       `client disconnected: ${reason}; ${remedy}`,

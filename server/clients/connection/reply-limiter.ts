@@ -4,11 +4,12 @@ import type { Log } from '../../../lib/log.ts';
 import { type FrameReader, POOLED_FRAME_BYTES } from '../../../protocol/framing.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Clock, Transport } from '../../ports.ts';
-import type { StreamedReply } from '../request/request.ts';
+import type { CloseCause, StreamedReply } from '../request/request.ts';
 import { ConnectionOutput, type OutputOwner } from './connection-output.ts';
 import { type Holder, type MemoryBudget, SHORT_REPLY_BYTES } from './memory-budget.ts';
 import type { OutputPool } from './output-pool.ts';
 import { PauseReason } from './pause-reason.ts';
+import { REFUSALS, type RefusalFacts } from './refusal-log.ts';
 import { LONG_OUTPUT_BYTES } from './reply-buffer.ts';
 import type { RequestInput } from './request-input.ts';
 
@@ -16,6 +17,11 @@ import type { RequestInput } from './request-input.ts';
 const HIGH_WATER_BYTES = 1 << 20;
 /** Time for which a closed connection goes on sending replies that take several turns, in ms. */
 const LINGER_MS = 3000;
+
+const SLOW_READER = {
+  reason: 'the client does not read its replies',
+  discardsOutput: true,
+} as const;
 
 /** Reasons that leave a request or a handshake of the client waiting. */
 const WAITING_REASONS =
@@ -38,10 +44,8 @@ export interface LimitedConnection {
   readonly sessionHex: string;
   readonly queue: { readonly replyBytes: number };
   heardMs: number;
-  endReason: string | null;
   countSent(frameBytes: number): void;
-  disconnectStalled(requestBytes: number): void;
-  destroy(): void;
+  close(cause: CloseCause, facts?: RefusalFacts): void;
 }
 
 /** The methods of the server that the limiter of a connection calls. */
@@ -215,7 +219,10 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
   disconnectStalled(reservedBytes: number): void {
     if (!this.#connection.isOpen) return;
     if (this.#reservedFor === 'reply') this.disconnectSlowReader();
-    else this.#connection.disconnectStalled(reservedBytes);
+    else {
+      this.#context.metrics.stalled_request_count.add(1);
+      this.#connection.close(REFUSALS.stalledRequest, { requestBytes: reservedBytes });
+    }
   }
 
   onReceived(bytes: number): void {
@@ -303,13 +310,13 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     this.#isDropped = true;
     this.pauseFor(PauseReason.CLOSING);
     // A transaction may be half applied, and closing would remove watches while they fire.
-    this.#context.clock.afterTurn(() => this.#connection.destroy());
+    this.#context.clock.afterTurn(() => this.#connection.close(SLOW_READER));
   }
 
   /** Closes the connection because the client does not read its replies. */
   disconnectSlowReader(): void {
     if (!this.#isDropped) this.#logSlowReader(this.output.unsentBytes);
-    this.#connection.destroy();
+    this.#connection.close(SLOW_READER);
   }
 
   #logSlowReader(unsentBytes: number): void {
@@ -320,6 +327,5 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
       { client: connection.remote, session: connection.sessionHex, unsentBytes },
       'client does not read its replies; disconnected',
     );
-    connection.endReason = 'the client does not read its replies';
   }
 }

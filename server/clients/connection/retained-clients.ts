@@ -92,7 +92,7 @@ export class RetainedClients {
     this.#schedule();
     for (const connection of [...this.#parts.connections]) {
       const reason = connection.deferHandshake() ? null : this.#whyNotRetained(connection);
-      if (reason !== null) connection.refuse(reason);
+      if (reason !== null) connection.close(reason);
       else if (connection.hasSession) connection.readAhead((it) => this.#onRead(connection, it));
     }
   }
@@ -103,7 +103,7 @@ export class RetainedClients {
     if (this.#unreadBytes <= this.#parts.maxUnreadBytes || bytes < POOLED_FRAME_BYTES) return;
     this.#unreadBytes -= bytes;
     this.#unread.delete(connection);
-    connection.refuse(NOT_RETAINED.backlog);
+    connection.close(NOT_RETAINED.backlog);
   }
 
   /** Sends the deferred output, because it is committed. Returns the clients that remain. */
@@ -113,7 +113,7 @@ export class RetainedClients {
     return [...connections].filter((connection) => {
       if (connection.session === null) return false;
       connection.replies.flush();
-      if (connection.hasClosedSession) connection.closeAfterReplies();
+      if (connection.hasClosedSession) connection.close({ reason: null });
       return connection.isOpen;
     });
   }
@@ -135,7 +135,7 @@ export class RetainedClients {
     if (connection === null || txn.type === OpCode.createSession) return;
     const write = connection.queue.firstWrite;
     // A request that waits here would follow what the client has done elsewhere.
-    if (!isRequestOf(txn, write)) connection.refuse(NOT_RETAINED.moved);
+    if (!isRequestOf(txn, write)) connection.close(NOT_RETAINED.moved);
     // Whatever was complete when a sync was sent precedes a write that was sent after it.
     const { queue } = connection;
     while (connection.isOpen && queue.first !== write) pipeline.synced(queue.first as Request);
@@ -180,7 +180,7 @@ export class RetainedClients {
       }
       service.sessions.renewLease(session);
       const releaseMs = session.leaseEndMs - session.timeoutMs * RESERVE_PART;
-      if (isOver || nowMs + this.#stepMs > releaseMs) connection.refuse(NOT_RETAINED.late);
+      if (isOver || nowMs + this.#stepMs > releaseMs) connection.close(NOT_RETAINED.late);
       else waitingCount += 1;
     }
     if (waitingCount === 0) onEmpty();

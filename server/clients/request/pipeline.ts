@@ -455,7 +455,7 @@ export class RequestPipeline {
     assert(operation.kind === 'write', 'only writes are committed');
     if (result.err === ErrorCode.SESSIONMOVED) {
       // The client now uses its connection to another server (FinalRequestProcessor).
-      connection.refuse('the session has moved to another server');
+      connection.close('the session has moved to another server');
       return;
     }
     const writer = connection.beginReply(request.xid, this.#lastZxid());

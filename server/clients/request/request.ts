@@ -65,9 +65,23 @@ export interface Requester extends Watcher {
   releaseRequest(buffer: Buffer): void;
   /** Reads further requests, unless the connection is also paused for another reason. */
   resumeFor(reason: number): void;
-  /** Disconnects the client, and logs the reason. */
-  refuse(reason: string): void;
+  /** See `ClientConnection.close`. */
+  close(cause?: CloseCause): void;
 }
+
+/** Why the server closes a connection. A string is a routine reason, such as silence. */
+export type CloseCause =
+  | string
+  | {
+      /** For the line about the end of the session; null if the session determines it. */
+      readonly reason: string | null;
+      /** Present if an operator must correct the cause, which is then logged as a warning. */
+      readonly remedy?: string;
+      readonly discardsOutput?: true;
+    };
+
+/** The session of a connection has ended or moved. */
+export const SESSION_GONE: CloseCause = { reason: null };
 
 /** What a session needs of its connection, in addition to its requests. */
 export interface SessionConnection extends Requester {
@@ -93,10 +107,6 @@ export interface SessionConnection extends Requester {
   sessionRefused(): void;
   /** Reads no more requests, because the session is about to end. */
   stopReading(): void;
-  /** Closes the connection when the replies that were written are sent. */
-  closeAfterReplies(): void;
-  /** Closes the connection without a reply, because the session has ended or moved. */
-  closeForSession(): void;
 }
 
 /**

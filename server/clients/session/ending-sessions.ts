@@ -56,7 +56,7 @@ export class EndingSessions {
         return;
       }
       this.#timers.set(session, clock.setTimer(CHECK_MS, check));
-      session.connection?.refuse('an operator ends the session');
+      session.connection?.close('an operator ends the session');
     };
     check();
   }

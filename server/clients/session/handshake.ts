@@ -56,7 +56,7 @@ export function shakeHands(
   if (!throttle.admit(isNew ? 'new' : 'renew', clock.monotonicMs())) {
     metrics.connection_rejected.add(1);
     log.warn({ client: connection.remote, reason: THROTTLED }, 'connection rejected');
-    connection.closeAfterReplies();
+    connection.close();
     return null;
   }
   metrics.connection_request_count.add(1);
@@ -69,7 +69,7 @@ export function shakeHands(
       },
       'rejected a client that has seen a later zxid than this server; it must try another server; if all servers reject it, the ensemble has older data than before, as after a restore by copy or with --exact, and the client must be restarted',
     );
-    connection.closeAfterReplies();
+    connection.close();
     return null;
   }
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = parts;

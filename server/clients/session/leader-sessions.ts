@@ -14,6 +14,7 @@ import type { RequestPipeline } from '../request/pipeline.ts';
 import {
   ownOrigin,
   type RequestOrigin,
+  SESSION_GONE,
   Session,
   type SessionConnection,
   type SessionOwner,
@@ -145,7 +146,7 @@ export class LeaderSessions implements Sessions {
       if (before === null || before.isLocal) continue;
       const session = tracker.get(before.id);
       if (session === undefined) {
-        connection.closeForSession();
+        connection.close(SESSION_GONE);
         continue;
       }
       this.#place(session, null, before.timeoutMs);
@@ -221,7 +222,7 @@ export class LeaderSessions implements Sessions {
     this.#ending.remove(session);
     if (session.isLocal) this.#local.remove(session);
     else tracker.remove(session);
-    connection?.closeForSession();
+    connection?.close(SESSION_GONE);
   }
 
   // -- sessions of learners' clients --------------------------------------------------------------
@@ -285,7 +286,7 @@ export class LeaderSessions implements Sessions {
     }
     this.#place(session, owner, timeoutMs);
     // The client has left its connection to this server.
-    session.connection?.closeForSession();
+    session.connection?.close(SESSION_GONE);
     answer(true);
     this.#fence(session);
   }
@@ -374,11 +375,11 @@ export class LeaderSessions implements Sessions {
       return;
     }
     // The client now uses the new connection.
-    session.connection?.closeForSession();
+    session.connection?.close(SESSION_GONE);
     if (session.closing) {
       // The server reports the expiry only after the session's ephemeral nodes are deleted, because
       // the client may create the same nodes again at once (ZOOKEEPER-4837).
-      if (session.onRemoved.length >= MAX_WAITING_RESUMES) connection.refuse(HANDSHAKE_STUCK);
+      if (session.onRemoved.length >= MAX_WAITING_RESUMES) connection.close(HANDSHAKE_STUCK);
       else session.onRemoved.push(() => refuseSession(connection, request, log));
       return;
     }

@@ -7,7 +7,7 @@ import { int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { LearnerRequest, TouchedSession } from '../../../protocol/quorum-bodies.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
-import { Session, type SessionConnection } from '../request/request.ts';
+import { SESSION_GONE, Session, type SessionConnection } from '../request/request.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { LearnerLease } from './learner-lease.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
@@ -120,7 +120,7 @@ export class LearnerSessions implements Sessions {
       if (before?.isLocal === true) this.#local.retain(connection, before);
       if (before === null || before.isLocal) continue;
       if (!database.sessions.has(before.key)) {
-        connection.closeForSession();
+        connection.close(SESSION_GONE);
         continue;
       }
       const session = new Session(before.id, before.timeoutMs);
@@ -133,7 +133,7 @@ export class LearnerSessions implements Sessions {
 
   /** Closes the connection of a client that has connected to another server. */
   onMoved(sessionId: Int64): void {
-    this.#sessions.get(int64Key(sessionId))?.connection?.closeForSession();
+    this.#sessions.get(int64Key(sessionId))?.connection?.close(SESSION_GONE);
   }
 
   touch(session: Session): void {
@@ -194,14 +194,14 @@ export class LearnerSessions implements Sessions {
     const session = this.#sessions.get(int64Key(id));
     if (session === undefined || !this.#parts.leader.fencesSessions) return;
     if (session.awaitsFence) session.awaitsFence = false;
-    else session.connection?.closeForSession();
+    else session.connection?.close(SESSION_GONE);
   }
 
   onSessionClosed(id: Int64): void {
     const local = this.#parts.local?.get(id);
     if (local !== undefined) this.#local.remove(local);
     const key = int64Key(id);
-    (this.#sessions.get(key) ?? local)?.connection?.closeForSession();
+    (this.#sessions.get(key) ?? local)?.connection?.close(SESSION_GONE);
     const refusal = this.#refusals.get(key);
     if (refusal !== undefined) this.#refuse(refusal);
   }
@@ -279,12 +279,12 @@ export class LearnerSessions implements Sessions {
     }
     const password = Buffer.from(request.passwd);
     const key = int64Key(request.sessionId);
-    this.#sessions.get(key)?.connection?.closeForSession();
+    this.#sessions.get(key)?.connection?.close(SESSION_GONE);
     // If a client connects twice, it has abandoned the first connection.
     const questions = this.#revalidations.get(key) ?? [];
-    (questions.at(-1) ?? this.#refusals.get(key))?.connection.closeForSession();
+    (questions.at(-1) ?? this.#refusals.get(key))?.connection.close(SESSION_GONE);
     if (questions.length >= MAX_WAITING_RESUMES) {
-      connection.refuse(HANDSHAKE_STUCK);
+      connection.close(HANDSHAKE_STUCK);
       return;
     }
     // An answer to an earlier question proves nothing about the time of this one.
@@ -305,7 +305,7 @@ export class LearnerSessions implements Sessions {
       if (!connection.isOpen) return;
       if (!database.sessions.has(int64Key(request.sessionId)))
         refuseSession(connection, request, log);
-      else connection.refuse('this server lacks the key of the password; the members may have it');
+      else connection.close('this server lacks the key of the password; the members may have it');
     });
   }
 

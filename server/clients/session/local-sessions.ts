@@ -6,7 +6,7 @@ import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Clock } from '../../ports.ts';
-import type { Session, SessionConnection } from '../request/request.ts';
+import { SESSION_GONE, type Session, type SessionConnection } from '../request/request.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts';
 import type { PendingCreations } from './pending-creations.ts';
 import type { SessionIdentities } from './session-identities.ts';
@@ -76,7 +76,7 @@ export class LocalSessions {
     const session = this.#tracker.get(request.sessionId);
     if (session === undefined) return false;
     if (!this.#parts.ids.isPassword(session.id, request.passwd)) return false;
-    session.connection?.closeForSession();
+    session.connection?.close(SESSION_GONE);
     session.timeoutMs = timeoutMs;
     this.touch(session);
     this.#open(session, connection);
@@ -104,7 +104,7 @@ export class LocalSessions {
     const session = this.#tracker.get(id);
     if (session === undefined) return false;
     this.#tracker.remove(session);
-    session.connection?.closeForSession();
+    session.connection?.close(SESSION_GONE);
     onEnded();
     return true;
   }
@@ -120,7 +120,7 @@ export class LocalSessions {
       metrics.stale_sessions_expired.add(1);
       log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'local session expired');
       this.#tracker.remove(session);
-      session.connection?.closeForSession();
+      session.connection?.close(SESSION_GONE);
     }
   }
 }
@@ -152,12 +152,12 @@ export function openOrResume(
   } else if (!isNew) {
     if (local?.resume(connection, request, timeoutMs) !== true) global.resume(timeoutMs);
   } else if ((restoreWaitMs(database, parts) ?? 0) > 0) {
-    connection.refuse('the data was restored, and an earlier client may still trust its lock');
+    connection.close('the data was restored, and an earlier client may still trust its lock');
   } else if (local !== null) {
     local.create(connection, timeoutMs);
   } else if (global.creations.admit(clock.monotonicMs(), database.lastProcessedZxid, timeoutMs)) {
     global.create(timeoutMs);
   } else {
-    connection.refuse(HANDSHAKE_STUCK);
+    connection.close(HANDSHAKE_STUCK);
   }
 }

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
-import type { Session, SessionConnection } from '../request/request.ts';
+import { SESSION_GONE, type Session, type SessionConnection } from '../request/request.ts';
 import { type HandshakeParts, shakeHands } from './handshake.ts';
 import type { LocalSessions } from './local-sessions.ts';
 import type { SessionExpiry } from './session-tracker.ts';
@@ -54,7 +54,7 @@ export class ReadOnlySessions implements Sessions {
         { client },
         'rejected a client that is not read-only; it must try a server that has a quorum',
       );
-      connection.closeAfterReplies();
+      connection.close();
       return;
     }
     const handshake = shakeHands(connection, request, this.#parts, 'other');
@@ -67,7 +67,7 @@ export class ReadOnlySessions implements Sessions {
         { client },
         'rejected a client with a session of the ensemble; it must try a server that has a quorum',
       );
-      connection.closeAfterReplies();
+      connection.close();
     }
   }
 
@@ -76,7 +76,7 @@ export class ReadOnlySessions implements Sessions {
   }
 
   retain(connections: readonly SessionConnection[]): void {
-    for (const connection of connections) connection.closeForSession();
+    for (const connection of connections) connection.close(SESSION_GONE);
   }
 
   /** These sessions own nothing, and no other server expires them. */
@@ -114,6 +114,6 @@ export class ReadOnlySessions implements Sessions {
     const session = local.get(id);
     if (session === undefined) return;
     local.remove(session);
-    session.connection?.closeForSession();
+    session.connection?.close(SESSION_GONE);
   }
 }

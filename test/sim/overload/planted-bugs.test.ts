@@ -4,6 +4,7 @@ import { ConnectedLearners } from '../../../election/zab/connected-learners.ts';
 import { LearnerQueue } from '../../../election/zab/learner-queue.ts';
 import { ClientConnection } from '../../../server/clients/connection/client-connection.ts';
 import { MemoryBudget } from '../../../server/clients/connection/memory-budget.ts';
+import { ReplyLimiter } from '../../../server/clients/connection/reply-limiter.ts';
 import { ByteWindow } from '../../../server/clients/request/byte-window.ts';
 import { ReadyDelay } from '../../../server/ops/http/readiness.ts';
 import { LeadingRole, Resignation } from '../../../server/replica/role/leader/leading-role.ts';
@@ -34,7 +35,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'stalled clients keep the budget': {
     profile: { burst: STALLERS, tickTimeMs: 2000, sessionTimeoutMs: 40_000 },
-    plant: (t) => t.mock.method(ClientConnection.prototype, 'disconnectStalled', () => {}),
+    plant: (t) => t.mock.method(ReplyLimiter.prototype, 'disconnectStalled', () => {}),
     violation: /BurstsComplete/,
   },
   'a leader drops followers that it needs': {

@@ -51,25 +51,35 @@ export class DisconnectCauses {
       hasBeenElected = zxid === null;
       commit(zxid, listener);
     };
-    clients.closed = (connection, wasWaiting) => {
-      if (this.#opened.has(connection)) this.#check(member, connection, hasBeenElected);
-      closed.call(clients, connection, wasWaiting);
+    clients.closed = (connection, reason, wasWaiting) => {
+      if (this.#opened.has(connection)) this.#check(member, connection, reason, hasBeenElected);
+      closed.call(clients, connection, reason, wasWaiting);
     };
   }
 
-  #check(member: SimMember, connection: ClientConnection, hasBeenElected: boolean): void {
+  #check(
+    member: SimMember,
+    connection: ClientConnection,
+    endReason: string | null,
+    hasBeenElected: boolean,
+  ): void {
     const { world } = this.#run;
-    const cause = this.#causeOf(member, connection, hasBeenElected);
+    const cause = this.#causeOf(member, connection, endReason, hasBeenElected);
     if (cause !== null) {
       world.count(`disconnect: ${cause}`);
       return;
     }
-    const what = `${member.name} disconnects ${connection.remote}: ${connection.endReason}`;
+    const what = `${member.name} disconnects ${connection.remote}: ${endReason}`;
     world.fail(new Violation('DisconnectsHaveCauses', what));
   }
 
-  #causeOf(member: SimMember, connection: ClientConnection, wasElected: boolean): string | null {
-    const { endReason, session, transport } = connection;
+  #causeOf(
+    member: SimMember,
+    connection: ClientConnection,
+    endReason: string | null,
+    wasElected: boolean,
+  ): string | null {
+    const { session, transport } = connection;
     const { load, checkers } = this.#run;
     const client = load.clients.find(({ name }) => name === transport.remoteAddress);
     if (endReason === 'closed by the client' || client?.isConnected !== true) return 'client left';

@@ -27,6 +27,7 @@ import {
   type TouchedSession,
   visitTouched,
 } from '../../../../protocol/quorum-bodies.ts';
+import { SESSION_GONE } from '../../../clients/request/request.ts';
 import { announceCapabilities } from '../leader/keeper-members.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
@@ -264,7 +265,7 @@ export class ObserverMasterPort {
     this.#owners.set(int64Key(id), observer);
     // To the leader, this server and its observers are the same server, so that it would not notice
     // that the client has moved.
-    this.#service.sessions.connectionOf(id)?.closeForSession();
+    this.#service.sessions.connectionOf(id)?.close(SESSION_GONE);
     this.#learner.tell('REVALIDATE', encodeRevalidate(id, timeoutMs));
   }
 

@@ -201,7 +201,7 @@ test('a request in the ready queue is executed although its client leaves', asyn
 
 test('a request in the ready queue is not executed after the server has closed its connection', async () => {
   const [server, , other] = await readyWrite(ONE_AT_A_TIME);
-  [...server.peer.clients.connections][0]!.refuse('for the test');
+  [...server.peer.clients.connections][0]!.close('for the test');
   server.settle();
   assert.equal(other.request(read(OpCode.exists, '/b')).err, ErrorCode.NONODE);
 });

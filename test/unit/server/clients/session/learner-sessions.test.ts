@@ -45,7 +45,7 @@ async function start() {
       isOpen: true,
       session,
       sessionRefused: () => void done.push(`${name} refused`),
-      closeForSession: () => void done.push(`${name} closed`),
+      close: () => void done.push(`${name} closed`),
     }) as SessionConnection;
   return { sessions, request, connection, done };
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../protocol/client-codec.ts';
 import { type FrameReader, POOLED_FRAME_BYTES } from '../../../protocol/framing.ts';
 import type { ACL, Id } from '../../../protocol/generated/data.ts';
+import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import {
   type ExtendedHandshake,
   takeExtendedHandshake,
@@ -55,6 +56,12 @@ const HEAD_WAIT_MS = 500;
 const TLS_START = 0x1603;
 
 type State = 'new' | 'connecting' | 'open' | 'closed';
+
+type PendingHandshake = {
+  readonly request: ConnectRequest;
+  /** Closes the connection if the handshake has no response within its session timeout. */
+  limit?: Timer;
+};
 
 /** The cause of a close whose caller has logged why. */
 const BY_SERVER = { reason: 'closed by this server' };
@@ -164,17 +171,8 @@ export class ClientConnection
   /** Where replies and events are written. `replies` must learn of each. */
   readonly #frames: ReplyBuffer;
   #state: State = 'new';
-  /**
-   * Whether the client's ConnectRequest contained the readOnly byte, so that the response must
-   * contain it too.
-   */
-  #sendsReadOnly = false;
-  /** Whether the client asked for a new session. */
-  #wantsNewSession = false;
-  /** Handshake that has no response yet; null before and after. */
-  #handshake: ConnectRequest | null = null;
-  /** Closes the connection if the handshake has no response within its session timeout. */
-  #handshakeLimit: Timer | null = null;
+  /** Null before the client has sent its handshake, and once its session is open. */
+  #handshake: PendingHandshake | null = null;
   /** A request above `maxFrameBytes`, which ends the connection and is logged then. */
   #longRequest: { facts: RefusalFacts; readonly timer: Timer } | null = null;
   /**
@@ -403,13 +401,13 @@ export class ClientConnection
       this.close(LEASE_ENDED);
       return;
     }
+    const { request, limit } = this.#handshake as PendingHandshake;
+    limit?.cancel();
     this.#state = 'open';
-    this.#handshake = null;
-    this.#handshakeLimit?.cancel();
-    this.#handshakeLimit = null;
     this.sessionSinceMs = this.#context.clock.monotonicMs();
-    this.#context.host.sessionOpened(this, this.#wantsNewSession);
+    this.#context.host.sessionOpened(this, equalInt64(request.sessionId, INT64_ZERO));
     this.#answerConnect(session.timeoutMs, session.id, passwd);
+    this.#handshake = null;
     if (session.pendingWriteCount === 0) this.resumeFor(PauseReason.SESSION);
   }
 
@@ -425,7 +423,7 @@ export class ClientConnection
   /** Rejects the session. The client treats it as expired. */
   sessionRefused(): void {
     if (this.#state !== 'connecting') return;
-    this.#answerConnect(0, { hi: 0, lo: 0 }, Buffer.alloc(16));
+    this.#answerConnect(0, INT64_ZERO, Buffer.alloc(16));
     this.close();
   }
 
@@ -569,20 +567,18 @@ export class ClientConnection
     }
     if (this.#refuseWithoutService()) return;
     const request = this.#readConnect(buffer, start, end);
-    if (request !== undefined) this.#connect(request);
+    if (request !== undefined) this.#connect({ request });
   }
 
-  #connect(request: ConnectRequest): void {
+  #connect(handshake: PendingHandshake): void {
     this.#context.listener.onHandshake(this);
-    this.#handshake = request;
+    this.#handshake = handshake;
     this.#state = 'connecting';
-    this.#sendsReadOnly = request.readOnly !== undefined;
-    this.#wantsNewSession = request.sessionId.hi === 0 && request.sessionId.lo === 0;
     this.pauseFor(PauseReason.SESSION);
-    this.#context.host.connect(this, request);
+    this.#context.host.connect(this, handshake.request);
     if (!this.isConnecting) return;
     // A handshake that starts again under the next leader gets no more time.
-    this.#handshakeLimit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
+    handshake.limit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
       this.#context.metrics.sessionless_connections_expired.add(1);
       this.close(HANDSHAKE_STUCK);
     });
@@ -628,13 +624,15 @@ export class ClientConnection
   }
 
   #answerConnect(timeOut: number, sessionId: Int64, passwd: Uint8Array): void {
+    const { request } = this.#handshake as PendingHandshake;
     const writer = this.#frames.beginPlain();
     writeConnectResponse(writer, {
       protocolVersion: this.#frames.wideXids === null ? 0 : WIDE_XIDS_VERSION,
       timeOut,
       sessionId,
       passwd,
-      readOnly: this.#sendsReadOnly ? this.#context.host.readOnly : undefined,
+      // The response has this byte only if the request had it.
+      readOnly: request.readOnly === undefined ? undefined : this.#context.host.readOnly,
     });
     this.replies.onReply(this.#frames.endPlain());
   }
@@ -653,7 +651,7 @@ export class ClientConnection
   }
 
   #onClosed(reason: string | null, wasWaiting: boolean): void {
-    this.#handshakeLimit?.cancel();
+    this.#handshake?.limit?.cancel();
     if (this.#longRequest !== null) {
       this.#longRequest.timer.cancel();
       this.#warn(REFUSALS.longRequest, this.#longRequest.facts);

@@ -66,7 +66,8 @@ export class AdmissionControl {
   admit(connection: ClientConnection, frames: FrameReader): boolean {
     const { config, pipeline, clock, metrics } = this.#parts;
     const inPipeline = pipeline.requestCount;
-    const isCrowded = inPipeline > config.globalOutstandingLimit && connection.outstandingCount > 0;
+    const isCrowded =
+      inPipeline > config.globalOutstandingLimit && connection.queue.outstandingCount > 0;
     if (isCrowded || connection.queue.replyBytes > MAX_AWAITED_REPLY_BYTES) {
       connection.pauseFor(PauseReason.OUTSTANDING);
       return false;
@@ -188,7 +189,7 @@ export class AdmissionControl {
     if (connection !== null) {
       this.release(connection, requestBytes);
       const limit = config.globalOutstandingLimit;
-      if (pipeline.requestCount <= limit || connection.outstandingCount === 0) {
+      if (pipeline.requestCount <= limit || connection.queue.outstandingCount === 0) {
         connection.resumeFor(PauseReason.OUTSTANDING);
       }
     }

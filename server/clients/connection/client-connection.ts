@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { type Int64, JuteReader } from 'jute-ts';
 import type { Timer } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
@@ -192,12 +193,9 @@ export class ClientConnection
    * Waiting requests: writes until they are committed, and reads until the writes before them are.
    */
   readonly queue: RequestQueue = new RequestQueue();
-  /** As in Requester. */
-  origin: RequestOrigin | null = null;
+  #origin: RequestOrigin | null = null;
   /** Length of the last reply or event. */
   lastFrameBytes = 0;
-  /** Number of requests with a positive xid that have no reply yet. */
-  outstandingCount = 0;
   /** Monotonic time in ms at which the current request arrived. */
   receivedMs = 0;
   /**
@@ -248,6 +246,15 @@ export class ClientConnection
 
   get sessionHex(): string {
     return this.session?.hex ?? '0x0';
+  }
+
+  /** As in Requester. */
+  get origin(): RequestOrigin {
+    const { session, ids } = this;
+    assert(session !== null, 'only connections with a session send requests');
+    if (this.#origin?.ids === ids && this.#origin.session === session) return this.#origin;
+    this.#origin = { connection: this, session, sessionId: session.id, ids, owner: null };
+    return this.#origin;
   }
 
   /** Whether the client's last request was to close its session. It then sends nothing more. */

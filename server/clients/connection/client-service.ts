@@ -590,7 +590,6 @@ export class ClientService implements ConnectionHost {
     }
     if (whyTooLong !== null) {
       keeper?.onLongRequest(connection, buffer.subarray(start, end), whyTooLong);
-      if (xid > 0) connection.outstandingCount += 1;
       pipeline.submitRefused(connection, xid, type, ErrorCode.BADARGUMENTS);
       return;
     }
@@ -605,7 +604,6 @@ export class ClientService implements ConnectionHost {
       connection.close(REFUSALS.largeRequests, { requestBytes, limitBytes, ...head });
       return;
     }
-    if (xid > 0) connection.outstandingCount += 1;
     if (isThrottled) {
       metrics.throttled_ops.add(1);
       pipeline.submitRefused(connection, xid, type, ErrorCode.THROTTLEDOP);

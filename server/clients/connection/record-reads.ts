@@ -50,8 +50,6 @@ export function recordReads(
   metrics.requestBytes.add(requestBytes);
   metrics.replyBytes.add(replyBytes);
   stats.clientResponse.add(replyBytes);
-  // Each recorded reply counts as one of them.
-  connection.outstandingCount += count;
   for (let i = 0; i < count; i++) {
     if (replyBytes > EMPTY_REPLY_BYTES) {
       metrics.namespaceTraffic.read(request, PATH_AT, pathEnd, contentBytes);

@@ -16,8 +16,8 @@ export interface InputOwner {
   readonly isOpen: boolean;
   /** Whether the handshake is complete. */
   readonly hasSession: boolean;
-  /** Number of requests that were processed and have no reply yet. */
-  readonly outstandingCount: number;
+  /** The requests that were processed and have no reply yet. */
+  readonly queue: { readonly outstandingCount: number };
   /** Whether replies wait for the end of the turn. */
   readonly hasReplies: boolean;
   /** Monotonic time in ms at which the client was last active; set when reading resumes. */
@@ -168,10 +168,10 @@ export class RequestInput {
 
   /** Whether the input is one request other than a ping, and all earlier replies are sent. */
   #isSingleRequest(): boolean {
-    const { hasSession, outstandingCount, hasReplies } = this.#owner;
+    const { hasSession, queue, hasReplies } = this.#owner;
     if (!hasSession) return false;
     const { bufferedBytes } = this.#frames;
-    if (outstandingCount > 0 || hasReplies || bufferedBytes <= PING_BYTES) return false;
+    if (queue.outstandingCount > 0 || hasReplies || bufferedBytes <= PING_BYTES) return false;
     return this.#frames.peekInt() === bufferedBytes - LENGTH_BYTES;
   }
 
@@ -182,7 +182,7 @@ export class RequestInput {
     const owner = this.#owner;
     const frames = this.#frames;
     const bytesAfterShare = frames.bufferedBytes - TurnBudget.SHARE_BYTES;
-    if (owner.outstandingCount > TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
+    if (owner.queue.outstandingCount > TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
     const isSmall = this.#isGreedy && shares.isContended(owner.heardMs);
     const maxCount = isSmall ? TurnBudget.SMALL_SHARE_REQUESTS : TurnBudget.SHARE_REQUESTS;
     // A small share spans chunks, because many short chunks can arrive in one turn.

@@ -23,7 +23,6 @@ import { ping } from './read/sync.ts';
 import type { ReplyReports } from './reply-reports.ts';
 import {
   bytesOfIds,
-  originOf,
   ownOrigin,
   Request,
   type Requester,
@@ -165,7 +164,7 @@ export class RequestPipeline {
       this.recordRead(connection, operation, xid, type, buffer, start, end);
       return true;
     }
-    const origin = originOf(connection);
+    const { origin } = connection;
     const request = new Request(origin, xid, type, connection.receivedMs, buffer, start, end);
     request.readMs = connection.heardMs;
     request.isWaiting = isWaiting;
@@ -193,7 +192,7 @@ export class RequestPipeline {
     const earlier: Request[] = [];
     while (!queue.isEmpty) earlier.push(queue.shift() as Request);
     const nowMs = this.#parts.clock.monotonicMs();
-    const present = originOf(connection);
+    const present = connection.origin;
     return earlier.flatMap((before) => {
       const { ids } = before.origin;
       // An identity that the client has added since does not apply.
@@ -227,7 +226,7 @@ export class RequestPipeline {
 
   /** Rejects a request without reading its body. The reply is sent in order. */
   submitRefused(connection: Requester, xid: number, type: number, verdict: ErrorCode): void {
-    const request = new Request(originOf(connection), xid, type, connection.receivedMs);
+    const request = new Request(connection.origin, xid, type, connection.receivedMs);
     connection.queue.push(request);
     this.#requestCount += 1;
     this.answer(request, verdict);
@@ -517,7 +516,6 @@ export class RequestPipeline {
     if (isRead) stats.addReadLatency(latencyMs);
     else stats.addUpdateLatency(latencyMs);
     connection.stats.onResponse(shortName, xid, this.#lastZxid(), nowMs, latencyMs);
-    if (xid > 0) connection.outstandingCount -= 1;
     return latencyMs;
   }
 }

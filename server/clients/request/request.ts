@@ -1,4 +1,3 @@
-import assert from 'node:assert';
 import type { Int64, JuteWriter } from 'jute-ts';
 import { keepExample } from '../../../lib/keep-example.ts';
 import type { ErrorCode } from '../../../protocol/error-code.ts';
@@ -32,8 +31,8 @@ export interface Requester extends Watcher {
   readonly session: Session | null;
   /** Identities of the client. The list is replaced and never modified. */
   readonly ids: readonly Id[];
-  /** The last result of `originOf`; null before the first. */
-  origin: RequestOrigin | null;
+  /** Its requests share one origin until the client authenticates again. */
+  readonly origin: RequestOrigin;
   /** Requests that wait for writes, and those writes. */
   readonly queue: RequestQueue;
   /** Monotonic time in ms at which the current request arrived. */
@@ -42,8 +41,6 @@ export interface Requester extends Watcher {
   readonly heardMs: number;
   /** Length of the last reply or event. */
   readonly lastFrameBytes: number;
-  /** Number of requests with a positive xid that have no reply yet. */
-  outstandingCount: number;
   /** Size of the pending large requests in bytes. */
   largeBytes: number;
   readonly stats: {
@@ -277,18 +274,6 @@ export class Request {
   }
 }
 
-/**
- * Returns the origin of a client's request. Its requests share one until the client authenticates
- * again.
- */
-export function originOf(connection: Requester): RequestOrigin {
-  const { session, ids, origin } = connection;
-  if (origin !== null && origin.ids === ids && origin.session === session) return origin;
-  assert(session !== null, 'only connections with a session send requests');
-  connection.origin = { connection, session, sessionId: session.id, ids, owner: null };
-  return connection.origin;
-}
-
 /** Returns about the size of identities. A learner forwards them with each request. */
 export function bytesOfIds(ids: readonly Id[]): number {
   let bytes = 0;
@@ -308,6 +293,8 @@ keepExample(new Request(ownOrigin(), 0, 0, 0));
 export class RequestQueue {
   #head: Request | null = null;
   #tail: Request | null = null;
+  /** Number of requests with a positive xid, which excludes pings. */
+  outstandingCount = 0;
   /** Expected length of the replies to the reads. */
   replyBytes = 0;
   /** Length of the longest request since the queue was empty. */
@@ -338,6 +325,7 @@ export class RequestQueue {
     if (this.#tail === null) this.#head = request;
     else this.#tail.next = request;
     this.#tail = request;
+    if (request.xid > 0) this.outstandingCount += 1;
     this.replyBytes += request.replyBytes;
     this.longestBytes = Math.max(this.longestBytes, request.bytes);
   }
@@ -346,6 +334,7 @@ export class RequestQueue {
     const request = this.#head;
     if (request === null) return null;
     this.#head = request.next;
+    if (request.xid > 0) this.outstandingCount -= 1;
     this.replyBytes -= request.replyBytes;
     if (this.#head === null) {
       this.#tail = null;

@@ -342,7 +342,7 @@ function connectionStatus(connection: ClientConnection): ConnectionStatus {
     remotePort: transport.remotePort,
     isSecure: transport.tls !== undefined,
     interestOps: reads | writes,
-    outstandingRequestCount: connection.outstandingCount,
+    outstandingRequestCount: connection.queue.outstandingCount,
     packetsReceived: stats.packetsReceived,
     packetsSent: stats.packetsSent,
     session: session && {

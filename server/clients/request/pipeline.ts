@@ -4,7 +4,7 @@ import { readInt32 } from '../../../lib/int32.ts';
 import type { Log } from '../../../lib/log.ts';
 import { visitInTurns } from '../../../lib/turn-queue.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { int64ToNumber } from '../../../protocol/int64.ts';
+import { compareInt64, int64ToNumber } from '../../../protocol/int64.ts';
 import { isMalformed } from '../../../protocol/malformed-request-error.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
@@ -452,12 +452,18 @@ export class RequestPipeline {
   ): void {
     const operation = this.#operationOf(request);
     assert(operation.kind === 'write', 'only writes are committed');
+    assert(txn.header.cxid === request.cxid, 'a transaction must answer its own request');
+    const zxid = this.#lastZxid();
+    assert(
+      compareInt64(zxid, txn.header.zxid) >= 0,
+      'a reply must follow its apply and its events',
+    );
     if (result.err === ErrorCode.SESSIONMOVED) {
       // The client now uses its connection to another server (FinalRequestProcessor).
       connection.close('the session has moved to another server');
       return;
     }
-    const writer = connection.beginReply(request.xid, this.#lastZxid());
+    const writer = connection.beginReply(request.xid, zxid);
     // The reply to a failed multi has no error in its header; the results contain the errors.
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
     if (err === ErrorCode.OK) {

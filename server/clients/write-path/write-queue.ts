@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { Fifo } from '../../../lib/fifo.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -114,6 +115,7 @@ export class WriteQueue implements WritePath {
   }
 
   #beginSteps(request: Request): void {
+    assert(this.#steps === null, 'a write must be prepared against all earlier writes');
     request.isDeferred = true;
     this.#steps = this.#parts.proposer.proposeInSteps(request);
     this.#step(this.#steps);

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_MINUS_ONE, int64Key } from '../../../../protocol/int64.ts';
 import { parentPath } from '../../../../protocol/path.ts';
@@ -219,6 +220,7 @@ export class PendingChanges {
 
   /** Called when the tree contains all transactions up to `zxid`. */
   applied(zxid: Int64): void {
+    assert(compareInt64(zxid, this.#applied) > 0, 'writes must be applied in zxid order');
     this.#applied = zxid;
     this.usage.applied(zxid);
     for (let op = this.#creates.first; op !== undefined; op = this.#creates.first) {

@@ -31,7 +31,7 @@ export type ProbeOptions = {
   /** Time limit for the connection, and again for the reply, in ms. */
   readonly timeoutMs: number;
   /**
-   * A random integer below 2^33, which selects the sid. To a sid that it knows, Apache's server
+   * A random integer below 2^52, which selects the sid. To a sid that it knows, Apache's server
    * first sends its previous reply again.
    */
   readonly nonce: number;

@@ -192,9 +192,9 @@ export class Joining {
   }
 
   /** Returns the reply to a question of another server. */
-  onProbe(): string {
+  onProbe(from: ServerId): string {
     this.#askedAtMs = this.#parts.clock.monotonicMs();
-    this.#parts.declared?.onAsked();
+    this.#parts.declared?.onAsked(from);
     return formatReport(this.#own);
   }
 
@@ -364,7 +364,8 @@ export class Joining {
         const line = (lines ?? of).servers.get(id) ?? membership.committed.servers.get(id);
         return line !== undefined && !asked.has(id) && asked.add(id) ? line : [];
       });
-      return askServers(servers, { timeoutMs, lines: membership.committed }, this.#parts);
+      const options = { timeoutMs, lines: membership.committed, topic: declared?.topic };
+      return askServers(servers, options, this.#parts);
     };
     if (!this.#needsReplies && this.#emptyVoter === null) {
       // The replies of Apache's servers explain nothing that their votes do not.

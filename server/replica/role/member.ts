@@ -198,7 +198,7 @@ export class Member implements RoleHost, JoiningMember {
         line: this.membership.own,
         reconfigEnabled: this.membership.isChangeable,
         allowsStaticMembers: ensemble.declared !== null,
-        onProbe: (from) => this.#digests.onProbe(from) + this.joining.onProbe(),
+        onProbe: (from) => this.#digests.onProbe(from) + this.joining.onProbe(from),
         isWitness: position !== null,
         lineage: () => this.joining.conflicts.lineage,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',

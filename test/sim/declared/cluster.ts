@@ -40,10 +40,6 @@ export const PATIENCE_MS = 90_000;
 export const GRACE_MS = 60_000;
 /** Longest pause of writes that a change of the size may cause, in ms. */
 const MAX_PAUSE_MS = 2000;
-/** The same if the quorum needs a pod that is being replaced. */
-const MAX_RESTART_PAUSE_MS = 10_000;
-/** Time in which a write that was committed before a stop is acknowledged, in ms. */
-const LAST_REPLY_MS = 50;
 
 /** Nine machines under a StatefulSet that has no pods yet, with a writer and all checkers. */
 export class Cluster {
@@ -60,8 +56,6 @@ export class Cluster {
   inherited: Inherited | null = null;
   /** Whether the checkers observe the servers that start from now on. */
   isModelled = true;
-  /** When a declared voter behind a sidecar last stopped, and left the others without a quorum. */
-  #neededStopAtMs = -Infinity;
 
   constructor(options: ClusterOptions = {}) {
     const { seed = 1, prefix = '/record-', ensemble, pods, sabotage, narrativeLines } = options;
@@ -75,7 +69,7 @@ export class Cluster {
       {
         onRecovered: (member, peer) => this.#watch(member, peer),
         onTurn: (member) => checkers.onTurn(member),
-        onEnded: (member) => this.#onEnded(member),
+        onEnded: (member) => checkers.onEnded(member),
       },
     );
     const usual = { startMs: 500, graceMs: GRACE_MS, hidesNames: false, lookupMs: 0 };
@@ -176,10 +170,7 @@ export class Cluster {
   /** Checks WritesGoOn from now on: the writer pauses for less than 2 s. */
   forbidPauses(): void {
     const { pauseMs } = this.writer;
-    // A surplus server that is declared again can stop as a voter (docs/guarantees.md#operations).
-    const awaitsRestart = this.world.nowMs - pauseMs <= this.#neededStopAtMs + LAST_REPLY_MS;
-    const leftMs = (awaitsRestart ? MAX_RESTART_PAUSE_MS : MAX_PAUSE_MS) - pauseMs;
-    if (leftMs > 0) this.world.in(Math.min(leftMs, MAX_PAUSE_MS), () => this.forbidPauses());
+    if (pauseMs < MAX_PAUSE_MS) this.world.in(MAX_PAUSE_MS - pauseMs, () => this.forbidPauses());
     else this.world.fail(new Violation('WritesGoOn', `none for ${pauseMs} ms; ${this.describe()}`));
   }
 
@@ -193,15 +184,6 @@ export class Cluster {
       return `${it.name}: ${it.peer?.mode ?? member.state} in [${idsOf(committed)}], next [${idsOf(proposed)}]; ${waits}`;
     });
     return [`size ${this.set.size} has voters [${this.voters.ids}]`, ...pods.sort()].join('\n    ');
-  }
-
-  #onEnded(member: SimMember): void {
-    this.checkers.onEnded(member);
-    const { set, voters, ensemble, world } = this;
-    const { sid } = member;
-    if (!set.options.hasSidecar || sid > set.size || !voters.ids.includes(sid)) return;
-    const serving = voters.ids.filter((id) => id !== sid && ensemble.member(id).peer?.mode != null);
-    if (2 * serving.length <= voters.ids.length) this.#neededStopAtMs = world.nowMs;
   }
 
   #watch(member: SimMember, peer: QuorumPeer): void {

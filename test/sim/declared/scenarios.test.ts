@@ -1,6 +1,7 @@
 /** The checkers of `Cluster` judge each step, so a scenario that settles has lost nothing. */
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
@@ -217,27 +218,26 @@ test('voters that accept no new connections are removed before their grace perio
   equal(cluster.world.counts['killed after the grace period'], undefined);
 });
 
-test('voters that accept no new connections restart if the size returns before they are removed', async () => {
-  const cluster = await bootstrapped(1, { pods: { hasSidecar: true } });
-  await cluster.resize(3);
-  const { set, world, ensemble, voters } = cluster;
-  const leaving = [2, 3].map((sid) => ensemble.member(sid));
-  cluster.forbidPauses();
-  // Only the stopping servers read the lower size.
-  for (const member of leaving) {
-    const read = member.readDeclaredSize;
-    const untilMs = world.nowMs + 1000;
-    member.readDeclaredSize = () => (world.nowMs < untilMs ? Promise.resolve(1) : read());
-    set.delete(member);
-  }
-  await world.run(LONG_MS);
-  await cluster.write();
-  ok(leaving.every(({ isUp, isStopping }) => isUp && isStopping));
-  await cluster.until('a stop', () => leaving.some(({ isUp }) => !isUp));
-  deepEqual(voters.ids, [1, 2, 3]);
-  await cluster.settle();
-  equal(world.counts['killed after the grace period'], undefined);
-});
+for (const leader of [1, 3]) {
+  test(`voters that accept no new connections are removed although the size has returned, under leader ${leader}`, async () => {
+    const cluster = await bootstrapped(1, { pods: { hasSidecar: true } });
+    await cluster.resize(3);
+    const { set, world, ensemble, voters } = cluster;
+    if (leader !== 1) void cluster.leader!.peer!.member!.handOvers.request(toServerId(leader));
+    await cluster.until('that leader', () => cluster.leader?.sid === leader);
+    await cluster.write();
+    cluster.forbidPauses();
+    // Only the stopping servers read the lower size.
+    const lowMs = world.nowMs;
+    for (const member of [2, 3].map((sid) => ensemble.member(sid))) {
+      cluster.reads.tell(member, 1, lowMs + 100);
+      set.delete(member);
+    }
+    await cluster.until('their removal', () => voters.ids.length === 1);
+    await cluster.settle();
+    ok(world.nowMs - lowMs < LONG_MS);
+  });
+}
 
 test('new pods join although their name lookups lag', async () => {
   const cluster = await bootstrapped(1);

@@ -40,14 +40,19 @@ export class SizeReads {
     return [...new Set(sizes)].filter((size) => size > 0);
   }
 
-  #read(member: SimMember): Promise<number> {
+  /** Gives one server another size until a time, as if the others had missed a short change. */
+  tell(member: SimMember, size: number, untilMs: number): void {
+    member.readDeclaredSize = () => this.#read(member, this.#world.nowMs < untilMs ? size : null);
+  }
+
+  #read(member: SimMember, told: number | null = null): Promise<number> {
     const world = this.#world;
     const random = this.#random;
     const trouble = this.troubles.get(member);
     const fails = trouble === 'failing reads';
     const isSlow = trouble === 'slow reads' || (fails && random.chance(50));
     const ageMs = trouble === 'stale reads' ? random.below(MAX_STALE_MS) : 0;
-    const size = fails ? 0 : this.#set.sizeAt(world.nowMs - ageMs);
+    const size = fails ? 0 : (told ?? this.#set.sizeAt(world.nowMs - ageMs));
     return new Promise((resolve, reject) => {
       world.in(random.between(1, isSlow ? MAX_READ_MS : 10), () => {
         this.#answers.get(member)!.push({ size, atMs: world.nowMs });

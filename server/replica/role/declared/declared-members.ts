@@ -9,7 +9,7 @@ import {
   type PeerReport,
   votersOf,
 } from '../joining/peer-report.ts';
-import type { ProbeRound } from '../joining/probe-round.ts';
+import { type ProbeRound, TOPICS, topicOf } from '../joining/probe-round.ts';
 import { hasLine, nextStepOf } from './next-step.ts';
 
 /** The role of a leader that serves. */
@@ -52,6 +52,11 @@ export class DeclaredMembers {
   #stop: { readonly decommission: Decommission; readonly done: () => void } | null = null;
   /** Whether this leader has been asked since its own last questions. */
   #wasAsked = false;
+  /**
+   * Followers whose questions since this leader's last step have said that they are leaving. Behind
+   * a service mesh, a server that stops can still ask, but cannot be asked.
+   */
+  readonly #leaving = new Set<ServerId>();
 
   constructor(parts: DeclaredMembersParts) {
     this.#parts = parts;
@@ -90,6 +95,13 @@ export class DeclaredMembers {
     return this.#stop?.decommission.intent ?? 'staying';
   }
 
+  /** What this server's questions tell; see `TOPICS`. */
+  get topic(): number {
+    const { lines, serverId } = this.#parts;
+    if (this.intent !== 'leaving') return TOPICS.report;
+    return TOPICS.leaving + [...lines.voters].indexOf(serverId);
+  }
+
   /** Whether a server that serves has a reason to ask the others. */
   get hasQuestions(): boolean {
     const { membership, lines, serverId, leading } = this.#parts;
@@ -103,7 +115,10 @@ export class DeclaredMembers {
   /** Returns the declared servers that are not leaving. */
   wanted(others: readonly PeerReport[]): readonly ServerId[] {
     const all = [{ id: this.#parts.serverId, intent: this.intent }, ...others];
-    return this.ids.filter((id) => !all.some((it) => it.id === id && it.intent === 'leaving'));
+    return this.ids.filter((id) => {
+      const reply = all.find((it) => it.id === id);
+      return reply ? reply.intent !== 'leaving' : !this.#leaving.has(id);
+    });
   }
 
   /** Whether a server may follow this one. */
@@ -133,8 +148,11 @@ export class DeclaredMembers {
   }
 
   /** Servers ask when they join or leave, so the size may have changed. */
-  onAsked(): void {
-    if (this.#parts.leading() === null) return;
+  onAsked(from: ServerId): void {
+    const leading = this.#parts.leading();
+    if (leading === null) return;
+    const id = [...this.#parts.lines.voters][topicOf(from) - TOPICS.leaving];
+    if (id !== undefined && leading.syncedIds.includes(id)) this.#leaving.add(id);
     this.#wasAsked = true;
     this.#parts.wake();
   }
@@ -153,6 +171,7 @@ export class DeclaredMembers {
     if (stop?.decommission.onSize(this.size, isDeclared, clock.monotonicMs())) stop.done();
     return (round) => {
       this.#obstacle = round && this.#step(round);
+      this.#leaving.clear();
       if (round !== null && stop?.decommission.onReplies(round, clock.monotonicMs())) stop.done();
     };
   }

@@ -1,5 +1,4 @@
 import type { ServerId } from '../../../../election/membership/server-id.ts';
-import { FIRST_PROBE_ID } from '../../../../election/vote/election-probe.ts';
 import type { Timer } from '../../../../lib/clock.ts';
 import { compareInt64, equalInt64, int64FromHex, int64ToHex } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
@@ -12,7 +11,7 @@ import {
   parseReport,
   votersOf,
 } from '../joining/peer-report.ts';
-import { askSrvr } from '../joining/probe-round.ts';
+import { askSrvr, TOPICS, topicOf } from '../joining/probe-round.ts';
 import { namesOf } from '../joining/reason.ts';
 import type { RoleParts } from '../role.ts';
 
@@ -40,8 +39,6 @@ const STEPS = [128, 1024, 8192];
 const COUNT_PER_STEP = 4;
 const MAX_SAMPLES = STEPS.length * COUNT_PER_STEP + 1;
 
-/** A probe that asks for digests has a nonce from here on, above those of all other probes. */
-const FIRST_NONCE = 2 ** 32;
 /** Time between two comparisons, which doubles while the same leader remains. */
 const FIRST_DELAY_MS = 250;
 const MAX_DELAY_MS = 10_000;
@@ -91,7 +88,7 @@ export class DigestComparison {
   /** Returns what the reply to a probe with this sid contains before the member's report. */
   onProbe(from: ServerId): string {
     const { leader, serverId } = this.#parts;
-    if (from < FIRST_PROBE_ID + FIRST_NONCE) return '';
+    if (topicOf(from) !== TOPICS.digests) return '';
     if (leader() === serverId) {
       this.#isAsked = true;
       this.#plan();
@@ -181,7 +178,7 @@ export class DigestComparison {
     const { committed, proposed } = members();
     const line = proposed.servers.get(id) ?? committed.servers.get(id);
     const timeoutMs = ensemble.electionConnectTimeoutMs / 2;
-    const reply = line && (await askSrvr(line, timeoutMs, this.#parts, FIRST_NONCE));
+    const reply = line && (await askSrvr(line, timeoutMs, this.#parts, TOPICS.digests));
     const report = reply && parseReport(id, reply);
     if (!reply || !report) return null;
     if (report.lineage === null) this.#apache.add(id);

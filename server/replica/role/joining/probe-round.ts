@@ -2,7 +2,7 @@ import type { QuorumConfig } from '../../../../election/membership/quorum-config
 import { type ServerId, toServerId } from '../../../../election/membership/server-id.ts';
 import type { ServerLine } from '../../../../election/membership/server-line.ts';
 import type { Clock, Network } from '../../../../election/ports.ts';
-import { probeElectionPort } from '../../../../election/vote/election-probe.ts';
+import { FIRST_PROBE_ID, probeElectionPort } from '../../../../election/vote/election-probe.ts';
 import type { Notification } from '../../../../protocol/notification.ts';
 import { dnsProblemOf } from './dns-problem.ts';
 import { type PeerReport, type Position, parseReport } from './peer-report.ts';
@@ -40,32 +40,47 @@ export type ProbePorts = {
   readonly random: () => number;
 };
 
+/**
+ * What a probe tells or asks for. It is in the upper half of the nonce, which other releases ignore.
+ * A server that is leaving adds the index of its line to `leaving`.
+ */
+export const TOPICS = { report: 0, digests: 1, leaving: 2 } as const;
+
+/** Returns the topic of the probe with this sid. */
+export function topicOf(from: ServerId): number {
+  return Math.floor((from - FIRST_PROBE_ID) / 2 ** 32);
+}
+
 /** Asks servers on their election ports, and returns the reports of those that reply in time. */
 export async function askServers(
   servers: readonly ServerLine[],
-  { timeoutMs, lines }: { readonly timeoutMs: number; readonly lines: QuorumConfig },
+  {
+    timeoutMs,
+    lines,
+    topic,
+  }: {
+    readonly timeoutMs: number;
+    readonly lines: QuorumConfig;
+    readonly topic: number | undefined;
+  },
   ports: ProbePorts,
 ): Promise<PeerReport[]> {
   const ask = async (line: ServerLine): Promise<PeerReport | null> => {
-    const reply = await askSrvr(line, timeoutMs, ports);
+    const reply = await askSrvr(line, timeoutMs, ports, topic);
     return reply && parseReport(toServerId(line.id), reply, lines);
   };
   return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
 }
 
-/**
- * Resolves with the reply of a server's election port; null if there is none.
- *
- * @param firstNonce the start of the range of nonces, by which the server knows the question
- */
+/** Resolves with the reply of a server's election port; null if there is none. */
 export async function askSrvr(
   { addresses }: ServerLine,
   timeoutMs: number,
   ports: ProbePorts,
-  firstNonce: number = 0,
+  topic: number = TOPICS.report,
 ): Promise<Notification | null> {
   for (const { host, electionPort: port } of addresses) {
-    const nonce = firstNonce + Math.floor(ports.random() * 2 ** 32);
+    const nonce = topic * 2 ** 32 + Math.floor(ports.random() * 2 ** 32);
     const result = await probeElectionPort({ endpoint: { host, port }, timeoutMs, nonce }, ports);
     if (result.kind === 'answered') return result.notification;
   }

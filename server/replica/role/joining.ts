@@ -49,7 +49,10 @@ export type JoiningParts = VoterDataParts &
   };
 
 /** Restrictions of a server in an election. */
-export type VoteLimits = Pick<LookInput, 'isCandidate' | 'votesFor' | 'follows'>;
+export type VoteLimits = Pick<
+  LookInput,
+  'isCandidate' | 'isCandidateByChange' | 'votesFor' | 'follows'
+>;
 
 /** Interval of rounds while nothing is to be done. Declared members read their size in each. */
 const IDLE_DELAY_MS = 5000;
@@ -169,7 +172,8 @@ export class Joining {
     }
     if (decided.kind !== 'vote') return null;
     const voterData = this.#voterData;
-    if (voterData === null) return { votesFor: isOther };
+    const { isCandidateByChange = false } = decided;
+    if (voterData === null) return { votesFor: isOther, isCandidateByChange };
     const accepts = (it: Candidate): boolean => {
       if (this.#emptyVoter?.accepts(it) !== false) {
         return (
@@ -425,11 +429,8 @@ export class Joining {
     const { member, membership, declared, log, clock } = this.#parts;
     const isUnopposed = decided.reason === ABOUT_TO_BOOTSTRAP || decided.reason === ONE_WAY;
     this.#unopposedSinceMs = isUnopposed ? (this.#unopposedSinceMs ?? clock.monotonicMs()) : null;
-    const before = this.#decided ?? (this.#hasServed ? { kind: 'vote' } : null);
-    const isNew =
-      decided.kind === 'catch up'
-        ? !isDeepStrictEqual(termsOf(decided), termsOf(this.#decided))
-        : decided.kind !== before?.kind;
+    const before = this.#decided ? termsOf(this.#decided) : this.#hasServed && 'vote';
+    const isNew = !isDeepStrictEqual(termsOf(decided), before);
     if (isNew) member.lookAgain();
     this.#decided = decided;
     if (declared === null) return;
@@ -464,9 +465,10 @@ export class Joining {
   }
 }
 
-/** Returns what the limits of a member that catches up depend on. */
-function termsOf(decided: VoteEligibility | null): unknown {
-  if (decided?.kind !== 'catch up') return null;
+/** Returns the parts of a decision on which the limits of a vote depend. */
+function termsOf(decided: VoteEligibility): unknown {
+  if (decided.kind === 'vote' && decided.isCandidateByChange) return 'lead';
+  if (decided.kind !== 'catch up') return decided.kind;
   const { members, leaders, floor, isCandidate } = decided;
   return [members.committed.text, members.proposed.text, leaders, floor, isCandidate];
 }

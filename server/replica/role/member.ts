@@ -677,7 +677,7 @@ export class Member implements RoleHost, JoiningMember {
       currentEpoch,
       isCandidate: this.mayBeCandidate && limits.isCandidate !== false,
       // No other server may be able to lead, if this one has the longest history.
-      isCandidateByChange: this.#backoff.hasFailedRepeatedly,
+      isCandidateByChange: limits.isCandidateByChange || this.#backoff.hasFailedRepeatedly,
       completesQuorum: !this.#backoff.hasFailed,
       suspect: this.#search.suspect,
     });

@@ -2,6 +2,10 @@
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../election/membership/server-id.ts';
+import { compareInt64 } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
+import type { SimMember } from '../ensemble/sim-member.ts';
 import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
 import { Cluster } from './cluster.ts';
@@ -14,6 +18,7 @@ import {
   splitBrain,
   takeDown,
 } from './steps.ts';
+import { Writer } from './writer.ts';
 
 function waitsFor({ ensemble }: Cluster, sid: number): string {
   return ensemble.member(sid).peer?.member?.joining.waitsFor ?? '';
@@ -116,15 +121,59 @@ test('if a surplus majority is killed before its removal, the rest asks for it',
   await converge(cluster);
 });
 
-test('a new voter that has missed the commit of its vote waits if the only other loses its volume', async () => {
+test('a new voter that has missed the commit of its vote leads if the only other loses its volume', async () => {
   const cluster = await bootstrapped(1);
   cluster.set.scale(2);
   await cluster.until('the commit', () => cluster.voters.ids.length === 2);
   takeDown(cluster, 2);
   cluster.loseVolume(cluster.ensemble.member(1));
   cluster.set.pending.delete(2);
-  await rejects(converge(cluster), /only lost volumes knew that the last copy has a vote/);
+  await cluster.settle();
 });
+
+for (const [knows, next] of [
+  ['lacks', 'second'],
+  ['knows', 'third'],
+] as const) {
+  test(`if the leader of two loses its volume while it adds a third, and the second ${knows} the change, the ${next} leads`, async () => {
+    const cluster = await bootstrapped(2);
+    const { set, ensemble, world, checkers } = cluster;
+    const { network } = ensemble;
+    const leader = cluster.leader!;
+    const [second, third] = [ensemble.member(3 - leader.sid), ensemble.member(3)];
+    let change: Zxid | null = null;
+    const has = ({ peer }: SimMember): boolean =>
+      change !== null && compareInt64(peer!.replica.lastZxid, change) >= 0;
+    checkers.proposals.listen((_sid, { type, header }) => {
+      if (type !== OpCode.reconfig || change !== null) return;
+      change = header.zxid;
+      network.block(second.name, leader.name);
+      if (knows === 'lacks') network.block(leader.name, second.name);
+    });
+    set.scale(3);
+    await cluster.until('the change', () => has(knows === 'lacks' ? third : second));
+    network.block(leader.name, second.name);
+    // The session of another client is a write that only the third receives.
+    const servers = () => [leader.name];
+    new Writer({
+      world,
+      network,
+      observer: checkers,
+      address: '10.0.1.2',
+      prefix: '/b-',
+      servers,
+    }).start();
+    await world.run(200);
+    ok(compareInt64(third.peer!.replica.lastZxid, second.peer!.replica.lastZxid) > 0);
+    cluster.loseVolume(leader);
+    await cluster.until('an election', () => second.peer!.member!.role === null);
+    network.unblock(second.name, leader.name);
+    network.unblock(leader.name, second.name);
+    await cluster.until('a leader', () => cluster.leader !== undefined);
+    equal(cluster.leader!.sid, { second, third }[next].sid);
+    await cluster.settle();
+  });
+}
 
 test('an empty server and one that is behind wait for the last writes', async () => {
   const cluster = await bootstrapped(3);

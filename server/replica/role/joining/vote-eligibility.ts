@@ -27,7 +27,13 @@ export type VoteEligibility = { readonly reason: Reason } & (
   /** It stores the members of a new ensemble, or of its static one, and then has a vote. */
   | { readonly kind: 'bootstrap'; readonly members: QuorumConfig }
   /** It takes part like any member. `latest` is the last configuration that a server knows. */
-  | { readonly kind: 'vote'; readonly latest: QuorumConfig; readonly isCandidate: boolean }
+  | {
+      readonly kind: 'vote';
+      readonly latest: QuorumConfig;
+      readonly isCandidate: boolean;
+      /** Whether it must lead, although only a pending change gives it a vote. */
+      readonly isCandidateByChange?: boolean;
+    }
   /** It may have lost what it has acknowledged, and supports only servers that have all that. */
   | {
       readonly kind: 'catch up';
@@ -133,8 +139,12 @@ function decide(round: ProbeRound): VoteEligibility {
   const lines = own.hasDeclaredSize ? null : { committed: round.lines, proposed: round.lines };
   const latest = latestMembersOf([own, ...related]) ?? lines;
   if (isIntact(own) && latest !== null) {
+    const { committed } = latest;
+    const afterLoss = committed.voters.has(own.id) ? null : eligibilityAfterLoss(round, latest);
+    const isCandidateByChange =
+      afterLoss?.kind === 'catch up' && afterLoss.leaders.includes(own.id);
     const why = electionReason(round, latest);
-    return { kind: 'vote', latest: latest.committed, isCandidate: true, reason: why };
+    return { kind: 'vote', latest: committed, isCandidate: true, isCandidateByChange, reason: why };
   }
   if (leader?.members && leaders.length === 1) {
     const { members, id } = leader;
@@ -250,7 +260,9 @@ function eligibilityAfterLoss(round: ProbeRound, members: KnownMembers): VoteEli
   const intact = voters.filter(isIntact);
   // A quorum of these may have committed writes, and other members, that no intact voter knows.
   const rest = new Set(votersOf(members).filter((id) => !intact.some((it) => it.id === id)));
-  const isInDoubt = Object.values(members).some(({ verifier }) => verifier.containsQuorum(rest));
+  const isInDoubt =
+    members.committed.verifier.containsQuorum(rest) ||
+    (members.proposed.verifier.containsQuorum(rest) && mayHaveChanged(members.committed, intact));
   const holders = intact.filter((it) => it.lineage?.hasZnodes !== false && !witnesses.has(it.id));
   if (voters.some(({ damage }) => damage !== null) && areQuorum(holders, members)) {
     return wait(withoutQuorum(round, members));
@@ -264,7 +276,13 @@ function eligibilityAfterLoss(round: ProbeRound, members: KnownMembers): VoteEli
   const floor = longestOf(isInDoubt ? all : voters);
   const loss = lossAmong(voters, floor);
   if (loss !== null) return wait(loss);
-  const leaders = reaching(voters, floor).flatMap(({ id }) => (witnesses.has(id) ? [] : id));
+  // A server that a pending change adds can lead in place of the voters, if they know that change.
+  const isAdded = (it: PeerReport): boolean =>
+    it.hasDeclaredSize &&
+    isIntact(it) &&
+    [{ members }, it, ...intact].every((known) => known.members?.proposed.voters.has(it.id));
+  const candidates = reaching(voters, floor).length > 0 ? voters : all.filter(isAdded);
+  const leaders = reaching(candidates, floor).flatMap(({ id }) => (witnesses.has(id) ? [] : id));
   if (leaders.length === 0) {
     const ids = reaching(all, floor).map(({ id }) => id);
     if (ids.every((id) => witnesses.has(id))) return wait(onlyWitnessed(ids));
@@ -280,6 +298,22 @@ function eligibilityAfterLoss(round: ProbeRound, members: KnownMembers): VoteEli
     isCandidate,
     reason: catchingUp(own, leaders),
   };
+}
+
+/**
+ * Whether a quorum of these members can have stored a change, which its commit needs. A server
+ * without `declaredSize` may be Apache's, which reports no pending change.
+ */
+function mayHaveChanged(
+  { voters, verifier, version }: QuorumConfig,
+  intact: readonly PeerReport[],
+): boolean {
+  const unaware = intact.filter(
+    (it) => it.hasDeclaredSize && compareInt64(it.members!.proposed.version, version) <= 0,
+  );
+  return verifier.containsQuorum(
+    new Set([...voters].filter((id) => !unaware.some((it) => it.id === id))),
+  );
 }
 
 /** Returns why the longest history of all voters is not known to be the last copy; else null. */

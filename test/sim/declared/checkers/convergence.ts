@@ -1,5 +1,3 @@
-import type { ServerId } from '../../../../election/membership/server-id.ts';
-import { compareInt64 } from '../../../../protocol/int64.ts';
 import type { ReasonKind } from '../../../../server/replica/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { type Cluster, GRACE_MS, PATIENCE_MS } from '../cluster.ts';
@@ -74,29 +72,11 @@ function applyRemedy(cluster: Cluster): string | null {
   }
   const last = checkers.proposals.committed.at(-1) ?? cluster.inherited;
   if (last !== null && reasons.includes('okapi recover')) {
-    const keepers = ledger.holdersOf(last.zxid).filter(({ sid }) => voters.ids.includes(sid));
+    const isKept = ledger.holdersOf(last.zxid).some(({ sid }) => voters.ids.includes(sid));
     // No voter has the last write (docs/guarantees.md#lost-and-damaged-files).
-    if (keepers.length === 0) throw new HistoryLost('the voters wait for okapi recover');
-    // The lost volumes were a quorum before the change, and could have dropped it and gone on
-    // alone. That is more than the voters tolerate (docs/guarantees.md#failure-model).
-    if (keepers.every(({ sid }) => isOnlyProposed(cluster, sid))) {
-      throw new HistoryLost('only lost volumes knew that the last copy has a vote');
-    }
+    if (!isKept) throw new HistoryLost('the voters wait for okapi recover');
   }
   return null;
-}
-
-/** Whether running servers have stored the change that adds this voter, but none its commit. */
-function isOnlyProposed({ set, ledger }: Cluster, sid: ServerId): boolean {
-  const known = set.present
-    .filter((it) => !ledger.isForeign(it))
-    .flatMap(({ peer }) => (peer?.member?.membership.isKnown ? peer.member.membership : []));
-  const adding = known.find(
-    ({ committed, proposed }) => proposed.voters.has(sid) && !committed.voters.has(sid),
-  );
-  if (adding === undefined) return false;
-  const { version } = adding.proposed;
-  return known.every(({ committed }) => compareInt64(committed.version, version) < 0);
 }
 
 /** Whether a running server takes this one for a voter, or lacks the members that it may know. */

@@ -138,6 +138,8 @@ export class Cluster {
   }
 
   #replace(member: SimMember, volume: Volume): void {
+    // Before the first leader, only the first server can have data.
+    this.voters.hasLostOnlyVoter ||= `${member.sid}` === (`${this.voters.ids}` || '1');
     this.set.destroy(member);
     member.mount(volume);
     this.checkers.directories.forget(member);

@@ -1,7 +1,7 @@
 import type { ReasonKind } from '../../../../server/replica/role/joining/reason.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { type Cluster, GRACE_MS, PATIENCE_MS } from '../cluster.ts';
-import { HistoryLost } from './limits.ts';
+import { afterLosses, HistoryLost } from './limits.ts';
 
 /** Interval at which the operator reads what the servers wait for, in ms. */
 const LOOK_MS = 20_000;
@@ -74,7 +74,7 @@ function applyRemedy(cluster: Cluster): string | null {
   if (last !== null && reasons.includes('okapi recover')) {
     const isKept = ledger.holdersOf(last.zxid).some(({ sid }) => voters.ids.includes(sid));
     // No voter has the last write (docs/guarantees.md#lost-and-damaged-files).
-    if (!isKept) throw new HistoryLost('the voters wait for okapi recover');
+    if (!isKept) throw afterLosses(cluster, 'the voters wait for okapi recover');
   }
   return null;
 }

@@ -2,7 +2,7 @@ import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import type { Cluster } from '../cluster.ts';
-import { HistoryLost } from './limits.ts';
+import { afterLosses } from './limits.ts';
 
 /**
  * Checks WritesAreKept: a new leader has each committed transaction that a volume still has.
@@ -14,7 +14,8 @@ export function checkKeptWrites(cluster: Cluster, leader: SimMember): void {
   const lacking = firstLacking(cluster, leader);
   if (lacking === null) return;
   const holders = cluster.ledger.holdersOf(lacking);
-  if (cluster.ledger.hasLosses && holders.length === 0) throw new HistoryLost('no volume is left');
+  if (holders.length === 0 && cluster.ledger.lossCount > 0)
+    throw afterLosses(cluster, 'no volume is left');
   const names = holders.map(({ name }) => name);
   const what = `${leader.name} leads without ${zxidToString(lacking)}, which [${names}] have stored`;
   throw new Violation('WritesAreKept', what);

@@ -1,3 +1,4 @@
+import { Violation } from '../../checkers/violation.ts';
 import type { SimMember } from '../../ensemble/sim-member.ts';
 import type { Cluster } from '../cluster.ts';
 import { idsOf } from './voters.ts';
@@ -8,6 +9,15 @@ import { idsOf } from './voters.ts';
  */
 export class HistoryLost extends Error {
   override readonly name: string = 'HistoryLost';
+}
+
+/**
+ * Checks OneLossIsSurvived, and returns what ends a run that has lost data: that needs two lost
+ * volumes, or the one of a single voter, which tolerates no fault (docs/guarantees.md#failure-model).
+ */
+export function afterLosses({ ledger, voters }: Cluster, what: string): Error {
+  if (ledger.lossCount >= 2 || voters.hasLostOnlyVoter) return new HistoryLost(what);
+  return new Violation('OneLossIsSurvived', `${what}, after ${ledger.lossCount} lost volumes`);
 }
 
 /**
@@ -22,8 +32,8 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
   const members = ids.map((id) => ensemble.member(id));
   const areDeclared = reads.toldTo(ensemble.member(1), 0).some((size) => ids[size - 1] === size);
   if (!areDeclared || (voters.ids.length === 0 && inherited === null)) return;
-  if (ledger.hasLosses && !members.some((it) => ledger.hasData(it))) {
-    throw new HistoryLost('all declared volumes are lost');
+  if (ledger.lossCount > 0 && !members.some((it) => ledger.hasData(it))) {
+    throw afterLosses(cluster, 'all declared volumes are lost');
   }
   const namesVoters = ({ peer }: SimMember): boolean =>
     (peer?.member?.membership.earlierVoters.length ?? 0) > 0;
@@ -39,6 +49,7 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
  *
  * @throws HistoryLost
  */
-export function endAtForgottenEpoch({ ledger }: Cluster, epoch: number): void {
-  if (epoch <= ledger.forgottenEpoch) throw new HistoryLost('no volume remembers the last epoch');
+export function endAtForgottenEpoch(cluster: Cluster, epoch: number): void {
+  if (epoch > cluster.ledger.forgottenEpoch) return;
+  throw afterLosses(cluster, 'no volume remembers the last epoch');
 }

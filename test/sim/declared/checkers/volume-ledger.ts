@@ -29,8 +29,9 @@ export class VolumeLedger {
     this.#proposals = proposals;
   }
 
-  get hasLosses(): boolean {
-    return this.#lost.length > 0;
+  /** Number of volumes that were lost or rolled back. */
+  get lossCount(): number {
+    return this.#lost.length;
   }
 
   /** Records that a server has lost its volume, and has got another one. */

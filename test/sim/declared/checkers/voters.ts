@@ -23,6 +23,8 @@ export class Voters {
   ids: readonly number[] = [];
   /** The voters of the static ensemble, until a reconfig is committed; else empty. */
   staticIds: readonly number[] = [];
+  /** Whether a server has lost its volume while no other had a vote. */
+  hasLostOnlyVoter = false;
   readonly #cluster: Cluster;
   /** Whether a server with `declaredSize` has led. */
   #isBootstrapped = false;

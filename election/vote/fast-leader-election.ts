@@ -517,6 +517,7 @@ export class FastLeaderElection {
     const { leader, zxid, electionEpoch, peerEpoch } = vote;
     const learner = this.#learnerType === 'observer' ? 'OBSERVING' : 'FOLLOWING';
     const role = leader === this.#options.myId ? 'LEADING' : learner;
+    assert(role !== 'LEADING' || this.#options.isWitness !== true, 'a witness must not lead');
     const current: Vote = { leader, zxid, electionEpoch, peerEpoch };
     this.#state = {
       kind: 'settled',

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -122,9 +123,7 @@ export class VoteTracker {
     if (byRound < 0) return this.#onEarlierVote(from, vote);
     const isNewRound = this.enterRound(vote.electionEpoch);
     const isBetter = this.#isBetter(vote);
-    if (isBetter) {
-      this.#proposal = { leader: vote.leader, zxid: vote.zxid, peerEpoch: vote.peerEpoch };
-    }
+    if (isBetter) this.#propose(vote);
     this.#received.cast(from, vote);
     return isNewRound || isBetter;
   }
@@ -145,8 +144,15 @@ export class VoteTracker {
   #onEarlierVote(from: ServerId, vote: CastVote): boolean {
     const isWaiting = this.#proposal === null && this.#view.voters.has(this.#myId);
     if (!isWaiting || vote.leader !== from || !this.#isBetter(vote)) return false;
-    this.#proposal = { leader: vote.leader, zxid: vote.zxid, peerEpoch: vote.peerEpoch };
+    this.#propose(vote);
     return true;
+  }
+
+  #propose({ leader, zxid, peerEpoch }: Candidate): void {
+    const [before, next] = [this.#proposal, { leader, zxid, peerEpoch }];
+    assert(before === null || outranks(next, before), 'a vote must only improve within a round');
+    assert(leader !== this.#myId || this.#own !== null, 'only a candidate may vote for itself');
+    this.#proposal = next;
   }
 
   /**

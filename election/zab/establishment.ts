@@ -77,6 +77,7 @@ export class Establishment {
     if (phase.kind !== 'discovery') return false;
     if (voter !== null) phase.connecting.add(voter);
     if (!this.#options.verifier.containsQuorum(phase.connecting)) return false;
+    assert(this.#epoch === 0, 'a leader must have one epoch');
     this.#epoch = phase.highestAccepted + 1;
     this.#enter({ kind: 'writing the accepted epoch' });
     return true;

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { RecentMax } from '../../lib/recent-max.ts';
 import { encodeInt } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -147,6 +148,7 @@ export class Heartbeat {
     const hasAnswered = ({ answeredPing }: LearnerHandler): boolean =>
       answeredPing.sentMs >= sentMs;
     if (!this.#parts.learners.isQuorum(hasAnswered)) return;
+    assert(sentMs <= this.#stepAtMs, 'a lease must not begin after its PING was sent');
     this.#confirmedMs = sentMs;
     this.#unconfirmedSteps = 0;
   }

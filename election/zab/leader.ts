@@ -400,6 +400,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     const { zxid } = proposal;
     const change = this.#quorum.changeAt(zxid);
     const designated = change === null ? null : this.#designatedLeader(change);
+    assert(compareInt64(zxid, this.#lastCommitted) > 0, 'commits must be in zxid order');
     this.#pendingSyncs.onCommitting(zxid);
     this.#lastCommitted = zxid;
     // Sending can start the synchronization of another learner, which reads database and window.
@@ -569,6 +570,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   /** Starts broadcast, because a quorum has the history. */
   #establish(): void {
     const zxid = firstZxidOf(this.epoch);
+    assert(compareInt64(zxid, this.#lastCommitted) > 0, 'an epoch must begin after its history');
     this.#lastProposed = zxid;
     const { unfinished } = this.#options;
     if (unfinished) this.#quorum.complete(unfinished);

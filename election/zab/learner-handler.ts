@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
@@ -344,6 +345,7 @@ export class LearnerHandler {
   /** Sends the epoch, which is on the leader's disk. */
   inform(epoch: number, lineage: Lineage): void {
     this.#epoch = epoch;
+    assert(this.#state === 'identified', 'the epoch is sent once, to an admitted learner');
     this.#state = 'informed';
     const info = encodeLeaderInfo(formatLineage(lineage));
     this.send(encodePacket(PacketType.LEADERINFO, firstZxidOf(epoch), info));
@@ -351,6 +353,7 @@ export class LearnerHandler {
 
   /** Starts synchronization. The history follows in the queue. */
   synchronize(): void {
+    assert(this.#state === 'accepted', 'a learner must accept the epoch before its history');
     this.#state = 'synchronizing';
     if (this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
@@ -380,6 +383,7 @@ export class LearnerHandler {
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
   activate(capabilities: LeaderCapabilities): void {
+    assert(this.#state === 'synchronized', 'a learner must have the history before it serves');
     this.#state = 'active';
     this.queue.alive = null;
     this.send(

@@ -438,6 +438,8 @@ export class Learner {
     // If the epoch was accepted before, that may have been for another leader. The acknowledgement
     // is then no vote for this one, so that two leaders of an epoch cannot both get a quorum.
     const vote = this.#epoch > acceptedEpoch && !abstains ? historyEpoch : -1;
+    const isWritten = this.#state === 'writing the accepted epoch';
+    assert(vote === -1 || isWritten, 'an epoch must be on disk before it gets a vote');
     this.#enter('accepted');
     const capabilities = {
       truncatesExactly: true,

@@ -63,10 +63,15 @@ export class MachineNetwork {
     return ['ip', 'netns', 'exec', this.#namespaceOf(machine), program, ...args];
   }
 
-  /** Loses all packets from one machine to another, including those of existing connections. */
-  cut(from: string, to: string, kind: CutKind): void {
+  /**
+   * Loses all packets from one machine to another, including those of existing connections.
+   *
+   * @param port TCP port of the receiver, if only the packets to it are lost
+   */
+  cut(from: string, to: string, kind: CutKind, port?: number): void {
     this.heal(from, to);
-    const rule = ['from', this.addressOf(from), 'to', this.addressOf(to), kind];
+    const only = port === undefined ? [] : ['ipproto', 'tcp', 'dport', String(port)];
+    const rule = ['from', this.addressOf(from), 'to', this.addressOf(to), ...only, kind];
     ip('-n', this.#router, 'rule', 'add', ...rule);
     this.#cuts.set(`${from} ${to}`, rule);
   }

@@ -11,7 +11,7 @@ import { type Config, zooCfgOf } from '../../../support/test-server.ts';
 import type { MachineNetwork } from './machine-network.ts';
 
 /** Each member has its own machine, so that all can use the same ports. */
-const PORTS = { client: 2181, quorum: 2888, election: 3888 };
+export const PORTS = { client: 2181, quorum: 2888, election: 3888 };
 
 export type MemberOptions = {
   readonly network: MachineNetwork;

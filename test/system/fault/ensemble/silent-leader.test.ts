@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { skipWithoutOkapi } from '../../../support/okapi-server.ts';
 import { Ensemble } from './ensemble.ts';
 import { partitioned, paused } from './faults.ts';
 import { MachineNetwork } from './machine-network.ts';
+import { PORTS } from './member.ts';
 
 /** Timings of Apache ZooKeeper's zoo_sample.cfg. */
 const TICK_MS = 2000;
@@ -28,7 +28,7 @@ async function timeUntil(ensemble: Ensemble, isSo: () => boolean): Promise<numbe
   return Math.round(performance.now() - startMs);
 }
 
-test('a leader is replaced before syncLimit when it is frozen or cut off', {
+test('a leader is replaced before syncLimit when it is frozen, cut off or unreachable', {
   skip: skipWithoutOkapi(),
 }, async (t) => {
   const network = MachineNetwork.make(t, MACHINES);
@@ -39,8 +39,6 @@ test('a leader is replaced before syncLimit when it is frozen or cut off', {
     const { leader, others } = await ensemble.whenWhole();
     const fault =
       kind === 'frozen' ? paused(leader) : partitioned({ ensemble, network }, leader, 'blackhole');
-    // In the first tick, a new follower may not know the silence limit.
-    await delay(TICK_MS);
     await fault.begin();
     const ms = await timeUntil(ensemble, () => others.some(({ mode }) => mode === 'leader'));
     t.diagnostic(`${kind}: another leader after ${ms} ms`);
@@ -52,5 +50,25 @@ test('a leader is replaced before syncLimit when it is frozen or cut off', {
     }
     await fault.end();
   }
+
+  // Of equal histories, that of the highest id wins, so this leader would be elected again.
+  let { leader, others } = await ensemble.whenWhole();
+  while (leader.sid !== MACHINES.length) {
+    await leader.kill();
+    await timeUntil(
+      ensemble,
+      () =>
+        others.every(({ mode }) => mode !== null) && others.some(({ mode }) => mode === 'leader'),
+    );
+    await leader.start();
+    ({ leader, others } = await ensemble.whenWhole());
+  }
+  for (const { machine } of others) network.cut(machine, leader.machine, 'blackhole', PORTS.quorum);
+  const unreachableMs = await timeUntil(ensemble, () =>
+    others.some(({ mode }) => mode === 'leader'),
+  );
+  t.diagnostic(`quorum port unreachable: another leader after ${unreachableMs} ms`);
+  assert.ok(unreachableMs < syncLimitMs, `${unreachableMs} ms`);
+  for (const { machine } of others) network.heal(machine, leader.machine);
   await ensemble.whenWhole();
 });

@@ -88,7 +88,8 @@ export class LearnedMembers {
     const hasOtherRole =
       host.learnerType !== (this.#kind === 'observer' ? 'observer' : 'participant');
     if (keepsLeader && !hasOtherRole) return null;
-    if (designatedLeader !== null) host.designated(designatedLeader);
+    const next = keepsLeader ? leaderId : designatedLeader;
+    if (next !== null) host.designated(next);
     return keepsLeader
       ? 'this server has another role in the changed ensemble'
       : 'another server leads the changed ensemble';

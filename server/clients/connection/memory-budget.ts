@@ -31,7 +31,8 @@ export interface Holder {
   /** Size of its unsent output, and expected size of the replies that are not written yet. */
   readonly owedBytes: number;
   pauseFor(reason: number): void;
-  resumeFor(reason: number): void;
+  /** As in RequestInput: the connection's requests run in this call. */
+  resumeNow(reason: number): void;
   /** Closes the connection, which must call `release`. */
   disconnectStalled(reservedBytes: number): void;
 }
@@ -271,7 +272,7 @@ export class MemoryBudget {
       if (bytes >= refusedBytes && holder !== this.#overdraft?.holder) continue;
       if (this.#take(holder, bytes)) {
         this.#endWait(holder);
-        holder.resumeFor(PauseReason.BUDGET);
+        holder.resumeNow(PauseReason.BUDGET);
       } else refusedBytes = bytes;
     }
   };

@@ -212,7 +212,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     this.#input.pauseFor(reason);
   }
 
-  resumeFor(reason: number): void {
+  resumeNow(reason: number): void {
     this.#input.resumeNow(reason);
   }
 

@@ -23,7 +23,7 @@
 import { RecentMax } from '../../lib/recent-max.ts';
 
 /** Number of steps in which a learner hears nothing from the leader before it leaves it. */
-const STEPS_OF_LIMIT = 8;
+export const STEPS_OF_LIMIT = 8;
 /** Part of `syncLimit` after which a learner leaves a silent leader. */
 const PART_OF_SYNC_LIMIT = 1 / 6;
 /**

@@ -62,7 +62,7 @@ export type MemberParts = Omit<RoleParts, 'host' | 'startLimitMs'> & {
 };
 
 /** Time for which a candidate with a quorum waits for a better vote (Apache's finalizeWait). */
-const FINALIZE_WAIT_MS = 200;
+export const FINALIZE_WAIT_MS = 200;
 /** Delay between attempts to listen on the election port. */
 const BIND_RETRY_DELAY_MS = 1000;
 /**

@@ -251,8 +251,8 @@ export class ClientConnection
   /** As in Requester. */
   get origin(): RequestOrigin {
     const { session, ids } = this;
-    assert(session !== null, 'only connections with a session send requests');
     if (this.#origin?.ids === ids && this.#origin.session === session) return this.#origin;
+    assert(session !== null, 'only connections with a session send requests');
     this.#origin = { connection: this, session, sessionId: session.id, ids, owner: null };
     return this.#origin;
   }

@@ -555,7 +555,7 @@ export class ClientService implements ConnectionHost {
     const { authenticator, config, metrics, log } = this.#parts;
     if (connection.heardMs >= this.#leases.untilMs) this.#leases.check();
     if (!connection.isOpen) return;
-    assert(this.#state.kind === 'serving', 'requests must wait unread while the leader changes');
+    if (this.#state.kind !== 'serving') assert.fail('requests must wait for the next leader');
     const { admission, sessions, pipeline } = this.#state.service;
     if (end - start < 8) {
       connection.close(REFUSALS.malformedRequest, { error: 'it is shorter than its header' });
@@ -581,7 +581,7 @@ export class ClientService implements ConnectionHost {
     const { session } = connection;
     // Requests of a closing session are dropped without a reply (submitRequestNow).
     if (session === null || session.closing) return;
-    assert(session.connection === connection, 'a session must continue on one connection only');
+    if (session.connection !== connection) assert.fail('a session must have only one connection');
     sessions.touch(session, connection.heardMs);
     const operation = pipeline.operations.get(type);
     if (operation === undefined) {

@@ -452,12 +452,9 @@ export class RequestPipeline {
   ): void {
     const operation = this.#operationOf(request);
     assert(operation.kind === 'write', 'only writes are committed');
-    assert(txn.header.cxid === request.cxid, 'a transaction must answer its own request');
+    if (txn.header.cxid !== request.cxid) assert.fail('a transaction must answer its own request');
     const zxid = this.#lastZxid();
-    assert(
-      compareInt64(zxid, txn.header.zxid) >= 0,
-      'a reply must follow its apply and its events',
-    );
+    if (compareInt64(zxid, txn.header.zxid) < 0) assert.fail('a reply must follow its apply');
     if (result.err === ErrorCode.SESSIONMOVED) {
       // The client now uses its connection to another server (FinalRequestProcessor).
       connection.close('the session has moved to another server');

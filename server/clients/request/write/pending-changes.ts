@@ -220,7 +220,7 @@ export class PendingChanges {
 
   /** Called when the tree contains all transactions up to `zxid`. */
   applied(zxid: Int64): void {
-    assert(compareInt64(zxid, this.#applied) > 0, 'writes must be applied in zxid order');
+    if (compareInt64(zxid, this.#applied) <= 0) assert.fail('writes must be applied in zxid order');
     this.#applied = zxid;
     this.usage.applied(zxid);
     for (let op = this.#creates.first; op !== undefined; op = this.#creates.first) {

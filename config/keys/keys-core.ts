@@ -55,7 +55,8 @@ export const CORE_KEYS = [
     shared: 'critical',
   }),
   used('connectToLearnerMasterLimit', limit(integer(0)), {
-    meaning: 'timeout in ticks for a follower to connect to the leader; 0: initLimit',
+    meaning:
+      'longest time in ticks for a follower to connect to the leader; 0: initLimit. A silent Okapi leader is given up sooner',
   }),
   used('minSessionTimeout', integer(-1, { min: -1 }), {
     meaning: 'minimum session timeout in ms; -1: 2 ticks',

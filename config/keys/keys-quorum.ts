@@ -28,7 +28,7 @@ export const QUORUM_KEYS = [
   }),
   used('leader.maxTimeToWaitForEpoch', unlessNegative(integer(-1)), {
     meaning:
-      'time in ms after which a new leader without a quorum steps down if a voter is still LOOKING; -1: only initLimit applies',
+      'time in ms after which a new leader without a quorum steps down if a voter is still LOOKING; -1: initLimit, or less among Okapi members',
     field: 'ensemble.maxTimeToWaitForEpochMs',
     aliases: ['maxTimeToWaitForEpoch'],
   }),

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { ServerLine } from '../../../election/membership/server-line.ts';
@@ -16,12 +17,7 @@ import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
 import { dataElsewhere } from './joining/static-bootstrap.ts';
-import {
-  ABOUT_TO_BOOTSTRAP,
-  eligibilityOf,
-  ONE_WAY,
-  type VoteEligibility,
-} from './joining/vote-eligibility.ts';
+import { eligibilityOf, type VoteEligibility } from './joining/vote-eligibility.ts';
 import { VoterData, type VoterDataParts } from './joining/voter-data.ts';
 
 /** The member that joins. */
@@ -56,9 +52,9 @@ export type VoteLimits = Pick<
 
 /** Interval of rounds while nothing is to be done. Declared members read their size in each. */
 const IDLE_DELAY_MS = 5000;
-/** Longest interval of questions while the ensemble waits. */
+/** Longest interval of a declared member's questions while the ensemble waits. */
 const MAX_WAITING_DELAY_MS = 2000;
-/** The same for static members. Apache's server keeps some memory for each question. */
+/** Longest interval of a static member's questions. Apache's server keeps memory for each. */
 const MAX_STATIC_DELAY_MS = 10_000;
 /** Interval of questions to voters that may have data. */
 const VOTER_DELAY_MS = 1000;
@@ -69,6 +65,8 @@ const EXPLAIN_AFTER_MS = 2000;
 /** Time for which one reason must last before it is logged. */
 const WARN_AFTER_MS = { declared: 3000, static: 1000 } as const;
 
+/** Stands for the decision of a member that has served since its last one, and so is intact. */
+const SERVED = { kind: 'served', reason: ELECTING } as const;
 const FOLLOWERS_SYNCHRONIZE = reason('synchronizing', [], 'the leader synchronizes its followers');
 
 /**
@@ -88,9 +86,8 @@ export class Joining {
   #others: readonly PeerReport[] | null = null;
   /** See `ProbeRound.holders`. */
   readonly #holders = new Set<ServerId>();
-  /** The decision in force; null before the first, and after this server has served. */
-  #decided: VoteEligibility | null = null;
-  #hasServed = false;
+  /** The decision in force; null before the first one, and after damage was found. */
+  #decided: VoteEligibility | typeof SERVED | null = null;
   #hasAsked = false;
   #leaderlessSinceMs: number;
   #askedAtMs = Number.NEGATIVE_INFINITY;
@@ -102,10 +99,7 @@ export class Joining {
     this.conflicts = new Conflicts(parts);
     this.#rounds = new Rounds(parts.clock, () => this.#round());
     this.#voterData = parts.declared === null ? new VoterData(parts) : null;
-    this.#empty = new EmptyVoter({
-      own: () => this.#own,
-      acceptedEpoch: () => parts.epochs.accepted,
-    });
+    this.#empty = new EmptyVoter(() => this.#own, parts.epochs);
     this.#firstEpoch = parts.member.position.epoch;
     this.#leaderlessSinceMs = parts.clock.monotonicMs();
   }
@@ -128,7 +122,7 @@ export class Joining {
   get waitsFor(): string | null {
     const { reason: why } = this;
     const { declared } = this.#parts;
-    const own = why === ELECTING || why === SYNCHRONIZING ? null : why?.text;
+    const own = why?.isOrdinary ? null : why?.text;
     const texts = [why === null ? declared?.pendingChange : own, declared?.sizeProblem];
     return texts.filter((it) => it != null).join('; ') || null;
   }
@@ -155,9 +149,9 @@ export class Joining {
 
   /** How this server may take part in an election that begins now; null if it may not. */
   get limits(): VoteLimits | null {
-    const { serverId, election } = this.#parts;
+    const { serverId, member, election } = this.#parts;
     const decided = this.#needsReplies ? this.#decided : eligibilityOf(this.#facts);
-    if (decided === null) return this.#hasServed ? {} : null;
+    if (decided === null) return null;
     // A vote for this server can be from before it lost its disk, and name a history that it lacks.
     const isOther = ({ leader }: Candidate): boolean => leader !== serverId;
     if (decided.kind === 'catch up') {
@@ -170,7 +164,9 @@ export class Joining {
         follows: (it) => leaders.includes(it.leader) || votesFor(it),
       };
     }
-    if (decided.kind !== 'vote') return null;
+    if (decided.kind !== 'vote' && decided.kind !== 'served') return null;
+    assert(member.repair.damage === null, 'a damaged member votes only for the longest history');
+    if (decided.kind === 'served') return {};
     const voterData = this.#voterData;
     const { isCandidateByChange = false } = decided;
     if (voterData === null) return { votesFor: isOther, isCandidateByChange };
@@ -211,8 +207,7 @@ export class Joining {
   onServing(): void {
     this.#parts.membership.confirm();
     this.conflicts.rejection = null;
-    this.#decided = null;
-    this.#hasServed = true;
+    this.#decided = SERVED;
     if (this.#voterData !== null) this.#others = null;
     this.wake();
   }
@@ -220,7 +215,6 @@ export class Joining {
   /** Called when this server finds damage while it serves. No earlier decision holds any more. */
   onDamaged(): void {
     this.#decided = null;
-    this.#hasServed = false;
   }
 
   /** Called when a role has ended. */
@@ -234,7 +228,7 @@ export class Joining {
     this.#rounds.wake();
   }
 
-  /** An intact static member votes without them, and asks only to learn why it has no leader. */
+  /** An intact static member votes without replies, and asks only to learn why it has no leader. */
   get #needsReplies(): boolean {
     const { declared, member } = this.#parts;
     return (
@@ -318,7 +312,7 @@ export class Joining {
     return Math.min(Math.max(leaderlessMs / 8, leastMs), MAX_STATIC_DELAY_MS);
   }
 
-  /** A voter that follows, and the leader of the wanted members, cause no traffic. */
+  /** Whether this round asks the others. An ensemble with the wanted members asks nothing. */
   get #hasQuestions(): boolean {
     const { member, membership, serverId, declared, clock } = this.#parts;
     if (member.servedLeader !== null) return declared?.hasQuestions === true;
@@ -427,10 +421,9 @@ export class Joining {
 
   #apply(decided: VoteEligibility): void {
     const { member, membership, declared, log, clock } = this.#parts;
-    const isUnopposed = decided.reason === ABOUT_TO_BOOTSTRAP || decided.reason === ONE_WAY;
+    const isUnopposed = decided.kind === 'wait' && decided.isUnopposed === true;
     this.#unopposedSinceMs = isUnopposed ? (this.#unopposedSinceMs ?? clock.monotonicMs()) : null;
-    const before = this.#decided ? termsOf(this.#decided) : this.#hasServed && 'vote';
-    const isNew = !isDeepStrictEqual(termsOf(decided), before);
+    const isNew = !isDeepStrictEqual(termsOf(decided), this.#decided && termsOf(this.#decided));
     if (isNew) member.lookAgain();
     this.#decided = decided;
     if (declared === null) return;
@@ -455,10 +448,10 @@ export class Joining {
     if (waiting === null || waiting.isLogged) return waitedMs;
     if (waitedMs < WARN_AFTER_MS[declared === null ? 'static' : 'declared']) return waitedMs;
     waiting.isLogged = true;
-    const kind = this.reason?.kind;
+    const { kind, conflict } = this.reason ?? {};
     if (declared !== null) {
       log.warn({ size: declared.size, kind, reason: text }, 'waiting for the declared members');
-    } else if (!this.conflicts.hasLogged(waiting.text)) {
+    } else if (conflict === undefined || !this.conflicts.hasLogged(conflict)) {
       log.warn({ kind }, waiting.text);
     }
     return waitedMs;
@@ -466,7 +459,8 @@ export class Joining {
 }
 
 /** Returns the parts of a decision on which the limits of a vote depend. */
-function termsOf(decided: VoteEligibility): unknown {
+function termsOf(decided: VoteEligibility | typeof SERVED): unknown {
+  if (decided.kind === 'served') return 'vote';
   if (decided.kind === 'vote' && decided.isCandidateByChange) return 'lead';
   if (decided.kind !== 'catch up') return decided.kind;
   const { members, leaders, floor, isCandidate } = decided;

@@ -13,14 +13,7 @@ import { compareInt64 } from '../../../../protocol/int64.ts';
 import { epochOf, type Zxid } from '../../../../protocol/zxid.ts';
 import type { RoleParts } from '../role.ts';
 import type { KnownMembers } from './peer-report.ts';
-import {
-  conflictMessage,
-  conflictWith,
-  LOST_WRITES,
-  MOVE_DATA_REMEDY,
-  type Reason,
-  type ReasonKind,
-} from './reason.ts';
+import { type Conflict, conflictWith, type Reason } from './reason.ts';
 
 export type ConflictsParts = Pick<
   RoleParts,
@@ -30,16 +23,14 @@ export type ConflictsParts = Pick<
   readonly election: Pick<ElectionService, 'lineageOf' | 'obstacle'>;
 };
 
-const UNSAFE_LINES =
-  'the server lines of a server are so different that each list could elect a leader of its own: until they are equal, a server that was started with new lines elects one only with a quorum of both lists; make the lines equal, and add or remove one voter at a time';
 const OTHER_LINES =
   'a server has other server lines: make them equal on all servers, unless they are being changed on one after the other';
 
-const KINDS = {
-  'another ensemble': 'foreign-data',
-  'no data': 'foreign-data',
-  'lost writes': 'diverged',
-  recovery: 'fenced',
+const REJECTIONS = {
+  'another ensemble': 'foreign leader',
+  'no data': 'foreign leader',
+  'later epoch': 'earlier leader',
+  'lost writes': 'diverged leader',
 } as const;
 
 /**
@@ -51,8 +42,8 @@ export class Conflicts {
   /** What has last ended a role, unless this server has served since. */
   rejection: Reason | null = null;
   readonly #parts: ConflictsParts;
-  /** Last message about each server, which is not repeated at each attempt. */
-  readonly #said = new Map<ServerId | null, string>();
+  /** The conflict with each server that was logged last. It is not repeated at each attempt. */
+  readonly #logged = new Map<ServerId | null, Conflict>();
 
   constructor(parts: ConflictsParts) {
     this.#parts = parts;
@@ -73,13 +64,12 @@ export class Conflicts {
     const { obstacle } = this.#parts.election;
     if (obstacle === null) return null;
     const { server, kind } = obstacle;
-    if (kind === 'server lines') return conflictWith('server-lines', server, UNSAFE_LINES);
-    return conflictWith(KINDS[kind], server, conflictMessage(KINDS[kind]));
+    return conflictWith(kind === 'no data' ? 'another ensemble' : kind, server);
   }
 
-  /** Returns whether the text of a reason is in the log already. */
-  hasLogged(text: string): boolean {
-    return [UNSAFE_LINES, ...this.#said.values()].some((it) => text.startsWith(it));
+  /** Returns whether a conflict is in the log already. */
+  hasLogged(conflict: Conflict): boolean {
+    return conflict === 'server lines' || [...this.#logged.values()].includes(conflict);
   }
 
   /** Returns whether a server has reported a history that lacks a committed write of this one. */
@@ -91,7 +81,7 @@ export class Conflicts {
   /** Called when a voter has data that must not replace the data of this server. */
   onConflict(server: ServerId, conflict: LineageConflict): void {
     // If that server leads, `claimedEpoch` decides. If not, it receives the data of its leader.
-    if (conflict !== 'no data') this.#log(server, conflictMessage(KINDS[conflict]));
+    if (conflict !== 'no data') this.#log(server, conflict);
   }
 
   /** Logs that the server lines of a voter differ from the own ones, before this can cause harm. */
@@ -99,7 +89,7 @@ export class Conflicts {
     const { log, membership } = this.#parts;
     const voters = [...membership.committed.voters];
     const facts = { server, voters, votersOfServer: [...list.voters] };
-    if (isUnsafe) log.error(facts, UNSAFE_LINES);
+    if (isUnsafe) log.error(facts, conflictWith('server lines', null).text);
     else log.warn(facts, OTHER_LINES);
   }
 
@@ -108,14 +98,7 @@ export class Conflicts {
    * leader.
    */
   onRejected(leader: ServerId | null, { conflict, leaderEpoch, historyEpoch }: Rejection): void {
-    this.#reject(
-      conflict === 'lost writes' ? 'diverged' : 'foreign-data',
-      leader,
-      conflict === 'lost writes'
-        ? `cannot join the ensemble: ${LOST_WRITES}`
-        : `cannot join the ensemble: the data of this server is from another one${conflict === 'later epoch' ? ', which has had later epochs' : ''}: ${MOVE_DATA_REMEDY}`,
-      { epoch: leaderEpoch, historyEpoch },
-    );
+    this.#reject(leader, REJECTIONS[conflict], { epoch: leaderEpoch, historyEpoch });
   }
 
   /**
@@ -131,12 +114,7 @@ export class Conflicts {
     if (silent.length > 0) {
       // One of these servers may have data that was written a moment ago, which an Apache server
       // would discard.
-      this.#reject(
-        'empty-ensemble',
-        leader,
-        'cannot join the ensemble: it has no data, and would replace that of this server; start all servers, with Okapi, to give them the data of this one, or move its version-2 directory away and restart it to begin without data',
-        { silent },
-      );
+      this.#reject(leader, 'empty leader', { silent });
       return null;
     }
     if (epochs.current > epoch) return null;
@@ -171,11 +149,7 @@ export class Conflicts {
     if (current !== standalone || base === undefined) return false;
     if (this.#parts.election.lineageOf(voter)?.epochIds.bases !== undefined) return false;
     if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
-    this.#reject(
-      'diverged',
-      voter,
-      `cannot lead: a voter has continued while this server was standalone: ${MOVE_DATA_REMEDY}`,
-    );
+    this.#reject(voter, 'continued voter');
     return true;
   }
 
@@ -190,16 +164,16 @@ export class Conflicts {
     return lineage === undefined || lineageConflict(lineage, this.lineage) !== null;
   }
 
-  #reject(kind: ReasonKind, server: ServerId | null, message: string, facts: object = {}): void {
-    this.rejection = conflictWith(kind, server, message);
-    this.#log(server, message, facts);
+  #reject(server: ServerId | null, conflict: Conflict, facts: object = {}): void {
+    this.rejection = conflictWith(conflict, server);
+    this.#log(server, conflict, facts);
   }
 
-  #log(server: ServerId | null, message: string, facts: object = {}): void {
-    if (this.#said.get(server) === message) return;
-    this.#said.set(server, message);
+  #log(server: ServerId | null, conflict: Conflict, facts: object = {}): void {
+    if (this.#logged.get(server) === conflict) return;
+    this.#logged.set(server, conflict);
     const { log, config } = this.#parts;
     const { dataDir, dataLogDir } = config;
-    log.error({ server, ...facts, dataDir, dataLogDir }, message);
+    log.error({ server, ...facts, dataDir, dataLogDir }, conflictWith(conflict, null).text);
   }
 }

@@ -10,7 +10,6 @@ import {
 } from './peer-report.ts';
 import { type ProbeRound, silentOf, startRemedy } from './probe-round.ts';
 import {
-  conflictMessage,
   conflictWith,
   ELECTING,
   NEW_VOLUMES_REMEDY,
@@ -43,7 +42,7 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
   }
   const text = `there is no leader among ${namesOf(voters)}`;
   const cause = unrelated.length > 0 ? foreignData(own, unrelated) : obstacles[0];
-  if (cause !== undefined) return { ...cause, text: `${text}, and ${cause.text}` };
+  if (cause !== undefined) return reason(cause.kind, cause.servers, `${text}, and ${cause.text}`);
   const silent = silentOf(round, voters);
   const lost = damaged.length === 0 ? '' : `, ${namesOf(damaged)} lost data`;
   if (silent.length > 0) {
@@ -66,9 +65,7 @@ export function electionReason(round: ProbeRound, members: KnownMembers): Reason
 export function conflictReason(own: PeerReport, other: PeerReport): Reason | null {
   const conflict = conflictOf(own, other);
   if (conflict === null || conflict === 'no data') return null;
-  const byLineage = conflict === 'lost writes' ? 'diverged' : 'foreign-data';
-  const kind = isFencedOff(own.lineage!, other.lineage!) ? 'fenced' : byLineage;
-  return conflictWith(kind, other.id, conflictMessage(kind));
+  return conflictWith(isFencedOff(own.lineage!, other.lineage!) ? 'recovery' : conflict, other.id);
 }
 
 export function foreignData(server: PeerReport, others: readonly PeerReport[]): Reason {

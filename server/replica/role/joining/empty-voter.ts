@@ -2,6 +2,7 @@ import { isFencedOff, RECOVERY_EPOCH_STEP } from '../../../../election/membershi
 import type { ServerId } from '../../../../election/membership/server-id.ts';
 import type { Candidate } from '../../../../election/vote/vote.ts';
 import { epochOf } from '../../../../protocol/zxid.ts';
+import type { Epochs } from '../../store/epochs.ts';
 import { conflictOf, type PeerReport, type Position, votersOf } from './peer-report.ts';
 
 /**
@@ -14,16 +15,16 @@ import { conflictOf, type PeerReport, type Position, votersOf } from './peer-rep
  */
 export class EmptyVoter {
   readonly #own: () => PeerReport;
-  readonly #acceptedEpoch: () => number;
+  readonly #epochs: Pick<Epochs, 'accepted'>;
   /** The last reply of each server. What it has shown remains true while it is silent. */
   readonly #replies = new Map<ServerId, PeerReport>();
   /** The last candidate that `accepts` has declined; null if there is none. */
   #declined: Candidate | null = null;
   #isInDoubt = false;
 
-  constructor(ports: { readonly own: () => PeerReport; readonly acceptedEpoch: () => number }) {
-    this.#own = ports.own;
-    this.#acceptedEpoch = ports.acceptedEpoch;
+  constructor(own: () => PeerReport, epochs: Pick<Epochs, 'accepted'>) {
+    this.#own = own;
+    this.#epochs = epochs;
   }
 
   /** Whether this server may have acknowledged writes that it no longer has. */
@@ -67,7 +68,7 @@ export class EmptyVoter {
   #showsHistory({ peerEpoch, zxid }: Position, report: PeerReport | undefined): boolean {
     // This server has been in that epoch's election, and has stopped before its synchronization.
     const isUnused = zxid.lo === 0 || epochOf(zxid) < peerEpoch.lo;
-    if (isUnused && peerEpoch.lo === this.#acceptedEpoch()) return false;
+    if (isUnused && peerEpoch.lo === this.#epochs.accepted) return false;
     return isOfEnsemble(peerEpoch.lo) && (report === undefined || this.#isNamedBy(report));
   }
 

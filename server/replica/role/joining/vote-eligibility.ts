@@ -22,8 +22,10 @@ import { rivalOf } from './split-brain.ts';
 import { dataElsewhere, firstVoteDelay } from './static-bootstrap.ts';
 
 /** How a member takes part in its ensemble, and why it does not serve until it has a leader. */
-export type VoteEligibility = { readonly reason: Reason } & (
-  | { readonly kind: 'wait' }
+export type VoteEligibility = {
+  readonly reason: Reason;
+} /** `isUnopposed` is set if no reply speaks against a bootstrap by this server. */ & (
+  | { readonly kind: 'wait'; readonly isUnopposed?: boolean }
   /** It stores the members of a new ensemble, or of its static one, and then has a vote. */
   | { readonly kind: 'bootstrap'; readonly members: QuorumConfig }
   /** It takes part like any member. `latest` is the last configuration that a server knows. */
@@ -52,17 +54,9 @@ const NOTHING: Position = { peerEpoch: INT64_ZERO, zxid: INT64_ZERO };
 const EMPTY_VOTER =
   'this server is empty, but its ensemble has a history, so it has no vote until it has caught up';
 
-export const STORING_MEMBERS: Reason = reason('bootstrap', [], 'the members are not on disk yet');
-export const ABOUT_TO_BOOTSTRAP: Reason = reason(
-  'bootstrap',
-  [],
-  'this server is about to bootstrap the ensemble',
-);
-export const ONE_WAY: Reason = reason(
-  'one-way-network',
-  [],
-  'a server asks this one, and cannot be asked; check DNS and the network',
-);
+const STORING_MEMBERS = reason('bootstrap', [], 'the members are not on disk yet');
+const ABOUT_TO_BOOTSTRAP = 'this server is about to bootstrap the ensemble';
+const ONE_WAY = 'a server asks this one, and cannot be asked; check DNS and the network';
 
 /**
  * Decides whether a member bootstraps, votes, catches up or waits. A member that serves continues
@@ -78,13 +72,19 @@ export function eligibilityOf(round: ProbeRound): VoteEligibility {
     kind !== 'bootstrap' || (own.hasDeclaredSize && own.damage === null),
     'no bootstrap after damage',
   );
+  if (kind === 'vote' && decided.isCandidate && round.bootstrap !== null) {
+    const elsewhere = dataElsewhere(round.bootstrap, own.position, own.lineage);
+    assert(elsewhere === null, 'an empty server must not lead beside a voter with data');
+  }
   if (kind === 'catch up') {
     const { floor, isCandidate, leaders } = decided;
+    const lacks = round.others.some((it) => leaders.includes(it.id) && conflictOf(own, it));
+    assert(floor !== null || !lacks, 'a member must not follow a leader that lacks its commits');
     assert(leaders.length > 0, 'a member must have a server to catch up from');
     assert(floor === null || own.damage?.needsQuorum !== true, 'unreadable data casts no vote');
     assert(
       !isCandidate || (floor !== null && leaders.includes(own.id)),
-      'only the longest may stand',
+      'only the member with the longest history may be a candidate',
     );
   }
   if (own.damage === null) {
@@ -98,7 +98,8 @@ export function eligibilityOf(round: ProbeRound): VoteEligibility {
 }
 
 function withNote(decided: VoteEligibility, note: string): VoteEligibility {
-  return { ...decided, reason: { ...decided.reason, text: `${decided.reason.text} (${note})` } };
+  const text = `${decided.reason.text} (${note})`;
+  return { ...decided, reason: { ...decided.reason, text, isOrdinary: false } };
 }
 
 /**
@@ -246,8 +247,12 @@ function firstMembersOf(round: ProbeRound): VoteEligibility {
     return waitFor('bootstrap', [first], text);
   }
   // Surplus servers with data can still run, and the first questions of a new pod can be lost.
-  if (others.length === 0 && round.sinceAskedMs < 2 * BOOTSTRAP_DELAY_MS) return wait(ONE_WAY);
-  if (round.unopposedMs < BOOTSTRAP_DELAY_MS) return wait(ABOUT_TO_BOOTSTRAP);
+  if (others.length === 0 && round.sinceAskedMs < 2 * BOOTSTRAP_DELAY_MS) {
+    return { kind: 'wait', reason: reason('one-way-network', [], ONE_WAY), isUnopposed: true };
+  }
+  if (round.unopposedMs < BOOTSTRAP_DELAY_MS) {
+    return { kind: 'wait', reason: reason('bootstrap', [], ABOUT_TO_BOOTSTRAP), isUnopposed: true };
+  }
   return { kind: 'bootstrap', members, reason: STORING_MEMBERS };
 }
 

@@ -155,7 +155,7 @@ export class DamagedMembers {
     );
     if (2 * intact.length > voters.length) return;
     const { atMs, hasLeader } = this.#cases.get(member)!;
-    const haveAllRun = voters.every((it) => (this.#ranAtMs.get(it) ?? 0) >= atMs);
+    const haveAllRun = voters.every((it) => (this.#ranAtMs.get(it) ?? 0) > atMs);
     // After a snapshot from a leader, an unreadable member has data that loads.
     if (haveAllRun && (loss === 'incomplete' || hasLeader)) return;
     const what = `${member.name} is ${loss}, and supports epoch ${epoch} of ${leaderId}`;

@@ -46,10 +46,16 @@ for (const firstSize of [3, 1]) {
       t.after(() => ensemble.remove());
       const sizeFile = `${makeFolder('size')}/size`;
       const declared: StartOptions = { ...OKAPI, config: { declaredSize: sizeFile } };
+      // Apache's server must accept the file that marks a separate volume of the log.
+      const logs = firstSize === 1 ? makeFolder('logs') : null;
+      const start = (sid: number, options: StartOptions) => {
+        const config = { ...options.config, ...(logs && { dataLogDir: `${logs}/${sid}` }) };
+        return ensemble.start(sid, { ...options, config });
+      };
       const grow = async (size: number): Promise<void> => {
         await writeFile(sizeFile, `${size}\n`);
         const added = [...ensemble.members.keys()].slice(ensemble.running.length, size);
-        await Promise.all(added.map((sid) => ensemble.start(sid, declared)));
+        await Promise.all(added.map((sid) => start(sid, declared)));
         await untilAllVote(ensemble);
       };
       await grow(firstSize);
@@ -64,7 +70,7 @@ for (const firstSize of [3, 1]) {
         for (const sid of order === 'first' ? [leader, ...followers] : [...followers, leader]) {
           await ensemble.member(sid).end('SIGTERM');
           await writer.untilWritten(10);
-          await ensemble.start(sid, next);
+          await start(sid, next);
         }
       }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { type EpochIds, isAcrossRecovery, withEpochId } from '../membership/lineage.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
@@ -60,6 +61,10 @@ export class LeaderStart {
   /** Epoch of this leader; 0 until it is determined. */
   get epoch(): number {
     return this.#votes.epoch;
+  }
+
+  get #isEpochStored(): boolean {
+    return this.phase !== 'discovery' && this.phase !== 'writing the accepted epoch';
   }
 
   /** Ids of the epochs in this leader's history, including its own. */
@@ -170,8 +175,7 @@ export class LeaderStart {
     const votes = this.#votes;
     votes.accepted(learnerInfo.acceptedEpoch);
     if (votes.connected(voter)) this.#writeAcceptedEpoch();
-    const isKnown = votes.phase !== 'discovery' && votes.phase !== 'writing the accepted epoch';
-    if (isKnown) this.#inform(learner);
+    if (this.#isEpochStored) this.#inform(learner);
   }
 
   /**
@@ -245,6 +249,7 @@ export class LeaderStart {
   }
 
   #inform(learner: LearnerHandler): void {
+    assert(this.#isEpochStored, 'an epoch must be on disk before it is sent');
     const hasZnodes = this.#parts.effects.hasZnodes();
     learner.inform(this.epoch, { hasZnodes, epochIds: this.epochIds });
   }

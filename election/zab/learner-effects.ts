@@ -24,9 +24,9 @@ export type LearnerOptions = {
   readonly isLogging: boolean;
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
   readonly servesObservers?: boolean;
-  /** As in LearnerCapabilities. Absent if not. */
+  /** Whether clients with pending requests have stayed connected. Absent if not. */
   readonly retainsClients?: boolean;
-  /** As in LearnerCapabilities. Default `NO_KEEPER`. */
+  /** This server's support of ClickHouse Keeper's requests. Default `NO_KEEPER`. */
   readonly keeper?: KeeperCapabilities | undefined;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;

@@ -223,6 +223,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
         replica.receive(zxid, txn);
       },
       commit: (zxid, designatedLeader) => {
+        if (!this.#learner.isServing && !this.#isOver)
+          assert.fail('nothing may be applied before UPTODATE');
         replica.live.commit(zxid, this);
         this.#observers?.onCommitted(designatedLeader);
       },
@@ -281,6 +283,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #serve(): void {
     const { replica, serviceParts, host, metrics, clock, ensemble, clients } = this.#parts;
     const { epoch } = this.#learner;
+    assert(this.#parts.epochs.current === epoch, 'a learner must store its epoch before it serves');
     const syncTime =
       this.#kind === 'follower' ? metrics.follower_sync_time : metrics.observer_sync_time;
     syncTime.add(Math.round(clock.monotonicMs() - this.#connection.connectedMs));

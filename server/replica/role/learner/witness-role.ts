@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { ServerId } from '../../../../election/membership/server-id.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
@@ -124,7 +125,11 @@ export class WitnessRole implements Role {
   }
 
   #serve(): void {
-    const { serviceParts, host } = this.#parts;
+    const { serviceParts, host, epochs } = this.#parts;
+    assert(
+      epochs.current === this.learner.epoch,
+      'a witness must store its epoch before it serves',
+    );
     // Okapi's leaders send only a configuration that is committed when UPTODATE follows.
     this.#endFor(this.#members.onUpToDate({ hi: this.learner.epoch, lo: -1 }));
     if (!this.#isOver) {

@@ -101,7 +101,7 @@ export class Learner {
   readonly #effects: LearnerEffects;
   readonly #history: ReceivedHistory;
   #state: State = 'identifying';
-  /** As in WANTS. */
+  /** Always `WANTS[#state]`. It is stored because it is read for each packet. */
   #wants: LearnerWants = WANTS.identifying;
   #epoch = 0;
   #leaderCapabilities: LeaderCapabilities = decodeLeaderCapabilities(null);
@@ -165,7 +165,7 @@ export class Learner {
     return this.#leaderCapabilities;
   }
 
-  /** As `LeaderLineage.hasCommittedWrites`; valid once the synchronization has begun. */
+  /** Whether the leader is known to have this server's committed writes; valid during a sync. */
   get leaderHasCommittedWrites(): boolean {
     return this.#lineage.hasCommittedWrites;
   }
@@ -189,7 +189,7 @@ export class Learner {
     return this.#hasLeftSilentLeader;
   }
 
-  /** As in LeaderSilence. */
+  /** Time for which nothing was received from the leader, in ms. */
   get silentMs(): number {
     return this.#silence.silentMs;
   }

@@ -72,38 +72,52 @@ export function encodeEmptyPackets(type: PacketType, zxids: readonly Zxid[]): Bu
 }
 
 /**
- * What a follower whose memory is low adds to its replies to PING. deviates: Apache's servers send
- * no authinfo there, and do not look at it.
+ * What a learner says about itself in each reply to a PING. deviates: it is in the authinfo, which
+ * Apache's servers neither send there nor look at.
  */
-const LOW_MEMORY: Id = { scheme: 'okapi', id: 'low memory' };
-/** Scheme of the entry whose id is how long a learner has lately waited for its disk, in ms. */
+export type LearnerReport = {
+  readonly isMemoryLow: boolean;
+  /** Okapi 0.5.0 reports neither this flag nor the next one. */
+  readonly isDiskLow: boolean;
+  /** Whether it would decline a hand-over, for instance because it is drained. */
+  readonly cannotLead: boolean;
+  /** How long it has lately waited for its disk, in ms; null if it does not report that. */
+  readonly diskWaitMs: number | null;
+};
+
+/** Scheme of the entries for the flags that are set, and the id of each flag. */
+const FLAG = 'okapi';
+const FLAG_IDS = { isMemoryLow: 'low memory', isDiskLow: 'low disk', cannotLead: 'cannot lead' };
+/** Scheme of the entry whose id is `diskWaitMs`. */
 const DISK_WAIT = 'okapi-disk';
 
+/** Returns whether a server has reported too little memory or disk space for more data. */
+export function isShort(report: LearnerReport | null): boolean {
+  return report !== null && (report.isMemoryLow || report.isDiskLow);
+}
+
 /** Encodes the reply to a PING. @param touched as `encodeTouched` returns it */
-export function encodePingReply(
-  zxid: Zxid,
-  touched: Buffer,
-  options: { readonly isMemoryLow: boolean; readonly diskWaitMs: number | null },
-): Buffer {
-  const { isMemoryLow, diskWaitMs } = options;
-  const authinfo = isMemoryLow ? [LOW_MEMORY] : [];
+export function encodePingReply(zxid: Zxid, touched: Buffer, report: LearnerReport): Buffer {
+  const { diskWaitMs } = report;
+  const authinfo: Id[] = Object.entries(FLAG_IDS)
+    .filter(([flag]) => report[flag as keyof typeof FLAG_IDS])
+    .map(([, id]) => ({ scheme: FLAG, id }));
   if (diskWaitMs !== null) authinfo.push({ scheme: DISK_WAIT, id: `${Math.round(diskWaitMs)}` });
   if (authinfo.length === 0) return encodePacket(PacketType.PING, zxid, touched);
   return encodeQuorumPacket({ type: PacketType.PING, zxid, data: touched, authinfo });
 }
 
-/** Returns the wait for the disk in a reply to a PING, in ms; null if it reports none. */
-export function reportedDiskWaitMs({ authinfo }: QuorumPacket): number | null {
-  const text = authinfo?.find(({ scheme }) => scheme === DISK_WAIT)?.id ?? '';
-  return /^\d{1,15}$/.test(text) ? Number(text) : null;
-}
-
-/** Whether a reply to a PING reports low memory. */
-export function reportsLowMemory({ authinfo }: QuorumPacket): boolean {
-  return (
-    authinfo?.some(({ scheme, id }) => scheme === LOW_MEMORY.scheme && id === LOW_MEMORY.id) ===
-    true
-  );
+/** Returns the report in a reply to a PING. Unknown and invalid entries are ignored. */
+export function decodeLearnerReport({ authinfo }: QuorumPacket): LearnerReport {
+  const has = (id: string): boolean =>
+    authinfo?.some((it) => it.scheme === FLAG && it.id === id) === true;
+  const wait = authinfo?.find(({ scheme }) => scheme === DISK_WAIT)?.id ?? '';
+  return {
+    isMemoryLow: has(FLAG_IDS.isMemoryLow),
+    isDiskLow: has(FLAG_IDS.isDiskLow),
+    cannotLead: has(FLAG_IDS.cannotLead),
+    diskWaitMs: /^\d{1,15}$/.test(wait) ? Number(wait) : null,
+  };
 }
 
 /** Returns the data of an encoded packet that has data and no authinfo, as a view. */

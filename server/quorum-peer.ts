@@ -418,6 +418,7 @@ export class QuorumPeer {
       serverId: toServerId(serverId),
       replica: this.replica,
       progress: this.progress,
+      memory: this.memory,
       epochs,
       secrets: this.secrets,
       repair,

@@ -157,7 +157,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} is low on memory: clients cannot add data'
+          summary: '{{ $labels.instance }} is low on memory: its clients cannot add data'
           description: >-
             Delete unused znodes, or raise the container memory limit or the heap limit
             (NODE_OPTIONS=--max-old-space-size).

@@ -1,16 +1,27 @@
 import { INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { decodeInt, encodeLong } from '../../protocol/quorum-bodies.ts';
-import { encodePacket } from '../../protocol/quorum-packet.ts';
+import { encodePacket, isShort, type LearnerReport } from '../../protocol/quorum-packet.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
 import { type ServerId, serverIdToInt64 } from '../membership/server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import type { HandOverRefusal } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
 
+/** The replies to the first HANDOVER. Okapi 0.5.0 takes each one but `unable` for a candidate. */
+const FITNESS = { unable: 0, roomUnknown: 1, short: 2, hasRoom: 3 } as const;
+
+/** Returns the reply of a server with this report to the first HANDOVER. */
+export function fitnessOf(report: LearnerReport): number {
+  if (report.cannotLead) return FITNESS.unable;
+  return isShort(report) ? FITNESS.short : FITNESS.hasRoom;
+}
+
 export type HandOverParts = {
   readonly sid: ServerId;
   readonly learners: ConnectedLearners;
+  /** Returns what this server would report as a follower. */
+  readonly report: () => LearnerReport;
   /** Returns the quorum rule in force. */
   readonly verifier: () => QuorumVerifier;
   /** Returns whether this server leads, and neither the leader nor the members are changing. */
@@ -29,7 +40,7 @@ export type HandOverParts = {
  * 1. The leader asks all learners to let the requests of their clients wait. A reply follows the
  *    last request, because packets keep their order.
  * 2. When nothing is pending any more, it tells all of them the next leader: a voter that has
- *    everything on disk.
+ *    everything on disk. It is short of disk space or memory only if no server with room can lead.
  * 3. The learners leave, and then this leader ends. The next one starts like an elected leader.
  *
  * Nothing depends on this for safety: the next leader needs the same quorums as any other.
@@ -39,8 +50,8 @@ export class HandOver {
   /** Server that was chosen by the operator; null for any. */
   #wanted: ServerId | null = null;
   #isPreparing = false;
-  /** Learners that take part, and whether each could lead; null until it has replied. */
-  readonly #answers = new Map<LearnerHandler, boolean | null>();
+  /** Learners that take part, with the `FITNESS` of each; null until it has replied. */
+  readonly #answers = new Map<LearnerHandler, number | null>();
   #isOver = false;
 
   constructor(parts: HandOverParts) {
@@ -108,9 +119,13 @@ export class HandOver {
     }
   }
 
-  /** Handles the reply of a learner whose clients wait: 1 if it could lead, else 0. */
+  /** Handles the reply of a learner whose clients wait. */
   onAnswer(learner: LearnerHandler, data: Buffer | null): void {
-    if (this.#answers.get(learner) === null) this.#answers.set(learner, decodeInt(data) !== 0);
+    if (this.#answers.get(learner) !== null) return;
+    const fitness = decodeInt(data);
+    // Okapi 0.5.0 reports low memory only with its replies to PING.
+    const isKnownShort = fitness === FITNESS.roomUnknown && isShort(learner.report);
+    this.#answers.set(learner, isKnownShort ? FITNESS.short : fitness);
   }
 
   /**
@@ -119,14 +134,22 @@ export class HandOver {
   proceed(): void {
     if (!this.#isPreparing) return;
     this.#ask();
-    const answers = [...this.#answers];
-    if (answers.some(([, canLead]) => canLead === null)) return;
-    const candidates = answers.filter(([it, canLead]) => canLead === true && this.#mayLead(it));
-    if (candidates.length === 0) {
-      this.cancel('NO_CANDIDATE');
+    if ([...this.#answers.values()].includes(null)) return;
+    const having = (fitness: number): LearnerHandler[] =>
+      [...this.#answers.keys()].filter(
+        (it) => this.#answers.get(it) === fitness && this.#mayLead(it),
+      );
+    const isWanted = ({ sid }: LearnerHandler): boolean => (this.#wanted ?? sid) === sid;
+    const [withRoom, unknown] = [having(FITNESS.hasRoom), having(FITNESS.roomUnknown)];
+    const short = having(FITNESS.short);
+    const isRoomLeft =
+      withRoom.length + unknown.length > 0 || fitnessOf(this.#parts.report()) === FITNESS.hasRoom;
+    const candidates = [withRoom, unknown, isRoomLeft ? [] : short].find((it) => it.some(isWanted));
+    if (candidates === undefined) {
+      this.cancel(short.some(isWanted) ? 'NO_ROOM' : 'NO_CANDIDATE');
       return;
     }
-    const next = candidates.find(([learner]) => learner.hasAcknowledgedAll)?.[0].sid ?? null;
+    const next = candidates.find((it) => isWanted(it) && it.hasAcknowledgedAll)?.sid ?? null;
     if (next !== null && this.#parts.isQuiet()) this.#complete(next);
   }
 
@@ -150,8 +173,7 @@ export class HandOver {
   #mayLead(learner: LearnerHandler): boolean {
     const { learners, verifier } = this.#parts;
     const voter = learners.voterOf(learner);
-    if (voter === null || verifier().weightOf(voter) <= 0) return false;
-    return this.#wanted === null || this.#wanted === voter;
+    return voter !== null && verifier().weightOf(voter) > 0;
   }
 
   #complete(next: ServerId): void {

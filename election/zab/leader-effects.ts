@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import type { LearnerReport } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds } from '../membership/lineage.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
@@ -116,6 +117,8 @@ export const HAND_OVER_REFUSALS = {
   CHANGING: 'the leader or the members are changing already',
   ALREADY_LEADER: 'this server leads already',
   NO_CANDIDATE: 'no other voter can lead',
+  NO_ROOM:
+    'the next leader would be short of disk space or memory, and another voter is not; okapi status shows the cause',
   NOT_A_FOLLOWER: 'that server is not a voter that follows this leader',
   /** Only an election can replace this leader, and it decides who is next. */
   UNSUPPORTED: 'some voters are not Okapi servers',
@@ -136,6 +139,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
    * Returns whether this server has ever had a znode besides those that every database contains.
    */
   hasZnodes(): boolean;
+  /** Returns what this server would report as a follower. */
+  report(): LearnerReport;
   /** Searches the log on disk for `zxid`. The driver replies with `onLogExamined`. */
   examineLog(learner: LearnerHandler, zxid: Zxid): void;
   /**

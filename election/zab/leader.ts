@@ -5,7 +5,7 @@ import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
-import { encodePacket } from '../../protocol/quorum-packet.ts';
+import { encodePacket, isShort } from '../../protocol/quorum-packet.ts';
 import { firstZxidOf, isBeyondEpoch, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
@@ -104,6 +104,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       sid,
       learners: this.#learners,
       verifier: () => this.#quorum.verifier,
+      report: () => this.#effects.report(),
       isStable: () => this.isEstablished && !this.isLeaving && !this.#quorum.isChanging,
       isQuiet: () => this.outstandingCount + this.pendingSyncCount === 0 && this.#effects.isIdle(),
       handedOver: (next) => {
@@ -380,14 +381,17 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   /**
    * Returns the leader of a new ensemble: this server if it remains, or else the follower that has
-   * acknowledged most proposals. If there is none, this server must lead again, at its new address.
+   * acknowledged most proposals. One with room comes first, if it has acknowledged the change at
+   * `zxid`. If there is no follower, this server must lead again, at its new address.
    */
-  #designatedLeader({ verifier, keepsLeader }: EnsembleChange): ServerId {
+  #designatedLeader({ verifier, keepsLeader }: EnsembleChange, zxid: Zxid): ServerId {
     const { sid } = this.#options;
     if (keepsLeader) return sid;
     const mayLead = (id: ServerId): boolean => id !== sid && verifier.weightOf(id) > 0;
     const candidates = [...this.#learners.synchronizedFollowers()].filter(mayLead);
-    return this.#broadcast.mostAdvanced(candidates) ?? sid;
+    const fit = this.#learners.votersThat((it) => !isShort(it.report) && it.hasAcknowledged(zxid));
+    const best = candidates.filter((id) => fit.has(id));
+    return this.#broadcast.mostAdvanced(best.length > 0 ? best : candidates) ?? sid;
   }
 
   /** Called when `LeaderEffects.apply` is ready for the next proposal. */
@@ -399,7 +403,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   #commit(proposal: P): void {
     const { zxid } = proposal;
     const change = this.#quorum.changeAt(zxid);
-    const designated = change === null ? null : this.#designatedLeader(change);
+    const designated = change === null ? null : this.#designatedLeader(change, zxid);
     assert(compareInt64(zxid, this.#lastCommitted) > 0, 'commits must be in zxid order');
     this.#pendingSyncs.onCommitting(zxid);
     this.#lastCommitted = zxid;

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { KeeperCapabilities } from '../../protocol/keeper.ts';
 import type { TouchedSession } from '../../protocol/quorum-bodies.ts';
+import type { LearnerReport } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds, Lineage, LineageConflict } from '../membership/lineage.ts';
 import type { ServerId } from '../membership/server-id.ts';
@@ -50,13 +51,9 @@ export type Rejection = {
 };
 
 /** What a learner tells its leader in the reply to each PING. */
-export type PingReport = {
+export type PingReport = LearnerReport & {
   /** The sessions of this server's clients that were active since the last report. */
   readonly touched: readonly TouchedSession[];
-  /** Whether this server has too little memory for more data. */
-  readonly isMemoryLow: boolean;
-  /** How long this server has lately waited for its disk, in ms; null to report nothing. */
-  readonly diskWaitMs: number | null;
 };
 
 /**

@@ -23,9 +23,9 @@ import {
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
 import {
+  decodeLearnerReport,
   encodePacket,
-  reportedDiskWaitMs,
-  reportsLowMemory,
+  type LearnerReport,
 } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
@@ -145,8 +145,7 @@ export class LearnerHandler {
   /** Unanswered PINGs. The learner answers them in order. */
   readonly #pings: SentPing[] = [];
   #answeredPing: SentPing = { round: 0, sentMs: Number.NEGATIVE_INFINITY };
-  #isMemoryLow = false;
-  #diskWaitMs: number | null = null;
+  #report: LearnerReport | null = null;
 
   constructor(master: LearnerMaster) {
     this.#master = master;
@@ -239,19 +238,14 @@ export class LearnerHandler {
     return this.#answeredPing;
   }
 
-  /** How long the learner has lately waited for its disk, in ms; null if it does not report it. */
-  get diskWaitMs(): number | null {
-    return this.#diskWaitMs;
+  /** What the learner has said about itself with that answer; null before the first one. */
+  get report(): LearnerReport | null {
+    return this.#report;
   }
 
   /** Zxid of the last proposal that the learner has acknowledged; −1 if there was none. */
   get lastAcknowledged(): Zxid {
     return this.#acks.acknowledged;
-  }
-
-  /** Whether the learner has too little memory for more data, as last reported by it. */
-  get isMemoryLow(): boolean {
-    return this.#isMemoryLow;
   }
 
   /**
@@ -531,11 +525,10 @@ export class LearnerHandler {
         break;
       case PacketType.PING:
         this.#unansweredHalfTicks = 0;
-        this.#isMemoryLow = reportsLowMemory(packet);
-        this.#diskWaitMs = reportedDiskWaitMs(packet);
+        this.#report = decodeLearnerReport(packet);
+        this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
         // The sessions in the data count as active before the answer confirms the leader.
         this.#passOn(packet);
-        this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
         if (!this.isObserver) this.#master.onPingAnswered(this);
         break;
       case PacketType.PROGRESS:

@@ -56,6 +56,8 @@ const LOOK_MS = 1000;
 const AGAIN_MS = 10_000;
 /** Minimum number of logged bytes between two checks, however close the limit is. */
 const MIN_LOOK_BYTES = 64 << 10;
+/** Free bytes that are enough to begin an epoch: its files, and the first block of a new log. */
+const FULL_BYTES = 1 << 20;
 
 /** Returns the default limit for a disk of this size: 128 MiB, but at most 5% of the disk. */
 export function defaultLowWaterBytes(totalBytes: number): number {
@@ -88,6 +90,11 @@ export class DiskSpaceMonitor {
   /** Whether space on one of the disks is so low that no data should be added. */
   get isLow(): boolean {
     return this.#lowDirs.size > 0;
+  }
+
+  /** Whether one of the disks may have no space even for a small file. */
+  get isFull(): boolean {
+    return this.#levels.some(({ freeBytes }) => freeBytes < FULL_BYTES);
   }
 
   /** The disk that is closest to its limit, as of the last check; null before the first one. */
@@ -174,7 +181,7 @@ export class DiskSpaceMonitor {
     if (!wasLow) {
       log.error(
         tightest,
-        'the disk is almost full: clients cannot add data (they get SYSTEMERROR) until enough space is free; reads, deletes and sessions continue; free disk space or enlarge the volume',
+        'the disk is almost full: unless other members have room, clients cannot add data (they get SYSTEMERROR) until enough space is free; reads, deletes and sessions continue; free disk space or enlarge the volume',
       );
     } else if (nowMs - this.#lowLoggedMs < AGAIN_MS) {
       return;

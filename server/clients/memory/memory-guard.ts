@@ -382,7 +382,7 @@ export class MemoryGuard implements GrowthLimit {
       this.#lowTreeBytes ??= tree().reservedBytes;
       log.error(
         { ...level },
-        'memory is almost full: clients cannot add data (they get SYSTEMERROR) until there is enough again; reads, deletes and sessions continue; delete znodes, or give the server more memory',
+        'memory is almost full: clients of this server cannot add data (they get SYSTEMERROR) until there is enough again; reads, deletes and sessions continue; delete znodes, or give the server more memory',
       );
     } else {
       log.info({ ...level }, 'enough memory is available again: clients can add data');

@@ -66,7 +66,7 @@ function learnersOf({ role, directory }: Member, stallLimitMs: number): readonly
   return [...role.leader.learners].flatMap((learner) => {
     const { sid: id, state, isObserver, isWitness } = learner;
     if (id === null || state !== 'active') return [];
-    const isStalled = (learner.diskWaitMs ?? 0) >= stallLimitMs;
+    const isStalled = (learner.report?.diskWaitMs ?? 0) >= stallLimitMs;
     return [
       {
         id,

@@ -86,7 +86,8 @@ export class StatusReporter {
   /** The causes for which this server refuses work, or would do so as the leader. */
   get refusalCauses(): readonly RefusalCause[] {
     const { config, clients, replica, memory, member, mode } = this.#peer;
-    const learners = member?.role instanceof LeadingRole ? [...member.role.leader.learners] : [];
+    const shortage =
+      member?.role instanceof LeadingRole ? member.role.followersRoom.shortage : null;
     // Probes, such as the one that asks, have no session, and give way to clients.
     const byAddress = new Map<string, number>();
     for (const { session, transport } of clients.connections) {
@@ -98,7 +99,8 @@ export class StatusReporter {
     const holds: Record<RefusalCause, boolean> = {
       disk: replica.diskSpace.isLow,
       memory: memory?.isLow === true,
-      followerMemory: learners.some((it) => it.isMemoryLow && !it.isObserver),
+      followerDisk: shortage === 'disk',
+      followerMemory: shortage === 'memory',
       readOnly: mode === 'read-only',
       drained: isDraining,
       leaderServes: mode === 'leader' && clients.state === 'without clients',

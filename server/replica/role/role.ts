@@ -5,10 +5,12 @@ import type { Network } from '../../../election/ports.ts';
 import type { QuorumFailure } from '../../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../../election/zab/learner-effects.ts';
 import type { Log } from '../../../lib/log.ts';
+import type { LearnerReport } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service, ServiceParts } from '../../clients/connection/service.ts';
+import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
 import type { SecretStore } from '../../clients/secrets/secret-store.ts';
 import type { BufferStats } from '../../metrics/buffer-stats.ts';
 import type { Gauges, ServerMetrics } from '../../metrics/server-metrics.ts';
@@ -68,6 +70,25 @@ export function whenEpochStored(parts: Pick<RoleParts, 'secrets' | 'host'>, run:
   parts.secrets.whenTokenTried(() => whenStored(parts, version, run));
 }
 
+/** Returns what this server tells its leader about itself. A witness needs no room. */
+export function reportOf({
+  position,
+  memory,
+  replica,
+  progress,
+  host,
+}: ReportParts): LearnerReport {
+  const hasData = position === null;
+  return {
+    isMemoryLow: hasData && memory?.isLowSoon === true,
+    isDiskLow: hasData && replica.diskSpace.isLow,
+    cannotLead: !hasData || !host.canTakeOver,
+    diskWaitMs: progress.recentDiskWaitMs,
+  };
+}
+
+export type ReportParts = Pick<RoleParts, 'position' | 'memory' | 'replica' | 'progress' | 'host'>;
+
 /** Configuration and dependencies of a role. */
 export type RoleParts = {
   readonly config: Config;
@@ -75,6 +96,7 @@ export type RoleParts = {
   readonly serverId: ServerId;
   readonly replica: ReplicaStore;
   readonly progress: ProgressWatchdog;
+  readonly memory: MemoryGuard | null;
   readonly epochs: Epochs;
   readonly secrets: SecretStore;
   /** What this server has acknowledged as a witness; null for a server with data. */
@@ -114,6 +136,8 @@ export interface RoleHost {
   designated(leader: ServerId): void;
   /** Whether this server may become the leader by a hand-over. */
   readonly canTakeOver: boolean;
+  /** As in PlannedHandOver. */
+  readonly handOvers: { readonly mayResign: boolean; resign(): Promise<string | null> };
   /**
    * Called before `ended`, when the leader hands over to `leader`. Clients stay connected, and no
    * transaction may be proposed any more.

@@ -84,6 +84,28 @@ test('voters ask no questions while they synchronize with a new leader', async (
   );
 });
 
+test('a surplus leader hands over to a server with room, or else to any', async () => {
+  for (const lowSids of [
+    [1, 2],
+    [2, 3],
+    [1, 2, 3],
+  ]) {
+    const cluster = await bootstrapped(5);
+    const { ensemble, world } = cluster;
+    void cluster.leader!.peer!.member!.handOvers.request(ensemble.member(5).sid);
+    await cluster.until('server 5 as the leader', () => cluster.leader?.sid === 5);
+    for (const { disk } of lowSids.map((sid) => ensemble.member(sid))) {
+      disk.alienBytes = disk.freeBytes - (50 << 20);
+    }
+    await world.run(3000);
+    cluster.set.scale(3);
+    await cluster.until('another leader', () => (cluster.leader?.sid ?? 5) !== 5);
+    equal(lowSids.includes(cluster.leader!.sid), lowSids.length === 3);
+    await cluster.until('three servers', () => cluster.set.present.length === 3);
+    equal(world.counts['killed after the grace period'], undefined);
+  }
+});
+
 test('size 0 stops all servers, and removes none', async () => {
   const cluster = await bootstrapped(3);
   cluster.set.scale(0);

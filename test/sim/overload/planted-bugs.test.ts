@@ -7,7 +7,8 @@ import { MemoryBudget } from '../../../server/clients/connection/memory-budget.t
 import { ReplyLimiter } from '../../../server/clients/connection/reply-limiter.ts';
 import { ByteWindow } from '../../../server/clients/request/byte-window.ts';
 import { ReadyDelay } from '../../../server/ops/http/readiness.ts';
-import { LeadingRole, Resignation } from '../../../server/replica/role/leader/leading-role.ts';
+import { LeadingRole } from '../../../server/replica/role/leader/leading-role.ts';
+import { Resignation } from '../../../server/replica/role/leader/resignation.ts';
 import { Member } from '../../../server/replica/role/member.ts';
 import { ProgressWatchdog } from '../../../server/replica/store/progress-watchdog.ts';
 import { ReplicaStore } from '../../../server/replica/store/replica-store.ts';

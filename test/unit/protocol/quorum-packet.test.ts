@@ -5,13 +5,12 @@ import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { PacketType } from '../../../protocol/packet-type.ts';
 import {
   dataOfPacket,
+  decodeLearnerReport,
   encodeEmptyPackets,
   encodePacket,
   encodePingReply,
   encodeQuorumPacket,
   informOfProposal,
-  reportedDiskWaitMs,
-  reportsLowMemory,
 } from '../../../protocol/quorum-packet.ts';
 import { QuorumPacketError, QuorumPacketReader } from '../../../protocol/quorum-packet-reader.ts';
 import { Random } from '../../support/random.ts';
@@ -202,13 +201,17 @@ test('a reply to a PING reports memory and disk, and an invalid time counts as n
   const random = new Random(1);
   for (let i = 0; i < 200; i++) {
     const diskWaitMs = random.chance(20) ? null : random.below(10 ** random.below(10));
-    const sent = { isMemoryLow: random.chance(50), diskWaitMs };
+    const sent = {
+      isMemoryLow: random.chance(50),
+      isDiskLow: random.chance(50),
+      cannotLead: random.chance(50),
+      diskWaitMs,
+    };
     const packet = packetsOf(readerOf(encodePingReply(INT64_MINUS_ONE, Buffer.alloc(0), sent)))[0]!;
-    assert.equal(reportsLowMemory(packet), sent.isMemoryLow);
-    assert.equal(reportedDiskWaitMs(packet), diskWaitMs);
+    assert.deepEqual(decodeLearnerReport(packet), sent);
     for (const id of ['', `-${diskWaitMs}`, `${diskWaitMs}e9`, '9'.repeat(400)]) {
       assert.equal(
-        reportedDiskWaitMs({ ...packet, authinfo: [{ scheme: 'okapi-disk', id }] }),
+        decodeLearnerReport({ ...packet, authinfo: [{ scheme: 'okapi-disk', id }] }).diskWaitMs,
         null,
       );
     }

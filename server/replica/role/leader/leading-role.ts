@@ -10,7 +10,6 @@ import {
   HAND_OVER_REFUSALS,
   type HandOverRefusal,
   type LeaderEffects,
-  type LeaderProposal,
   type QuorumFailure,
 } from '../../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
@@ -34,7 +33,6 @@ import {
 import { encodePacket } from '../../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { BalancedClients } from '../../../clients/connection/client-moves.ts';
-import { FollowersMemory } from '../../../clients/memory/followers-memory.ts';
 import { ByteWindow } from '../../../clients/request/byte-window.ts';
 import { bytesOfIds, type Request, type SessionOwner } from '../../../clients/request/request.ts';
 import { CombinedGrowthLimits } from '../../../clients/request/write/combined-growth-limits.ts';
@@ -46,15 +44,16 @@ import type { ObserverStatus } from '../../../server-status.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { LogListener } from '../../store/replica-store.ts';
 import { ClientBalance } from '../client-balance.ts';
-import { type Role, type RoleParts, whenEpochStored, whenStored } from '../role.ts';
+import { type Role, type RoleParts, reportOf, whenEpochStored, whenStored } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
+import { FollowersRoom } from './followers-room.ts';
 import { ForwardedRequests } from './forwarded-requests.ts';
-import { hasSuccessor } from './has-successor.ts';
 import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
 import { LeaderSecrets } from './leader-secrets.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
+import { Resignation } from './resignation.ts';
 
 /** Committed bytes in the queue of a learner from which on it lags. */
 const LAG_BYTES = 4 << 20;
@@ -112,7 +111,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #isOver = false;
   #establishedMs = 0;
   readonly #times = new TxnTimes();
-  readonly #followers: FollowersMemory;
+  readonly followersRoom: FollowersRoom;
   readonly #keeperMembers: KeeperMembers;
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
@@ -124,11 +123,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   constructor(parts: RoleParts) {
     this.#parts = parts;
-    const { config, ensemble, serverId, replica, epochs, clock } = parts;
+    const { config, ensemble, serverId, replica, epochs, clock, memory } = parts;
     // The whole history of a leader will be committed; otherwise this server does not come to lead.
     replica.live.commit(null);
     replica.live.markConsistent();
-    const { memory } = parts.serviceParts();
     // An eighth of the memory, for each direction.
     const peerLimitBytes = 2 * (memory?.bufferLimit(Infinity) ?? Infinity);
     const { membership } = parts.host;
@@ -185,7 +183,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#leader.onTimeout(nowMs);
         this.#forwarded.onStep(nowMs);
         this.#connections.logProgress();
-        this.#followers.update(this.#leader.learners);
+        this.followersRoom.update(this.#leader.learners);
         if (this.#service !== null) this.#keeperMembers.update();
         this.secrets.update();
       },
@@ -201,8 +199,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
     });
     parts.directory.lead(leader);
     this.#registerSessions();
-    this.#followers = new FollowersMemory(parts);
-    side.on('PING', ({ isObserver }) => isObserver || this.#followers.update(leader.learners));
+    this.followersRoom = new FollowersRoom(parts);
+    side.on('PING', ({ isObserver }) => {
+      if (isObserver) return;
+      this.followersRoom.update(leader.learners);
+      this.resignation.yieldIfShort();
+    });
     const isNew = epochs.current === 0 && !replica.hasZnodes;
     this.secrets = new LeaderSecrets(parts, side, { isNew });
     this.resignation = new Resignation(parts, this);
@@ -372,6 +374,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         );
       },
       hasZnodes: () => replica.hasZnodes,
+      report: () => reportOf(this.#parts),
       examineLog: (learner, zxid) => this.#connections.examineLog(learner, zxid),
       beginSnapshot: (learner) => this.#connections.beginSnapshot(learner),
       synchronizing: (learner, plan, count) => {
@@ -537,7 +540,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#keeperMembers.update();
     this.secrets.onEstablished();
     const parts = serviceParts();
-    const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.#followers]);
+    const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.followersRoom]);
     const service = new LeaderService(
       { ...parts, growthLimit },
       {
@@ -658,59 +661,5 @@ export class LeaderPace {
     this.#window.commit(bytes, nowMs);
     if (leader.longestQueueBytes - this.#window.bytes < LAG_BYTES) this.#dueMs = null;
     else this.#dueMs ??= nowMs - SLACK_MS;
-  }
-}
-
-type ResigningRole = {
-  readonly leader: Pick<Leader<LeaderProposal>, 'learners' | 'isLeaving' | 'handOver' | 'end'>;
-  handOver(to: null): HandOverRefusal | null;
-};
-
-/**
- * Makes another server lead when the disk of an established leader is stalled. A hand-over keeps
- * the clients connected. If it fails, as with Apache's followers, an election follows.
- */
-export class Resignation {
-  readonly #parts: RoleParts;
-  readonly #role: ResigningRole;
-  /** Whether a hand-over was tried during the present stall. */
-  #hasTried = false;
-
-  constructor(parts: RoleParts, role: ResigningRole) {
-    this.#parts = parts;
-    this.#role = role;
-  }
-
-  /** Called at each step of `ProgressWatchdog`. */
-  step(): void {
-    const { progress, host, log } = this.#parts;
-    const { leader } = this.#role;
-    if (!progress.isDiskStalled) {
-      this.#hasTried = false;
-      return;
-    }
-    if (leader.isLeaving || leader.handOver.isPreparing || !this.#hasSuccessor) return;
-    if (!this.#hasTried) {
-      this.#hasTried = true;
-      log.warn(
-        { ms: Math.round(progress.diskWaitMs) },
-        'giving up the leadership: the disk of this server is stalled or full',
-      );
-      if (this.#role.handOver(null) === null) return;
-    }
-    host.cannotLead();
-    leader.end('its disk is stalled or full');
-  }
-
-  get #hasSuccessor(): boolean {
-    const { progress, replica, host, clock } = this.#parts;
-    const { committed, proposed } = host.membership;
-    return hasSuccessor({
-      nowMs: clock.monotonicMs(),
-      limitMs: progress.limitMs,
-      durable: replica.lastDurable,
-      verifiers: [committed.verifier, proposed.verifier],
-      learners: this.#role.leader.learners,
-    });
   }
 }

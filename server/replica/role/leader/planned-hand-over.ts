@@ -21,6 +21,18 @@ export type PlannedHandOverParts = {
 const LIMIT_MS = 8000;
 /** Time that a stop waits for the next leader, in ms. */
 const RETIREMENT_LIMIT_MS = 2000;
+/**
+ * Pause after a resignation, in ms. It doubles with each further one, so that members around a
+ * low-water mark do not pass the leadership back and forth. After a quiet time as long as the
+ * longest pause, it starts anew.
+ */
+const FIRST_PAUSE_MS = 2000;
+const LONGEST_PAUSE_MS = 300_000;
+/**
+ * The pause is at least this multiple of the time that the resignation took. If the successors fail
+ * to lead, the attempts then take little time from the reads and deletes that this server offers.
+ */
+const PAUSE_FACTOR = 10;
 
 /** Makes another server lead, and knows when it does. */
 export class PlannedHandOver {
@@ -30,6 +42,8 @@ export class PlannedHandOver {
     readonly limit: Timer;
     readonly resolve: (result: HandOverResult) => void;
   } | null = null;
+  /** The pause after the last resignation. It outlasts the role, as this server can lead again. */
+  #pause = { ms: 0, endMs: Number.NEGATIVE_INFINITY };
 
   constructor(parts: PlannedHandOverParts) {
     this.#parts = parts;
@@ -51,6 +65,24 @@ export class PlannedHandOver {
     this.#parts.abstain();
     role.leader.end('another server must take over');
     return result;
+  }
+
+  /** Whether no hand-over is pending, and the pause after the last resignation is over. */
+  get mayResign(): boolean {
+    return this.#pending === null && this.#parts.clock.monotonicMs() >= this.#pause.endMs;
+  }
+
+  /** Like `request`, on this server's own initiative. Resolves with the refusal, if there is one. */
+  async resign(): Promise<string | null> {
+    const { clock } = this.#parts;
+    const startedMs = clock.monotonicMs();
+    const lastMs = startedMs < this.#pause.endMs + LONGEST_PAUSE_MS ? this.#pause.ms : 0;
+    const result = await this.request(null);
+    const nowMs = clock.monotonicMs();
+    const wantedMs = Math.max(FIRST_PAUSE_MS, 2 * lastMs, PAUSE_FACTOR * (nowMs - startedMs));
+    const ms = Math.min(wantedMs, LONGEST_PAUSE_MS);
+    this.#pause = { ms, endMs: nowMs + ms };
+    return 'refusal' in result ? result.refusal : null;
   }
 
   /**

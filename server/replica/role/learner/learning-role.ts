@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
+import { fitnessOf } from '../../../../election/zab/hand-over.ts';
 import type { SnapshotReceiver } from '../../../../election/zab/leader-stream.ts';
 import { Learner } from '../../../../election/zab/learner.ts';
 import type { LearnerEffects } from '../../../../election/zab/learner-effects.ts';
@@ -26,7 +27,7 @@ import type { ObserverStatus } from '../../../server-status.ts';
 import type { CommitListener } from '../../store/live-database.ts';
 import type { SyncChange } from '../../store/replica-files.ts';
 import type { LeaderEpochs, LogListener, ReplicaStore } from '../../store/replica-store.ts';
-import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { type ReportParts, type Role, type RoleParts, reportOf, whenStored } from '../role.ts';
 import { SecretReceiver, type SharingParts } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
@@ -161,9 +162,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   #effects(): LearnerEffects {
-    const { replica, epochs, server, serviceParts, clients, host, log, metrics, clock } =
-      this.#parts;
-    const { memory } = serviceParts();
+    const { replica, epochs, server, memory, clients, host, log, metrics, clock } = this.#parts;
     const onFailed = (error: Error): void =>
       server.fatal(error, 'cannot store the history of the leader');
     return {
@@ -233,8 +232,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       serve: () => this.#serve(),
       report: () => ({
         touched: this.#running.sessions.takeTouched(),
-        isMemoryLow: memory?.isLowSoon === true,
-        diskWaitMs: this.#parts.progress.recentDiskWaitMs,
+        ...reportOf(this.#parts),
       }),
       rejected: (why) => host.rejected(why),
       ended: (why) => this.#end(why),
@@ -361,7 +359,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
  */
 export function registerMember(
   learner: Learner,
-  parts: SharingParts & Pick<RoleParts, 'directory' | 'host'>,
+  parts: SharingParts & ReportParts & Pick<RoleParts, 'directory'>,
   clients: RoleParts['clients'] | null,
 ): SecretReceiver {
   const { directory, host } = parts;
@@ -375,7 +373,7 @@ export function registerMember(
     if (next === null) {
       // The reply follows the last request that this server forwards.
       clients?.deferRequests();
-      learner.tell('HANDOVER', encodeInt(clients !== null && host.canTakeOver ? 1 : 0));
+      learner.tell('HANDOVER', encodeInt(fitnessOf(reportOf(parts))));
     } else if (next === undefined) {
       clients?.resumeRequests();
     } else {

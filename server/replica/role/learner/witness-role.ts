@@ -6,7 +6,7 @@ import type { Gauges } from '../../../metrics/server-metrics.ts';
 import type { ObserverStatus } from '../../../server-status.ts';
 import type { WitnessPosition } from '../../store/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
-import { type Role, type RoleParts, whenStored } from '../role.ts';
+import { type Role, type RoleParts, reportOf, whenStored } from '../role.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
 import { registerMember } from './learning-role.ts';
@@ -85,7 +85,7 @@ export class WitnessRole implements Role {
   }
 
   #effects(): LearnerEffects {
-    const { epochs, host, progress } = this.#parts;
+    const { epochs, host } = this.#parts;
     return {
       send: (packets) => this.#connection.send(packets),
       writeAcceptedEpoch: (epoch, ids) =>
@@ -116,7 +116,7 @@ export class WitnessRole implements Role {
       serve: () => this.#serve(),
       rejected: (why) => host.rejected(why),
       ended: (why) => this.#end(why),
-      report: () => ({ touched: [], isMemoryLow: false, diskWaitMs: progress.recentDiskWaitMs }),
+      report: () => ({ touched: [], ...reportOf(this.#parts) }),
       // A witness has no history.
       commit: () => {},
       truncate: () => {},

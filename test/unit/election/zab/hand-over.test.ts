@@ -7,7 +7,10 @@ import { encodeInt } from '../../../../protocol/quorum-bodies.ts';
 import { LeaderScript } from './leader-script.ts';
 import { zxid } from './packet-text.ts';
 
+/** The reply of Okapi 0.5.0, which does not say whether it has room. */
 const CAN_LEAD = encodeInt(1);
+const IS_SHORT = encodeInt(2);
+const HAS_ROOM = encodeInt(3);
 const CANNOT_LEAD = encodeInt(0);
 
 /** Server 1 leads 2 and 3. */
@@ -64,6 +67,22 @@ test('only a server that can lead is chosen, and the operator may name it', () =
     'to 2: PROPOSAL 2:1 txn 2:1',
     'to 3: PROPOSAL 2:1 txn 2:1',
   ]);
+});
+
+test('a server with room is chosen before one that may have room, and that before a short one', () => {
+  for (const [second, third, wanted, outcome] of [
+    [CAN_LEAD, HAS_ROOM, null, 'handed over to 3'],
+    [CAN_LEAD, HAS_ROOM, 2, 'handed over to 2'],
+    [IS_SHORT, CAN_LEAD, null, 'handed over to 3'],
+    [IS_SHORT, CAN_LEAD, 2, 'leads on: NO_ROOM'],
+    [IS_SHORT, IS_SHORT, null, 'leads on: NO_ROOM'],
+  ] as const) {
+    const script = leading();
+    script.leader.handOver.start(wanted && toServerId(wanted));
+    script.says(2, PacketType.HANDOVER, '0:0', second);
+    script.says(3, PacketType.HANDOVER, '0:0', third);
+    assert.deepEqual(without(script.take(), /HANDOVER/), [outcome]);
+  }
 });
 
 test('a leader with followers of Apache’s does not hand over by itself', () => {

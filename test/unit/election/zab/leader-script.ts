@@ -99,6 +99,7 @@ export class LeaderScript {
         }),
         whenProposed: (run) => run(),
         isIdle: () => this.isIdle,
+        report: () => ({ isMemoryLow: false, isDiskLow: false, cannotLead: false, diskWaitMs: 0 }),
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
         isEmpty: () => false,

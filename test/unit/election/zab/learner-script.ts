@@ -50,6 +50,8 @@ export class LearnerScript {
         report: () => ({
           touched: [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
           isMemoryLow: false,
+          isDiskLow: false,
+          cannotLead: false,
           diskWaitMs: null,
         }),
         rejected: ({ conflict, leaderEpoch, historyEpoch }) =>

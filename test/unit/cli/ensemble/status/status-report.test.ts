@@ -412,7 +412,7 @@ for (const [title, causes, exitCode, text] of [
     'a follower without memory stops the leader',
     ['followerMemory', '', 'memory'],
     5,
-    /refuses writes.*zk1:2181 is leading a follower .* zk3:2181 is low on memory/,
+    /refuses writes.*zk1:2181 is leading a quorum that needs a follower .* zk3:2181 is low on memory/,
   ],
   [
     'a learner that refuses only its own clients is a warning',

@@ -43,6 +43,18 @@ test('a removed leader hands over to another server, and follows it', async () =
   assert.equal(script.modeOf(3), 'follower');
 });
 
+test('a removed leader designates a server that has room on its disk', async () => {
+  for (const low of [1, 2]) {
+    const script = await startWith(THREE, 3);
+    const { disk } = script.ensemble.member(low);
+    disk.alienBytes = disk.freeBytes - (50 << 20);
+    await script.run(3000);
+    await reconfig(await script.session(1), { leaving: '3' });
+    await script.until(() => script.modeOf(3) === 'follower');
+    assert.equal(script.inMode('leader'), 3 - low);
+  }
+});
+
 test('a follower becomes an observer, and a voter again', async () => {
   const script = await startWith(THREE, 3);
   const client = await script.session(3);

@@ -9,6 +9,8 @@ export type EndingSessionsParts = {
   readonly tracker: SessionTracker;
   /** Proposes the end of a session. */
   readonly close: (session: Session) => void;
+  /** Called at short intervals while a session waits. */
+  readonly onWaiting: () => void;
 };
 
 /** Interval between checks of a waiting session, in ms. No event reports an answered PING here. */
@@ -57,8 +59,14 @@ export class EndingSessions {
       }
       this.#timers.set(session, clock.setTimer(CHECK_MS, check));
       session.connection?.close('an operator ends the session');
+      this.#parts.onWaiting();
     };
     check();
+  }
+
+  /** Whether the end of a session waits, and is not proposed yet. */
+  has(session: Session): boolean {
+    return this.#timers.has(session);
   }
 
   /** Stops waiting for a session. Returns whether it has waited. */

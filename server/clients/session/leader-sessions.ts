@@ -3,11 +3,14 @@ import { type Int64, JuteWriter } from 'jute-ts';
 import { RESTORE_SESSION, restoreWaitMs } from '../../../backup/restore/restore-session.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import type { DeadlineTimer } from '../../../lib/deadline-timer.ts';
+import { Fifo } from '../../../lib/fifo.ts';
 import { TurnQueue } from '../../../lib/turn-queue.ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../../protocol/generated/txn.ts';
+import { equalInt64 } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { LEASE_QUESTION } from '../../../protocol/quorum-bodies.ts';
 import { ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
@@ -42,6 +45,13 @@ export type LeaderSessionsParts = HandshakeParts & {
   readonly local: LocalSessions | null;
 };
 
+/** A learner's REVALIDATE; `session` is undefined if there was none with its id. */
+type Question = {
+  readonly session: Session | undefined;
+  readonly askedMs: number;
+  readonly answer: (isValid: boolean) => void;
+};
+
 /**
  * The sessions of a server that leads. It manages the global sessions of the whole ensemble, and is
  * the only server that expires them. Learners report which clients are active, and ask the leader
@@ -56,6 +66,11 @@ export class LeaderSessions implements Sessions {
   /** Sessions that wait to be closed. Many expire together after a network failure. */
   readonly #expired: TurnQueue<Session>;
   readonly #ending: EndingSessions;
+  /**
+   * Unanswered questions of Apache's learners, oldest first. Its ObserverMaster compares an answer
+   * only with its oldest question, and after one swap passes no answer on any more.
+   */
+  readonly #apacheQuestions = new Map<SessionOwner, Fifo<Question>>();
   #stopped = false;
 
   constructor(parts: LeaderSessionsParts) {
@@ -64,7 +79,7 @@ export class LeaderSessions implements Sessions {
     this.#expired = new TurnQueue(clock, TurnBudget.EXPIRED_EPHEMERALS, (session) =>
       this.#close(session),
     );
-    this.#ending = new EndingSessions({ clock, tracker, close: (it) => this.#proposeEnd(it) });
+    this.#ending = new EndingSessions({ clock, tracker, close: (it) => this.#proposeEnd(it), onWaiting: () => this.#answerInOrder() });
     this.restoreWait = new RestoreWait(parts);
     this.#timer = silenceTimer(
       clock,
@@ -222,6 +237,7 @@ export class LeaderSessions implements Sessions {
     this.#ending.remove(session);
     if (session.isLocal) this.#local.remove(session);
     else tracker.remove(session);
+    this.#answerInOrder();
     connection?.close(SESSION_GONE);
   }
 
@@ -262,33 +278,55 @@ export class LeaderSessions implements Sessions {
 
   /**
    * Handles a client that resumes its session on a learner. If the session is alive, it belongs to
-   * that learner from now on.
+   * that learner from now on. A question for the lease names a session that does not exist.
    *
    * @param answer called with false only after the session's ephemeral nodes are deleted, and the
    *   learner has been notified of that
    */
   revalidate(
-    owner: SessionOwner,
+    owner: SessionOwner & { readonly capabilities: { readonly knowsHandOver: boolean } },
     sessionId: Int64,
     timeoutMs: number,
     answer: (isValid: boolean) => void,
   ): void {
-    const { tracker, metrics } = this.#parts;
-    metrics.revalidate_count.add(1);
+    const { tracker, metrics, clock } = this.#parts;
+    if (!equalInt64(sessionId, LEASE_QUESTION)) metrics.revalidate_count.add(1);
     const session = tracker.get(sessionId);
-    if (session === undefined) {
-      answer(false);
-      return;
+    const isAlive = session?.closing === false;
+    if (isAlive) {
+      this.#place(session, owner, timeoutMs);
+      // The client has left its connection to this server.
+      session.connection?.close(SESSION_GONE);
     }
-    if (session.closing) {
-      session.onRemoved.push(() => answer(false));
-      return;
+    if (!owner.capabilities.knowsHandOver) {
+      const questions = this.#apacheQuestions.get(owner) ?? new Fifo();
+      questions.push({ session, askedMs: clock.monotonicMs(), answer });
+      this.#apacheQuestions.set(owner, questions);
+      this.#answerInOrder();
+    } else if (session === undefined || isAlive) answer(isAlive);
+    else session.onRemoved.push(() => answer(false));
+    if (isAlive) this.#fence(session);
+  }
+
+  /**
+   * Answers the questions of each Apache learner, up to one about a session that is ending. An
+   * operator's end can take a session timeout, during which the observers of that learner would get
+   * no sessions and no leases. So after a tick the answer is that the session still exists, and the
+   * learner disconnects the client when it applies the end.
+   */
+  #answerInOrder(): void {
+    const { tracker, clock, learnerTickMs } = this.#parts;
+    for (const [learner, questions] of this.#apacheQuestions) {
+      while (questions.first !== undefined) {
+        const { session, askedMs, answer } = questions.first;
+        const exists = session !== undefined && tracker.get(session.id) === session;
+        const isOverdue = clock.monotonicMs() - askedMs >= (learnerTickMs ?? 0);
+        if (exists && session.closing && !(isOverdue && this.#ending.has(session))) break;
+        questions.shift();
+        answer(exists);
+      }
+      if (questions.count === 0) this.#apacheQuestions.delete(learner);
     }
-    this.#place(session, owner, timeoutMs);
-    // The client has left its connection to this server.
-    session.connection?.close(SESSION_GONE);
-    answer(true);
-    this.#fence(session);
   }
 
   /**

@@ -1,7 +1,9 @@
 /**
- * Observers that connect to followers (`observerMasterPort`). One of the two servers is Apache's.
+ * Observers that connect to followers (`observerMasterPort`). Some of the servers are Apache's.
  */
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
@@ -9,7 +11,11 @@ import { skipWithoutApache } from '../../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../../support/ensemble.ts';
 import { freePort } from '../../support/free-port.ts';
 import { create, type Operation, onPath, read, setData } from '../../support/vectors/requests.ts';
-import { LONG_SESSION, WireSession } from '../../support/wire-client.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
+import { until } from '../../support/until.ts';
+import { int64ToHex } from '../../../protocol/int64.ts';
+import { addressOf } from './members-agree.ts';
+import { ANSWER_TIMEOUT_MS, LONG_SESSION, SessionGoneError, WireSession } from '../../support/wire-client.ts';
 import { assertFeatures } from '../clients/raised-numbers.ts';
 
 const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = [
@@ -88,4 +94,49 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       }
     });
   }
+
+  it('apache at apache: resumes sessions while an Okapi leader ends another one', async (t) => {
+    const temp = await makeTempDir('observer-master');
+    t.after(() => temp.remove());
+    const tokenFile = path.join(temp.path, 'token');
+    await writeFile(tokenFile, 'secret\n');
+    const ensemble = await Ensemble.make(
+      { 1: { kind: 'apache' }, 2: { kind: 'okapi' }, 3: { kind: 'apache', role: 'observer' } },
+      { config: { observerMasterPort: String(await freePort()) } },
+    );
+    t.after(() => ensemble.remove());
+    const [follower, leader] = await Promise.all([
+      ensemble.start(1),
+      ensemble.start(2, { config: { 'http.tokenFile': tokenFile } }),
+    ]);
+    const observer = await ensemble.start(3);
+    assert.equal(await ensemble.leader(), leader);
+    assert.equal(await follower.figure('zk_synced_observers'), '1');
+    const resume = ({ identity }: WireSession): Promise<WireSession> =>
+      WireSession.open(addressOf(observer), identity, ANSWER_TIMEOUT_MS);
+    const living = await WireSession.open(addressOf(leader), LONG_SESSION);
+    const ending = await WireSession.open(addressOf(follower), LONG_SESSION);
+    await ending.get(create('/lock', { flags: 1 }));
+    const end = (query = ''): Promise<Response> =>
+      fetch(
+        `http://${leader.address}/commands/end_session?session=0x${int64ToHex(ending.identity.id)}${query}`,
+        { method: 'POST', headers: { authorization: 'Bearer secret' } },
+      );
+
+    // Without force, the end waits for the whole session timeout.
+    const ended = end();
+    const write = setData('/lock', 'held');
+    await until(async () => (await errorOf(ending, write)) === ErrorCode.SESSIONEXPIRED);
+    const asked = resume(ending);
+    await until(async () => (await leader.figure('zk_revalidate_count')) === '1');
+    (await resume(living)).disconnect();
+    const lastConnection = await asked;
+
+    assert.deepEqual([(await end('&force=true')).status, (await ended).status], [200, 200]);
+    await assert.rejects(lastConnection.lost);
+    await assert.rejects(resume(ending), SessionGoneError);
+    const resumed = await resume(living);
+    assert.equal(await errorOf(resumed, read(OpCode.exists, '/lock')), ErrorCode.NONODE);
+    resumed.disconnect();
+  });
 });

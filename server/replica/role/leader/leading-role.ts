@@ -472,14 +472,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
     );
     side.on('REVALIDATE', (learner, data) => {
       const { id, timeoutMs } = decodeRevalidate(data);
-      if (equalInt64(id, LEASE_QUESTION)) {
+      this.#service?.sessions.revalidate(learner, id, timeoutMs, (isValid) => {
         const nowMs = this.#parts.clock.monotonicMs();
-        learner.tell('REVALIDATE', encodeLeaseAnswer(nowMs - this.#leader.confirmedMs(nowMs)));
-      } else {
-        this.#service?.sessions.revalidate(learner, id, timeoutMs, (isValid) =>
-          learner.tell('REVALIDATE', encodeRevalidated(id, isValid)),
-        );
-      }
+        const answer = equalInt64(id, LEASE_QUESTION)
+          ? encodeLeaseAnswer(nowMs - this.#leader.confirmedMs(nowMs))
+          : encodeRevalidated(id, isValid);
+        learner.tell('REVALIDATE', answer);
+      });
     });
   }
 

@@ -1,6 +1,8 @@
 /** An operator ends a session: no server may confirm it after its lock has become free. */
-import { equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { LEASE_QUESTION } from '../../../../../protocol/quorum-bodies.ts';
+import { LeaderSessions } from '../../../../../server/clients/session/leader-sessions.ts';
 import { CreateMode } from '../../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
@@ -138,4 +140,53 @@ test('the end waits for an observer behind a follower that is cut off during the
   cutOff(script, OBSERVER);
   await takeOver(script, holder);
   equal(await reply(), 'ended');
+});
+
+/**
+ * Lets a learner of `kind` ask the leader about an ending session, a living one, and the lease.
+ * Returns the answers in their order, and whether the lock existed at each.
+ */
+async function askWhileEnding(kind: 'okapi' | 'apache', observerMasterPort: number) {
+  const settings = observerMasterPort === 0 ? {} : { observerMasterPort };
+  const script = await EnsembleScript.start({ ...TIMINGS, settings });
+  const holder = await lockOn(script, script.inMode('follower'));
+  const living = await script.session(script.inMode('leader'), { timeOutMs: 40_000 });
+  const { sessions, database } = script.ensemble.member(script.inMode('leader')).peer!.clients.current!;
+  ok(sessions instanceof LeaderSessions);
+  const learner = { capabilities: { knowsHandOver: kind === 'okapi' } };
+  const reply = beginEnd(script, holder);
+  const { sessionId } = holder.credentials;
+  const answers: string[] = [];
+  const questions = { ending: sessionId, living: living.credentials.sessionId, lease: LEASE_QUESTION };
+  for (const [name, id] of Object.entries(questions)) {
+    sessions.revalidate(learner, id, 40_000, (isValid) => {
+      const lock = database.tree.ephemeralCountOf(sessionId) > 0 ? 'locked' : 'free';
+      answers.push(`${name} ${isValid} ${lock}`);
+    });
+  }
+  await script.run(TIMINGS.tickTimeMs + 50);
+  const early = answers.splice(0);
+  equal(await reply(), 'ended');
+  return { early, late: answers };
+}
+
+test('an Apache learner gets its answers in order, and "expired" only when the lock is free', async () => {
+  deepEqual(await askWhileEnding('apache', 0), {
+    early: ['ending false free', 'living true free', 'lease false free'],
+    late: [],
+  });
+});
+
+test('an end that waits for a lease delays the answers to an Apache learner by a tick', async () => {
+  deepEqual(await askWhileEnding('apache', 2191), {
+    early: ['ending true locked', 'living true locked', 'lease false locked'],
+    late: [],
+  });
+});
+
+test('an ending session delays no other answer to an Okapi learner', async () => {
+  deepEqual(await askWhileEnding('okapi', 2191), {
+    early: ['living true locked', 'lease false locked'],
+    late: ['ending false free'],
+  });
 });

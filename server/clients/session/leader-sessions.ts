@@ -79,7 +79,12 @@ export class LeaderSessions implements Sessions {
     this.#expired = new TurnQueue(clock, TurnBudget.EXPIRED_EPHEMERALS, (session) =>
       this.#close(session),
     );
-    this.#ending = new EndingSessions({ clock, tracker, close: (it) => this.#proposeEnd(it), onWaiting: () => this.#answerInOrder() });
+    this.#ending = new EndingSessions({
+      clock,
+      tracker,
+      close: (it) => this.#proposeEnd(it),
+      onWaiting: () => this.#answerInOrder(),
+    });
     this.restoreWait = new RestoreWait(parts);
     this.#timer = silenceTimer(
       clock,
@@ -230,9 +235,11 @@ export class LeaderSessions implements Sessions {
   }
 
   onSessionClosed(id: Int64): void {
-    const { tracker, local } = this.#parts;
+    const { tracker, local, database } = this.#parts;
     const session = tracker.get(id) ?? local?.get(id);
     if (session === undefined) return;
+    // From here on, its client is told that it has expired.
+    assert(database.tree.ephemeralCountOf(id) === 0, 'the end of a session deletes its ephemerals');
     const { connection } = session;
     this.#ending.remove(session);
     if (session.isLocal) this.#local.remove(session);
@@ -361,6 +368,7 @@ export class LeaderSessions implements Sessions {
    * before is told, so that it closes a connection that the client has abandoned.
    */
   #place(session: Session, owner: SessionOwner | null, timeoutMs: number): void {
+    assert(!session.closing, 'a session that is ending gets no new owner, and so no new lease');
     const { tracker, clock } = this.#parts;
     const nowMs = clock.monotonicMs();
     // The previous learner may still serve the client, with a lease for the longer timeout.
@@ -486,6 +494,7 @@ export class LeaderSessions implements Sessions {
   }
 
   #proposeEnd(session: Session): void {
+    assert(session.closing, 'a session is no longer served or resumed when its end is proposed');
     // Socket threads would answer its reads, and the next leader can commit its end at once.
     session.connection?.stopReading();
     this.#pipeline.submitWithoutConnection(ownOrigin(session), OpCode.closeSession, NOTHING);

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { Fifo } from '../../../lib/fifo.ts';
 import type { Database } from '../../../storage/database.ts';
 import type { Clock } from '../../ports.ts';
@@ -90,6 +91,7 @@ export class LearnerLease {
     this.#confirmedMs = Math.max(this.#confirmedMs, question.sentMs - (ageMs ?? 0));
     const nowMs = clock.monotonicMs();
     for (const [session, reportedMs] of question.reports.sessions) {
+      assert(reportedMs <= question.sentMs, 'an answer acknowledges only earlier reports');
       this.renew(session);
       // After the end of the lease, the session may have expired before the report arrived.
       if (nowMs < session.leaseEndMs) session.reportedMs = reportedMs;

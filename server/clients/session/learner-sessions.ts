@@ -3,7 +3,7 @@ import { type Int64, JuteWriter } from 'jute-ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../../protocol/generated/txn.ts';
-import { int64Key } from '../../../protocol/int64.ts';
+import { compareInt64, int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { LearnerRequest, TouchedSession } from '../../../protocol/quorum-bodies.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
@@ -222,6 +222,12 @@ export class LearnerSessions implements Sessions {
       else this.#refuse(waiting);
       return;
     }
+    const { lastProcessedZxid } = this.#parts.database;
+    const isBehind = compareInt64(lastProcessedZxid, waiting.request.lastZxidSeen) < 0;
+    assert(
+      !isBehind,
+      'a server has applied all that a client has seen when it resumes its session',
+    );
     const session = new Session(id, timeoutMs);
     session.reportedMs = askedMs;
     session.awaitsFence = this.#parts.leader.fencesSessions;

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { RESTORE_SESSION, restoreWaitMs } from '../../../backup/restore/restore-session.ts';
 import type { DeadlineTimer } from '../../../lib/deadline-timer.ts';
@@ -117,6 +118,7 @@ export class LocalSessions {
   #expire(heardUntilMs: number): void {
     const { metrics, log } = this.#parts;
     for (const session of this.#tracker.takeExpired(heardUntilMs)) {
+      assert(session.isLocal, 'only the leader expires a global session');
       metrics.stale_sessions_expired.add(1);
       log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'local session expired');
       this.#tracker.remove(session);

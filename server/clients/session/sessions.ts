@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../../lib/log.ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
@@ -67,6 +68,7 @@ export interface Sessions extends SessionEvents {
 }
 
 export function attach(session: Session, connection: SessionConnection): void {
+  assert(session.connection?.isOpen !== true, 'a session has one connection at a time');
   session.connection = connection;
   connection.session = session;
 }

@@ -6,17 +6,22 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { skipWithoutApache } from '../../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../../support/ensemble.ts';
 import { freePort } from '../../support/free-port.ts';
-import { create, type Operation, onPath, read, setData } from '../../support/vectors/requests.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
-import { int64ToHex } from '../../../protocol/int64.ts';
-import { addressOf } from './members-agree.ts';
-import { ANSWER_TIMEOUT_MS, LONG_SESSION, SessionGoneError, WireSession } from '../../support/wire-client.ts';
+import { create, type Operation, onPath, read, setData } from '../../support/vectors/requests.ts';
+import {
+  ANSWER_TIMEOUT_MS,
+  LONG_SESSION,
+  SessionGoneError,
+  WireSession,
+} from '../../support/wire-client.ts';
 import { assertFeatures } from '../clients/raised-numbers.ts';
+import { addressOf } from './members-agree.ts';
 
 const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = [
   ['okapi', 'apache'],

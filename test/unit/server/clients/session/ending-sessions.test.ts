@@ -1,11 +1,11 @@
 /** An operator ends a session: no server may confirm it after its lock has become free. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { LEASE_QUESTION } from '../../../../../protocol/quorum-bodies.ts';
-import { LeaderSessions } from '../../../../../server/clients/session/leader-sessions.ts';
 import { CreateMode } from '../../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
+import { LEASE_QUESTION } from '../../../../../protocol/quorum-bodies.ts';
+import { LeaderSessions } from '../../../../../server/clients/session/leader-sessions.ts';
 import type { SessionEnd } from '../../../../../server/ops/admin/actions.ts';
 import { create, read } from '../../../../support/vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../../ensemble-script.ts';
@@ -151,13 +151,18 @@ async function askWhileEnding(kind: 'okapi' | 'apache', observerMasterPort: numb
   const script = await EnsembleScript.start({ ...TIMINGS, settings });
   const holder = await lockOn(script, script.inMode('follower'));
   const living = await script.session(script.inMode('leader'), { timeOutMs: 40_000 });
-  const { sessions, database } = script.ensemble.member(script.inMode('leader')).peer!.clients.current!;
+  const { sessions, database } = script.ensemble.member(script.inMode('leader')).peer!.clients
+    .current!;
   ok(sessions instanceof LeaderSessions);
   const learner = { capabilities: { knowsHandOver: kind === 'okapi' } };
   const reply = beginEnd(script, holder);
   const { sessionId } = holder.credentials;
   const answers: string[] = [];
-  const questions = { ending: sessionId, living: living.credentials.sessionId, lease: LEASE_QUESTION };
+  const questions = {
+    ending: sessionId,
+    living: living.credentials.sessionId,
+    lease: LEASE_QUESTION,
+  };
   for (const [name, id] of Object.entries(questions)) {
     sessions.revalidate(learner, id, 40_000, (isValid) => {
       const lock = database.tree.ephemeralCountOf(sessionId) > 0 ? 'locked' : 'free';

@@ -170,6 +170,11 @@ export class Heartbeat {
       const why = learner.onHalfTick(limits);
       if (why !== null) learners.refuse(learner, why);
     }
+    // A voter may have stopped since it has looked. One that has not will look again.
+    for (const [voter, since] of this.#delays === null ? [] : this.#lookingVoters) {
+      const halfTicks = (this.#steps - since) / this.#stepsOfHalfTick;
+      if (halfTicks > limits.syncHalfTicks) this.#lookingVoters.delete(voter);
+    }
     onHalfTick();
   }
 

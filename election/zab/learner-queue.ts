@@ -30,8 +30,8 @@ export class LearnerQueue {
   #longestBytes = 0;
   #progress = 0;
   /**
-   * ALIVE, if it is due. It is no item, because it must pass a range of the log that waits for the
-   * disk, and because sending it is no progress.
+   * ALIVE, for the next call of the sender. It is no item, because it must pass a range of the log
+   * that waits for the disk, and because sending it is no progress.
    */
   alive: Buffer | null = null;
 

@@ -54,12 +54,13 @@ export class LearnerSender {
    * connection accepts more.
    */
   readonly pump = (): void => {
+    // ALIVE is sent now or never, because a later call can come between the pieces of a packet.
+    const { alive } = this.#queue;
+    this.#queue.alive = null;
     while (!this.#isClosed && !this.#link.isFull) {
       if (this.#source === null ? this.#next() : this.#read(this.#source)) continue;
       // The body of a snapshot has no place for a packet.
-      if (this.#queue.alive === null || this.#source?.isSnapshot === true) return;
-      this.#link.send(this.#queue.alive);
-      this.#queue.alive = null;
+      if (alive !== null && this.#source?.isSnapshot !== true) this.#link.send(alive);
       return;
     }
   };

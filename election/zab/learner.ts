@@ -113,6 +113,8 @@ export class Learner {
   #isProgressWanted = false;
   /** Whether the leader has sent ALIVE, and so expects it until UPTODATE. */
   #isAliveWanted = false;
+  readonly #createdMs: number;
+  #answerMs = 0;
   /** Number of bytes that have arrived in this step; −∞ if they include a PING. */
   #stepBytes = 0;
   #isLogBehind = false;
@@ -125,6 +127,7 @@ export class Learner {
     this.#lineage = new LeaderLineage(options);
     this.#history = new ReceivedHistory(options, effects);
     this.#silence = new LeaderSilence(options);
+    this.#createdMs = nowMs;
     if (this.startLimitMs !== null) this.#silence.setLimit(silenceLimitOf(options));
     this.#deadlineMs = nowMs + this.#silence.stepMs;
   }
@@ -132,6 +135,11 @@ export class Learner {
   /** As in LearnerOptions. */
   get startLimitMs(): number | null {
     return this.#options.startLimitMs ?? null;
+  }
+
+  /** Time in ms that the connection and the leader's first packet have taken, in whole steps. */
+  get answerMs(): number {
+    return this.#answerMs;
   }
 
   /** Sends the first packet on a new connection. */
@@ -300,6 +308,7 @@ export class Learner {
   onTimeout(nowMs: number): void {
     const { initLimitTicks, syncLimitTicks } = this.#options;
     this.#deadlineMs = nowMs + this.#silence.stepMs;
+    if (this.isDiscovering && !this.#isAliveWanted) this.#answerMs = nowMs - this.#createdMs;
     const hasNews = this.isSynchronizing && this.progress.takeNews();
     if (hasNews && this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
     else if (this.#isAliveWanted && !this.isServing) this.#effects.send(ALIVE);

@@ -16,8 +16,11 @@ export type Search = {
   readonly sinceMs: number;
   /** As in LookInput, for a short time after the last role has ended by silence. */
   readonly suspect?: ServerId | undefined;
-  /** Number of roles that have ended by silence before they served. */
-  readonly silentCount: number;
+  /**
+   * Minimum of `startLimitMs` for the next role. A busy machine or a slow handshake can look like
+   * silence, so this is twice what the last role has needed, or has waited in vain.
+   */
+  readonly patienceMs: number;
   /** Epoch of the last service; 0 before the first. */
   readonly servedEpoch: number;
   /** Whether a silence has ended the last service. Apache's server tolerates a longer one. */
@@ -29,7 +32,11 @@ type Elected = { readonly role: MemberRole; readonly leader: ServerId };
 
 /** The states in which a member has a role. */
 export type RoleState =
-  | (Elected & { readonly kind: 'synchronizing'; readonly search: Search })
+  | (Elected & {
+      readonly kind: 'synchronizing';
+      readonly search: Search;
+      readonly startLimitMs: number | null;
+    })
   | (Elected & {
       readonly kind: 'established' | 'handing over';
       readonly epoch: number;
@@ -69,14 +76,19 @@ export function searchAfter(state: RoleState, lacksQuorum: boolean): Search {
   const isSilent = 'learner' in role ? role.learner.hasLeftSilentLeader : lacksQuorum;
   const suspect = isSilent ? state.leader : undefined;
   if (state.kind === 'synchronizing') {
-    return { ...state.search, suspect, silentCount: state.search.silentCount + Number(isSilent) };
+    const waitedMs = isSilent ? (state.startLimitMs ?? 0) : 0;
+    return {
+      ...state.search,
+      suspect,
+      patienceMs: Math.max(state.search.patienceMs, 2 * waitedMs),
+    };
   }
   const silentMs = role instanceof WitnessRole ? 0 : role.silentMs;
   const hasLeftEarly = state.kind === 'established' && silentMs >= SILENT_MS;
   return {
     sinceMs: state.sinceMs,
     suspect,
-    silentCount: 0,
+    patienceMs: 'learner' in role ? 2 * role.learner.answerMs : 0,
     servedEpoch: state.epoch,
     hasLeftEarly,
   };

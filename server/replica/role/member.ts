@@ -105,7 +105,7 @@ export class Member implements RoleHost, JoiningMember {
   /** Only `#enter` changes it, which asserts that a server has one role and service at a time. */
   #state: MemberState = {
     kind: 'new',
-    search: { sinceMs: 0, silentCount: 0, servedEpoch: 0, hasLeftEarly: false },
+    search: { sinceMs: 0, patienceMs: 0, servedEpoch: 0, hasLeftEarly: false },
   };
   /** Timer of the present state. */
   #timer: Timer | null = null;
@@ -710,7 +710,7 @@ export class Member implements RoleHost, JoiningMember {
 
   #onElected(role: Exclude<PeerState, 'LOOKING'>, { vote }: Outcome): void {
     if (this.#isOutdated('electing')) return;
-    const { log, clock, metrics, repair } = this.#parts;
+    const { config, ensemble, log, clock, metrics, repair } = this.#parts;
     const search = this.#search;
     assert(role !== 'LEADING' || !repair.damage?.needsQuorum, 'unreadable data must not lead');
     const ms = Math.round(clock.monotonicMs() - search.sinceMs);
@@ -724,23 +724,24 @@ export class Member implements RoleHost, JoiningMember {
     // Apache's leaders cannot be told which clients have stayed.
     const isApache = role !== 'LEADING' && !this.isOkapi(vote.leader);
     if (isApache) this.#parts.clients.disconnectClients(NOT_RETAINED.apache);
-    const next = this.#newRole(role, vote.leader);
-    this.#enter({ kind: 'synchronizing', role: next, leader: vote.leader, search });
+    const limitMs = silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs });
+    const hasLimit = limitMs !== null && !isApache && this.#masterPort === null;
+    const startLimitMs = hasLimit ? Math.max(limitMs, search.patienceMs) : null;
+    const next = this.#newRole(role, vote.leader, startLimitMs);
+    this.#enter({ kind: 'synchronizing', role: next, leader: vote.leader, search, startLimitMs });
     next.start();
   }
 
-  #newRole(role: Exclude<PeerState, 'LOOKING'>, leader: ServerId): MemberRole {
-    const { config, ensemble } = this.#parts;
-    const limitMs = silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs });
-    const isOkapi = role === 'LEADING' || (this.isOkapi(leader) && this.#masterPort === null);
-    // A busy machine or a slow handshake can look like silence, so the limit doubles each time.
-    const startLimitMs =
-      isOkapi && limitMs !== null ? limitMs * 2 ** this.#search.silentCount : null;
+  #newRole(
+    role: Exclude<PeerState, 'LOOKING'>,
+    leader: ServerId,
+    startLimitMs: number | null,
+  ): MemberRole {
     const parts = { ...this.#parts, host: this, startLimitMs };
     if (role === 'LEADING') return new LeadingRole(parts);
     const masters = learnerMasters(leader, {
       membership: this.membership,
-      ensemble,
+      ensemble: parts.ensemble,
       random: parts.random,
       observerMasterPort: this.#masterPort,
       hasFailed: this.#backoff.hasFailedRepeatedly,

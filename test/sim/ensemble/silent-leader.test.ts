@@ -2,6 +2,8 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { wrap } from '../checkers/wrap.ts';
+import { SimPeerHost } from '../peer-network.ts';
 import { Scenario } from './scenario.ts';
 import type { SimMember } from './sim-member.ts';
 
@@ -91,4 +93,60 @@ test('the others keep their leader when a single follower is cut off, and it com
   await scenario.until('it serves', () => scenario.serves(lonely));
   equal(scenario.leader, leader);
   deepEqual(epochsOf(scenario), epochs);
+});
+
+for (const initLimitTicks of [5, 10]) {
+  test(`a slow handshake delays only the first connection, with initLimit=${initLimitTicks}`, async (t) => {
+    const HANDSHAKE_MS = 4500;
+    const scenario = await Scenario.start({ ...TIMINGS, initLimitTicks });
+    const { leader, followers, world } = scenario;
+    const slow = wrap(
+      SimPeerHost.prototype,
+      'dial',
+      ([endpoint, timeoutMs, events], original, host) => {
+        if (endpoint.port !== 2888 || isDelayed.has(events)) return original();
+        const timers: { cancel(): void }[] = [];
+        const delayed = {
+          ...events,
+          onOpen: () => void timers.push(world.clock.setTimer(HANDSHAKE_MS, events.onOpen)),
+        };
+        isDelayed.add(delayed);
+        const link = host.dial(endpoint, timeoutMs, delayed);
+        wrap(link, 'destroy', (_args, destroy) => {
+          for (const timer of timers) timer.cancel();
+          destroy();
+        });
+        return link;
+      },
+    );
+    const isDelayed = new WeakSet<object>();
+    t.after(slow);
+    for (const follower of followers) {
+      follower.stop('kill');
+      follower.start();
+      await scenario.until('it follows', () => scenario.serves(follower));
+    }
+    leader.stop('kill');
+    const startMs = world.nowMs;
+    await scenario.until('another leader', () => followers.some(scenario.leads));
+    ok(world.nowMs - startMs < HANDSHAKE_MS + 500, `${world.nowMs - startMs} ms`);
+  });
+}
+
+test('a voter that has looked for a leader and has stopped does not count as its replacement', async () => {
+  const scenario = await Scenario.start(TIMINGS);
+  const { leader, followers, world, ensemble } = scenario;
+  const [running, stopped] = followers as [SimMember, SimMember];
+  stopped.stop('kill');
+  ensemble.network.setFirewall((it) => it.listener.port === 2888 && it.from === stopped.name);
+  stopped.start();
+  await world.run(1000);
+  stopped.stop('kill');
+  await world.run(15_000);
+  const { accepted } = leader.peer!.member!.epochs;
+  running.pause();
+  await world.run(2500);
+  running.resume();
+  await world.run(5000);
+  equal(leader.peer!.member!.epochs.accepted, accepted);
 });

@@ -39,10 +39,12 @@ const FIRST_RETRY_DELAY_MS = 5;
 const QUICK_START_MS = 50;
 
 /**
- * Timeout of an attempt in the first round, with several addresses and with one. It doubles in each
+ * Timeout of an attempt in the first round, if there are several addresses. It doubles in each
  * further round. Each attempt looks the name up again, because the leader may have a new address.
  */
-const CONNECT_MS = { several: 500, one: 2000 } as const;
+const QUICK_CONNECT_MS = 500;
+/** Timeout of the first attempt with the only address of a slow leader; the next has four times. */
+const SLOW_CONNECT_MS = 2000;
 
 /**
  * Connects to a leader: tries all addresses in turn, in several rounds. The pauses between rounds
@@ -109,11 +111,12 @@ export class LeaderDial {
 
   /** Timeout of the next attempt. */
   get #timeoutMs(): number {
-    const { endpoints, limitMs } = this.#options;
+    const { endpoints, limitMs, isSlow = false } = this.#options;
     const round = Math.floor(this.#attempt / endpoints.length);
-    const firstMs = endpoints.length === 1 ? CONNECT_MS.one : CONNECT_MS.several;
-    const leftMs = Math.max(CONNECT_MS.several, Math.ceil(limitMs - this.#elapsedMs));
-    return Math.min(leftMs, firstMs * 2 ** round);
+    const leftMs = Math.max(QUICK_CONNECT_MS, Math.ceil(limitMs - this.#elapsedMs));
+    if (endpoints.length > 1) return Math.min(leftMs, QUICK_CONNECT_MS * 2 ** round);
+    // With an Okapi leader, `limitMs` is short, and a slow handshake may need all of it.
+    return isSlow ? Math.min(leftMs, SLOW_CONNECT_MS * 4 ** round) : leftMs;
   }
 
   get #elapsedMs(): number {

@@ -110,3 +110,23 @@ test('the source is closed and nothing is sent when the learner has disconnected
   assert.equal(source.isClosed, true);
   assert.deepEqual(lines, ['open snapshot']);
 });
+
+test('ALIVE passes a log that waits for the disk, and is dropped during a snapshot', () => {
+  const sources = [new Pieces('later', 'body'), new Pieces('later', 'later')];
+  const { queue, sender, lines } = sending(sources);
+  const keepAlive = (): void => {
+    queue.alive = Buffer.from('ALIVE');
+    sender.pump();
+  };
+  queue.push('snapshot');
+  keepAlive();
+  queue.push(Buffer.from('first piece'));
+  sender.pump();
+  assert.deepEqual(lines.splice(0).slice(-2), ['snapshot sent', 'first piece']);
+  queue.push(RANGE);
+  sender.pump();
+  const before = queue.progress;
+  keepAlive();
+  assert.deepEqual(lines, ['open log 2..5', 'ALIVE']);
+  assert.equal(queue.progress, before);
+});

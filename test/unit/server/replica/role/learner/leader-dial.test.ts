@@ -140,7 +140,7 @@ test('a learner tries each address of a leader, however short the time limit is'
 
 test('a learner looks the name up again when its leader does not answer, and then gives up', async () => {
   assert.equal(
-    await dial(new LateLeader({ drops: (_, nowMs) => nowMs < 1000 })),
+    await dial(new LateLeader({ drops: (_, nowMs) => nowMs < 1000 }), { isSlow: true }),
     'connected at 2005',
   );
   assert.match(

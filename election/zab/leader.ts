@@ -62,6 +62,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   #hasEnded = false;
   #isCommitting = false;
   #isOutOfZxids = false;
+  /** Within this leader's epoch, both advance in steps of one. */
   #lastCommitted: Zxid;
   #lastProposed: Zxid;
   readonly #heartbeat: Heartbeat;
@@ -197,7 +198,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return this.#broadcast.outstandingCount;
   }
 
-  /** As in ConnectedLearners. */
+  /** Size of the longest queue of a learner at the last commit, in bytes. */
   get longestQueueBytes(): number {
     return this.#learners.longestQueueBytes;
   }
@@ -230,7 +231,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return isEnough ? nowMs : this.#heartbeat.confirmedMs;
   }
 
-  /** As in Heartbeat. */
+  /** Time since a quorum has last confirmed this leader, in ms, without pauses of this process. */
   get silentMs(): number {
     return this.#heartbeat.silentMs;
   }
@@ -356,7 +357,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return true;
   }
 
-  /** See `Heartbeat.expectPause`. */
+  /** Withdraws the silence limit for a while, because a long transaction will stall all members. */
   expectPause(nowMs: number): void {
     this.#heartbeat.expectPause(nowMs);
   }
@@ -402,6 +403,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #commit(proposal: P): void {
     const { zxid } = proposal;
+    const isNext = zxid.lo === 1 || zxid.lo === ((this.#lastCommitted.lo + 1) | 0);
+    if (!isNext) assert.fail('no proposal may be skipped by the commits');
     const change = this.#quorum.changeAt(zxid);
     const designated = change === null ? null : this.#designatedLeader(change, zxid);
     assert(compareInt64(zxid, this.#lastCommitted) > 0, 'commits must be in zxid order');
@@ -486,7 +489,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (!this.#isCommitting) this.#end('the epoch has no more zxids');
   }
 
-  /** The same for want of a quorum. */
+  /** Stops leading because there is no quorum. */
   fail(failure: QuorumFailure): void {
     this.#end(QUORUM_FAILURES[failure], failure);
   }
@@ -534,6 +537,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #activate(learner: LearnerHandler): void {
     if (learner.state !== 'synchronized') return;
+    assert(this.isEstablished, 'a learner may serve only when a quorum has the history');
     learner.activate(this.#effects.capabilities());
     this.#witnesses.update();
     this.side.emit('active', learner, null);

@@ -179,7 +179,7 @@ export class LearnerHandler {
     return this.#capabilities;
   }
 
-  /** As in `capabilities`, like the next one. */
+  /** Whether the learner votes without data. */
   get isWitness(): boolean {
     return this.#capabilities.isWitness;
   }
@@ -330,17 +330,23 @@ export class LearnerHandler {
 
   // -- transitions and packets --------------------------------------------------------------------
 
+  /** No step may be skipped: epoch, history, UPTODATE. A closed connection stays closed. */
+  #advance(from: LearnerState, to: LearnerState): void {
+    assert.equal(this.#state, from, `a learner must be ${from} before it is ${to}`);
+    this.#state = to;
+  }
+
   /** Sets the sid of the learner: its own, or an assigned one. */
   admit(sid: ServerId): void {
     this.#sid = sid;
-    this.#state = 'identified';
+    this.#advance('connected', 'identified');
   }
 
   /** Sends the epoch, which is on the leader's disk. */
   inform(epoch: number, lineage: Lineage): void {
     this.#epoch = epoch;
     assert(this.#state === 'identified', 'the epoch is sent once, to an admitted learner');
-    this.#state = 'informed';
+    this.#advance('identified', 'informed');
     const info = encodeLeaderInfo(formatLineage(lineage));
     this.send(encodePacket(PacketType.LEADERINFO, firstZxidOf(epoch), info));
   }
@@ -348,7 +354,7 @@ export class LearnerHandler {
   /** Starts synchronization. The history follows in the queue. */
   synchronize(): void {
     assert(this.#state === 'accepted', 'a learner must accept the epoch before its history');
-    this.#state = 'synchronizing';
+    this.#advance('accepted', 'synchronizing');
     if (this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
 
@@ -378,7 +384,7 @@ export class LearnerHandler {
   /** Lets the learner serve clients, because it belongs to the established quorum. */
   activate(capabilities: LeaderCapabilities): void {
     assert(this.#state === 'synchronized', 'a learner must have the history before it serves');
-    this.#state = 'active';
+    this.#advance('synchronized', 'active');
     this.queue.alive = null;
     this.send(
       encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderCapabilities(capabilities)),

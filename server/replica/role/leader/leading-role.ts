@@ -522,7 +522,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   #serve(zxid: Parameters<LeaderEffects<Request>['established']>[0]): void {
-    const { replica, serviceParts, host, clock, log } = this.#parts;
+    const { replica, serviceParts, host, clock, log, epochs } = this.#parts;
+    assert(epochs.current === zxid.hi, 'a leader must store its epoch before it proposes');
     this.#establishedMs = clock.monotonicMs();
     replica.database.beginEpoch(zxid);
     replica.markCommitted();

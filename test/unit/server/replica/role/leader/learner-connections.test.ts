@@ -8,6 +8,9 @@ import {
 import type { LearnerHost } from '../../../../../../election/zab/learner-stream.ts';
 import type { QuorumLink } from '../../../../../../election/zab/quorum-link.ts';
 import { SideProtocols } from '../../../../../../election/zab/side-protocols.ts';
+import { INT64_ZERO } from '../../../../../../protocol/int64.ts';
+import { PacketType } from '../../../../../../protocol/packet-type.ts';
+import { encodeInt } from '../../../../../../protocol/quorum-bodies.ts';
 import { ServerMetrics } from '../../../../../../server/metrics/server-metrics.ts';
 import { LearnerConnections } from '../../../../../../server/replica/role/leader/learner-connections.ts';
 import { Database } from '../../../../../../storage/database.ts';
@@ -155,6 +158,14 @@ test('learner_handler_qp_size counts every packet, whether it waits or not', () 
   connections.wake(learner);
   while (scene.clock.endTurn());
   learner.admit(toServerId(2));
+  learner.inform(1, { hasZnodes: true, epochIds: new Map() });
+  learner.onPacket({
+    type: PacketType.ACKEPOCH,
+    zxid: INT64_ZERO,
+    data: encodeInt(0),
+    authinfo: null,
+  });
+  learner.queue.clear();
   learner.synchronize();
   const send = (): void => {
     learner.queue.push(Buffer.alloc(20));

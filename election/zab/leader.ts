@@ -60,8 +60,6 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   /** Synchronized learners that get UPTODATE after the commit of `zxid`. */
   readonly #returning = new Fifo<{ readonly learner: LearnerHandler; readonly zxid: Zxid }>();
   #hasEnded = false;
-  #isCommitting = false;
-  #isOutOfZxids = false;
   /** Within this leader's epoch, both advance in steps of one. */
   #lastCommitted: Zxid;
   #lastProposed: Zxid;
@@ -88,12 +86,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#lastProposed = options.lastZxid;
     this.#broadcast = new Broadcast<P>(verifier, {
       isReady: (proposal) => this.#effects.isReady(proposal),
-      commit: (proposal) => {
-        this.#isCommitting = true;
-        this.#commit(proposal);
-        this.#isCommitting = false;
-        if (this.#isOutOfZxids) this.endEpoch();
-      },
+      commit: (proposal) => this.#commit(proposal),
     });
     this.#quorum = new QuorumInForce(verifier, this.#broadcast);
     this.#learners = new ConnectedLearners({
@@ -337,11 +330,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
    */
   propose(proposal: P, recordChange?: (proposal: P) => EnsembleChange | null): boolean {
     assert(this.isEstablished, 'only an established leader may propose');
-    if (this.handOver.isOver || this.#isOutOfZxids) return false;
+    if (this.handOver.isOver) return false;
     const { zxid } = proposal;
     if (isBeyondEpoch(zxid)) {
       // ZOOKEEPER-1277: a counter overflow would change the epoch.
-      this.endEpoch();
+      this.end('the epoch has no more zxids');
       return false;
     }
     assert(
@@ -478,15 +471,6 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   /** Stops leading and closes all connections. */
   end(why: LeaderEnd): void {
     this.#end(why);
-  }
-
-  /**
-   * The same for want of zxids, but not before a running commit is complete. Its replies can let a
-   * throttled client send the write that finds no zxid.
-   */
-  endEpoch(): void {
-    this.#isOutOfZxids = true;
-    if (!this.#isCommitting) this.#end('the epoch has no more zxids');
   }
 
   /** Stops leading because there is no quorum. */

@@ -14,7 +14,7 @@ export function endEpochsAfter(txnCount: number, { member }: QuorumPeer): void {
       const propose = leader.propose.bind(leader);
       leader.propose = (proposal, recordChange) => {
         if (proposal.zxid.lo <= txnCount) return propose(proposal, recordChange);
-        leader.endEpoch();
+        leader.end('the epoch has no more zxids');
         return false;
       };
     }

@@ -296,28 +296,6 @@ test('the leader resigns before the counter of its epoch overflows', () => {
   ]);
 });
 
-test('the leader completes a commit in which it runs out of zxids, and then resigns', () => {
-  const script = new LeaderScript({ history: '1:1' });
-  script.establish('1:1');
-  const proposes = (hi: number, lo: number): boolean =>
-    script.leader.propose({ zxid: { hi, lo }, packet: Buffer.alloc(20) }, () =>
-      assert.fail('the change of a rejected proposal was recorded'),
-    );
-  const results: boolean[] = [];
-  script.leader.confirm(() => results.push(proposes(2, -1), proposes(3, 0)));
-  script.proposes('2:1');
-  script.proposes('2:2');
-  script.leader.onDurable({ hi: 2, lo: 2 });
-  script.take();
-  script.acks(2, '2:2');
-  assert.deepEqual(results, [false, false]);
-  assert.deepEqual(script.take(), [
-    'commit 2:1',
-    'close 2: the epoch has no more zxids',
-    'ended: the epoch has no more zxids',
-  ]);
-});
-
 test('the leader sends pings twice a tick, disconnects silent learners, and resigns without a quorum', () => {
   const script = new LeaderScript({ history: '1:1' });
   script.establish('1:1');

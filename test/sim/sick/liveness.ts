@@ -1,15 +1,13 @@
-import { silenceLimitOf } from '../../../election/zab/silence.ts';
+import { STEPS_OF_LIMIT, silenceLimitOf } from '../../../election/zab/silence.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { FINALIZE_WAIT_MS } from '../../../server/replica/role/member.ts';
 import { Violation } from '../checkers/violation.ts';
 import type { Ensemble } from '../ensemble/ensemble.ts';
 import type { EnsembleRun } from '../ensemble/ensemble-run.ts';
 import { SimClient } from '../ensemble/sim-client.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
-
-const FINALIZE_WAIT_MS = 200;
-const STEPS_OF_LIMIT = 8;
 
 /** The shortest timeout that docs/guarantees.md#failover recommends. */
 const SESSION_TIMEOUT_MS = 10_000;

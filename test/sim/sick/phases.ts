@@ -14,9 +14,9 @@ export const ELECTION_PORT = 3888;
 /** Time in which an ensemble without a sick member must get anywhere. */
 const PATIENCE_MS = 30_000;
 /** Number of writes that a restarted follower misses. */
-const MISSED_COUNT = 12;
+const MISSED_COUNT = 32;
 /** Size of each, if the catch-up is to take long. */
-export const LARGE_BYTES = 16_000;
+export const LARGE_BYTES = 6000;
 export const MISSED_BYTES: number = MISSED_COUNT * LARGE_BYTES;
 
 /** Brings the phase of a plan about, and recognizes it by packets and by the states of members. */

@@ -3,6 +3,7 @@ import { FastLeaderElection } from '../../../election/vote/fast-leader-election.
 import { Learner } from '../../../election/zab/learner.ts';
 import { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import { LeaderSilence } from '../../../election/zab/silence.ts';
+import { Resignation } from '../../../server/replica/role/leader/resignation.ts';
 import { wrap } from '../checkers/wrap.ts';
 import { firstFailure } from '../runner.ts';
 import type { Choices } from './plan.ts';
@@ -18,6 +19,12 @@ type PlantedBug = Choices & {
 const SEEDS = 20;
 
 const PLANTED: Readonly<Record<string, PlantedBug>> = {
+  'keep a leader that is short of disk': {
+    plant: (t) => t.after(wrap(Resignation.prototype, 'yieldIfShort', () => {})),
+    property: 'OthersCommit',
+    sickness: 'short of disk',
+    phase: 'steady',
+  },
   'elect a leader again that nobody can connect to': {
     plant: (t) =>
       t.after(
@@ -52,12 +59,15 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
 
 for (const [bug, { plant, property, ...choices }] of Object.entries(PLANTED)) {
   test(`the checkers find within ${SEEDS} seeds: ${bug}`, async (t) => {
-    plant(t);
-    const { summary } = await firstFailure(
-      SEEDS,
-      (seed) => sickRun({ seed, victim: 'leader', ...choices }).run(),
-      (failure) => failure.property === property,
-    );
-    t.diagnostic(summary);
+    const run = (seed: number): Promise<unknown> => {
+      lastSeed = seed;
+      return sickRun({ seed, victim: 'leader', ...choices }).run();
+    };
+    let lastSeed = 0;
+    await t.test('with the bug', async (t) => {
+      plant(t);
+      t.diagnostic((await firstFailure(SEEDS, run, (it) => it.property === property)).summary);
+    });
+    await t.test('the same seed passes without it', async () => void (await run(lastSeed)));
   });
 }

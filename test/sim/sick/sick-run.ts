@@ -51,7 +51,7 @@ class SickMember implements Applications {
       member.compacts = false;
       if (plan.phase !== 'SNAP') continue;
       // zoo.cfg allows no window of less than 500 transactions.
-      member.configChanges = { ensemble: { ...member.config.ensemble!, commitLogCount: 10 } };
+      member.configChanges = { ensemble: { ...member.config.ensemble!, commitLogCount: 30 } };
     }
   }
 

@@ -109,14 +109,17 @@ export class Proposals {
     if (start !== undefined) {
       throw new Violation('OneLeaderPerEpoch', `${sid} leads epoch ${epoch}, as ${start.sid} did`);
     }
-    for (const other of this.#starts.keys()) {
-      if (other > epoch) {
+    const end = this.#find(last, `${sid}, which leads`);
+    // A leader that was paused can read the ACKs of NEWLEADER after a later epoch has begun. A
+    // quorum had its history before that, so each later leader must have begun with it.
+    const later = [...this.#starts].filter(([other]) => other > epoch);
+    for (const [other, began] of later) {
+      if ((began.last?.count ?? 0) < (end?.count ?? 0)) {
         throw new Violation('EpochsGrow', `${sid} leads epoch ${epoch} after epoch ${other}`);
       }
     }
-    const end = this.#find(last, `${sid}, which leads`);
     this.#starts.set(epoch, { sid, last: end });
-    if ((end?.count ?? 0) < this.#committed.length) {
+    if (later.length === 0 && (end?.count ?? 0) < this.#committed.length) {
       const lost = this.#committed[end?.count ?? 0]!;
       throw new Violation(
         'PrimaryOrder',

@@ -59,11 +59,11 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
 
 for (const [bug, { plant, property, ...choices }] of Object.entries(PLANTED)) {
   test(`the checkers find within ${SEEDS} seeds: ${bug}`, async (t) => {
+    let lastSeed = 0;
     const run = (seed: number): Promise<unknown> => {
       lastSeed = seed;
       return sickRun({ seed, victim: 'leader', ...choices }).run();
     };
-    let lastSeed = 0;
     await t.test('with the bug', async (t) => {
       plant(t);
       t.diagnostic((await firstFailure(SEEDS, run, (it) => it.property === property)).summary);

@@ -11,10 +11,14 @@ test(`one sick member stops no other one, in any phase (${SEEDS} seeds)`, async 
   mustReach(total, [...PHASES, ...SICKNESSES, ...HARMLESS, 'leader', 'learner', 'successor']);
 });
 
-test('a restarted follower joins while the election port of the other one drops packets', async () => {
-  await sickRun({ seed: 86 }).run();
-});
-
-test('an observer that is promoted while a follower is sick needs no second election', async () => {
-  await runSeeds([466, 513], (seed) => sickRun({ seed }).run());
-});
+for (const [what, seeds] of [
+  ['a restarted follower joins while the election port of the other one drops packets', [86]],
+  ['an observer that is promoted while a follower is sick needs no second election', [466, 513]],
+  ['a leader is replaced while the promotion of an observer is pending', [255]],
+  ['a leader-elect that can send and not receive steps down', [95, 197]],
+  ['a leader-elect that was frozen joins its successor', [286, 497]],
+] as const) {
+  test(what, async () => {
+    await runSeeds(seeds, (seed) => sickRun({ seed }).run());
+  });
+}

@@ -183,9 +183,10 @@ export class Heartbeat {
     const { learners } = this.#parts;
     if (this.#delays === null) {
       // The voters that elected this server may be frozen, or unable to connect to it. That matters
-      // only if another one has looked for a leader for as long.
+      // only if they could replace it, or if another one has looked for a leader for as long.
       const limitSteps = (this.#options.startLimitMs ?? Infinity) / this.#stepMs;
-      if (this.#steps - Math.min(...this.#lookingVoters.values()) <= limitSteps) return false;
+      const since = this.#announcements.length > 0 ? 0 : Math.min(...this.#lookingVoters.values());
+      if (this.#steps - since <= limitSteps) return false;
       return !learners.isQuorum((it) => !it.sendsAlive || !it.isSilent(limitSteps));
     }
     // A limit binds the leader until a quorum has answered later PINGs, whatever happens to the
@@ -214,10 +215,12 @@ export class Heartbeat {
     for (const learner of learners.all) {
       if (learner.isForwarding && !learner.capabilities.knowsSilenceLimit) return;
     }
-    const others = learners.votersThat((it) => it.state === 'active' || it.sendsAlive);
-    const isReplaceable = learners.containsQuorum(
-      new Set([...others, ...this.#lookingVoters.keys()]),
-    );
+    // An observer counts if a pending change gives it a vote, as it does for the next leader.
+    const others = new Set(this.#lookingVoters.keys());
+    for (const { sid, state, sendsAlive } of learners.all) {
+      if (sid !== null && (state === 'active' || sendsAlive)) others.add(sid);
+    }
+    const isReplaceable = learners.containsQuorum(others);
     this.#silenceLimit = encodeInt(isReplaceable ? limitMs : -limitMs);
     if (!isReplaceable) return;
     const earlier = this.#delays === null ? [] : this.#announcements;

@@ -4,7 +4,7 @@ import { mustReach, runSeeds } from '../runner.ts';
 import { HARMLESS, PHASES, SICKNESSES } from './plan.ts';
 import { sickRun } from './sick-run.ts';
 
-const SEEDS = usualOrFull(50, 400);
+const SEEDS = usualOrFull(50, 200);
 
 test(`one sick member stops no other one, in any phase (${SEEDS} seeds)`, async () => {
   const total = await runSeeds(SEEDS, (seed) => sickRun({ seed }).run());

@@ -114,7 +114,8 @@ test('a server whose disk is full takes part again when there is room', async ()
   const scenario = await Scenario.start();
   const [full] = scenario.followers;
   ok(full !== undefined);
-  full.disk.alienBytes = full.disk.freeBytes;
+  // A pending write can still remove a temporary file, which must not make room.
+  full.disk.alienBytes = Number.POSITIVE_INFINITY;
   scenario.leader.stop('kill');
   await scenario.world.run(5000);
   ok(full.isUp, 'it waits');

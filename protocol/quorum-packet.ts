@@ -77,8 +77,10 @@ export function encodeEmptyPackets(type: PacketType, zxids: readonly Zxid[]): Bu
  */
 export type LearnerReport = {
   readonly isMemoryLow: boolean;
-  /** Okapi 0.5.0 reports neither this flag nor the next one. */
+  /** Okapi 0.5.0 reports neither this flag nor the next two. */
   readonly isDiskLow: boolean;
+  /** Whether its disk is low, and even the reserve below the mark is almost used up. */
+  readonly isDiskExhausted: boolean;
   /** Whether it would decline a hand-over, for instance because it is drained. */
   readonly cannotLead: boolean;
   /** How long it has lately waited for its disk, in ms; null if it does not report that. */
@@ -87,7 +89,12 @@ export type LearnerReport = {
 
 /** Scheme of the entries for the flags that are set, and the id of each flag. */
 const FLAG = 'okapi';
-const FLAG_IDS = { isMemoryLow: 'low memory', isDiskLow: 'low disk', cannotLead: 'cannot lead' };
+const FLAG_IDS = {
+  isMemoryLow: 'low memory',
+  isDiskLow: 'low disk',
+  isDiskExhausted: 'exhausted disk',
+  cannotLead: 'cannot lead',
+};
 /** Scheme of the entry whose id is `diskWaitMs`. */
 const DISK_WAIT = 'okapi-disk';
 
@@ -115,6 +122,7 @@ export function decodeLearnerReport({ authinfo }: QuorumPacket): LearnerReport {
   return {
     isMemoryLow: has(FLAG_IDS.isMemoryLow),
     isDiskLow: has(FLAG_IDS.isDiskLow),
+    isDiskExhausted: has(FLAG_IDS.isDiskExhausted),
     cannotLead: has(FLAG_IDS.cannotLead),
     diskWaitMs: /^\d{1,15}$/.test(wait) ? Number(wait) : null,
   };

@@ -57,7 +57,7 @@ const AGAIN_MS = 10_000;
 /** Minimum number of logged bytes between two checks, however close the limit is. */
 const MIN_LOOK_BYTES = 64 << 10;
 /** Free bytes that are enough to begin an epoch: its files, and the first block of a new log. */
-const FULL_BYTES = 1 << 20;
+const MIN_RESERVE_BYTES = 1 << 20;
 
 /** Returns the default limit for a disk of this size: 128 MiB, but at most 5% of the disk. */
 export function defaultLowWaterBytes(totalBytes: number): number {
@@ -92,9 +92,12 @@ export class DiskSpaceMonitor {
     return this.#lowDirs.size > 0;
   }
 
-  /** Whether one of the disks may have no space even for a small file. */
-  get isFull(): boolean {
-    return this.#levels.some(({ freeBytes }) => freeBytes < FULL_BYTES);
+  /** Whether a disk is so far below its limit that the rest must be kept for deletes and epochs. */
+  get isExhausted(): boolean {
+    return this.#levels.some(({ freeBytes, lowWaterBytes }) => {
+      const reserveBytes = Math.min(lowWaterBytes, DEFAULT_LOW_WATER_BYTES) / 4;
+      return freeBytes < Math.max(MIN_RESERVE_BYTES, reserveBytes);
+    });
   }
 
   /** The disk that is closest to its limit, as of the last check; null before the first one. */
@@ -120,8 +123,7 @@ export class DiskSpaceMonitor {
   /** Records that `byteCount` bytes were written to the log. */
   onLogged(byteCount: number): void {
     this.#loggedBytes += byteCount;
-    if (this.#loggedBytes >= this.#checkAfterBytes && !this.isLow && this.#timer !== null)
-      this.#look();
+    if (this.#loggedBytes >= this.#checkAfterBytes && this.#timer !== null) this.#look();
   }
 
   #tick(): void {
@@ -167,8 +169,10 @@ export class DiskSpaceMonitor {
     const { log, clock, events } = this.#ports;
     const tightest = this.tightest;
     if (tightest === null || this.#timer === null) return;
-    // Check after half of the free space, because other files grow too.
-    this.#checkAfterBytes = Math.max(MIN_LOOK_BYTES, Math.floor(headroomOf(tightest) / 2));
+    // Check after a part of the free space, because other files grow too. Below the limit, a
+    // follower still logs what the others commit.
+    const partBytes = headroomOf(tightest) < 0 ? tightest.freeBytes / 8 : headroomOf(tightest) / 2;
+    this.#checkAfterBytes = Math.max(MIN_LOOK_BYTES, Math.floor(partBytes));
     const wasLow = this.isLow;
     const isLow = (level: DiskLevel): boolean =>
       this.#lowDirs.has(level.dir) ? !hasEnoughAgain(level) : headroomOf(level) < 0;

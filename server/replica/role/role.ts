@@ -79,9 +79,11 @@ export function reportOf({
   host,
 }: ReportParts): LearnerReport {
   const hasData = position === null;
+  const isDiskLow = hasData && replica.diskSpace.isLow;
   return {
     isMemoryLow: hasData && memory?.isLowSoon === true,
-    isDiskLow: hasData && replica.diskSpace.isLow,
+    isDiskLow,
+    isDiskExhausted: isDiskLow && replica.diskSpace.monitor.isExhausted,
     cannotLead: !hasData || !host.canTakeOver,
     diskWaitMs: progress.recentDiskWaitMs,
   };

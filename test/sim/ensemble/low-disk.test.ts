@@ -13,7 +13,7 @@ import type { SimClient } from './sim-client.ts';
 import type { SimMember } from './sim-member.ts';
 
 const MIB = 1 << 20;
-/** Free bytes of a disk. The mark is 128 MiB. */
+/** Free bytes of a disk. The mark is 51 MiB. */
 const [ROOM, LOW, FULL] = [1000 * MIB, 50 * MIB, 0];
 /** A disk is read once a second, and the next PING follows within half a tick. */
 const NOTICE_MS = 2100;
@@ -56,7 +56,13 @@ function watchLog(t: TestContext, { world }: Scenario): (text: string) => number
 
 /** Makes leaders see a follower as a server that reports nothing, and knows no hand-over. */
 function disguiseAsApache(t: TestContext, { sid }: SimMember): void {
-  const silent = { isMemoryLow: false, isDiskLow: false, cannotLead: false, diskWaitMs: null };
+  const silent = {
+    isMemoryLow: false,
+    isDiskLow: false,
+    isDiskExhausted: false,
+    cannotLead: false,
+    diskWaitMs: null,
+  };
   const changes = { capabilities: { knowsHandOver: false }, report: silent };
   for (const name of ['capabilities', 'report'] as const) {
     const { get } = Object.getOwnPropertyDescriptor(LearnerHandler.prototype, name)!;
@@ -146,6 +152,21 @@ test('a leader that is low hands over while a voter is down, unless its disk is 
     equal(scenario.leader, freeBytes === LOW ? followers[1] : leader);
     if (freeBytes === LOW) equal(await errorOfCreate(scenario), ErrorCode.OK);
   }
+});
+
+test('a low disk that the quorum needs while a voter is down is not filled', async () => {
+  const scenario = await start();
+  const { leader, followers, world } = scenario;
+  followers[0]!.stop('kill');
+  leave(LOW, leader);
+  await world.run(2 * NOTICE_MS);
+  equal(await errorOfCreate(scenario), ErrorCode.OK);
+  leave(10 * MIB, leader);
+  await world.run(NOTICE_MS);
+  equal(await errorOfCreate(scenario), ErrorCode.SYSTEMERROR);
+  followers[0]!.start();
+  await world.run(NOTICE_MS);
+  equal(await errorOfCreate(scenario), ErrorCode.OK);
 });
 
 test('a leader hands over neither to an observer nor to a drained member', async (t) => {

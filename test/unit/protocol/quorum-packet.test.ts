@@ -204,6 +204,7 @@ test('a reply to a PING reports memory and disk, and an invalid time counts as n
     const sent = {
       isMemoryLow: random.chance(50),
       isDiskLow: random.chance(50),
+      isDiskExhausted: random.chance(50),
       cannotLead: random.chance(50),
       diskWaitMs,
     };

@@ -49,11 +49,13 @@ export class FollowersRoom implements GrowthLimit {
     const { verifier } = host.membership.committed;
     const areEnough = (ids: Iterable<ServerId>): boolean =>
       verifier.containsQuorum(new Set([...ids].filter((id) => !short.some((it) => it.sid === id))));
-    // A member without memory is killed, and again at each restart, so nothing is staked on the
-    // return of an absent voter. A member with a full disk only waits.
     const connected = [serverId, ...followers.flatMap(({ sid }) => sid ?? [])];
-    if (short.some(({ report }) => report?.isMemoryLow) && !areEnough(connected)) return 'memory';
-    return areEnough(verifier.voters) ? 'not needed' : 'disk';
+    if (areEnough(connected)) return 'not needed';
+    // A member without memory is killed, and again at each restart, so nothing is staked on the
+    // return of an absent voter. A low disk can spare a part of its space for that.
+    if (short.some(({ report }) => report?.isMemoryLow)) return 'memory';
+    const isExhausted = short.some(({ report }) => report?.isDiskExhausted);
+    return !isExhausted && areEnough(verifier.voters) ? 'not needed' : 'disk';
   }
 }
 
@@ -61,7 +63,7 @@ const MESSAGES = {
   'none is short': 'no follower is short of disk space or memory any more',
   'not needed':
     'a follower is short of disk space or memory: clients can add data, because the other voters are a quorum, but that follower may fail; its log says what it needs',
-  disk: 'the disk of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; free disk space there, or enlarge the volume',
+  disk: 'the disk of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; free disk space there, enlarge the volume, or start the voters that are down',
   memory:
     'the memory of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; delete znodes, give it more memory, or start the voters that are down',
 } as const;

@@ -95,7 +95,7 @@ export class Resignation {
     if (needsElection && learners.length < followers.length) return false;
     // The quorum of the next leader may need this server, which must then store the new epoch. If
     // that quorum needs a member without memory, the next leader rejects growth as well.
-    const canStore = host.canTakeOver && !replica.diskSpace.monitor.isFull;
+    const canStore = host.canTakeOver && !replica.diskSpace.monitor.isExhausted;
     const helpers = canStore && shortage === DISK && !needsElection ? [serverId] : [];
     const mayLead = ({ report }: Follower): boolean => report?.cannotLead === false;
     return this.#hasSuccessor({ durable: INT64_MINUS_ONE, learners, helpers, mayLead });

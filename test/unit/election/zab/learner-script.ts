@@ -51,6 +51,7 @@ export class LearnerScript {
           touched: [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
           isMemoryLow: false,
           isDiskLow: false,
+          isDiskExhausted: false,
           cannotLead: false,
           diskWaitMs: null,
         }),

@@ -11,7 +11,13 @@ const NOW_MS = 100_000;
 const DURABLE = { hi: 1, lo: 5 };
 const LATER = { hi: 1, lo: 6 };
 const waits = (diskWaitMs: number | null): Pick<Follower, 'report'> => ({
-  report: { isMemoryLow: false, isDiskLow: false, cannotLead: false, diskWaitMs },
+  report: {
+    isMemoryLow: false,
+    isDiskLow: false,
+    isDiskExhausted: false,
+    cannotLead: false,
+    diskWaitMs,
+  },
 });
 const HEALTHY: Omit<Follower, 'sid'> = {
   state: 'active',

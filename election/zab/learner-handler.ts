@@ -385,7 +385,6 @@ export class LearnerHandler {
   activate(capabilities: LeaderCapabilities): void {
     assert(this.#state === 'synchronized', 'a learner must have the history before it serves');
     this.#advance('synchronized', 'active');
-    this.queue.alive = null;
     this.send(
       encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderCapabilities(capabilities)),
     );

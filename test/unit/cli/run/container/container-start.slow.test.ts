@@ -112,7 +112,8 @@ test('a container of Confluent’s image serves from its volumes, with the flags
     ZOOKEEPER_CLIENT_PORT: `${port}`,
     ZOOKEEPER_CLIENT_PORT_ADDRESS: '127.0.0.1',
     ZOOKEEPER_ADMIN_ENABLE_SERVER: 'false',
-    KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=ruok',
+    // A server that is low on disk space is ready, too.
+    KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=ruok -Dzookeeper.diskLowWaterInKb=2000000000',
   };
   const ready = (seconds: number) => ['cub', 'zk-ready', `127.0.0.1:${port}`, `${seconds}`];
   await assert.rejects(scripts.run(ready(0), variables), { code: 1 });

@@ -288,7 +288,7 @@ export class LeaderSessions implements Sessions {
    * that learner from now on. A question for the lease names a session that does not exist.
    *
    * @param answer called with false only after the session's ephemeral nodes are deleted, and the
-   *   learner has been notified of that
+   *   learner has been notified of that; for the exception, see `#answerInOrder`
    */
   revalidate(
     owner: SessionOwner & { readonly capabilities: { readonly knowsHandOver: boolean } },
@@ -318,8 +318,8 @@ export class LeaderSessions implements Sessions {
   /**
    * Answers the questions of each Apache learner, up to one about a session that is ending. An
    * operator's end can take a session timeout, during which the observers of that learner would get
-   * no sessions and no leases. So after a tick the answer is that the session still exists, and the
-   * learner disconnects the client when it applies the end.
+   * no sessions and no leases. So after a tick the answer is that the session has expired, as
+   * Apache's leader says at once. Any other answer would begin a lease that outlasts the end.
    */
   #answerInOrder(): void {
     const { tracker, clock, learnerTickMs } = this.#parts;
@@ -330,7 +330,7 @@ export class LeaderSessions implements Sessions {
         const isOverdue = clock.monotonicMs() - askedMs >= (learnerTickMs ?? 0);
         if (exists && session.closing && !(isOverdue && this.#ending.has(session))) break;
         questions.shift();
-        answer(exists);
+        answer(exists && !session.closing);
       }
       if (questions.count === 0) this.#apacheQuestions.delete(learner);
     }

@@ -184,7 +184,7 @@ test('an Apache learner gets its answers in order, and "expired" only when the l
 
 test('an end that waits for a lease delays the answers to an Apache learner by a tick', async () => {
   deepEqual(await askWhileEnding('apache', 2191), {
-    early: ['ending true locked', 'living true locked', 'lease false locked'],
+    early: ['ending false locked', 'living true locked', 'lease false locked'],
     late: [],
   });
 });

@@ -163,6 +163,10 @@ export class ElectionService {
     return this.#election.peerState;
   }
 
+  get isDeciding(): boolean {
+    return this.#election.isDeciding;
+  }
+
   get vote(): Vote | null {
     return this.#election.vote;
   }

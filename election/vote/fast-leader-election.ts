@@ -110,6 +110,11 @@ export class FastLeaderElection {
     return this.#state.kind === 'looking' ? this.#state.deadline : undefined;
   }
 
+  /** As in RunningElection. */
+  get isDeciding(): boolean {
+    return this.#state.kind === 'looking' && this.#state.isDeciding;
+  }
+
   get peerState(): PeerState {
     return this.#state.kind === 'settled' ? this.#state.role : 'LOOKING';
   }

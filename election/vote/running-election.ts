@@ -49,6 +49,11 @@ export class RunningElection {
     return Math.min(this.#timeoutAtMs, this.#decideAtMs ?? Number.POSITIVE_INFINITY);
   }
 
+  /** Whether the proposal has a quorum, and only waits for a better vote. */
+  get isDeciding(): boolean {
+    return this.#decideAtMs !== undefined;
+  }
+
   /** Time to wait for the next notification, in ms. */
   get waitMs(): number {
     return this.#waitMs;

@@ -93,12 +93,10 @@ export class Heartbeat {
     this.#steps++;
     this.#unconfirmedSteps++;
     if (this.#steps % this.#stepsOfHalfTick === 0) this.#onHalfTick();
+    for (const learner of learners.all) learner.onStep();
     if (this.#isQuorumLost) this.#parts.onQuorumLost();
     this.#announce(nowMs);
-    for (const learner of learners.all) {
-      learner.onStep();
-      this.ping(learner);
-    }
+    for (const learner of learners.all) this.ping(learner);
     this.#confirm(nowMs);
   }
 

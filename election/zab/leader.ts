@@ -446,6 +446,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (this.#hasEnded) return;
     this.#heartbeat.step(nowMs);
     this.#witnesses.onStep(this.#lastProposed);
+    // A learner that is frozen or cut off does not leave, and the next quorum may need this server.
+    const isHeard = (it: LearnerHandler): boolean => it.isSynchronized && !it.isSilent(1);
+    if (this.isLeaving && ![...this.#learners.all].some(isHeard)) this.end(this.#whyLeaving);
   }
 
   #onHalfTick(): void {

@@ -306,7 +306,6 @@ export class Learner {
 
   /** Handles a passed deadline. */
   onTimeout(nowMs: number): void {
-    const { initLimitTicks, syncLimitTicks } = this.#options;
     this.#deadlineMs = nowMs + this.#silence.stepMs;
     if (this.isDiscovering && !this.#isAliveWanted) this.#answerMs = nowMs - this.#createdMs;
     const hasNews = this.isSynchronizing && this.progress.takeNews();
@@ -318,17 +317,24 @@ export class Learner {
     this.#stepBytes = 0;
     // The connection is not read while this server waits for its disk, so the leader is not silent.
     if (this.wants === 'nothing' || (this.#isLogBehind && !this.isServing)) return;
-    const isOver = this.isServing
-      ? this.#silence.step(syncLimitTicks, 0)
-      : this.#silence.step(initLimitTicks, this.startLimitMs ?? 0);
-    if (!isOver) return;
-    if (this.#isLogBehind) this.end('the disk of the log of this server is full or too slow');
-    else this.end('nothing was received from the leader in time', true);
+    this.#silence.step();
+    this.#leaveIfSilent();
   }
 
   /** As in LeaderSilence. */
   onVoterLooking(): void {
     this.#silence.onVoterLooking();
+    this.#leaveIfSilent();
+  }
+
+  #leaveIfSilent(): void {
+    const { initLimitTicks, syncLimitTicks } = this.#options;
+    const isOver = this.isServing
+      ? this.#silence.isTooLong(syncLimitTicks, 0)
+      : this.#silence.isTooLong(initLimitTicks, this.startLimitMs ?? 0);
+    if (!isOver) return;
+    if (this.#isLogBehind) this.end('the disk of the log of this server is full or too slow');
+    else this.end('nothing was received from the leader in time', true);
   }
 
   /**

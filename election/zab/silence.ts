@@ -107,20 +107,22 @@ export class LeaderSilence {
     this.#limitMs = isShorter ? limitMs : 0;
   }
 
+  step(): void {
+    this.#stepCount++;
+    this.#elapsedMs += this.stepMs;
+  }
+
   /**
-   * Counts a step. Returns whether the leader has been silent for too long.
+   * Returns whether the leader has been silent for too long.
    *
    * @param maxTicks limit that applies in any case, in ticks
    * @param minMs time that this server waits whatever the leader has announced
    */
-  step(maxTicks: number, minMs: number): boolean {
-    const { stepMs } = this;
-    this.#stepCount++;
-    this.#elapsedMs += stepMs;
+  isTooLong(maxTicks: number, minMs: number): boolean {
     if (this.silentMs > maxTicks * this.#syncLimit.tickTimeMs) return true;
     if (this.#limitMs === 0 || (this.#limitMs < 0 && !this.#hasVoterLooked)) return false;
     const longestMs = this.#ended.read(this.#elapsedMs);
     const recentMs = Math.min(2 * longestMs, longestMs + MAX_RESERVE_MS);
-    return this.silentMs > Math.max(STEPS_OF_LIMIT * stepMs, recentMs, minMs);
+    return this.silentMs > Math.max(STEPS_OF_LIMIT * this.stepMs, recentMs, minMs);
   }
 }

@@ -691,6 +691,8 @@ export class Member implements RoleHost, JoiningMember {
     const { suspect, ...cleared } = this.#search;
     if (suspect !== undefined) {
       this.#after(SUSPECT_MS[suspect === this.serverId ? 'leader' : 'learner'], () => {
+        // A new round would void a decision that is about to be made.
+        if (this.#election.isDeciding) return this.#expectCandidate();
         this.#election.pause();
         this.#look(cleared);
       });

@@ -17,6 +17,8 @@ const RETRY_MS = 50;
 /** Messages and disk operations that follow each other from the first vote to a client's reply. */
 const MESSAGES_OF_ELECTION = 20;
 const DISK_OPERATIONS_OF_ELECTION = 50;
+/** Nobody tells an observer that a vote is outdated, so it may first dial the wrong member. */
+const REFUSED_MS = 500;
 /** Time for which a run goes on after a violation, to report how long the outage lasts. */
 const REPORT_MS = 25_000;
 
@@ -33,6 +35,14 @@ export function boundOf({ options, members }: Ensemble): number {
     MESSAGES_OF_ELECTION * options.latencyMs[1] + DISK_OPERATIONS_OF_ELECTION * diskMs[1];
   return Math.ceil(silenceMs + votingMs + syncMs);
 }
+
+/** The limits of the rule that docs/internals/testing.md states. */
+export type Limits = {
+  /** Returns whether a restarted member cannot reach the election port of the sick leader. */
+  readonly cannotJoin: (member: SimMember) => boolean;
+  /** Returns whether the leader has just received a snapshot, and so has no log for the others. */
+  readonly needsSnapshot: () => boolean;
+};
 
 /**
  * The liveness checker. **With any one member frozen, unreachable in one direction, or short of
@@ -83,11 +93,16 @@ export class Liveness {
   }
 
   /** Lets `ms` pass. @throws Violation, whose message begins with `what` */
-  async watch(what: string, ms: number): Promise<void> {
+  async watch(what: string, ms: number, limits: Limits): Promise<void> {
     const { world, ensemble } = this.#run;
     const boundMs = boundOf(ensemble);
-    const late = (): Writer | undefined => this.#judged.find((it) => it.waitedMs > boundMs);
-    const lost = (): Writer | undefined => this.#kept.find((it) => !it.client.isConnected);
+    const late = (): Writer | undefined =>
+      this.#judged.find(({ member, waitedMs }) => {
+        const isObserver = member.peer?.member?.learnerType === 'observer';
+        return waitedMs > boundMs + (isObserver ? REFUSED_MS : 0) && !limits.cannotJoin(member);
+      });
+    const lost = (): Writer | undefined =>
+      this.#kept.find((it) => !it.client.isConnected && !limits.needsSnapshot());
     if (!(await world.runUntil(() => (late() ?? lost()) !== undefined, ms))) return;
     const writer = late();
     if (writer === undefined) {

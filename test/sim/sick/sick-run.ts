@@ -8,7 +8,7 @@ import {
 } from '../ensemble/ensemble-run.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import type { Flow } from '../peer-network.ts';
-import { boundOf, Liveness } from './liveness.ts';
+import { boundOf, type Limits, Liveness } from './liveness.ts';
 import { ELECTION_PORT, MISSED_BYTES, Phases, QUORUM_PORT, until } from './phases.ts';
 import { type Choices, drawPlan, HARMLESS, type Plan } from './plan.ts';
 
@@ -41,6 +41,7 @@ class SickMember implements Applications {
   readonly #liveness: Liveness;
   /** Describes the case for a report; empty until the sickness has begun. */
   #what = '';
+  #victim: SimMember | null = null;
 
   constructor(run: EnsembleRun, plan: Plan) {
     this.#run = run;
@@ -77,8 +78,18 @@ class SickMember implements Applications {
     await until(run, 'the sickness', () => this.#what !== '');
     const ms = random.chance(20) ? LONG_MS : boundOf(ensemble) + 1000;
     if (isHarmless) await this.#expectCalm(phases.joins);
-    else await this.#liveness.watch(this.#what, ms);
+    else await this.#liveness.watch(this.#what, ms, this.#limitsOf(phases));
     for (const it of [phase, sickness, this.#plan.cause, this.#plan.victim]) world.count(it);
+  }
+
+  #limitsOf({ stopped }: Phases): Limits {
+    const { phase, sickness } = this.#plan;
+    const leads = (it: SimMember | null): boolean => it?.peer?.member?.peerState === 'LEADING';
+    return {
+      cannotJoin: (it) =>
+        it === stopped && sickness === 'election port dropped' && leads(this.#victim),
+      needsSnapshot: () => phase === 'SNAP' && leads(stopped),
+    };
   }
 
   endFaults(): void {
@@ -93,6 +104,7 @@ class SickMember implements Applications {
     const { world, ensemble } = this.#run;
     const { members, options } = ensemble;
     const { phase, cause, sickness } = this.#plan;
+    this.#victim = victim;
     const others = members.filter((it) => it !== victim && it.isUp);
     // Which end of a broken link is the sick one is a matter of opinion, so neither is judged.
     const isLink = sickness.endsWith('dropped') && this.#random.chance(25);

@@ -17,6 +17,7 @@ for (const [what, seeds] of [
   ['a leader is replaced while the promotion of an observer is pending', [255]],
   ['a leader-elect that can send and not receive steps down', [95, 197]],
   ['a leader-elect that was frozen joins its successor', [286, 497]],
+  ['a leader does not wait for its successor to leave if that is cut off', [234, 386]],
 ] as const) {
   test(what, async () => {
     await runSeeds(seeds, (seed) => sickRun({ seed }).run());

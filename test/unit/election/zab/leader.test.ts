@@ -348,7 +348,7 @@ for (const loses of [null, 3]) {
     const { script, step } = withSilenceLimit();
     step(2, 3);
     if (loses !== null) script.leader.disconnected(script.learner(loses));
-    script.steps(9);
+    script.steps(8);
     assert.equal(script.leader.isEstablished, true);
     assert.equal(step().at(-1), 'ended: the quorum is lost');
   });
@@ -369,7 +369,7 @@ test('the silence limit grows to four times the longest delay of the quorum', ()
   script.steps(5);
   for (let i = 0; i < 5; i++) answers(2);
   assert.equal(step(2)[0], `to 2: PING 2:0 ${(200).toString(16).padStart(8, '0')}`);
-  script.steps(17);
+  script.steps(16);
   assert.equal(script.leader.isEstablished, true);
   assert.equal(step().at(-1), 'ended: the quorum is lost');
 });

@@ -10,7 +10,8 @@ import {
 function patienceMs(silence: LeaderSilence, limitTicks: number, minMs = 0): number {
   for (let ms = 0; ; ) {
     ms += silence.stepMs;
-    if (silence.step(limitTicks, minMs)) return ms;
+    silence.step();
+    if (silence.isTooLong(limitTicks, minMs)) return ms;
   }
 }
 
@@ -42,7 +43,8 @@ test('the limit grows with the longest silence of the last minutes, by 1.4 s at 
   const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
   silence.setLimit(1600);
   const isSilentFor = (steps: number): void => {
-    for (let i = 0; i < steps; i++) assert.equal(silence.step(5, 0), false);
+    for (let i = 0; i < steps; i++) silence.step();
+    assert.equal(silence.isTooLong(5, 0), false);
     silence.end();
   };
   isSilentFor(4);

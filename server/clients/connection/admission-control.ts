@@ -69,7 +69,7 @@ export class AdmissionControl {
     const isCrowded =
       inPipeline > config.globalOutstandingLimit && connection.queue.outstandingCount > 0;
     if (isCrowded || connection.queue.replyBytes > MAX_AWAITED_REPLY_BYTES) {
-      connection.pauseFor(PauseReason.OUTSTANDING);
+      connection.input.pauseFor(PauseReason.OUTSTANDING);
       return false;
     }
     const { maxRequests } = config.requestThrottle;
@@ -81,7 +81,7 @@ export class AdmissionControl {
     }
     metrics.request_throttle_wait_count.add(1);
     connection.throttledSinceMs ??= clock.monotonicMs();
-    connection.pauseFor(PauseReason.THROTTLED);
+    connection.input.pauseFor(PauseReason.THROTTLED);
     this.#throttled.push(connection);
     return false;
   }
@@ -111,7 +111,7 @@ export class AdmissionControl {
       return true;
     }
     metrics.backpressure_wait_count.add(1);
-    connection.pauseFor(PauseReason.WINDOW);
+    connection.input.pauseFor(PauseReason.WINDOW);
     this.#waiting.push(connection, bytes);
     this.#scheduleTurns();
     return false;
@@ -131,7 +131,7 @@ export class AdmissionControl {
         this.#passedBytes = 0;
         this.#inTurn = this.#waiting.shift();
         if (this.#inTurn === undefined) break;
-        this.#inTurn.resumeNow(PauseReason.WINDOW);
+        this.#inTurn.input.resumeNow(PauseReason.WINDOW);
       }
       this.#inTurn = undefined;
       this.#areTurnsDue = false;
@@ -190,7 +190,7 @@ export class AdmissionControl {
       this.release(connection, requestBytes);
       const limit = config.globalOutstandingLimit;
       if (pipeline.requestCount <= limit || connection.queue.outstandingCount === 0) {
-        connection.resumeFor(PauseReason.OUTSTANDING);
+        connection.input.resumeFor(PauseReason.OUTSTANDING);
       }
     }
     this.#scheduleTurns();
@@ -213,7 +213,7 @@ export class AdmissionControl {
       connection.close(REFUSALS.staleRequest, { waitedMs: Math.round(waitedMs) });
       return;
     }
-    connection.resumeNow(PauseReason.THROTTLED);
+    connection.input.resumeNow(PauseReason.THROTTLED);
   }
 
   #isLarge(requestBytes: number): boolean {

@@ -30,7 +30,6 @@ import {
   SESSION_GONE,
   type Session,
   type SessionConnection,
-  type StreamedReply,
 } from '../request/request.ts';
 import { OPERATIONS } from '../request/table.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
@@ -87,10 +86,8 @@ export interface ConnectionHost extends ReplyHost<ClientConnection> {
    * behind them. Connections that are closed until then discard them.
    */
   readonly defersEvents: boolean;
-  /** Whether a client may ask for xids of eight bytes. */
-  readonly acceptsWideXids: boolean;
-  /** Returns the length of the longest frame of this client; null if it is the usual one. */
-  maxFrameBytesOf(connection: ClientConnection): number | null;
+  /** Null without `clickhouse.enabled`, which permits xids of eight bytes and longer frames. */
+  readonly keeper: { maxFrameBytesOf(client: Watcher): number | null } | null;
   /** Whether this server has no quorum and serves read-only clients. */
   readonly readOnly: boolean;
   /**
@@ -115,8 +112,8 @@ export interface ConnectionHost extends ReplyHost<ClientConnection> {
    * otherwise, or if no znode has this ACL.
    */
   sharedAcl(connection: ClientConnection, aclId: number): readonly ACL[] | null;
-  /** Returns whether a handshake may confirm a session: no leader can have expired it. */
-  mayConfirm(session: Session): boolean;
+  /** Decides whether a handshake may confirm a session: no leader can have expired it. */
+  readonly leases: { admit(session: Session): boolean };
   /** Called when the client has opened or resumed its session. */
   sessionOpened(connection: ClientConnection, isNew: boolean): void;
   /**
@@ -167,7 +164,7 @@ export class ClientConnection
   readonly transport: Transport;
   readonly stats: ConnectionStats;
   readonly #context: ConnectionContext;
-  readonly #input: RequestInput;
+  readonly input: RequestInput;
   readonly replies: ReplyLimiter<ClientConnection>;
   /** Where replies and events are written. `replies` must learn of each. */
   readonly #frames: ReplyBuffer;
@@ -217,8 +214,8 @@ export class ClientConnection
   constructor(transport: Transport, context: ConnectionContext, handshakeTimeoutMs: number) {
     this.transport = transport;
     this.#context = context;
-    this.#input = new RequestInput(this, context.clock, context.host.shares, context.maxFrameBytes);
-    this.replies = new ReplyLimiter<ClientConnection>(this, this.#input, context);
+    this.input = new RequestInput(this, context.clock, context.host.shares, context.maxFrameBytes);
+    this.replies = new ReplyLimiter<ClientConnection>(this, this.input, context);
     this.#frames = this.replies.output.frames;
     this.idleTimeoutMs = handshakeTimeoutMs;
     const { remoteAddress, tls } = transport;
@@ -262,17 +259,9 @@ export class ClientConnection
     return this.stats.lastOperation === CLOSE_SESSION;
   }
 
-  get isPaused(): boolean {
-    return this.#input.isPaused;
-  }
-
   /** Offset of the type in the frame of a request. */
   get typeOffset(): number {
     return this.#frames.wideXids === null ? 8 : 8 + WIDE_XID_EXTRA_BYTES;
-  }
-
-  get awaitsShare(): boolean {
-    return this.#input.awaitsShare;
   }
 
   /** As in SessionConnection; false if the client does not read its replies. */
@@ -287,7 +276,7 @@ export class ClientConnection
     this.replies.onReceived(chunk.length);
     this.#context.metrics.bytes_received_count.add(chunk.length);
     this.#context.host.touch(this, this.receivedMs);
-    this.#input.push(chunk, this.#context.requestBuffers);
+    this.input.push(chunk, this.#context.requestBuffers);
   }
 
   /** As in Requester. */
@@ -313,7 +302,7 @@ export class ClientConnection
 
   onClose(): void {
     this.replies.stopLingering();
-    this.processRest();
+    this.input.processRest();
     if (this.isOpen) this.#context.metrics.connection_drop_count.add(1);
     this.onHandedOver();
   }
@@ -325,27 +314,6 @@ export class ClientConnection
     this.#context.listener.onReleased(this);
   }
 
-  /** As in RequestInput, like the next four. */
-  pauseFor(reason: number): void {
-    this.#input.pauseFor(reason);
-  }
-
-  resumeFor(reason: number): void {
-    this.#input.resumeFor(reason);
-  }
-
-  resumeNow(reason: number): void {
-    this.#input.resumeNow(reason);
-  }
-
-  readAhead(onRead: ((bufferedBytes: number) => void) | null): void {
-    this.#input.readAhead(onRead);
-  }
-
-  processRest(): void {
-    this.#input.processRest();
-  }
-
   /**
    * Lets a client without a session wait for the next service of this server. If the present one
    * has not replied to its handshake, `resumeFor` starts that again. Returns false if the client
@@ -355,8 +323,8 @@ export class ClientConnection
     if (this.#state === 'new') return true;
     if (this.#state !== 'connecting' || this.session !== null) return false;
     this.#state = 'new';
-    this.pauseFor(PauseReason.DEFERRED);
-    this.resumeFor(PauseReason.SESSION);
+    this.input.pauseFor(PauseReason.DEFERRED);
+    this.input.resumeFor(PauseReason.SESSION);
     return true;
   }
 
@@ -386,11 +354,6 @@ export class ClientConnection
     this.endReply(err);
   }
 
-  /** As in Requester. */
-  replyLater(xid: number, zxid: Int64, reply: StreamedReply): void {
-    this.replies.stream(xid, zxid, reply);
-  }
-
   onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
     if (this.#state === 'closed') return;
     if (acl !== null && !this.#context.access.permits(acl, Permission.READ, this.ids)) return;
@@ -404,7 +367,7 @@ export class ClientConnection
   /** Replies to the handshake after the session was confirmed, and resumes reading. */
   sessionOpened(session: Session, passwd: Uint8Array): void {
     if (this.#state !== 'connecting') return;
-    if (!this.#context.host.mayConfirm(session)) {
+    if (!this.#context.host.leases.admit(session)) {
       this.close(LEASE_ENDED);
       return;
     }
@@ -415,16 +378,11 @@ export class ClientConnection
     this.#context.host.sessionOpened(this, equalInt64(request.sessionId, INT64_ZERO));
     this.#answerConnect(session.timeoutMs, session.id, passwd);
     this.#handshake = null;
-    if (session.pendingWriteCount === 0) this.resumeFor(PauseReason.SESSION);
+    if (session.pendingWriteCount === 0) this.input.resumeFor(PauseReason.SESSION);
   }
 
   writesSettled(): void {
-    if (this.#state === 'open') this.resumeFor(PauseReason.SESSION);
-  }
-
-  /** Whether it waits for the reply to its handshake, or for writes of an earlier connection. */
-  get awaitsSession(): boolean {
-    return this.#input.isPausedFor(PauseReason.SESSION);
+    if (this.#state === 'open') this.input.resumeFor(PauseReason.SESSION);
   }
 
   /** Rejects the session. The client treats it as expired. */
@@ -435,7 +393,7 @@ export class ClientConnection
   }
 
   stopReading(): void {
-    this.pauseFor(PauseReason.CLOSING);
+    this.input.pauseFor(PauseReason.CLOSING);
   }
 
   /**
@@ -497,7 +455,7 @@ export class ClientConnection
       return true;
     }
     let found = frames.next();
-    const maxFrameBytes = found === 'invalid' ? host.maxFrameBytesOf(this) : null;
+    const maxFrameBytes = found === 'invalid' ? (host.keeper?.maxFrameBytesOf(this) ?? null) : null;
     if (maxFrameBytes !== null) found = frames.next(maxFrameBytes);
     switch (found) {
       case 'more':
@@ -548,7 +506,7 @@ export class ClientConnection
   }
 
   #onExtendedHandshake({ extension, request }: ExtendedHandshake): void {
-    if (extension !== 'wideXids' || !this.#context.host.acceptsWideXids) {
+    if (extension !== 'wideXids' || this.#context.host.keeper === null) {
       this.close(REFUSALS[extension]);
       return;
     }
@@ -564,24 +522,26 @@ export class ClientConnection
     if (end - start <= this.#context.maxFrameBytes) metrics.requestBytes.add(end - start);
     if (this.#state === 'open') {
       const { wideXids } = this.#frames;
-      host.submit(
-        this,
-        buffer,
-        wideXids === null ? start : wideXids.narrow(buffer, start, end),
-        end,
-      );
+      const headerStart = wideXids === null ? start : wideXids.narrow(buffer, start, end);
+      host.submit(this, buffer, headerStart, end);
       return;
     }
     if (this.#refuseWithoutService()) return;
-    const request = this.#readConnect(buffer, start, end);
-    if (request !== undefined) this.#connect({ request });
+    let request: ConnectRequest;
+    try {
+      request = readConnectRequest(new JuteReader().reset(buffer, start, end));
+    } catch (error) {
+      this.close(`malformed ConnectRequest: ${(error as Error).message}`);
+      return;
+    }
+    this.#connect({ request });
   }
 
   #connect(handshake: PendingHandshake): void {
     this.#context.listener.onHandshake(this);
     this.#handshake = handshake;
     this.#state = 'connecting';
-    this.pauseFor(PauseReason.SESSION);
+    this.input.pauseFor(PauseReason.SESSION);
     this.#context.host.connect(this, handshake.request);
     if (!this.isConnecting) return;
     // A handshake that starts again under the next leader gets no more time.
@@ -599,15 +559,6 @@ export class ClientConnection
     return true;
   }
 
-  #readConnect(buffer: Buffer, start: number, end: number): ConnectRequest | undefined {
-    try {
-      return readConnectRequest(new JuteReader().reset(buffer, start, end));
-    } catch (error) {
-      this.close(`malformed ConnectRequest: ${(error as Error).message}`);
-      return undefined;
-    }
-  }
-
   /**
    * Replies to a four-letter word, which takes the place of the first frame's length. The server
    * also replies while it does not serve clients.
@@ -622,7 +573,7 @@ export class ClientConnection
     // are updated before the reply is created.
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
-    this.pauseFor(PauseReason.CLOSING);
+    this.input.pauseFor(PauseReason.CLOSING);
     const answer = host.fourLetterWord(code, frames.peek(4, argumentBytes));
     this.#frames.writeRaw(Buffer.from(answer, 'utf8'));
     stats.packetsSent += 1;

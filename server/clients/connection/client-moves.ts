@@ -143,11 +143,11 @@ export class ClientMoves implements BalancedClients {
 
   /** Reads no more from a connection, and closes it when its received requests have replies. */
   dismiss(connection: ClientConnection): void {
-    connection.processRest();
+    connection.input.processRest();
     if (!connection.isOpen) return;
     this.#moving.delete(connection);
     this.#dismissed.add(connection);
-    connection.pauseFor(PauseReason.CLOSING);
+    connection.input.pauseFor(PauseReason.CLOSING);
     this.onFlushed(connection);
   }
 
@@ -157,12 +157,8 @@ export class ClientMoves implements BalancedClients {
    */
   onFlushed(connection: ClientConnection): void {
     if (!this.#moving.has(connection) && !this.#dismissed.has(connection)) return;
-    if (
-      !connection.queue.isEmpty ||
-      connection.awaitsShare ||
-      connection.replies.output.hasStreamedReply
-    )
-      return;
+    const { queue, input, replies } = connection;
+    if (!queue.isEmpty || input.awaitsShare || replies.output.hasStreamedReply) return;
     const reason = this.isStopping
       ? 'this server is stopping'
       : 'the client moves to another server';

@@ -29,7 +29,6 @@ import { TurnBudget } from '../../turn-budgets.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { MemorySource } from '../memory/memory-levels.ts';
 import { replyBytesOf } from '../request/read/reply-size.ts';
-import type { Session } from '../request/request.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
 import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import { shortestTimeoutOf } from '../session/session-lease.ts';
@@ -119,7 +118,7 @@ export class ClientService implements ConnectionHost {
   isReserved = false;
   #state: ServiceState = REFUSING;
   readonly #electionLimitMs: number;
-  readonly #leases: LeaseGuard;
+  readonly leases: LeaseGuard;
   /** Closed connections whose watches are not removed yet. They ignore events. */
   readonly #watchRemovals: TurnQueue<[WatchManager, ClientConnection]>;
 
@@ -155,7 +154,7 @@ export class ClientService implements ConnectionHost {
       ELECTION_LIMIT_MS,
       config.minSessionTimeoutMs * ELECTION_LIMIT_PART,
     );
-    this.#leases = new LeaseGuard({
+    this.leases = new LeaseGuard({
       clock,
       log: parts.log,
       shortestTimeoutMs: shortestTimeoutOf(config),
@@ -220,10 +219,6 @@ export class ClientService implements ConnectionHost {
     return state.kind === 'retaining' ? state.retained.defersHandshakes : this.defersEvents;
   }
 
-  get acceptsWideXids(): boolean {
-    return this.keeper !== null;
-  }
-
   get readOnly(): boolean {
     return this.mode === 'read-only';
   }
@@ -262,7 +257,7 @@ export class ClientService implements ConnectionHost {
     service.start();
     if (clients === 'with clients') {
       // The leases that the last service has obtained remain valid in the next one.
-      this.#leases.check();
+      this.leases.check();
       const state = this.#state;
       const isContinued = state.kind === 'retaining' && state.service.watches === service.watches;
       if (!isContinued) this.#close(({ session }) => session !== null, NOT_RETAINED.reload);
@@ -349,7 +344,7 @@ export class ClientService implements ConnectionHost {
   /** Stops permanently and closes every connection. */
   stop(): void {
     this.#idleTimer.stop();
-    this.#leases.stop();
+    this.leases.stop();
     this.#close(() => true);
     this.#enter({ kind: 'stopped', service: null });
     this.#parts.sessionLog.stop();
@@ -386,7 +381,7 @@ export class ClientService implements ConnectionHost {
   }
 
   #resume(reasons: number): void {
-    for (const connection of this.#connections) connection.resumeFor(reasons);
+    for (const connection of this.#connections) connection.input.resumeFor(reasons);
   }
 
   /** Lets socket threads answer reads, unless a resubmitted write has ended the service. */
@@ -454,28 +449,18 @@ export class ClientService implements ConnectionHost {
     }
     if (service !== null) {
       const { session } = connection;
+      const { sessions } = service;
       // The wait for this server was no silence, so the client has a full timeout to come back.
-      if (
-        wasWaiting &&
-        session !== null &&
-        service.sessions.connectionOf(session.id) === connection
-      )
-        service.sessions.touch(session, nowMs);
-      service.sessions.detach(connection);
+      if (wasWaiting && session !== null && sessions.connectionOf(session.id) === connection) {
+        sessions.touch(session, nowMs);
+      }
+      sessions.detach(connection);
       service.pipeline.forget(connection);
       this.#watchRemovals.add([service.watches, connection]);
       service.admission.onConnectionClosed(connection);
     }
     this.#parts.onConnectionClosed(connection);
     this.moves.onClosed(connection);
-  }
-
-  maxFrameBytesOf(connection: ClientConnection): number | null {
-    return this.keeper?.maxFrameBytesOf(connection) ?? null;
-  }
-
-  mayConfirm(session: Session): boolean {
-    return this.#leases.admit(session);
   }
 
   sessionOpened(connection: ClientConnection, isNew: boolean): void {
@@ -485,13 +470,13 @@ export class ClientService implements ConnectionHost {
   fourLetterWordArgumentBytes(code: number): number | undefined {
     const word = fourLetterWordOfCode(code);
     if (word === undefined || (word === 'ftfl' && this.keeper === null)) return undefined;
-    return this.#allows(word) ? argumentBytesOf(word) : 0;
+    return allowsWord(word, this.#parts.config) ? argumentBytesOf(word) : 0;
   }
 
   fourLetterWord(code: number, argument: Buffer | undefined): string {
     const word = fourLetterWordOfCode(code);
     assert(word !== undefined, 'the server answers only four-letter words');
-    if (word === TELNET_CLOSE || !this.#allows(word)) return notWhitelisted(word);
+    if (word === TELNET_CLOSE || !allowsWord(word, this.#parts.config)) return notWhitelisted(word);
     if (word === 'ftfl') return this.keeper?.flagsWord() ?? '';
     try {
       return this.#parts.render(word, argument);
@@ -501,10 +486,6 @@ export class ClientService implements ConnectionHost {
       this.#parts.log.error({ word, error: text }, 'cannot answer a four-letter word');
       return '';
     }
-  }
-
-  #allows(word: string): boolean {
-    return allowsWord(word, this.#parts.config);
   }
 
   connect(connection: ClientConnection, request: ConnectRequest): void {
@@ -524,18 +505,16 @@ export class ClientService implements ConnectionHost {
   admit(connection: ClientConnection, frames: FrameReader): boolean {
     const isDeferred = connection.session === null ? this.defersHandshakes : this.defersEvents;
     if (isDeferred || this.#state.kind === 'deferring') {
-      connection.pauseFor(PauseReason.DEFERRED);
+      connection.input.pauseFor(PauseReason.DEFERRED);
       return false;
     }
     // A handshake is not a request.
     if (connection.session === null) return true;
-    const service = this.#service;
-    const isAdmitted = service.admission.admit(connection, frames);
+    const { admission, sessions } = this.#service;
+    if (admission.admit(connection, frames)) return true;
     // The client's request waits unread, but it shows that the client is alive.
-    if (!isAdmitted) {
-      service.sessions.touch(connection.session, connection.heardMs);
-    }
-    return isAdmitted;
+    sessions.touch(connection.session, connection.heardMs);
+    return false;
   }
 
   replyBytesOf(connection: ClientConnection, frames: FrameReader): number {
@@ -553,7 +532,7 @@ export class ClientService implements ConnectionHost {
    */
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void {
     const { authenticator, config, metrics, log } = this.#parts;
-    if (connection.heardMs >= this.#leases.untilMs) this.#leases.check();
+    if (connection.heardMs >= this.leases.untilMs) this.leases.check();
     if (!connection.isOpen) return;
     if (this.#state.kind !== 'serving') assert.fail('requests must wait for the next leader');
     const { admission, sessions, pipeline } = this.#state.service;

@@ -95,10 +95,12 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
    * request, or a request whose streamed reply is being written.
    */
   #reservedFor: 'nothing' | 'request' | 'reply' | 'streamed reply' = 'nothing';
-  #movedBytes = 0;
+  /** As in Holder. */
+  movedBytes = 0;
   /** Runs while a closed connection still sends its streamed replies. */
   #lingering: Timer | null = null;
-  #isDropped = false;
+  /** Whether the budget has destroyed the transport, and the connection is about to close. */
+  isDropped = false;
 
   constructor(connection: C, input: RequestInput, context: ReplyContext<C>) {
     this.transport = connection.transport;
@@ -112,7 +114,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   /** Whether the client takes its output, so that it is not the cause of a pause. */
   get readsReplies(): boolean {
-    if (!this.#connection.isOpen || this.#isDropped) return false;
+    if (!this.#connection.isOpen || this.isDropped) return false;
     if (this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
     return !this.output.hasStreamedReply || !this.output.isSending;
   }
@@ -157,7 +159,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
   onSent(bytes: number): void {
     const connection = this.#connection;
     if (!this.#input.isPaused || !connection.hasSession) return;
-    this.#movedBytes += bytes;
+    this.movedBytes += bytes;
     if (!this.#input.isPausedFor(PauseReason.BACKLOG | PauseReason.STREAMED_REPLY)) return;
     // The client's pings wait unread, but it is alive as long as it receives.
     connection.heardMs = this.#context.clock.monotonicMs();
@@ -195,11 +197,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   // -- reservations -------------------------------------------------------------------------------
 
-  /** As in Holder, like the next five. */
-  get movedBytes(): number {
-    return this.#movedBytes;
-  }
-
+  /** As in Holder, like the next four. */
   get isHeldBack(): boolean {
     return this.readsReplies && this.#input.isPausedFor(WAITING_REASONS);
   }
@@ -226,7 +224,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
   }
 
   onReceived(bytes: number): void {
-    this.#movedBytes += bytes;
+    this.movedBytes += bytes;
   }
 
   /** Called with each part of a long frame but the last. */
@@ -272,11 +270,6 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   // -- closing ------------------------------------------------------------------------------------
 
-  /** Whether the budget has destroyed the transport, and the connection is about to close. */
-  get isDropped(): boolean {
-    return this.#isDropped;
-  }
-
   /** Sends all output, with a time limit for streamed replies, and then ends the transport. */
   flushAndEnd(): void {
     this.output.flush();
@@ -307,7 +300,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
     this.transport.destroy();
     if (!this.#connection.isOpen) return;
     this.#logSlowReader(unsentBytes);
-    this.#isDropped = true;
+    this.isDropped = true;
     this.pauseFor(PauseReason.CLOSING);
     // A transaction may be half applied, and closing would remove watches while they fire.
     this.#context.clock.afterTurn(() => this.#connection.close(SLOW_READER));
@@ -315,7 +308,7 @@ export class ReplyLimiter<C extends LimitedConnection> implements OutputOwner, H
 
   /** Closes the connection because the client does not read its replies. */
   disconnectSlowReader(): void {
-    if (!this.#isDropped) this.#logSlowReader(this.output.unsentBytes);
+    if (!this.isDropped) this.#logSlowReader(this.output.unsentBytes);
     this.#connection.close(SLOW_READER);
   }
 

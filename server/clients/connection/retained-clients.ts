@@ -68,6 +68,7 @@ const BRIEF_STEPS = 5;
 export class RetainedClients {
   readonly #parts: RetainedClientsParts;
   #timer: Timer | null = null;
+  readonly #stepMs: number;
   #stepCount = 0;
   /** Monotonic time in ms at which the wait began. */
   readonly #sinceMs: number;
@@ -79,11 +80,8 @@ export class RetainedClients {
 
   constructor(parts: RetainedClientsParts) {
     this.#parts = parts;
+    this.#stepMs = parts.briefMs / BRIEF_STEPS;
     this.#sinceMs = parts.clock.monotonicMs();
-  }
-
-  get #stepMs(): number {
-    return this.#parts.briefMs / BRIEF_STEPS;
   }
 
   /** Disconnects the clients that cannot stay, and limits the wait of the others. */
@@ -91,9 +89,10 @@ export class RetainedClients {
     this.#parts.service.observer.onTentative?.();
     this.#schedule();
     for (const connection of [...this.#parts.connections]) {
+      const { input } = connection;
       const reason = connection.deferHandshake() ? null : this.#whyNotRetained(connection);
       if (reason !== null) connection.close(reason);
-      else if (connection.hasSession) connection.readAhead((it) => this.#onRead(connection, it));
+      else if (connection.hasSession) input.readAhead((it) => this.#onRead(connection, it));
     }
   }
 
@@ -121,7 +120,7 @@ export class RetainedClients {
   /** Called after `confirm`, or when all clients are disconnected. */
   stop(): void {
     this.#timer?.cancel();
-    for (const connection of this.#parts.connections) connection.readAhead(null);
+    for (const connection of this.#parts.connections) connection.input.readAhead(null);
     this.#parts.service.observer.onDecided?.('unknown');
   }
 
@@ -149,8 +148,9 @@ export class RetainedClients {
     else observer.onApplied(txn, result, null);
   }
 
-  #whyNotRetained({ session, queue, awaitsSession }: ClientConnection): string | null {
+  #whyNotRetained({ session, queue, input }: ClientConnection): string | null {
     if (session === null) return null;
+    const awaitsSession = input.isPausedFor(PauseReason.SESSION);
     if (awaitsSession || session.awaitsFence) return NOT_RETAINED.handshake;
     // A leader drops the requests of a closing session, and its own lease does not cover it.
     if (session.closing && queue.last?.type !== OpCode.closeSession) return NOT_RETAINED.ending;
@@ -175,7 +175,7 @@ export class RetainedClients {
     for (const connection of [...connections]) {
       const { session } = connection;
       if (session === null) {
-        connection.resumeFor(PauseReason.DEFERRED);
+        connection.input.resumeFor(PauseReason.DEFERRED);
         continue;
       }
       service.sessions.renewLease(session);

@@ -27,9 +27,8 @@ export class TurnOutput<C extends OutputMarks> {
   readonly #withEvents = new Fifo<C>();
   /** Number of connections that may still get their events in this turn. */
   #watchersLeft: number = TurnBudget.WATCHERS;
-  #isScheduled = false;
-  /** Monotonic time in ms since which output waits for the end of the turn. */
-  #sinceMs = 0;
+  /** Monotonic time in ms since which output waits for `#endTurn`; infinite if that is not due. */
+  #sinceMs = Infinity;
 
   constructor(ports: TurnOutputPorts<C>) {
     this.#ports = ports;
@@ -53,7 +52,7 @@ export class TurnOutput<C extends OutputMarks> {
 
   /** Sends the output of this turn if it has waited for too long. */
   sendIfLate(nowMs: number): void {
-    if (!this.#isScheduled || nowMs - this.#sinceMs < TurnBudget.OUTPUT_DELAY_MS) return;
+    if (nowMs - this.#sinceMs < TurnBudget.OUTPUT_DELAY_MS) return;
     this.#sinceMs = nowMs;
     this.#send();
   }
@@ -66,15 +65,14 @@ export class TurnOutput<C extends OutputMarks> {
   }
 
   #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
+    if (this.#sinceMs !== Infinity) return;
     const { clock } = this.#ports;
     this.#sinceMs = clock.monotonicMs();
     clock.afterTurn(this.#endTurn);
   }
 
   readonly #endTurn = (): void => {
-    this.#isScheduled = false;
+    this.#sinceMs = Infinity;
     this.#send();
     this.#watchersLeft = TurnBudget.WATCHERS;
     if (this.#withEvents.count > 0 && !this.#ports.isDeferred()) this.#schedule();

@@ -109,8 +109,10 @@ export class RequestPipeline {
   /** Syncs of the server itself, with what waits for each. */
   readonly #ownSyncs = new Map<Request, () => void>();
   readonly #lists: ListRunner;
-  #requestCount = 0;
-  #awaitedBytes = 0;
+  /** Number of requests without a reply: pending writes, and reads that wait for them. */
+  requestCount = 0;
+  /** Expected length of the replies to the reads that wait for writes. */
+  awaitedBytes = 0;
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
@@ -120,18 +122,8 @@ export class RequestPipeline {
     );
   }
 
-  /** Number of requests without a reply: pending writes, and reads that wait for them. */
-  get requestCount(): number {
-    return this.#requestCount;
-  }
-
   get uncommittedBytes(): number {
     return this.window.bytes;
-  }
-
-  /** Expected length of the replies to the reads that wait for writes. */
-  get awaitedBytes(): number {
-    return this.#awaitedBytes;
   }
 
   /**
@@ -152,15 +144,8 @@ export class RequestPipeline {
     const { writes, confirmsSyncs, database } = this.#parts;
     const isWaiting = operation.kind === 'write' || (type === OpCode.sync && confirmsSyncs);
     if (!isWaiting && connection.queue.isEmpty) {
-      this.#answerRead(
-        connection,
-        operation as ReadOperation | ListOperation,
-        xid,
-        type,
-        buffer,
-        start,
-        end,
-      );
+      const read = operation as ReadOperation | ListOperation;
+      this.#answerRead(connection, read, xid, type, buffer, start, end);
       this.recordRead(connection, operation, xid, type, buffer, start, end);
       return true;
     }
@@ -178,9 +163,9 @@ export class RequestPipeline {
 
   #enqueue(connection: Requester, request: Request, nowMs: number): void {
     this.window.add(request.windowBytes, nowMs);
-    this.#awaitedBytes += request.replyBytes;
+    this.awaitedBytes += request.replyBytes;
     connection.queue.push(request);
-    this.#requestCount += 1;
+    this.requestCount += 1;
   }
 
   /**
@@ -228,7 +213,7 @@ export class RequestPipeline {
   submitRefused(connection: Requester, xid: number, type: number, verdict: ErrorCode): void {
     const request = new Request(connection.origin, xid, type, connection.receivedMs);
     connection.queue.push(request);
-    this.#requestCount += 1;
+    this.requestCount += 1;
     this.answer(request, verdict);
   }
 
@@ -245,7 +230,7 @@ export class RequestPipeline {
     assert(this.#parts.shares.busyCount === 0, 'requests must not be re-entrant');
     const request = new Request(origin, xid, type, this.#parts.clock.monotonicMs(), body);
     request.isWaiting = true;
-    this.#requestCount += 1;
+    this.requestCount += 1;
     this.#parts.writes.submit(request, this);
     return request;
   }
@@ -271,18 +256,14 @@ export class RequestPipeline {
   }
 
   /** Removes the requests of a closed connection. Its reads are discarded; its writes continue. */
-  forget(connection: Requester): void {
+  forget({ queue }: Requester): void {
     let forwardedBytes = 0;
-    this.#awaitedBytes -= connection.queue.replyBytes;
-    for (
-      let request = connection.queue.shift();
-      request !== null;
-      request = connection.queue.shift()
-    ) {
+    this.awaitedBytes -= queue.replyBytes;
+    for (let request = queue.shift(); request !== null; request = queue.shift()) {
       // A write that was proposed here is counted until `committed`. A forwarded write has no
       // request any more when it returns.
       if (request.txn === null && !request.isDeferred) {
-        this.#requestCount -= 1;
+        this.requestCount -= 1;
         if (request.isWaiting) forwardedBytes += request.windowBytes;
         else this.window.remove(request.windowBytes);
       }
@@ -314,7 +295,7 @@ export class RequestPipeline {
     metrics.propagation_latency.add(Math.max(0, sinceMs));
     this.#parts.observer.onApplied(txn, result, request);
     if (request !== null) {
-      this.#requestCount -= 1;
+      this.requestCount -= 1;
       this.window.commit(request.windowBytes, nowMs);
     }
     if (txn.type === OpCode.createSession) {
@@ -354,7 +335,7 @@ export class RequestPipeline {
     if (connection === null) {
       this.#ownSyncs.get(request)?.();
       this.#ownSyncs.delete(request);
-    } else if (connection.isOpen) this.#drain(connection);
+    } else this.#drain(connection);
   }
 
   /** Replies to a request with `verdict`, in order, without executing it. */
@@ -369,9 +350,9 @@ export class RequestPipeline {
       const request = connection.queue.first;
       if (request === null || request.isWaiting) return;
       connection.queue.shift();
-      this.#requestCount -= 1;
+      this.requestCount -= 1;
       this.window.remove(request.windowBytes);
-      this.#awaitedBytes -= request.replyBytes;
+      this.awaitedBytes -= request.replyBytes;
       const operation = this.#operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
@@ -489,20 +470,11 @@ export class RequestPipeline {
     txn: EncodedTxn | null,
     nowMs: number,
   ): void {
+    const { replies } = this.#parts;
     const { type, buffer, start, end, xid, receivedMs, readMs } = request;
     const isRead = txn === null;
     const latencyMs = this.#answered(connection, shortName, xid, receivedMs, isRead, nowMs);
-    this.#parts.replies.add(
-      connection,
-      type,
-      buffer,
-      start,
-      end,
-      latencyMs,
-      receivedMs,
-      readMs,
-      txn,
-    );
+    replies.add(connection, type, buffer, start, end, latencyMs, receivedMs, readMs, txn);
   }
 
   /** Records a reply, and returns its latency in ms. */

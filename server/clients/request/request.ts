@@ -57,11 +57,11 @@ export interface Requester extends Watcher {
   /** Ends a reply that has a body even if there is an error. */
   endReplyWithBody(err: number): void;
   /** Reserves the place of a reply. Later replies and events wait for it. */
-  replyLater(xid: number, zxid: Int64, reply: StreamedReply): void;
+  readonly replies: { stream(xid: number, zxid: Int64, reply: StreamedReply): void };
   /** Called with the `buffer` of a write that is done. If that has no other, it is overwritten. */
   releaseRequest(buffer: Buffer): void;
   /** Reads further requests, unless the connection is also paused for another reason. */
-  resumeFor(reason: number): void;
+  readonly input: { resumeFor(reason: number): void };
   /** See `ClientConnection.close`. */
   close(cause?: CloseCause): void;
 }

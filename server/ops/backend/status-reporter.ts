@@ -337,7 +337,7 @@ const OP_WRITE = 4;
 
 function connectionStatus(connection: ClientConnection): ConnectionStatus {
   const { transport, stats, session } = connection;
-  const reads = connection.isPaused ? 0 : OP_READ;
+  const reads = connection.input.isPaused ? 0 : OP_READ;
   const writes = connection.replies.output.unsentBytes > 0 ? OP_WRITE : 0;
   return {
     remoteAddress: transport.remoteAddress,

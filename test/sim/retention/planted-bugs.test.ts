@@ -66,7 +66,10 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'stop reading from waiting clients, and so miss the end of a connection': {
     sabotage: ({ clients }) => {
       const opened = clients.opened.bind(clients);
-      clients.opened = (connection) => opened(Object.assign(connection, { readAhead: () => {} }));
+      clients.opened = (connection) => {
+        connection.input.readAhead = () => {};
+        opened(connection);
+      };
     },
     property: 'AbandonedWrites',
     events: ['close during a failover'],

@@ -88,7 +88,7 @@ export class ListRunner {
         read.data.release();
       },
     };
-    connection.replyLater(xid, zxid, reply);
+    connection.replies.stream(xid, zxid, reply);
   }
 
   #schedule(): void {

@@ -6,7 +6,7 @@ import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.t
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, isShort } from '../../protocol/quorum-packet.ts';
-import { firstZxidOf, isBeyondEpoch, type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { firstZxidOf, isBeyondEpoch, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
 import type { ServerId } from '../membership/server-id.ts';
@@ -396,11 +396,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #commit(proposal: P): void {
     const { zxid } = proposal;
-    const isNext = zxid.lo === 1 || zxid.lo === ((this.#lastCommitted.lo + 1) | 0);
-    if (!isNext) assert.fail('no proposal may be skipped by the commits');
+    if (!mayFollow(this.#lastCommitted, zxid)) assert.fail('commits must follow without a gap');
     const change = this.#quorum.changeAt(zxid);
     const designated = change === null ? null : this.#designatedLeader(change, zxid);
-    assert(compareInt64(zxid, this.#lastCommitted) > 0, 'commits must be in zxid order');
     this.#pendingSyncs.onCommitting(zxid);
     this.#lastCommitted = zxid;
     // Sending can start the synchronization of another learner, which reads database and window.

@@ -376,7 +376,8 @@ export class LearnerHandler {
 
   /** Shows a learner that gets no PINGs yet that this server is running, and the silence limit. */
   keepAlive(silenceLimit: Buffer | null): void {
-    if (!this.sendsAlive || this.#state === 'closed') return;
+    // A learner whose own ALIVE does not arrive must not wait for a leader that cannot hear it.
+    if (!this.sendsAlive || this.#state === 'closed' || this.isSilent(1)) return;
     this.queue.alive = encodePacket(PacketType.ALIVE, INT64_MINUS_ONE, silenceLimit);
     this.#master.wake(this);
   }

@@ -327,6 +327,12 @@ export class Learner {
     this.#leaveIfSilent();
   }
 
+  /** Voters do not notify an observer when they look for a leader, so it cannot wait for that. */
+  #setSilenceLimit({ data }: QuorumPacket): void {
+    const limitMs = decodeSilenceLimit(asBuffer(data));
+    this.#silence.setLimit(this.#options.kind === 'observer' ? Math.abs(limitMs ?? 0) : limitMs);
+  }
+
   #leaveIfSilent(): void {
     const { initLimitTicks, syncLimitTicks } = this.#options;
     const isOver = this.isServing
@@ -354,7 +360,7 @@ export class Learner {
   #onPacket(packet: QuorumPacket): void {
     if (packet.type === PacketType.ALIVE) {
       this.#isAliveWanted = true;
-      this.#silence.setLimit(decodeSilenceLimit(asBuffer(packet.data)));
+      this.#setSilenceLimit(packet);
       this.progress.onReceived(-ALIVE.length - (packet.data?.length ?? 0));
       return;
     }
@@ -587,7 +593,7 @@ export class Learner {
         return;
       case PacketType.PING: {
         this.#stepBytes = Number.NEGATIVE_INFINITY;
-        this.#silence.setLimit(decodeSilenceLimit(asBuffer(packet.data)));
+        this.#setSilenceLimit(packet);
         const report = this.#effects.report();
         this.#effects.send(encodePingReply(packet.zxid, encodeTouched(report.touched), report));
         break;

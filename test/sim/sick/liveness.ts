@@ -38,8 +38,8 @@ export function boundOf({ options, members }: Ensemble): number {
 
 /** The limits of the rule that docs/internals/testing.md states. */
 export type Limits = {
-  /** Returns whether a restarted member cannot reach the election port of the sick leader. */
-  readonly cannotJoin: (member: SimMember) => boolean;
+  /** Returns whether a member that no vote reaches cannot ask the sick leader for its vote. */
+  readonly cannotJoin: (member: SimMember, isObserver: boolean) => boolean;
   /** Returns whether the leader has just received a snapshot, and so has no log for the others. */
   readonly needsSnapshot: () => boolean;
 };
@@ -99,7 +99,7 @@ export class Liveness {
     const late = (): Writer | undefined =>
       this.#judged.find(({ member, waitedMs }) => {
         const isObserver = member.peer?.member?.learnerType === 'observer';
-        return waitedMs > boundMs + (isObserver ? REFUSED_MS : 0) && !limits.cannotJoin(member);
+        return waitedMs > boundMs + (isObserver ? REFUSED_MS : 0) && !limits.cannotJoin(member, isObserver);
       });
     const lost = (): Writer | undefined =>
       this.#kept.find((it) => !it.client.isConnected && !limits.needsSnapshot());

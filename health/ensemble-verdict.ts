@@ -36,11 +36,12 @@ export type Verdict = {
 export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   let verdict = judgeMembers(ensemble);
   const refusals = refusalsOf(ensemble);
-  const { refuses, errors, warnings } = refusals;
+  const { refuses, errors, warnings, notes } = refusals;
+  const said = errors.length > 0 && verdict.text === SERVES ? [] : [verdict.text];
   verdict = {
     ...verdict,
     exitCode: withRefusals(verdict.exitCode, refusals),
-    text: [...errors, verdict.text, ...warnings].join(' '),
+    text: [...errors, ...said, ...warnings, ...notes].join(' '),
     ...(refuses.length > 0 && { refuses }),
   };
   const declaredSize = declaredSizeOf(ensemble);
@@ -113,8 +114,9 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const blocked = blockedByStalls(ensemble);
   const servingCount = blocked ? 0 : serving.size;
   const withoutService = blocked ? BLOCKED[blocked] : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
+  const withService = isQuorumUnproven(ensemble) ? UNPROVEN : toleranceText(least, isCertain);
   const parts = [
-    servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
+    servingCount > 0 ? withService : withoutService,
     witnesses.size > 0 && servingCount > 0 && `the data is on ${toPlural(copies, 'serving voter')}`,
     absent.length + unknown.length === 0 && 'no member is missing',
     absent.length > 0 && missingText(absent, members.length),
@@ -132,6 +134,15 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
     unknown,
     text: `${parts.join('; ')}.`,
   };
+}
+
+/**
+ * Returns whether neither a leader nor a quorum answers. The follower of a frozen leader still says
+ * that it serves, and so does one whose leader is only hidden by a firewall.
+ */
+export function isQuorumUnproven(ensemble: LearnedEnsemble): boolean {
+  const { config, leader } = ensemble;
+  return leader === null && config?.verifier.containsQuorum(servingIdsOf(ensemble)) === false;
 }
 
 /**
@@ -241,7 +252,7 @@ function singleText(seen: ProbeResult): string {
   if (stallOf(seen) !== null) return `The server ${stallOf(seen)}.`;
   if (roleOf(seen) === 'standalone') return 'The server is standalone: it tolerates no failure.';
   if (roleOf(seen) === 'witness') return 'The server is a witness: it votes, and has no clients.';
-  return saysItServes(seen) ? 'The server serves clients.' : 'The server does not serve clients.';
+  return saysItServes(seen) ? SERVES : 'The server does not serve clients.';
 }
 
 function exitCodeOf(
@@ -254,14 +265,16 @@ function exitCodeOf(
   return servingCount === 0 && !mayCommit ? StatusExit.NO_QUORUM : StatusExit.SOME_DO_NOT_SERVE;
 }
 
+const SERVES = 'The server serves clients.';
 const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
 const BLOCKED = {
   writes: 'The ensemble cannot commit writes: it has no quorum without its stalled members',
   elections: 'The ensemble has a leader, but cannot elect another one without its stalled members',
 } as const;
 const UNKNOWN_QUORUM = 'It is unknown whether the ensemble has a quorum';
+const UNPROVEN = `${UNKNOWN_QUORUM}: a member still reports a leader, but neither that leader nor a quorum answers here`;
 
-/** A server that serves proves that there is a quorum, even if few members can be reached. */
+/** A leader that serves has a quorum, even if few members can be reached. */
 function toleranceText(least: number, isCertain: boolean): string {
   if (least < 0 || (least === 0 && !isCertain)) {
     return 'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates';

@@ -39,14 +39,14 @@ export const CAUSES = {
   followerDisk: {
     refuses: 'writes',
     state: 'leading a quorum that needs a follower that is low on disk space',
-    remedy: 'free disk space there, or enlarge the volume',
+    remedy: 'free disk space on that follower, or start the voters that are down',
     topic: 'disk',
     severity: 'warning',
   },
   followerMemory: {
     refuses: 'writes',
     state: 'leading a quorum that needs a follower that is low on memory',
-    remedy: 'delete znodes, give it more memory, or start the voters that are down',
+    remedy: 'delete znodes, give that follower more memory, or start the voters that are down',
     topic: 'memory',
     severity: 'warning',
   },
@@ -95,6 +95,10 @@ export const CAUSES = {
   },
 } as const satisfies Record<string, Row>;
 
+/** What else helps a leader that is low on disk space or memory. */
+export const SUCCESSOR_REMEDY =
+  'start the voters that are down, and run okapi drain --undo on those that are drained';
+
 export type RefusalCause = keyof typeof CAUSES;
 export const ALL_CAUSES = Object.keys(CAUSES) as readonly RefusalCause[];
 
@@ -108,6 +112,8 @@ export type Refusals = {
   readonly errors: readonly string[];
   /** A sentence for each cause that has not stopped the work of all servers. */
   readonly warnings: readonly string[];
+  /** The same for a drain, which is intended, and so does not change the exit code. */
+  readonly notes: readonly string[];
 };
 
 /** Returns the causes that a server reports, without those that only later releases know. */
@@ -159,11 +165,17 @@ export function judgeRefusals(servers: readonly AskedServer[]): Refusals {
   const subject = servers.length === 1 ? 'The server' : 'The ensemble';
   const others = new Set(servers.flatMap(({ facts }) => causesOf(facts)));
   for (const cause of refuses.flatMap(decisive)) others.delete(cause);
+  const errors = refuses.map(
+    (work) => `${subject} refuses ${REFUSED[work]}: ${decisive(work).map(textOf).join('. ')}.`,
+  );
+  const ofLeader = causesOf(servers.find((it) => roleOf(it) === 'leader')?.facts ?? null);
+  if (ofLeader.includes('disk') || ofLeader.includes('memory')) {
+    errors.push(`To let a voter with room take over, ${SUCCESSOR_REMEDY}.`);
+  }
   return {
     refuses,
-    errors: refuses.map(
-      (work) => `${subject} refuses ${REFUSED[work]}: ${decisive(work).map(textOf).join('. ')}.`,
-    ),
+    errors,
+    notes: others.has('drained') ? [`Note: ${textOf('drained')}.`] : [],
     warnings: [...others]
       .filter((cause) => CAUSES[cause].severity === 'warning')
       .map((cause) => `Warning: ${textOf(cause)}.`),

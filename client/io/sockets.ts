@@ -26,7 +26,8 @@ export interface Sockets {
 
 export const PLAIN_SOCKETS: Sockets = {
   openEvent: 'connect',
-  silentReasons: 'it has no leader yet, expects TLS, or rejects this client',
+  silentReasons:
+    'it has no leader yet, is drained or at a connection limit, expects TLS, or rejects this client',
   open: ({ host, port, address = host }, onread, localAddress) =>
     connect({
       host: address,

@@ -109,7 +109,7 @@ export const LIMIT_KEYS = [
   }),
   own('diskLowWaterInKb', kib(unlessNegative(integer(-1, { min: -1, max: MAX_KIB }))), {
     meaning:
-      'free disk space in KiB below which clients cannot add data; -1: 128 MiB, capped at 5% of the disk; 0: no limit',
+      'free disk space in KiB below which clients cannot add data, unless other members with room carry on; -1: 128 MiB, capped at 5% of the disk; 0: no limit',
     field: 'diskLowWaterBytes',
   }),
   own('replacedRetainDays', limit(integer(7, { floor: 0 })), {
@@ -119,7 +119,7 @@ export const LIMIT_KEYS = [
   }),
   own('memoryLowWaterInKb', kib(unlessNegative(integer(-1, { min: -1, max: MAX_KIB }))), {
     meaning:
-      'available memory in KiB below which clients cannot add data; -1: 112 MiB plus 32 MiB per socket thread plus a tenth of the tree size, capped at 40% of memory; 0: no limit',
+      'available memory in KiB below which the clients of this server cannot add data; -1: 112 MiB plus 32 MiB per socket thread plus a tenth of the tree size, capped at 40% of memory; 0: no limit',
     field: 'memoryLowWaterBytes',
   }),
   used('flushDelay', integer(0, { floor: 0 }), {

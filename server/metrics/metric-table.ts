@@ -185,7 +185,9 @@ export class ApacheMetrics {
 /** Adds Okapi's own metrics. A name ends in its unit or in `_count`. */
 export class MetricTable extends ApacheMetrics {
   readonly disk_free_bytes = gauge('Free space of the disk that is nearest to its low-water mark.');
-  readonly disk_low_water_bytes = gauge('Free space below which clients cannot add data.');
+  readonly disk_low_water_bytes = gauge(
+    'Free space below which a leader hands over, or else rejects new data.',
+  );
   readonly disk_low_refused_count = counter(
     'Writes that were rejected because the disk was almost full.',
   );
@@ -194,7 +196,9 @@ export class MetricTable extends ApacheMetrics {
   );
   readonly memory_limit_bytes = gauge('Memory limit of the container, the machine or the heap.');
   readonly memory_available_bytes = gauge('Memory that is available below this limit.');
-  readonly memory_low_water_bytes = gauge('Available memory below which clients cannot add data.');
+  readonly memory_low_water_bytes = gauge(
+    'Available memory below which the clients of this server cannot add data.',
+  );
   readonly memory_low_refused_count = counter('Writes that were rejected because memory was low.');
   readonly txn_log_held_time_ms = gauge(
     'Time for which the server has been waiting for a stalled or full disk, or a descriptor, in ms.',

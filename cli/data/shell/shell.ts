@@ -180,7 +180,7 @@ export class Shell {
   }
 
   async #runZkCli(words: readonly string[], signal: AbortSignal): Promise<void> {
-    const { zkCli, session, askPassword } = this.#ports;
+    const { zkCli, session, target, askPassword } = this.#ports;
     const [name, scheme, user = ':'] = words;
     if (this.#isPrompt && name === 'addauth' && scheme === 'digest' && !user.includes(':')) {
       const password = await askPassword(`Password of ${user}: `);
@@ -189,6 +189,11 @@ export class Shell {
     try {
       await untilAborted(zkCli.run(words, this.#inDirectory.bind(this), signal), signal);
     } catch (error) {
+      if (this.#isPrompt && error instanceof ZkCliError && error.code === ErrorCode.SYSTEMERROR) {
+        const { explainRefusal } = await import('../../command/explain-refusal.ts');
+        const asking = explainRefusal([sessionTarget(session, target)]);
+        throw new ZkCliError(`${error.message}\n${await untilAborted(asking, signal)}`);
+      }
       const reason = this.#isPrompt && !session.isConnected ? session.client.lastFailure : null;
       const isLoss = error instanceof ZkCliError && error.code === ErrorCode.CONNECTIONLOSS;
       throw isLoss && reason !== null ? new ZkCliError(`${error.message}: ${reason}`) : error;

@@ -20,8 +20,9 @@ export const statusText = {
     'The exit code is 5 if the servers serve reads, but refuse writes that add data, or new ' +
     'clients: for lack of disk space or memory, at a connection limit, or because they are ' +
     'drained. It is 3 if a member is at such a limit while the others do its work, and 0 with ' +
-    '--own. The output names the cause and the remedy; with --json, a server has refusalCauses, ' +
-    'and the result has refuses. A single follower reports only its own limits.\n\n' +
+    '--own. A drain is only noted while another member accepts clients. The output names the ' +
+    'cause and the remedy; with --json, a server has refusalCauses, and the result has refuses. ' +
+    'A single follower reports only its own limits.\n\n' +
     'With declaredSize, the table is followed by that size and by what the ensemble is waiting ' +
     'for. While it is serving but still waiting, as also after a restore, the exit code is 3.\n\n' +
     'The table is also followed by the reason of each member that is not serving, and by the ' +

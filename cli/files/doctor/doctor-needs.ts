@@ -78,7 +78,7 @@ export async function examineDisk(
     if (freeBytes < lowWaterBytes) {
       diagnosis.error({
         topic: 'disk',
-        what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data`,
+        what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data, unless other members with room carry on`,
         remedy: 'free disk space',
       });
     } else if (freeBytes < moreBytes) {

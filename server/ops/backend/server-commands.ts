@@ -76,15 +76,20 @@ export class ServerCommands implements CommandHost {
 
   get maintenance(): Maintenance | null {
     const { member, clients } = this.#peer;
+    const { log } = this.#parts;
     if (member === null) return null;
     return {
       handOver: (to) => member.handOvers.request(to === null ? null : toServerId(to)),
       drain: (overMs) => {
         const count = clients.moves.clientCount;
+        log.info({ clients: count, overMs }, 'drain begins: clients move to other servers');
         clients.moves.drain(overMs);
         return count;
       },
-      endDrain: () => clients.moves.endDrain(),
+      endDrain: () => {
+        if (clients.moves.isDraining) log.info({}, 'drain ends: clients can connect again');
+        clients.moves.endDrain();
+      },
       rebalance: () => member.balanceClients(),
       otherLeader: () => this.#otherLeader(),
     };

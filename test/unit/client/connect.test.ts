@@ -47,7 +47,7 @@ it('connect says which server accepts no sessions when its time has passed', asy
     (error) =>
       isZkError(error) &&
       error.cause ===
-        `${address}: closed by the server before the session was open; it has no leader yet, expects TLS, or rejects this client`,
+        `${address}: closed by the server before the session was open; it has no leader yet, is drained or at a connection limit, expects TLS, or rejects this client`,
   );
 });
 

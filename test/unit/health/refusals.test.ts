@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Target } from '../../../cli/command/context.ts';
 import { explainRefusal } from '../../../cli/command/explain-refusal.ts';
+import { Shell, type ShellPorts } from '../../../cli/data/shell/shell.ts';
+import { ShellSession } from '../../../cli/data/shell/shell-session.ts';
+import { ZkCli, type ZkCliHost } from '../../../cli/data/shell/zkcli/zkcli.ts';
 import { judgeEnsemble } from '../../../health/ensemble-verdict.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
 import { CLIENT_PORT } from '../../sim/ensemble/sim-process.ts';
@@ -21,6 +24,27 @@ test('a refused command names the cause, and the remedy', async (t) => {
     const { exitCode, err } = await okapi(line);
     assert.equal(exitCode, 1, line);
     assert.match(err, /\nThe server refuses writes that add data: .* is low on disk space; free/);
+  }
+});
+
+test("the prompt of the shell adds the cause to Apache's line, and a script does not", async (t) => {
+  const { client, port } = await startCli(t, LOW_DISK);
+  const session = new ShellSession(port.address, { open: () => client, onState: () => {} });
+  const askWord = (_: unknown, word: string) => fourLetterWord(port.port, word);
+  for (const [mode, text] of [
+    ['script', /^KeeperErrorCode = SystemError for \/a$/],
+    ['prompt', /^KeeperErrorCode = SystemError for \/a\nThe server refuses .* low on disk space/],
+  ] as const) {
+    const errors: string[] = [];
+    const ports = {
+      session,
+      zkCli: new ZkCli(session, {} as ZkCliHost),
+      entries: [],
+      target: { servers: { usesTls: false, askWord } },
+      error: (line: string) => errors.push(line),
+    } as unknown as ShellPorts;
+    await new Shell(mode, ports).runLine('create /a', new AbortController().signal);
+    assert.match(errors.join('\n'), text);
   }
 });
 

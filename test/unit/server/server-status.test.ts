@@ -35,7 +35,7 @@ test('the report is the line of zkServer.sh when the server serves, otherwise th
   const cases: readonly [answer: SrvrAnswer, text: string, exitCode: number][] = [
     [
       parseSrvr('Mode: leader\nRefusal causes: disk\n'),
-      'Mode: leader\nThe server refuses writes that add data: zk:2181 is low on disk space; free disk space or enlarge the volume.',
+      'Mode: leader\nThe server refuses writes that add data: zk:2181 is low on disk space; free disk space or enlarge the volume.\nTo let a voter with room take over, start the voters that are down, and run okapi drain --undo on those that are drained.',
       5,
     ],
     [

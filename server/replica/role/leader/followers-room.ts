@@ -55,7 +55,7 @@ export class FollowersRoom implements GrowthLimit {
     // return of an absent voter. A low disk can spare a part of its space for that.
     if (short.some(({ report }) => report?.isMemoryLow)) return 'memory';
     const isExhausted = short.some(({ report }) => report?.isDiskExhausted);
-    return !isExhausted && areEnough(verifier.voters) ? 'not needed' : 'disk';
+    return !isExhausted && areEnough(verifier.voters) ? 'needed for now' : 'disk';
   }
 }
 
@@ -63,7 +63,9 @@ const MESSAGES = {
   'none is short': 'no follower is short of disk space or memory any more',
   'not needed':
     'a follower is short of disk space or memory: clients can add data, because the other voters are a quorum, but that follower may fail; its log says what it needs',
-  disk: 'the disk of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; free disk space there, enlarge the volume, or start the voters that are down',
+  'needed for now':
+    'a follower is short of disk space, and the quorum needs it while a voter is down: clients can add data until that disk is nearly exhausted; free disk space on that follower, or start the voters that are down',
+  disk: 'the disk of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; free disk space on that follower, or start the voters that are down',
   memory:
-    'the memory of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; delete znodes, give it more memory, or start the voters that are down',
+    'the memory of a follower is almost full, and the quorum needs it: clients of all servers cannot add data (they get SYSTEMERROR); reads, deletes and sessions continue; delete znodes, give that follower more memory, or start the voters that are down',
 } as const;

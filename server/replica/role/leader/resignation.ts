@@ -3,6 +3,7 @@ import type { ServerId } from '../../../../election/membership/server-id.ts';
 import type { Leader } from '../../../../election/zab/leader.ts';
 import type { HandOverRefusal, LeaderProposal } from '../../../../election/zab/leader-effects.ts';
 import type { LearnerHandler } from '../../../../election/zab/learner-handler.ts';
+import { SUCCESSOR_REMEDY } from '../../../../health/refusals.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { isShort } from '../../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
@@ -82,7 +83,10 @@ export class Resignation {
       });
     } else if (!this.#hasLoggedStay && followers.every(({ report }) => report !== null)) {
       this.#hasLoggedStay = true;
-      log.warn({}, `keeping the leadership until a member with room can take over: ${shortage}`);
+      log.warn(
+        {},
+        `keeping the leadership until a member with room can take over: ${shortage}; or ${SUCCESSOR_REMEDY}`,
+      );
     }
   }
 

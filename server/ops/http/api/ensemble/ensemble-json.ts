@@ -1,6 +1,10 @@
 import { toServerId } from '../../../../../election/membership/server-id.ts';
 import { addressText } from '../../../../../health/address.ts';
-import { blockedByStalls, judgeEnsemble } from '../../../../../health/ensemble-verdict.ts';
+import {
+  blockedByStalls,
+  isQuorumUnproven,
+  judgeEnsemble,
+} from '../../../../../health/ensemble-verdict.ts';
 import { keepsQuorumWithout } from '../../../../../health/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../../../health/learned-ensemble.ts';
 import { logsDespiteStall } from '../../../../../health/probe-result.ts';
@@ -93,6 +97,7 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     return verdict(state, 'standalone');
   }
   const count = toleratedFailureCount;
+  if (isQuorumUnproven(ensemble)) return verdict(state, 'quorum unknown');
   if (count === null) return verdict(state, 'serves; tolerance unknown');
   return verdict(state, `tolerates ${count || 'no'} more ${count === 1 ? 'failure' : 'failures'}`);
 }

@@ -372,6 +372,8 @@ test('the result says when ClickHouse gets no feature flags', async () => {
 const DISK = 'low on disk space; free disk space or enlarge the volume.';
 const ONE_MORE = 'The ensemble tolerates 1 more failure; no member is missing.';
 const NO_MORE = 'The ensemble tolerates no more failures; no member is missing.';
+const SUCCESSOR =
+  'To let a voter with room take over, start the voters that are down, and run okapi drain --undo on those that are drained.';
 const WRITES = 'The ensemble refuses writes that add data:';
 
 /** Returns three members, of which the first leads, with these causes in `srvr`. */
@@ -388,7 +390,7 @@ for (const [title, causes, exitCode, text] of [
     'a leader without disk space refuses for all',
     ['disk'],
     5,
-    `${WRITES} zk1:2181 is ${DISK} ${ONE_MORE}`,
+    `${WRITES} zk1:2181 is ${DISK} ${SUCCESSOR} ${ONE_MORE}`,
   ],
   [
     'a follower without disk space is a warning',
@@ -406,7 +408,7 @@ for (const [title, causes, exitCode, text] of [
     'all members without disk space are named',
     ['disk', 'disk', 'disk'],
     5,
-    `${WRITES} zk1:2181, zk2:2181, zk3:2181 are ${DISK} ${NO_MORE}`,
+    `${WRITES} zk1:2181, zk2:2181, zk3:2181 are ${DISK} ${SUCCESSOR} ${NO_MORE}`,
   ],
   [
     'a follower without memory stops the leader',
@@ -420,7 +422,12 @@ for (const [title, causes, exitCode, text] of [
     3,
     /Warning: zk2:2181 is low on memory/,
   ],
-  ['drained members are fine while one accepts clients', ['drained', 'drained'], 0, ONE_MORE],
+  [
+    'drained members are fine while one accepts clients',
+    ['drained', 'drained'],
+    0,
+    `${ONE_MORE} Note: zk1:2181, zk2:2181 are drained; run okapi drain --undo when the work is done.`,
+  ],
   [
     'a member at its limit of connections is a warning',
     ['', 'openFiles'],
@@ -466,6 +473,25 @@ test('the table and the JSON have the causes, also for a single server', async (
   const leader = await status(network, 'zk1', false);
   const [row, result] = reportJson(leader) as Record<string, unknown>[];
   assert.deepEqual(row!['refusalCauses'], ['disk', 'drained']);
+  assert.doesNotMatch(leader.verdict.text, /serves clients/);
   assert.deepEqual([leader.verdict.exitCode, result!['refuses']], [5, ['writes', 'clients']]);
   assert.equal((await status(network, 'zk2', false)).verdict.exitCode, 3);
+});
+
+test('a follower alone does not prove that the ensemble serves, but the leader does', async () => {
+  for (const [host, text] of [
+    [
+      'zk2',
+      /^It is unknown whether the ensemble has a quorum: .* neither that leader nor a quorum/,
+    ],
+    ['zk1', /^The ensemble (serves clients|tolerates)/],
+  ] as const) {
+    const network = refusing();
+    const askWord = network.askWord.bind(network);
+    network.askWord = async (address, word) =>
+      address.host === host ? askWord(address, word) : { kind: 'timeout', afterMs: 1000 };
+    const { verdict } = await status(network, host);
+    assert.match(verdict.text, text);
+    if (host === 'zk2') assert.equal(verdict.exitCode, 3);
+  }
 });

@@ -283,8 +283,11 @@ test('so is the pause for the end of a session with very many ephemeral nodes', 
     [3000, false],
     [300_000, true],
   ] as const) {
-    count.mock.mockImplementation(() => nodes);
-    await (await script.session(sid)).ask({ op: OpCode.closeSession, write: () => {} });
+    const client = await script.session(sid);
+    const { database } = peer!.replica;
+    const opened = database.lastProcessedZxid.lo;
+    count.mock.mockImplementation(() => (database.lastProcessedZxid.lo === opened ? nodes : 0));
+    await client.ask({ op: OpCode.closeSession, write: () => {} });
     assert.equal(pause.mock.callCount() > 0, isAnnounced);
   }
 });

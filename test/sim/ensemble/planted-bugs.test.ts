@@ -18,7 +18,7 @@ import type { Profile } from './profile.ts';
 
 type PlantedBug = {
   readonly sabotage: Sabotage;
-  /** Properties that the bug may violate. */
+  /** Properties that the bug may violate, or messages of assertions. */
   readonly properties: readonly string[];
   readonly profile?: Partial<Profile>;
   /** Number of seeds in which the bug must be found. */
@@ -115,7 +115,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     sabotage: ({ member }) => {
       Object.defineProperty(member, 'mayBeCandidate', { value: true });
     },
-    properties: ['WitnessesOnlyVote'],
+    properties: ['a witness must not lead'],
     profile: WITNESS,
     seeds: 5,
   },
@@ -452,7 +452,8 @@ for (const [bug, planted] of Object.entries(PLANTED)) {
     const failure = await firstFailure(seedsFrom({ first: firstSeed, count: seeds }), (seed) =>
       new EnsembleRun({ seed, profile, sabotage }).run(),
     );
-    ok(properties.includes(failure.property), failure.message);
+    // An assertion of the server can precede the checkers.
+    ok(properties.includes(failure.property || (failure.cause as Error).message), failure.message);
     t.diagnostic(failure.summary);
   });
 }

@@ -12,6 +12,8 @@ export class DeadlineTimer {
   readonly #deadlineMs: () => number;
   readonly #onDeadline: (nowMs: number) => void;
   #timer: Timer | null = null;
+  /** Deadline for which `#timer` is set; −∞ unless it is pending. */
+  #setForMs: number = -Infinity;
   #isStopped = false;
 
   /** @param deadlineMs returns the deadline, in ms of the monotonic clock */
@@ -23,14 +25,22 @@ export class DeadlineTimer {
 
   start(): void {
     const clock = this.#clock;
-    const delayMs = Math.max(0, this.#deadlineMs() - clock.monotonicMs());
-    this.#timer = clock.setTimer(delayMs, () => {
+    this.#setForMs = this.#deadlineMs();
+    this.#timer = clock.setTimer(Math.max(0, this.#setForMs - clock.monotonicMs()), () => {
+      this.#setForMs = -Infinity;
       clock.afterTurn(() => {
         if (this.#isStopped) return;
         this.#onDeadline(clock.monotonicMs());
         if (!this.#isStopped) this.start();
       });
     });
+  }
+
+  /** Sets the timer anew if the deadline has become earlier. */
+  update(): void {
+    if (this.#isStopped || this.#deadlineMs() >= this.#setForMs) return;
+    this.#timer?.cancel();
+    this.start();
   }
 
   /** Stops the timer permanently. */

@@ -106,7 +106,8 @@ export class Learner {
   #epoch = 0;
   #leaderCapabilities: LeaderCapabilities = decodeLeaderCapabilities(null);
   readonly #lineage: LeaderLineage;
-  #deadlineMs: number;
+  /** Time of the last step. The next one comes sooner once the leader announces a limit. */
+  #stepAtMs: number;
   readonly #silence: LeaderSilence;
   #hasLeftSilentLeader = false;
   /** Whether the leader knows the packet PROGRESS. */
@@ -129,7 +130,7 @@ export class Learner {
     this.#silence = new LeaderSilence(options);
     this.#createdMs = nowMs;
     if (this.startLimitMs !== null) this.#silence.setLimit(silenceLimitOf(options));
-    this.#deadlineMs = nowMs + this.#silence.stepMs;
+    this.#stepAtMs = nowMs;
   }
 
   /** As in LearnerOptions. */
@@ -160,7 +161,7 @@ export class Learner {
 
   /** Time at which `onTimeout` is due, in ms of the clock given to it. */
   get deadlineMs(): number {
-    return this.#deadlineMs;
+    return this.#stepAtMs + this.#silence.stepMs;
   }
 
   /** Epoch of the leader; 0 until LEADERINFO was received. */
@@ -306,7 +307,7 @@ export class Learner {
 
   /** Handles a passed deadline. */
   onTimeout(nowMs: number): void {
-    this.#deadlineMs = nowMs + this.#silence.stepMs;
+    this.#stepAtMs = nowMs;
     if (this.isDiscovering && !this.#isAliveWanted) this.#answerMs = nowMs - this.#createdMs;
     const hasNews = this.isSynchronizing && this.progress.takeNews();
     if (hasNews && this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));

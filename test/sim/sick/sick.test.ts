@@ -20,6 +20,7 @@ for (const [what, seeds] of [
   ['a leader does not wait for its successor to leave if that is cut off', [234, 386]],
   ['an observer leaves a silent leader that has announced a negative limit', [934301307]],
   ['a learner does not wait for a leader-elect that cannot hear it', [934301898]],
+  ['a learner counts the first limit that it hears in short steps', [482116074]],
 ] as const) {
   test(what, async () => {
     await runSeeds(seeds, (seed) => sickRun({ seed }).run());

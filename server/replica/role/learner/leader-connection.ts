@@ -128,6 +128,7 @@ export class LeaderConnection {
     return {
       onBytes: (chunk) => {
         if (!this.#isClosed) stream.onBytes(chunk);
+        this.#timer.update();
       },
       onDrain: () => this.onDrain(),
       onClosed: (why) => {

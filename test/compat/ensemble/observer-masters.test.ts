@@ -132,13 +132,12 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
     const ended = end();
     const write = setData('/lock', 'held');
     await until(async () => (await errorOf(ending, write)) === ErrorCode.SESSIONEXPIRED);
-    const asked = resume(ending);
+    const asked = assert.rejects(resume(ending), SessionGoneError);
     await until(async () => (await leader.figure('zk_revalidate_count')) === '1');
     (await resume(living)).disconnect();
-    const lastConnection = await asked;
+    await asked;
 
     assert.deepEqual([(await end('&force=true')).status, (await ended).status], [200, 200]);
-    await assert.rejects(lastConnection.lost);
     await assert.rejects(resume(ending), SessionGoneError);
     const resumed = await resume(living);
     assert.equal(await errorOf(resumed, read(OpCode.exists, '/lock')), ErrorCode.NONODE);

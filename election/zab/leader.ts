@@ -6,7 +6,13 @@ import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.t
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, isShort } from '../../protocol/quorum-packet.ts';
-import { firstZxidOf, isBeyondEpoch, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import {
+  firstZxidOf,
+  isBeyondEpoch,
+  mayFollow,
+  type Zxid,
+  zxidToString,
+} from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts';
 import type { ServerId } from '../membership/server-id.ts';

@@ -96,13 +96,15 @@ export class Liveness {
   async watch(what: string, ms: number, limits: Limits): Promise<void> {
     const { world, ensemble } = this.#run;
     const boundMs = boundOf(ensemble);
+    const isObserver = ({ member }: Writer): boolean =>
+      member.peer?.member?.learnerType === 'observer';
+    const canJoin = (it: Writer): boolean => !limits.cannotJoin(it.member, isObserver(it));
     const late = (): Writer | undefined =>
-      this.#judged.find(({ member, waitedMs }) => {
-        const isObserver = member.peer?.member?.learnerType === 'observer';
-        return waitedMs > boundMs + (isObserver ? REFUSED_MS : 0) && !limits.cannotJoin(member, isObserver);
-      });
+      this.#judged.find(
+        (it) => it.waitedMs > boundMs + (isObserver(it) ? REFUSED_MS : 0) && canJoin(it),
+      );
     const lost = (): Writer | undefined =>
-      this.#kept.find((it) => !it.client.isConnected && !limits.needsSnapshot());
+      this.#kept.find((it) => !it.client.isConnected && canJoin(it) && !limits.needsSnapshot());
     if (!(await world.runUntil(() => (late() ?? lost()) !== undefined, ms))) return;
     const writer = late();
     if (writer === undefined) {

@@ -86,7 +86,10 @@ class SickMember implements Applications {
     const { phase, sickness } = this.#plan;
     const leads = (it: SimMember | null): boolean => it?.peer?.member?.peerState === 'LEADING';
     return {
-      cannotJoin: (it, isObserver) => (it === stopped || isObserver) && sickness === 'election port dropped' && leads(this.#victim),
+      cannotJoin: (it, isObserver) =>
+        (it === stopped || isObserver) &&
+        sickness === 'election port dropped' &&
+        leads(this.#victim),
       needsSnapshot: () => phase === 'SNAP' && leads(stopped),
     };
   }

@@ -76,13 +76,26 @@ export type LeaderOptions = {
   readonly forceSnapshotSync: boolean;
   /** Returns whether the leader has been waiting long for its own disk; by default, never. */
   readonly isDiskSlow?: () => boolean;
-  /** Returns whether a voter with this last zxid could lose acknowledged writes to this leader. */
-  readonly endangers?: (voter: ServerId, lastZxid: Zxid) => boolean;
-  /** Returns whether this server would refuse the history of a voter; by default, never. */
-  readonly refusesHistoryOf?: (voter: ServerId) => boolean;
-  /** Returns whether a server may follow; null is one without a sid. By default, any may. */
-  readonly admits?: (sid: ServerId | null) => boolean;
+  readonly servers: KnownServers;
 };
+
+/** What a leader knows of other servers before they connect, mostly from their notifications. */
+export interface KnownServers {
+  /** Returns whether a server may follow; null is one without a sid. */
+  admits(id: ServerId | null): boolean;
+  /**
+   * Returns the epoch of a voter's history, as in its last notification while it looked for a
+   * leader; null if there is none. It is known for each voter that found this leader by sending
+   * notifications.
+   */
+  historyEpochOf(voter: ServerId): number | null;
+  /** Returns whether a server has reported in the election that it never had a znode. */
+  isEmpty(id: ServerId): boolean;
+  /** Returns whether the history of a server must not replace that of this one. */
+  refusesHistoryOf(id: ServerId): boolean;
+  /** Returns whether a voter with this last zxid could lose acknowledged writes to this leader. */
+  endangers(voter: ServerId, lastZxid: Zxid): boolean;
+}
 
 /** A transaction that this leader proposes. */
 export type LeaderProposal = Proposal & {
@@ -194,14 +207,6 @@ export interface LeaderEffects<P extends LeaderProposal> {
   handedOver(next: ServerId): void;
   /** Reports that a hand-over has failed, and that this server leads on. */
   handOverCancelled(why: HandOverRefusal): void;
-  /**
-   * Returns the epoch of a voter's history, as in its last notification while it looked for a
-   * leader; null if there is none. It is known for each voter that found this leader by sending
-   * notifications.
-   */
-  historyEpochOf(voter: ServerId): number | null;
-  /** Returns whether a server has reported in the election that it never had a znode. */
-  isEmpty(id: ServerId): boolean;
   /**
    * Reports a voter whose history is from another ensemble, because its epoch is later than that of
    * an established leader.

@@ -17,12 +17,7 @@ export type LeaderStartParts = {
   readonly witnesses: WitnessCalls;
   readonly effects: Pick<
     LeaderEffects<LeaderProposal>,
-    | 'writeAcceptedEpoch'
-    | 'writeCurrentEpoch'
-    | 'hasZnodes'
-    | 'historyEpochOf'
-    | 'isEmpty'
-    | 'rejected'
+    'writeAcceptedEpoch' | 'writeCurrentEpoch' | 'hasZnodes' | 'rejected'
   >;
   /** Returns the quorum rule in force. */
   readonly verifier: () => QuorumVerifier;
@@ -140,9 +135,9 @@ export class LeaderStart {
   }
 
   onLearnerInfo(learner: LearnerHandler, learnerInfo: LearnerInfo): void {
-    const { options, learners, effects } = this.#parts;
-    const { sid, configVersion } = options;
-    if (options.admits?.(learnerInfo.sid) === false) {
+    const { options, learners } = this.#parts;
+    const { sid, configVersion, servers } = options;
+    if (!servers.admits(learnerInfo.sid)) {
       learners.refuse(learner, 'it is neither a member nor declared');
       return;
     }
@@ -152,7 +147,7 @@ export class LeaderStart {
     }
     const epochs = [learnerInfo.acceptedEpoch, options.currentEpoch] as const;
     const hasNothingToLose =
-      epochs[0] < epochs[1] && learnerInfo.sid !== null && effects.isEmpty(learnerInfo.sid);
+      epochs[0] < epochs[1] && learnerInfo.sid !== null && servers.isEmpty(learnerInfo.sid);
     if (Math.min(...epochs) > 0 && isAcrossRecovery(...epochs) && !hasNothingToLose) {
       learners.refuse(
         learner,
@@ -190,12 +185,12 @@ export class LeaderStart {
    * epoch, so that epoch is from another ensemble.
    */
   #onLaterEpoch(learner: LearnerHandler, voter: ServerId): void {
-    const { learners, effects, end, confirm } = this.#parts;
+    const { options, learners, effects, end, confirm } = this.#parts;
     if (this.phase !== 'broadcast') {
       end('a voter has accepted a later epoch');
       return;
     }
-    const historyEpoch = effects.historyEpochOf(voter);
+    const historyEpoch = options.servers.historyEpochOf(voter);
     if (historyEpoch === null) {
       learners.refuse(learner, 'it has accepted a later epoch, and its history is unknown');
     } else if (historyEpoch <= this.epoch) {
@@ -220,7 +215,7 @@ export class LeaderStart {
     const voter = this.#voterOf(learner);
     if (voter === null || currentEpoch === -1) return;
     const { lastZxid } = learner;
-    if (this.#parts.options.endangers?.(voter, lastZxid) === true) {
+    if (this.#parts.options.servers.endangers(voter, lastZxid)) {
       this.#parts.learners.refuse(learner, 'it has writes that this server lacks');
       return;
     }
@@ -236,7 +231,7 @@ export class LeaderStart {
   #onLaterHistory(voter: ServerId): void {
     const { options, end } = this.#parts;
     // This server would not follow it, so each election would end here. Its vote does not count.
-    if (options.refusesHistoryOf?.(voter) === true) return;
+    if (options.servers.refusesHistoryOf(voter)) return;
     this.#ahead.add(voter);
     const verifier = this.#parts.verifier();
     const others = new Set([...verifier.voters].filter((id) => !this.#ahead.has(id)));

@@ -2,7 +2,7 @@ import type { Config, EnsembleConfig } from '../../../config/config-type.ts';
 import type { Oracle } from '../../../election/membership/oracle.ts';
 import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { Network } from '../../../election/ports.ts';
-import type { QuorumFailure } from '../../../election/zab/leader-effects.ts';
+import type { KnownServers, QuorumFailure } from '../../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../../election/zab/learner-effects.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { LearnerReport } from '../../../protocol/quorum-packet.ts';
@@ -122,7 +122,7 @@ export type RoleParts = {
   readonly startLimitMs: number | null;
 };
 
-export interface RoleHost {
+export interface RoleHost extends KnownServers {
   /** Called when a quorum has the leader's history, so that clients can be served. */
   serve(service: Service, epoch: number): void;
   /** The members of the ensemble, and changes of them. */
@@ -147,21 +147,8 @@ export interface RoleHost {
   handedOver(leader: ServerId): void;
   /** Called when this leader could not hand over, and leads on. */
   handOverCancelled(why: string): void;
-  /** Returns whether a server may follow this one; null is a server without an id. */
-  admits(id: ServerId | null): boolean;
   /** Returns whether a server is known to be Okapi, not Apache ZooKeeper. */
   isOkapi(id: ServerId): boolean;
-  /**
-   * Returns the epoch of the history with which a voter last looked for a leader; null if it is
-   * unknown.
-   */
-  historyEpochOf(voter: ServerId): number | null;
-  /** Returns whether a server has reported in the election that it never had a znode. */
-  isEmpty(id: ServerId): boolean;
-  /** Returns whether the history of a server must not replace that of this one. */
-  refusesHistoryOf(id: ServerId): boolean;
-  /** See `Conflicts.endangers`. */
-  endangers(voter: ServerId, lastZxid: Zxid): boolean;
   /**
    * Called when this server was elected and cannot listen for followers. For some time, it votes
    * only for others.

@@ -168,9 +168,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         maxLearners: MAX_LEARNERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
         isDiskSlow: () => parts.progress.isDiskSlow,
-        refusesHistoryOf: (voter) => parts.host.refusesHistoryOf(voter),
-        endangers: (voter, lastZxid) => parts.host.endangers(voter, lastZxid),
-        admits: (sid) => parts.host.admits(sid),
+        servers: parts.host,
       },
       replica.live.window,
       this.#effects(),
@@ -432,8 +430,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#late = [];
         for (const run of late) run();
       },
-      isEmpty: (id) => host.isEmpty(id),
-      historyEpochOf: (voter) => this.#parts.host.historyEpochOf(voter),
       rejected: (learner, historyEpoch) => {
         log.error(
           { server: learner.sid, historyEpoch, epoch: this.#leader.epoch },

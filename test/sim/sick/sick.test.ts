@@ -21,6 +21,8 @@ for (const [what, seeds] of [
   ['an observer leaves a silent leader that has announced a negative limit', [934301307]],
   ['a learner does not wait for a leader-elect that cannot hear it', [934301898]],
   ['a learner counts the first limit that it hears in short steps', [482116074]],
+  ['a leader-elect does not wait for a voter that has restarted with its epoch', [179508938]],
+  ['a quorum commits while a voter cannot reach the election port of its leader', [179508872]],
 ] as const) {
   test(what, async () => {
     await runSeeds(seeds, (seed) => sickRun({ seed }).run());

@@ -311,7 +311,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
     // Until the port is open, as with a slow name server, no voter can be expected to connect.
     if (this.#isListening && this.#parts.host.isOkapi(voter)) this.#leader.onVoterLooking(voter);
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
-    const { isEstablished, isSynchronizing } = this.#leader;
+    const { isEstablished, isSynchronizing, epoch } = this.#leader;
+    if (!isEstablished && epoch > 0 && this.#parts.host.historyEpochOf(voter) === epoch) {
+      // The voter has left after it stored this epoch. It now outranks the vote of this server, so
+      // it will not return to complete the quorum.
+      this.#leader.end('a voter has a later history');
+      return;
+    }
     if (isSynchronizing) this.#disloyalSinceMs = null;
     if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
     this.#disloyalSinceMs ??= nowMs;

@@ -38,8 +38,8 @@ export function boundOf({ options, members }: Ensemble): number {
 
 /** The limits of the rule that docs/internals/testing.md states. */
 export type Limits = {
-  /** Returns whether a member that no vote reaches cannot ask the sick leader for its vote. */
-  readonly cannotJoin: (member: SimMember, isObserver: boolean) => boolean;
+  /** Returns whether a member looks for a leader, and cannot ask the established one for its vote. */
+  readonly cannotJoin: (member: SimMember) => boolean;
   /** Returns whether the leader has just received a snapshot, and so has no log for the others. */
   readonly needsSnapshot: () => boolean;
 };
@@ -98,7 +98,7 @@ export class Liveness {
     const boundMs = boundOf(ensemble);
     const isObserver = ({ member }: Writer): boolean =>
       member.peer?.member?.learnerType === 'observer';
-    const canJoin = (it: Writer): boolean => !limits.cannotJoin(it.member, isObserver(it));
+    const canJoin = (it: Writer): boolean => !limits.cannotJoin(it.member);
     const late = (): Writer | undefined =>
       this.#judged.find(
         (it) => it.waitedMs > boundMs + (isObserver(it) ? REFUSED_MS : 0) && canJoin(it),

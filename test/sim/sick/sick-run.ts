@@ -86,10 +86,10 @@ class SickMember implements Applications {
     const { phase, sickness } = this.#plan;
     const leads = (it: SimMember | null): boolean => it?.peer?.member?.peerState === 'LEADING';
     return {
-      cannotJoin: (it, isObserver) =>
-        (it === stopped || isObserver) &&
+      cannotJoin: ({ peer }) =>
         sickness === 'election port dropped' &&
-        leads(this.#victim),
+        this.#victim?.peer?.mode === 'leader' &&
+        peer?.member?.peerState === 'LOOKING',
       needsSnapshot: () => phase === 'SNAP' && leads(stopped),
     };
   }

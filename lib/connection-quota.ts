@@ -48,6 +48,10 @@ export class ConnectionQuota<C> {
     return largest.size > count ? oldest : undefined;
   }
 
+  get size(): number {
+    return this.#addresses.size;
+  }
+
   countOf(address: string): number {
     return this.#byAddress.get(address)?.size ?? 0;
   }

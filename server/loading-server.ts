@@ -128,7 +128,7 @@ export class LoadingServer implements Progress {
   }
 
   accept(transport: Transport): TransportHandler | undefined {
-    return this.#port.accept(transport);
+    return this.#port.listener.accept(transport);
   }
 
   /** Closes the remaining connections. Another object accepts the next ones. */

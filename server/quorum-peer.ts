@@ -262,7 +262,11 @@ export class QuorumPeer {
 
   /** Returns the handler for a new client connection; undefined if the connection was rejected. */
   accept(transport: Transport): TransportHandler | undefined {
-    return this.#clientPort.accept(transport);
+    return this.#clientPort.listener.accept(transport);
+  }
+
+  get reachedLimits(): ClientPort['listener']['reachedLimits'] {
+    return this.#clientPort.listener.reachedLimits;
   }
 
   /** Runs `step`, and accepts sessions only from this process until it has succeeded. */

@@ -64,6 +64,19 @@ export class ClientListener {
     return excess;
   }
 
+  /** The limits that clients alone have reached. Probes send no handshake, and give way to them. */
+  get reachedLimits(): Record<'maxCnxns' | 'openFiles' | 'maxClientCnxns', boolean> {
+    const { maxCnxns, maxOpenCnxns, maxClientCnxns } = this.#options;
+    const count = this.#count - this.#withoutHandshake.size;
+    const isFull = ([address, all]: [string, number]): boolean =>
+      all - this.#withoutHandshake.countOf(address) >= maxClientCnxns;
+    return {
+      maxCnxns: maxCnxns > 0 && count >= maxCnxns,
+      openFiles: maxOpenCnxns !== null && count >= maxOpenCnxns,
+      maxClientCnxns: maxClientCnxns > 0 && [...this.#countByAddress].some(isFull),
+    };
+  }
+
   /** Called when a client has sent its handshake. */
   onHandshake(connection: ClientConnection): void {
     this.#withoutHandshake.delete(connection);

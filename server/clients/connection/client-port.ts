@@ -4,7 +4,7 @@ import { BufferPool } from '../../../lib/reused-buffers.ts';
 import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { ServerStats } from '../../metrics/server-stats.ts';
-import type { Clock, Transport, TransportHandler, TreeReaders } from '../../ports.ts';
+import type { Clock, Transport, TreeReaders } from '../../ports.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
 import { Authenticator } from './authenticator.ts';
@@ -46,8 +46,8 @@ const MAX_FREE_REQUEST_BYTES = 16 << 20;
 /** The client port: accepts connections, and passes their messages to the server. */
 export class ClientPort {
   readonly clients: ClientService;
+  readonly listener: ClientListener;
   readonly #config: Config;
-  readonly #listener: ClientListener;
   readonly #context: ConnectionContext;
 
   constructor(parts: ClientPortParts) {
@@ -74,7 +74,7 @@ export class ClientPort {
       memory: parts.memory,
       render,
       server: parts.server,
-      onConnectionClosed: (connection) => this.#listener.closed(connection),
+      onConnectionClosed: (connection) => this.listener.closed(connection),
     });
     const { budget } = this.clients;
     metrics.show({
@@ -83,7 +83,7 @@ export class ClientPort {
       request_budget_used_bytes: () => budget.requestBytes,
       backpressured_connections: () => this.clients.backpressuredCount,
     });
-    this.#listener = new ClientListener({
+    this.listener = new ClientListener({
       maxCnxns: config.maxCnxns,
       maxOpenCnxns: openFileLimit <= 0 ? null : clientsWithin(openFileLimit),
       maxClientCnxns: config.maxClientCnxns,
@@ -96,7 +96,7 @@ export class ClientPort {
     });
     this.#context = {
       host: this.clients,
-      listener: this.#listener,
+      listener: this.listener,
       maxFrameBytes: Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES),
       clock,
       log,
@@ -111,11 +111,6 @@ export class ClientPort {
       stats,
       metrics,
     };
-  }
-
-  /** Returns the handler for a new connection. */
-  accept(transport: Transport): TransportHandler {
-    return this.#listener.accept(transport);
   }
 
   /** Drops the buffers that are kept for long requests and replies, and returns their size. */

@@ -6,7 +6,6 @@ import { pathFrom } from '../../../lib/file-path.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { isOutOfFiles } from '../../../storage/disk/disk-full.ts';
 import { ClientConnection } from '../../clients/connection/client-connection.ts';
-import { clientsWithin } from '../../clients/connection/open-file-limit.ts';
 import type { Service } from '../../clients/connection/service.ts';
 import type { SessionExpiry } from '../../clients/session/session-tracker.ts';
 import type { Watcher, WatchManager } from '../../clients/watch/watch-manager.ts';
@@ -56,15 +55,12 @@ export class StatusReporter {
   readonly #ports: StatusPorts;
   #traceMask: Int64 = DEFAULT_TRACE_MASK;
   readonly #directories: DirectoryFacts;
-  /** As the client port has read it at the start; 0 or less if it is unknown. */
-  readonly #openFileLimit: number;
 
   constructor(peer: QuorumPeer, version: string, ports: StatusPorts) {
     this.#peer = peer;
     this.#version = version;
     this.#ports = ports;
     this.#directories = new DirectoryFacts(ports);
-    this.#openFileLimit = ports.system.maxFileDescriptorCount();
     peer.metrics.show(this.#gauges());
   }
 
@@ -85,29 +81,18 @@ export class StatusReporter {
 
   /** The causes for which this server refuses work, or would do so as the leader. */
   get refusalCauses(): readonly RefusalCause[] {
-    const { config, clients, replica, memory, member, mode } = this.#peer;
+    const { clients, replica, memory, member, mode } = this.#peer;
     const shortage =
       member?.role instanceof LeadingRole ? member.role.followersRoom.shortage : null;
-    // Probes, such as the one that asks, have no session, and give way to clients.
-    const byAddress = new Map<string, number>();
-    for (const { session, transport } of clients.connections) {
-      const address = transport.remoteAddress;
-      if (session !== null) byAddress.set(address, (byAddress.get(address) ?? 0) + 1);
-    }
-    const { clientCount, isDraining } = clients.moves;
-    const { maxCnxns, maxClientCnxns } = config;
     const holds: Record<RefusalCause, boolean> = {
       disk: replica.diskSpace.isLow,
       memory: memory?.isLow === true,
       followerDisk: shortage === 'disk',
       followerMemory: shortage === 'memory',
       readOnly: mode === 'read-only',
-      drained: isDraining,
+      drained: clients.moves.isDraining,
       leaderServes: mode === 'leader' && clients.state === 'without clients',
-      maxCnxns: maxCnxns > 0 && clientCount >= maxCnxns,
-      openFiles: this.#openFileLimit > 0 && clientCount >= clientsWithin(this.#openFileLimit),
-      maxClientCnxns:
-        maxClientCnxns > 0 && [...byAddress.values()].some((n) => n >= maxClientCnxns),
+      ...this.#peer.reachedLimits,
     };
     return ALL_CAUSES.filter((cause) => holds[cause]);
   }

@@ -104,6 +104,24 @@ for (const config of [{ maxCnxns: 2 }, { maxClientCnxns: 2 }]) {
   });
 }
 
+for (const limit of ['maxCnxns', 'maxClientCnxns'] as const) {
+  test(`${limit} counts as reached only while clients fill it`, async () => {
+    const server = await InProcessServer.start({ config: { [limit]: 2 } });
+    const none = { maxCnxns: false, openFiles: false, maxClientCnxns: false };
+    const first = server.session();
+    const probe = server.connect();
+    server.settle();
+    assert.deepEqual(server.peer.reachedLimits, none);
+    probe.finish();
+    server.settle();
+    server.session();
+    assert.deepEqual(server.peer.reachedLimits, { ...none, [limit]: true });
+    first.connection.finish();
+    server.settle();
+    assert.deepEqual(server.peer.reachedLimits, none);
+  });
+}
+
 test('at maxCnxns, a client replaces a silent connection of an address that has more', async () => {
   const server = await InProcessServer.start({ config: { maxCnxns: 3 } });
   const session = server.client({ address: '10.0.0.1' });

@@ -46,7 +46,7 @@ const DEFAULT_LOW_WATER_PART = 0.05;
  * Disk space counts as low until this factor of the limit is free, so that the state does not
  * change with each deletion and creation.
  */
-const RESUME_FACTOR = 1.25;
+export const RESUME_FACTOR = 1.25;
 /** Interval between checks, in ms. Needed because other processes also use the disk. */
 const LOOK_MS = 1000;
 /**

@@ -1,7 +1,7 @@
 import { nullIfMissing } from '../../../lib/error-code.ts';
 import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { IDLE_THREAD_BYTES, planThreads } from '../../../server/ops/startup/thread-plan.ts';
-import { defaultLowWaterBytes } from '../../../storage/disk/disk-space.ts';
+import { defaultLowWaterBytes, RESUME_FACTOR } from '../../../storage/disk/disk-space.ts';
 import { fileSize } from '../../../storage/disk/read-file.ts';
 import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
 import type { DiskSpace } from '../../../storage/ports.ts';
@@ -79,6 +79,12 @@ export async function examineDisk(
       diagnosis.error({
         topic: 'disk',
         what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data, unless other members with room carry on`,
+        remedy: 'free disk space',
+      });
+    } else if (freeBytes < lowWaterBytes * RESUME_FACTOR) {
+      diagnosis.warn({
+        topic: 'disk',
+        what: `${free}; a server that has been below its low-water mark rejects new data until ${toBytesText(lowWaterBytes * RESUME_FACTOR)} are free`,
         remedy: 'free disk space',
       });
     } else if (freeBytes < moreBytes) {

@@ -78,8 +78,9 @@ export function reportOn(
   }
   // A server with TLS waits for more bytes than a four-letter word has, or closes the connection.
   if (!isSilent && answer.kind !== 'timeout') return report;
+  const cause = isSilent ? '' : 'The server may be frozen or overloaded. ';
   const hint = 'If this is its secureClientPort, add --client-configuration <file>.';
-  return { ...report, text: `${report.text} ${hint}` };
+  return { ...report, text: `${report.text} ${cause}${hint}` };
 }
 
 /**

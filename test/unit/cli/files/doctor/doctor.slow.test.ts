@@ -378,6 +378,20 @@ const CASES: readonly Case[] = [
     verdict: BUT,
   },
   {
+    name: 'a disk just above the low-water mark',
+    config: ['diskLowWaterInKb=1000'],
+    ports: {
+      disk: Object.assign(new FileDisk(), {
+        space: async () => ({ freeBytes: 1.1e6, totalBytes: 1e9 }),
+      }),
+    },
+    says: [
+      /^warning +disk: version-2: 1\.1 MB free; .* rejects new data until 1\.3 MB are free/,
+      /-> free disk space/,
+    ],
+    verdict: START,
+  },
+  {
     name: 'too little disk space and missing permissions',
     ports: {
       machine: Object.assign(quietMachine(), {

@@ -22,6 +22,7 @@ for (const [what, seeds] of [
   ['a learner does not wait for a leader-elect that cannot hear it', [934301898]],
   ['a learner counts the first limit that it hears in short steps', [482116074]],
   ['a leader-elect does not wait for a voter that has restarted with its epoch', [179508938]],
+  ['a leader that is stopping is not elected again when its successor fails', [1340537064]],
   ['a quorum commits while a voter cannot reach the election port of its leader', [179508872]],
 ] as const) {
   test(what, async () => {

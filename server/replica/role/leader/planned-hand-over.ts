@@ -93,7 +93,10 @@ export class PlannedHandOver {
     const role = this.#parts.leading();
     // A leader that cannot have a quorum would accept clients until it notices that.
     if (role?.leader.handOver.isPossible !== true) return;
-    if (role.handOver(null) === null) await this.#start(RETIREMENT_LIMIT_MS);
+    if (role.handOver(null) !== null) return;
+    // If the successor fails and this server were elected, its stop would cause another failover.
+    this.#parts.abstain();
+    await this.#start(RETIREMENT_LIMIT_MS);
   }
 
   /** Records that this server has a leader. */

@@ -312,14 +312,15 @@ export class LeadingRole implements Role, Quorum, LogListener {
     if (this.#isListening && this.#parts.host.isOkapi(voter)) this.#leader.onVoterLooking(voter);
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
     const { isEstablished, isSynchronizing, epoch } = this.#leader;
-    if (!isEstablished && epoch > 0 && this.#parts.host.historyEpochOf(voter) === epoch) {
+    if (isSynchronizing) this.#disloyalSinceMs = null;
+    if (isEstablished || isSynchronizing) return;
+    if (epoch > 0 && this.#parts.host.historyEpochOf(voter) === epoch) {
       // The voter has left after it stored this epoch. It now outranks the vote of this server, so
       // it will not return to complete the quorum.
       this.#leader.end('a voter has a later history');
       return;
     }
-    if (isSynchronizing) this.#disloyalSinceMs = null;
-    if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
+    if (maxTimeToWaitForEpochMs === null) return;
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;
     this.#parts.metrics.quit_leading_due_to_disloyal_voter.add(1);

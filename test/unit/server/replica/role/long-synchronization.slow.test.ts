@@ -139,6 +139,28 @@ test('followers that have the history, or wait for their turn, stay while anothe
   assert.equal(logged(/"follower [12]".*"gets":"SNAP"/).length, 2);
 });
 
+test('a new leader continues its transfers when a voter restarts with its epoch', async () => {
+  const script = await fill([1, 2], { voterCount: 5, settings: SNAP });
+  const stopped = script.ensemble.members.filter(({ sid }) => script.modeOf(sid) === 'follower');
+  for (const member of stopped) member.stop('kill');
+  await script.until(() => script.sids.every((sid) => script.modeOf(sid) === null));
+  for (const sid of [1, 2]) await startSlow(script, sid, slowLink);
+  await script.run(INIT_LIMIT_MS);
+  const voter = stopped[0]!;
+  const epoch = () => voter.peer?.member?.epochs.current ?? 0;
+  voter.start();
+  await script.until(() => epoch() > 0);
+  const before = epoch();
+  await script.until(() => epoch() > before);
+  await script.run(200);
+  assert.equal(script.modeOf(voter.sid), null);
+  const stored = epoch();
+  voter.stop('kill');
+  voter.start();
+  await serve(script, [1, 2, voter.sid]);
+  assert.equal(epoch(), stored);
+});
+
 test('a follower waits for its observer, which writes a snapshot', async () => {
   const settings = { ...SNAP, observerMasterPort: 2191 };
   const script = await fill([4], { observerCount: 1, settings });

@@ -128,6 +128,8 @@ export class Heartbeat {
   /** Records that an Okapi voter looks for a leader, and so could help to elect another one. */
   onVoterLooking(voter: ServerId): void {
     if (!this.#lookingVoters.has(voter)) this.#lookingVoters.set(voter, this.#steps);
+    // A leader that is not established may have become replaceable, and then ends at the next step.
+    if (this.#delays === null) this.#announce(this.#stepAtMs);
   }
 
   /** Forgets that a server has looked for a leader, because it has connected or disconnected. */

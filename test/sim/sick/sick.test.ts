@@ -23,6 +23,7 @@ for (const [what, seeds] of [
   ['a learner counts the first limit that it hears in short steps', [482116074]],
   ['a leader-elect does not wait for a voter that has restarted with its epoch', [179508938]],
   ['a leader that is stopping is not elected again when its successor fails', [1340537064]],
+  ['a leader-elect gives up at the first step after it has become replaceable', [1340538308]],
   ['a quorum commits while a voter cannot reach the election port of its leader', [179508872]],
 ] as const) {
   test(what, async () => {

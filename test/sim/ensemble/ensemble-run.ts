@@ -193,11 +193,13 @@ export class EnsembleRun {
   }
 
   async #converge(): Promise<void> {
-    const { members } = this.ensemble;
+    const { members, options } = this.ensemble;
     const { world, checkers } = this;
     const isServing = (): boolean =>
       members.every((member) => checkers.probeOf(member)?.service != null);
-    if (!(await world.runUntil(isServing, CONVERGENCE_MS))) {
+    // A successor that was frozen during its hand-over waits `initLimit` if no voter looks for it.
+    const servingMs = Math.max(CONVERGENCE_MS, (options.initLimitTicks + 1) * options.tickTimeMs);
+    if (!(await world.runUntil(isServing, servingMs))) {
       const missing = members.filter((member) => checkers.probeOf(member)?.service == null);
       throw new Violation('Convergence', `${missing.map(({ name }) => name)} do not serve`);
     }

@@ -17,6 +17,7 @@ for (const [what, seeds] of [
   ['a leader is replaced while the promotion of an observer is pending', [255]],
   ['a leader-elect that can send and not receive steps down', [95, 197]],
   ['a leader-elect that was frozen joins its successor', [286, 497]],
+  ['a successor that was frozen joins the leader that has replaced it', [1357375950]],
   ['a leader does not wait for its successor to leave if that is cut off', [234, 386]],
   ['an observer leaves a silent leader that has announced a negative limit', [934301307]],
   ['a learner does not wait for a leader-elect that cannot hear it', [934301898]],

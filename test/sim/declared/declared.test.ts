@@ -35,3 +35,8 @@ test('the same seed produces the same events', async () => {
     200,
   );
 });
+
+test('a run ends at its limit if the only declared server loses its volume beside a stopped voter', async () => {
+  const total = await runSeeds([63836553], (seed) => new DeclaredRun({ seed }).run());
+  mustReach(total, ['ended early: all declared volumes are lost']);
+});

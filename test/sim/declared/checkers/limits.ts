@@ -33,7 +33,9 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
   const areDeclared = reads.toldTo(ensemble.member(1), 0).some((size) => ids[size - 1] === size);
   if (!areDeclared || (voters.ids.length === 0 && inherited === null)) return;
   if (ledger.lossCount > 0 && !members.some((it) => ledger.hasData(it))) {
-    throw afterLosses(cluster, 'all declared volumes are lost');
+    const what = 'all declared volumes are lost';
+    // A size of 1 tolerates no fault, even if a stopped server still had a vote.
+    throw ids.length === 1 ? new HistoryLost(what) : afterLosses(cluster, what);
   }
   const namesVoters = ({ peer }: SimMember): boolean =>
     (peer?.member?.membership.earlierVoters.length ?? 0) > 0;

@@ -230,10 +230,11 @@ export class LeaderStart {
    */
   #onLaterHistory(voter: ServerId): void {
     const { options, end } = this.#parts;
-    // This server would not follow it, so each election would end here. Its vote does not count.
-    if (options.servers.refusesHistoryOf(voter)) return;
-    this.#ahead.add(voter);
     const verifier = this.#parts.verifier();
+    // It cannot be elected, or this server would not follow it, so each election would end here.
+    // Its vote does not count.
+    if (verifier.weightOf(voter) === 0 || options.servers.refusesHistoryOf(voter)) return;
+    this.#ahead.add(voter);
     const others = new Set([...verifier.voters].filter((id) => !this.#ahead.has(id)));
     if (options.joining?.has(voter) === true && verifier.containsQuorum(others)) return;
     end('a voter has a later history');

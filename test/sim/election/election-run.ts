@@ -199,12 +199,13 @@ export class ElectionRun {
   }
 
   /**
-   * Replaces ZAB's discovery: establishes a new epoch, unless a follower has a later history than
-   * the leader.
+   * Replaces ZAB's discovery: establishes a new epoch, unless a follower that could lead has a
+   * later history than the leader.
    */
   #establish(leader: SimVoter, learners: readonly SimVoter[]): void {
     const voters = learners.filter(({ isVoter }) => isVoter);
-    if (voters.some(({ history }) => hasMore(history, leader.history))) {
+    const electable = voters.filter(({ id }) => this.#config.verifier.weightOf(id) > 0);
+    if (electable.some(({ history }) => hasMore(history, leader.history))) {
       this.#lookAgain(leader, 'has less than a follower');
       return;
     }

@@ -27,3 +27,7 @@ test('with all of it at once they agree in the end (200 seeds)', async (t) => {
   t.diagnostic(JSON.stringify(total));
   mustReach(total, { elections: 2000, revoked: 50, established: 300, crashes: 500, cuts: 3000 });
 });
+
+test('the others agree although a voter of weight 0 has the latest history', async () => {
+  await runSeeds([168909036], (seed) => new ElectionRun({ seed, faults: 'all' }).run());
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/membership/lineage.ts';
+import { QuorumConfig } from '../../../../election/membership/quorum-config.ts';
 import { MajorityVerifier } from '../../../../election/membership/quorum-verifier.ts';
 import { toServerId } from '../../../../election/membership/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
@@ -693,6 +694,22 @@ test('the leader resigns when a voter has a later history', () => {
     script.acksEpoch(2, currentEpoch, lastZxid);
     assert.equal(script.take().at(-1), 'ended: a voter has a later history');
   }
+});
+
+test('a voter of weight 0 with a later history is truncated, because it cannot be elected', () => {
+  const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`);
+  const { verifier } = QuorumConfig.parse([...lines, 'group.1=1:2:3', 'weight.3=0'].join('\n'));
+  const script = new LeaderScript({ history: '1:1 1:2', verifier });
+  for (const sid of [3, 2]) script.greets(sid, 1);
+  script.leader.onAcceptedEpochWritten();
+  script.take();
+  script.acksEpoch(3, 1, '1:3');
+  assert.deepEqual(script.take(), []);
+  script.acksEpoch(2, 1, '1:2');
+  assert.deepEqual(
+    script.take().filter((line) => line.startsWith('to 3')),
+    ['to 3: TRUNC 1:2', 'to 3: NEWLEADER 2:0'],
+  );
 });
 
 test('an observer with a later history waits, and is truncated to that of the leader', () => {

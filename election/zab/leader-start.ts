@@ -219,16 +219,17 @@ export class LeaderStart {
       this.#parts.learners.refuse(learner, 'it has writes that this server lacks');
       return;
     }
-    if (votes.isLater(currentEpoch, lastZxid)) this.#onLaterHistory(voter);
+    if (votes.isLater(currentEpoch, lastZxid)) this.#onLaterHistory(learner, voter);
     else if (votes.acceptsEpoch(voter, lastZxid)) this.#beginSynchronization();
   }
 
   /**
-   * Handles a voter with a later history, which should lead. If only an unfinished change gives it
-   * a vote, other voters may not support it. This server then leads if it can without that vote: a
-   * quorum of the others has everything that was committed, and no more than this server.
+   * Handles a voter with a later history, which should lead. A witness cannot, and other voters may
+   * not support one to which only an unfinished change gives a vote. This server then leads if it
+   * can without that vote: a quorum of the others has everything that was committed, and no more
+   * than this server.
    */
-  #onLaterHistory(voter: ServerId): void {
+  #onLaterHistory({ isWitness }: LearnerHandler, voter: ServerId): void {
     const { options, end } = this.#parts;
     const verifier = this.#parts.verifier();
     // It cannot be elected, or this server would not follow it, so each election would end here.
@@ -236,7 +237,8 @@ export class LeaderStart {
     if (verifier.weightOf(voter) === 0 || options.servers.refusesHistoryOf(voter)) return;
     this.#ahead.add(voter);
     const others = new Set([...verifier.voters].filter((id) => !this.#ahead.has(id)));
-    if (options.joining?.has(voter) === true && verifier.containsQuorum(others)) return;
+    const mayNotLead = isWitness || options.joining?.has(voter) === true;
+    if (mayNotLead && verifier.containsQuorum(others)) return;
     end('a voter has a later history');
   }
 

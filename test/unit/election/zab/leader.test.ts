@@ -712,6 +712,21 @@ test('a voter of weight 0 with a later history is truncated, because it cannot b
   );
 });
 
+test('a witness with a later history is not needed, if the other voters are a quorum', () => {
+  const lead = (sids: readonly number[]): string[] => {
+    const verifier = new MajorityVerifier(sids.map(toServerId));
+    const script = new LeaderScript({ history: '1:1', verifier });
+    for (const sid of [3, 2]) script.greets(sid, 1);
+    script.leader.onAcceptedEpochWritten();
+    script.take();
+    script.acksEpoch(3, 1, '1:2', true, true);
+    script.acksEpoch(2, 1, '1:1');
+    return script.take().filter((line) => /^(write|ended)/.test(line));
+  };
+  assert.deepEqual(lead([1, 2, 3]), ['write currentEpoch 2']);
+  assert.deepEqual(lead([1, 3]), ['ended: a voter has a later history']);
+});
+
 test('an observer with a later history waits, and is truncated to that of the leader', () => {
   const script = new LeaderScript({ history: '1:1 1:2' });
   script.greets(9, 1, PacketType.OBSERVERINFO);

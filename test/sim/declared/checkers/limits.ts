@@ -35,7 +35,8 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
   if (ledger.lossCount > 0 && !members.some((it) => ledger.hasData(it))) {
     const what = 'all declared volumes are lost';
     // A size of 1 tolerates no fault, even if a stopped server still had a vote.
-    throw ids.length === 1 ? new HistoryLost(what) : afterLosses(cluster, what);
+    const isAlone = ensemble.members.every((it) => it === leader || !it.isUp);
+    throw cluster.set.size === 1 && isAlone ? new HistoryLost(what) : afterLosses(cluster, what);
   }
   const namesVoters = ({ peer }: SimMember): boolean =>
     (peer?.member?.membership.earlierVoters.length ?? 0) > 0;

@@ -1042,7 +1042,6 @@ export class OkapiClient {
   }
 
   #onDelivery(delivery: Delivery<Call>): void {
-    // biome-ignore lint/nursery/useExhaustiveSwitchCases: it loses the cases of a generic union
     switch (delivery.kind) {
       case 'answered':
         this.#forget(delivery.request);

@@ -1,12 +1,6 @@
 /** Operations that a report explains. The last two depend on the ACL of the parent. */
 export type AccessAction =
-  | 'read'
-  | 'write'
-  | 'admin'
-  | 'createChild'
-  | 'deleteChild'
-  | 'create'
-  | 'delete';
+  'read' | 'write' | 'admin' | 'createChild' | 'deleteChild' | 'create' | 'delete';
 
 /** An identity or the id of an ACL entry. A digest has its user only, never the hash. */
 export type ShownId = { readonly scheme: string; readonly id: string };

@@ -68,7 +68,7 @@ export class Shipment {
   /** Continues after each break from a snapshot. Returns whether the backup is then up to date. */
   async bridge(first: LogBreak): Promise<boolean> {
     const { writer, gaps, problems } = this.#context;
-    for (let stop: LogBreak | null = first; stop !== null; ) {
+    for (let stop: LogBreak | null = first; stop !== null;) {
       const before = writer.manifest.pieces.at(-1)!;
       if (!(await this.#beginPiece(stop.next))) {
         if (stop.kind === 'gap')

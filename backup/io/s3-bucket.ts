@@ -176,7 +176,7 @@ async function* partsOf(chunks: Chunks): AsyncIterable<{ bytes: Buffer; isLast: 
   const part = Buffer.allocUnsafe(PART_BYTES);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (filled === PART_BYTES) {
         yield { bytes: part, isLast: false };
         filled = 0;

@@ -114,7 +114,7 @@ export class S3Connection {
         error,
       );
     });
-    for (let retries = 0, timeouts = 0, hasReloaded = false; ; ) {
+    for (let retries = 0, timeouts = 0, hasReloaded = false; ;) {
       try {
         const result = await this.#inTime(attempt);
         this.#rejectedAtMs = null;

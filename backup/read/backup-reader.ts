@@ -139,7 +139,7 @@ export class BackupReader {
     const sum = new Checksum();
     const read: ReadableFile['read'] = async (target, offset, length, position) => {
       const end = Math.min(position + length, file.bytes);
-      for (let at = position; at < end; ) {
+      for (let at = position; at < end;) {
         const start = at - (at % this.#blockBytes);
         const block = await this.#block(file, start);
         if (isChecked && sum.bytes === start) sum.add(block);

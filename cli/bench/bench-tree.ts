@@ -101,7 +101,7 @@ async function inBatches(
   batchSize: number,
   run: (batch: readonly string[]) => Promise<unknown>,
 ): Promise<void> {
-  for (let at = 0; at < names.length; ) {
+  for (let at = 0; at < names.length;) {
     const running: Promise<unknown>[] = [];
     for (; at < names.length && running.length < BATCHES_AT_A_TIME; at += batchSize) {
       running.push(run(names.slice(at, at + batchSize)));

@@ -24,8 +24,7 @@ export type ThreadShare = {
 
 /** How busy the threads of a server were during a sample. */
 export type ThreadUsage =
-  | { readonly kind: 'measured'; readonly threads: readonly ThreadShare[] }
-  | Unavailable;
+  { readonly kind: 'measured'; readonly threads: readonly ThreadShare[] } | Unavailable;
 
 /** The kernel rounds the user time and the system time of a process down to ticks. */
 const ROUNDING_MS = 2 * TICK_MS;

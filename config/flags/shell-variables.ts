@@ -131,7 +131,7 @@ export class ShellVariables {
   #expand(word: string, context: Expansion): readonly string[] {
     if (context.depth > MAX_NESTING) return [unknown(word)];
     let values: readonly string[] = [''];
-    for (let at = 0; at < word.length; ) {
+    for (let at = 0; at < word.length;) {
       NAME.lastIndex = at;
       const isLiteral = context.isQuoted && word[at] === "'";
       const end = isLiteral ? at + 1 : NAME.test(word) ? NAME.lastIndex : endOfPart(word, at);
@@ -238,7 +238,7 @@ function* tokensOf(script: string): Generator<{ text: string; isWord: boolean }>
     pattern.lastIndex = at;
     return pattern.exec(text)?.[0];
   };
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const start = at;
     const blank = matchAt(BLANK, at);
     const operator = blank ?? matchAt(OPERATOR, at);

@@ -24,7 +24,7 @@ export async function openGzip(gzip: Uint8Array): Promise<OpenedGzip | null> {
     .getReader();
   const parts: Uint8Array[] = [];
   try {
-    for (let size = 0; size <= MAX_OPENED_BYTES; ) {
+    for (let size = 0; size <= MAX_OPENED_BYTES;) {
       const { done, value } = await reader.read();
       if (done) return { bytes: joinBytes(parts), isCut: false };
       parts.push(value);

@@ -87,7 +87,7 @@ export class BlockReader {
     const to = counterIn(first.hi, range.upTo);
     const positions: number[] = [];
     let counter = -1;
-    for (let entry = 0; entry < block.bytes; ) {
+    for (let entry = 0; entry < block.bytes;) {
       const at = entry + ENTRY_PREFIX_BYTES;
       const length = at + TXN_HEADER_BYTES > block.bytes ? 0 : view.getInt32(at - 4);
       entry += length + ENTRY_OVERHEAD_BYTES;

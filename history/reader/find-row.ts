@@ -109,7 +109,7 @@ async function hasRow(
   query: RowsQuery,
   matches: (row: ApiRow) => boolean,
 ): Promise<boolean> {
-  for (let page = await api.history(query); ; ) {
+  for (let page = await api.history(query); ;) {
     if (page.rows.some((it) => it.kind === 'row' && matches(it))) return true;
     if (page.next === null) return false;
     page = await api.history({ ...query, before: page.next, limit: 1000 });

@@ -259,7 +259,7 @@ export class CallerRights implements HistoryRights {
       if (first.done === true) return;
       const burst = [first.value];
       const turn = this.#ports.nextTurn();
-      for (next = null; next === null && burst.length < QUESTION.paths; ) {
+      for (next = null; next === null && burst.length < QUESTION.paths;) {
         const pending = items.next();
         // An error is thrown after this burst, if the consumer continues.
         const result = await Promise.race([pending, turn]).catch(() => undefined);

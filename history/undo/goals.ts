@@ -186,7 +186,7 @@ export class Goals {
       const goal = facts.length === 0 ? null : toGoal(facts.splice(0), this);
       if (goal === null || (denied !== null && isBelow(goal.path, denied))) return;
       const start = goals.length;
-      for (let path = goal.path; path !== ROOT_PATH; ) {
+      for (let path = goal.path; path !== ROOT_PATH;) {
         path = parentPath(path);
         if (last !== null && isBelow(last, path)) break;
         goals.splice(start, 0, { ...ANCESTOR, path });

@@ -29,13 +29,7 @@ export type UndoResult = {
 };
 
 export type Difference =
-  | 'leftOut'
-  | 'kept'
-  | 'unfilled'
-  | 'severalValues'
-  | 'otherKind'
-  | 'countersUnknown'
-  | 'behind';
+  'leftOut' | 'kept' | 'unfilled' | 'severalValues' | 'otherKind' | 'countersUnknown' | 'behind';
 
 /** `code` is an ErrorCode; CONNECTIONLOSS means that the outcome is unknown. */
 export type UndoFailure = {

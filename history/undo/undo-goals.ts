@@ -66,10 +66,7 @@ export type Planned<Subject = UndoSubject> = Subject & {
 };
 
 type UndoSubject =
-  | OfRow
-  | OfDeletes
-  | OfMissing
-  | { readonly kind: 'moment'; readonly at: ApiPoint };
+  OfRow | OfDeletes | OfMissing | { readonly kind: 'moment'; readonly at: ApiPoint };
 
 export type OfRow = {
   readonly kind: 'row';

@@ -116,7 +116,7 @@ export async function readKrb5Conf(
 /** Returns the realm that `[domain_realm]` gives a host; null if no line applies. */
 export function realmOfHost({ domainRealms }: Krb5Conf, host: string): string | null {
   // `a.b.c`, `.b.c`, `b.c`, `.c`, `c`
-  for (let name = host.toLowerCase().replace(/\.$/, ''); name !== ''; ) {
+  for (let name = host.toLowerCase().replace(/\.$/, ''); name !== '';) {
     const realm = domainRealms.get(name);
     if (realm !== undefined) return realm;
     name = name.startsWith('.') ? name.slice(1) : name.replace(/^[^.]*/, '');

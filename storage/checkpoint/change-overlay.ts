@@ -72,7 +72,7 @@ export function* changeWindows(
   table: CheckpointTable,
   limitBytes: number,
 ): Generator<ChangeWindow> {
-  for (let from: string | null = ''; from !== null; ) {
+  for (let from: string | null = ''; from !== null;) {
     const window = readWindow(lists, { table, from, limitBytes });
     yield window;
     from = window.end;

@@ -73,7 +73,7 @@ async function writeAll(
  */
 export async function* firstBytes(file: ReadableFile, bytes: number): AsyncGenerator<Buffer> {
   const buffer = Buffer.allocUnsafeSlow(Math.max(1, Math.min(bytes, PIECE_BYTES)));
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const read = await file.read(buffer, 0, Math.min(buffer.length, bytes - at), at);
     if (read === 0) return;
     at += read;

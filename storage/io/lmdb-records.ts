@@ -378,7 +378,7 @@ export class LmdbRecords {
   /** Writes changes into the blocks, in as many transactions as needed. Empties `changes`. */
   *#changeBlocks(table: CheckpointTable, changes: ChangedBlocks): Generator<void> {
     const names = [...changes.keys()].sort();
-    for (let next = 0; next < names.length; ) {
+    for (let next = 0; next < names.length;) {
       const from = next;
       let bytes = 0;
       while (next < names.length && bytes < TRANSACTION_BYTES) {

@@ -194,7 +194,7 @@ function zxidAt(window: Buffer, entry: number): Int64 {
 async function missesSector(file: ReadableFile, offset: number, bytes: number): Promise<boolean> {
   const entry = Buffer.allocUnsafe(bytes);
   await file.read(entry, 0, bytes, offset);
-  for (let start = 0; start < bytes; ) {
+  for (let start = 0; start < bytes;) {
     const end = Math.min(start + SECTOR_BYTES - ((offset + start) % SECTOR_BYTES), bytes);
     if (entry.subarray(start, end).every((byte) => byte === 0)) return true;
     start = end;

@@ -115,7 +115,7 @@ function* marksOf(tree: DataTree, counts: (zxid: Int64) => boolean): Generator<M
     removed: () => {},
   });
   try {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = cut.step(STEP_NODES);
       yield* found;
       found = [];

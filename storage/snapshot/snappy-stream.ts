@@ -46,7 +46,7 @@ export async function* snappyCompressed(chunks: Chunks): AsyncGenerator<Buffer> 
   const data = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   let dataBytes = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const copied = chunk.copy(data, dataBytes, at);
       at += copied;
       dataBytes += copied;
@@ -72,7 +72,7 @@ export async function* snappyDecompressed(chunks: Chunks): AsyncGenerator<Buffer
   let neededBytes = HEADER_BYTES;
   let offset = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const copied = chunk.copy(carry.subarray(0, neededBytes), carryBytes, at);
       at += copied;
       carryBytes += copied;

@@ -35,7 +35,7 @@ export class SubtreeSizes {
     if (known !== undefined) return known;
     // A list instead of recursion, because clients decide how deep the nodes are.
     const above: Visit[] = [];
-    for (let visit = this.#begin(top); ; ) {
+    for (let visit = this.#begin(top); ;) {
       const { child } = visit;
       if (child >= 0) {
         visit.child = this.#store.get(child, ZnodeField.NEXT_SIBLING);

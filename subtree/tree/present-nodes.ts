@@ -33,7 +33,7 @@ export class PresentNodes {
   async *beside<Item extends { readonly path: string }>(
     items: readonly Item[],
   ): AsyncGenerator<(readonly [Item, PresentNode | Unread])[]> {
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       await this.#pace.step();
       const pairs: (readonly [Item, PresentNode | Unread])[] = [];
       while (at < items.length && this.#isMissing(items[at]!.path))

@@ -154,7 +154,7 @@ function untilCurrent(): Promise<number> {
 async function longestLagUntil(isDone: (manifest: BackupManifest) => boolean): Promise<number> {
   const endMs = performance.now() + windowMs + PHASE_LIMIT_MS;
   let longestMs = 0;
-  for (let manifest = await manifestIn(bucket); !isDone(manifest); ) {
+  for (let manifest = await manifestIn(bucket); !isDone(manifest);) {
     assert(!job.ended && performance.now() < endMs, `the job does not keep up: ${job.log}`);
     const reach = reachOf(manifest);
     await delay(POLL_MS);

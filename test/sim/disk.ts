@@ -608,7 +608,7 @@ export class SimDisk implements Disk {
       return cut === 0 ? [] : [{ ...change, bytes: bytes.subarray(0, cut) }];
     }
     const sectors: Change[] = [];
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const toSectorEnd = SECTOR_BYTES - ((position + start) % SECTOR_BYTES);
       const end = Math.min(start + toSectorEnd, bytes.length);
       if (this.#random.chance(50)) {

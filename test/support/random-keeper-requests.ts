@@ -63,7 +63,7 @@ export class RandomKeeperRequests {
   #multi(draft: KeeperModel, origin: Origin): KeeperRequest {
     const random = this.#random;
     const ops: KeeperWrite[] = [];
-    for (let count = random.between(1, 8); ops.length < count; ) {
+    for (let count = random.between(1, 8); ops.length < count;) {
       const op: KeeperWrite = random.chance(5)
         ? { kind: 'check', ...this.#versioned(draft) }
         : this.#write(draft);

@@ -150,7 +150,7 @@ function drawFrom(random: Random, bands: Bands, range: { min: number; max: numbe
 /** Appends pieces to `start` up to `bytes` bytes; a letter replaces a piece that is too long. */
 function fill(random: Random, start: string, pieces: readonly string[], bytes: number): string {
   let name = start;
-  for (let left = bytes - start.length; left > 0; ) {
+  for (let left = bytes - start.length; left > 0;) {
     const drawn = random.pick(pieces);
     const piece = Buffer.byteLength(drawn) <= left ? drawn : random.pick(LETTERS);
     name += piece;

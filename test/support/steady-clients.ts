@@ -164,7 +164,7 @@ export class SteadyWriter {
   }
 
   async #once(write: () => Promise<unknown>, isDone: () => Promise<boolean>): Promise<void> {
-    for (let mayBeDone = false; ; ) {
+    for (let mayBeDone = false; ;) {
       try {
         if (mayBeDone) {
           // Writes that the last server has already forwarded to the leader are executed before

@@ -28,8 +28,7 @@ export type AddressListener = {
 type Entry = { readonly address: VirtualAddress; readonly commands: AddressCommands };
 
 type Outcome =
-  | { readonly kind: 'added' | 'present' }
-  | { readonly kind: 'failed'; readonly problem: string };
+  { readonly kind: 'added' | 'present' } | { readonly kind: 'failed'; readonly problem: string };
 
 /**
  * The addresses of an instance on the interfaces, through `ip -batch -`. Their lifetime is the

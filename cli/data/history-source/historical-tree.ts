@@ -56,7 +56,7 @@ export class HistoricalTree implements TreeReader {
   async children(path: string): Promise<Pick<ChildList, 'names'>> {
     const { source, at } = await this.#find(path);
     const names: string[] = [];
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const query = { path, at, limit: 10_000, ...(after === null ? {} : { after }) };
       const page: ApiChildren = await source.api.children(query).catch(asZkError(path));
       for (const { name } of page.children) names.push(name);

@@ -25,10 +25,7 @@ import { X509Provider } from '../../../server/clients/auth/x509-provider.ts';
 
 /** What reads tell about a znode. `outside`: it is the parent of the client's chroot. */
 type Observed =
-  | 'absent'
-  | 'hidden'
-  | 'outside'
-  | { readonly acl: readonly ACL[]; readonly isReadable: boolean };
+  'absent' | 'hidden' | 'outside' | { readonly acl: readonly ACL[]; readonly isReadable: boolean };
 
 /** End of a digest id in the reply to a client without the permission ADMIN. */
 const MASK = ':x';

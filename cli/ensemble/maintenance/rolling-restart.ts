@@ -71,7 +71,7 @@ export async function rollingRestart(
   const hints = { ...options.hints, named, ...(ensemble.config && { config: ensemble.config }) };
   const learn = (): Promise<LearnedEnsemble> => learnEnsemble(hints, ports.servers);
   for (const target of targets) commandFor(target, command);
-  for (let left = targets; left.length > 0; ) {
+  for (let left = targets; left.length > 0;) {
     const settledMs = ports.nowMs() + (left === targets ? 0 : SETTLING_MS);
     let next = nextTarget(left, ensemble);
     while (typeof next === 'string' && ports.nowMs() < settledMs) {

@@ -85,7 +85,7 @@ export async function askMembers(question: Question, ports: DiskPorts): Promise<
   const answers: Answer[] = [];
   // With `declaredSize`, servers that none of the survivors knows as members can have a leader.
   const possible = question.ensemble.declared?.lines ?? [];
-  for (let configs = question.configs.concat(possible); configs.length > 0; ) {
+  for (let configs = question.configs.concat(possible); configs.length > 0;) {
     const lines = configs
       .flatMap(({ servers }) => [...servers.values()])
       .filter(({ id, addresses }) => {

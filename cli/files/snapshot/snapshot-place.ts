@@ -70,7 +70,7 @@ async function scanDatabase(
   });
   for (const { id, timeoutMs } of cut.sessions) sink.session(id, timeoutMs);
   for (const { key, acl } of cut.acls) sink.acl(key, acl);
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = cut.tree.step(STEP_NODES);
     if (failures.length > 0) {
       cut.tree.cancel();

@@ -25,8 +25,7 @@ export const SNAPSHOT_WORD = {
 
 /** A snapshot to read: one file, or the state that a server with these directories would load. */
 export type SnapshotSource =
-  | SnapshotFileSource
-  | { readonly kind: 'data'; readonly path: string; readonly data: DataSource };
+  SnapshotFileSource | { readonly kind: 'data'; readonly path: string; readonly data: DataSource };
 
 /**
  * Finds the snapshot that `place` names.

@@ -29,14 +29,7 @@ export type VariableEffect =
   | { readonly kind: 'refused'; readonly why: string };
 
 export type VariableTopic =
-  | 'members'
-  | 'users'
-  | 'id'
-  | 'directory'
-  | 'lines'
-  | 'flags'
-  | 'memory'
-  | 'log level';
+  'members' | 'users' | 'id' | 'directory' | 'lines' | 'flags' | 'memory' | 'log level';
 
 /** A variable that one of the images documents. */
 export type ImageVariable = {

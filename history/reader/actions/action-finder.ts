@@ -236,7 +236,7 @@ async function aclsAround(step: Step, { log, horizon, aclRuns }: AclSearch): Pro
   }
 
   const tops = [step];
-  for (let path = own; path !== ROOT_PATH; ) {
+  for (let path = own; path !== ROOT_PATH;) {
     path = parentPath(path);
     tops.unshift(...(await neighbours(step, { kind: 'acl', at: path })));
   }

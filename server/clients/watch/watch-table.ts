@@ -164,7 +164,7 @@ export class WatchTable<W extends object> {
     const records = this.#records;
     const first = records.get(path, FIRST_WATCH);
     const watchers = new Set<W>().add(this.#ownerOf(first).watcher);
-    for (let watch = records.get(first, OF_PATH); watch !== first; ) {
+    for (let watch = records.get(first, OF_PATH); watch !== first;) {
       const next = records.get(watch, OF_PATH);
       watchers.add(this.#ownerOf(watch).watcher);
       this.#removeModes(watch, WatchMode.STANDARD);

@@ -23,8 +23,7 @@ export type JobStart = Pick<HistoryJob, 'call' | 'ids' | 'isNamedOnly' | 'upTo'>
 
 /** The worker waits for 'more' after each chunk, and for 'rights' after each question. */
 export type ToWorker =
-  | { readonly kind: 'more' | 'abort' }
-  | { readonly kind: 'rights'; readonly bits: Uint8Array };
+  { readonly kind: 'more' | 'abort' } | { readonly kind: 'rights'; readonly bits: Uint8Array };
 
 export type FromWorker =
   | { readonly kind: 'chunk'; readonly bytes: Uint8Array }

@@ -66,7 +66,7 @@ export class HistoryThread implements HistoryRunner {
       const release = await this.#slots.take(job.address, signal);
       const port = this.#start({ ...job, horizon }, signal, release);
       const messages = new Inbox(port, signal);
-      for (let isFirst = true, sentBytes = 0; ; ) {
+      for (let isFirst = true, sentBytes = 0; ;) {
         const message = await messages.next(isFirst ? null : KEEP_ALIVE_MS);
         if (message === null) yield EMPTY_LINE;
         else if (message.kind === 'end') return;

@@ -89,7 +89,7 @@ export class ServerTree implements Port.TreePort {
     const { clock, clients } = this.#parts;
     const endMs = clock.monotonicMs() + CATCH_UP_MS;
     // A service that ends does not reply.
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       await this.#afterHandOver();
       const service = this.#service();
       const done = service.pipeline.sync().then(() => {
@@ -150,7 +150,7 @@ export class ServerTree implements Port.TreePort {
     parts: Port.ReadParts,
   ): (Port.TreeEntry | Port.Unread)[] {
     const entries: (Port.TreeEntry | Port.Unread)[] = [];
-    for (let bytes = 0; entries.length < paths.length && bytes < READ_BYTES; ) {
+    for (let bytes = 0; entries.length < paths.length && bytes < READ_BYTES;) {
       const path = paths[entries.length]!;
       const node = this.#find(tree, path, parts === 'head' ? READ_OR_ADMIN : Permission.READ);
       bytes += path.length;

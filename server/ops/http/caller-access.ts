@@ -56,7 +56,7 @@ export function nearestAncestor(tree: Pick<DataTree, 'find'>, path: string): num
   const ends: number[] = [];
   for (let at = path.indexOf('/', 1); at > 0; at = path.indexOf('/', at + 1)) ends.push(at);
   let nearest: number = ROOT_SLOT;
-  for (let low = 0, high = ends.length; low < high; ) {
+  for (let low = 0, high = ends.length; low < high;) {
     const middle = (low + high) >>> 1;
     const node = tree.find(path.slice(0, ends[middle]));
     if (node < 0) high = middle;

@@ -47,9 +47,7 @@ export type RoleState =
 
 /** What a member is doing. "Server states" in docs/internals/replication.md describes each kind. */
 export type MemberState =
-  | { readonly kind: SearchKind; readonly search: Search }
-  | RoleState
-  | { readonly kind: 'stopped' };
+  { readonly kind: SearchKind; readonly search: Search } | RoleState | { readonly kind: 'stopped' };
 
 type Kind = MemberState['kind'];
 

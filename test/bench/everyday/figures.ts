@@ -1,12 +1,5 @@
 export type Figure =
-  | 'cpu'
-  | 'idle'
-  | 'device'
-  | 'p50'
-  | 'p99'
-  | 'p99.9'
-  | 'empty restart'
-  | 'restart';
+  'cpu' | 'idle' | 'device' | 'p50' | 'p99' | 'p99.9' | 'empty restart' | 'restart';
 
 export const EVERYDAY_FIGURES: Readonly<
   Record<Figure, { readonly label: string; readonly unit: string }>

@@ -58,7 +58,7 @@ async function probe(
     isReporting = true;
   });
   report(0);
-  for (let longestMs = 0; ; ) {
+  for (let longestMs = 0; ;) {
     const sentMs = performance.now();
     const err = await connection.request(frame);
     if (err !== 0) throw new Error(`a request of the probe was answered with error ${err}`);

@@ -104,7 +104,7 @@ export class OpcodeCounter {
     this.#add(`${outer}`);
     if (outer !== MULTI && outer !== MULTI_READ) return;
     // Each part begins with its type, whether it ends the list, and an error.
-    for (let at = xidBytes + 4; request[at + 4] === 0; ) {
+    for (let at = xidBytes + 4; request[at + 4] === 0;) {
       const inner = request.readInt32BE(at);
       this.#add(`${outer}/${inner}`);
       at += 9;

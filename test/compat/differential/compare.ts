@@ -87,7 +87,7 @@ function sortedWithinTxns(
   unorderedTxn: (zxid: string) => boolean,
 ): Plain[] {
   const out: Plain[] = [];
-  for (let at = 0; at < list.length; ) {
+  for (let at = 0; at < list.length;) {
     const { txn } = list[at]!;
     let end = at + 1;
     if (txn !== '' && unorderedTxn(txn))

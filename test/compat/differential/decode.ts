@@ -19,12 +19,7 @@ import type { ServerView } from './server-view.ts';
 
 /** A decoded frame or part of one. Equal answers are equal as JSON. */
 export type Plain =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly Plain[]
-  | { readonly [key: string]: Plain };
+  null | boolean | number | string | readonly Plain[] | { readonly [key: string]: Plain };
 
 /** xid of a notification. */
 const EVENT_XID = -1;

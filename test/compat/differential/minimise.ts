@@ -27,7 +27,7 @@ export async function minimise(
   };
   const inTime = (): boolean => performance.now() < end;
 
-  for (let size = Math.ceil(best.steps.length / 2); size >= 1 && inTime(); ) {
+  for (let size = Math.ceil(best.steps.length / 2); size >= 1 && inTime();) {
     let reduced = false;
     // From the end: what is far before the failing step rarely matters, so big pieces go first.
     for (
@@ -43,7 +43,7 @@ export async function minimise(
     else if (!reduced) break;
   }
   for (let at = 0; at < best.steps.length && inTime(); at += 1) {
-    for (let again = true; again && inTime(); ) {
+    for (let again = true; again && inTime();) {
       again = false;
       for (const simpler of simplerSteps(best.steps[at])) {
         if (!inTime()) break;

@@ -28,8 +28,7 @@ export type Slot = number;
 
 /** A zxid relative to the last one that the server has handed out, or a fixed number. */
 export type SymbolicZxid =
-  | { readonly at: 'last'; readonly plus: number }
-  | { readonly at: 'number'; readonly value: Int64 };
+  { readonly at: 'last'; readonly plus: number } | { readonly at: 'number'; readonly value: Int64 };
 
 /** Which session a ConnectRequest names. */
 export type SessionChoice =

@@ -69,7 +69,7 @@ class Handover {
    * one.
    */
   async snapshots(): Promise<string[]> {
-    for (const deadlineMs = performance.now() + 10_000; ; ) {
+    for (const deadlineMs = performance.now() + 10_000; ;) {
       const found = (await this.files()).filter((name) => name.startsWith('snapshot.'));
       if (found.length > 0) return found;
       assert.ok(performance.now() < deadlineMs, 'there is no snapshot');
@@ -145,7 +145,7 @@ describe('Apache ZooKeeper on the directory of an Okapi server', {
 });
 
 async function untilNewSnapshot(handover: Handover): Promise<void> {
-  for (const deadlineMs = performance.now() + 20_000; ; ) {
+  for (const deadlineMs = performance.now() + 20_000; ;) {
     if ((await handover.snapshots()).length > 1) return;
     assert.ok(performance.now() < deadlineMs, 'there is no second snapshot');
     await delay(20);

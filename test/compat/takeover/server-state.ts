@@ -113,7 +113,7 @@ async function readTree(
 ): Promise<Map<string, NodeView>> {
   const nodes = new Map<string, NodeView>();
   const reader = new JuteReader();
-  for (let level = [top]; level.length > 0; ) {
+  for (let level = [top]; level.length > 0;) {
     const next: string[] = [];
     let turn = 0;
     await forEachInFlight(level, IN_FLIGHT, async (path) => {

@@ -91,7 +91,7 @@ export class SimBucket implements Bucket {
   }
 
   async *list(prefix: string, after: string): AsyncIterable<ListedObject> {
-    for (let last = after; ; ) {
+    for (let last = after; ;) {
       const page = await this.#request('list', prefix, () => this.#page(prefix, last));
       yield* page;
       if (page.length < this.pageSize) return;

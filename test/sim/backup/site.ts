@@ -109,7 +109,7 @@ export class Site {
     property: string,
     findProblem: () => string | null | Promise<string | null>,
   ): Promise<void> {
-    for (const startMs = this.world.nowMs; ; ) {
+    for (const startMs = this.world.nowMs; ;) {
       const problem = await findProblem();
       if (problem === null) return;
       const waitedMs = this.world.nowMs - startMs;

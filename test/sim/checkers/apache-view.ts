@@ -133,7 +133,7 @@ function replay(
     return;
   }
   const reader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
-  for (let at = 16; at + 12 < bytes.length; ) {
+  for (let at = 16; at + 12 < bytes.length;) {
     const length = bytes.readInt32BE(at + 8);
     if (length === 0) return;
     const start = at + 12;
@@ -155,7 +155,7 @@ export function checkLogs(disk: SimDisk, history: History, dataLogDir: string): 
   const logs = filesNamed(disk, `${dataLogDir}/version-2`, 'log.');
   for (const { path } of logs) {
     const bytes = disk.contentOf(path)!;
-    for (let at = 16; at + 12 < bytes.length; ) {
+    for (let at = 16; at + 12 < bytes.length;) {
       const length = bytes.readInt32BE(at + 8);
       if (length <= 0 || bytes[at + 12 + length] !== 0x42) break;
       const entry = bytes.subarray(at + 12, at + 12 + length);

@@ -131,7 +131,7 @@ export class HistoryRun {
   model(): HistoryModel {
     const zxids = this.#serving.map((sid) => this.#peer(sid).replica.database.lastTxnZxid);
     const txns: Txn[] = [];
-    for (let zxid = zxids.sort(compareInt64).at(-1)!; zxid.lo !== 0; ) {
+    for (let zxid = zxids.sort(compareInt64).at(-1)!; zxid.lo !== 0;) {
       const { txn, previous } = this.#proposals.get(int64Key(zxid))!;
       txns.push(txn);
       zxid = previous;

@@ -263,7 +263,7 @@ export class StorageRun {
   /** Lets time pass until the server has done nothing for ten seconds. */
   async #comeToRest(stack: StorageStack): Promise<void> {
     stack.txnLog.flush();
-    for (let quietMs = 0; quietMs < 10_000; ) {
+    for (let quietMs = 0; quietMs < 10_000;) {
       await settle();
       if (this.#step()) {
         quietMs = 0;

@@ -27,7 +27,7 @@ test('with the defaults, disk use levels off under overwrites, and the checkpoin
   t.after(() => client.close());
   const random = new Random(1);
   const overwrite = async (paths: readonly string[], mib: number): Promise<void> => {
-    for (let bytes = 0; bytes < mib * MIB; ) {
+    for (let bytes = 0; bytes < mib * MIB;) {
       const value = VALUE.subarray(0, random.below(VALUE.length));
       await client.setData(random.pick(paths), value);
       bytes += value.length;

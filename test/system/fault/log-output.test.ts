@@ -78,7 +78,7 @@ class FullPipe {
     this.#reader = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     this.writer = openSync(file, constants.O_WRONLY);
     const filler = openSync(file, constants.O_WRONLY | constants.O_NONBLOCK);
-    for (let bytes = 1 << 16; bytes >= 1; ) {
+    for (let bytes = 1 << 16; bytes >= 1;) {
       try {
         writeSync(filler, Buffer.alloc(bytes, '\n'));
       } catch (error) {

@@ -77,7 +77,7 @@ export class SmallDisk {
         while (this.freeBytes >= bytes + block.length) await file.write(block);
         return;
       }
-      for (let size = 1 << 20; size >= 1; ) {
+      for (let size = 1 << 20; size >= 1;) {
         try {
           const { bytesWritten } = await file.write(Buffer.alloc(size, 1));
           if (bytesWritten < size) size >>= 1;

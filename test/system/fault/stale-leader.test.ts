@@ -33,7 +33,7 @@ test('a read after a sync never returns data that was overwritten before the req
 
   await leader.server.kill('SIGSTOP');
   // The first attempt may fail. The last one is acknowledged by the new leader.
-  for (let isWritten = false; !isWritten; ) {
+  for (let isWritten = false; !isWritten;) {
     isWritten = await writer.setData('/node', Buffer.from('new')).then(
       () => true,
       () => false,

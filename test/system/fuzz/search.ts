@@ -86,7 +86,7 @@ async function runBatch(queue: Queue): Promise<void> {
   const grows = random.chance(20);
   const mutation = { random, words, others: inputs, growthBytes: 0 };
   const batch: Buffer[] = [];
-  for (const startMs = cpuMs(); cpuMs() - startMs < BATCH_MS; ) {
+  for (const startMs = cpuMs(); cpuMs() - startMs < BATCH_MS;) {
     let input = random.pick(random.chance(30) ? entry.seeds : inputs);
     for (let n = random.pick(grows ? [0, 0, 1] : [1, 1, 2, 4]); n > 0; n--) {
       input = mutate(entry, input, mutation);

@@ -220,7 +220,7 @@ test('a job does not begin again when only the manifest has vanished', async () 
 for (const takesEffect of [false, true]) {
   test(`a run can fail at each request, which ${takesEffect ? 'takes' : 'has no'} effect`, async () => {
     let failAt = 0;
-    for (let count = 1; count >= failAt++; ) {
+    for (let count = 1; count >= failAt++;) {
       const [site, member] = [new Site(), new Member().write(2).roll().write(2).roll().write(2)];
       const options = { ...SMALL_INDEX, ...KEEP_ONE };
       await site.backUp(member, options);

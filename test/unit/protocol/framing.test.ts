@@ -50,7 +50,7 @@ test('FrameReader returns the same frames, which stay unchanged, for any chunks'
     const reader = new FrameReader(MAX_BYTES);
     const frames: Buffer[] = [];
     const longest = random.pick([2, 10, 100, 5000]);
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const end = Math.min(stream.length, at + random.between(1, longest));
       // Each chunk is a copy, as from a socket.
       reader.push(Buffer.from(stream.subarray(at, end)));

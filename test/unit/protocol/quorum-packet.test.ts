@@ -54,7 +54,7 @@ test('packets are decoded as they were encoded for any chunks of the stream', ()
   for (let round = 0; round < 200; round++) {
     const reader = readerOf();
     const packets: QuorumPacket[] = [];
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const next = Math.min(stream.length, at + 1 + random.below(round < 100 ? 3 : 700));
       reader.push(stream.subarray(at, next));
       packets.push(...packetsOf(reader));

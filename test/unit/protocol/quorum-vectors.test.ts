@@ -50,7 +50,7 @@ function hear(stream: Buffer, random: Random): Heard {
     }
     return true;
   };
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const next = Math.min(stream.length, at + 1 + random.below(300));
     reader.push(stream.subarray(at, next));
     while (step());

@@ -31,7 +31,7 @@ export function readRecordedTxns(): Buffer[] {
   const log = readFixture('apache-3.9.5.log.gz');
   const txns: Buffer[] = [];
   // FileHeader, then {adler32:long length:int txn 0x42} per entry.
-  for (let at = 16; at + 12 <= log.length; ) {
+  for (let at = 16; at + 12 <= log.length;) {
     const start = at + 12;
     const end = start + log.readInt32BE(at + 8);
     txns.push(log.subarray(start, end));

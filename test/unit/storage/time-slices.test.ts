@@ -16,7 +16,7 @@ function slicesOf(work: {
   const slices = new TimeSlices(clock, work.sliceNodes);
   const nodes: number[] = [];
   let done = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const before = done;
     isDone = slices.run((count) => {
       done += Math.min(count, work.total - done);

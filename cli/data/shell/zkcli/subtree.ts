@@ -44,7 +44,7 @@ export async function visitSubtree(
 /** Returns the paths of a subtree level by level. @throws ZkError */
 export async function listByLevel(root: string, ports: ZkCliPorts): Promise<string[]> {
   const paths = [root];
-  for (let at = 0; at < paths.length; ) {
+  for (let at = 0; at < paths.length;) {
     const client = await ports.client(root);
     const window = paths.slice(at, at + WINDOW);
     at += window.length;

@@ -136,7 +136,7 @@ async function store(
 
 function inputOf(handle: Omit<ScratchFile, 'append'>): RepeatableInput {
   async function* read(): AsyncGenerator<Uint8Array> {
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const chunk = await handle.read(position, CHUNK_BYTES);
       if (chunk.length === 0) return;
       position += chunk.length;

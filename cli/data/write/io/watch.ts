@@ -58,8 +58,7 @@ const MAX_QUEUED_COUNT = 100_000;
 
 type Gap = { readonly kind: 'gap'; readonly sinceMs: number; ms: number; readonly reason: string };
 type Item =
-  | Gap
-  | (WatchEvent & { readonly kind: 'event'; readonly name: string; readonly ms: number });
+  Gap | (WatchEvent & { readonly kind: 'event'; readonly name: string; readonly ms: number });
 
 type Args = Arguments<typeof TEXT>;
 

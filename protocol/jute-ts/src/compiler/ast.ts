@@ -2,14 +2,7 @@ import type { Position } from './schema-error.ts';
 
 /** A type without parts. */
 export type PrimitiveName =
-  | 'byte'
-  | 'boolean'
-  | 'int'
-  | 'long'
-  | 'float'
-  | 'double'
-  | 'ustring'
-  | 'buffer';
+  'byte' | 'boolean' | 'int' | 'long' | 'float' | 'double' | 'ustring' | 'buffer';
 
 /** A type as written. `reference` names a record of the same module, or one by its full name. */
 export type TypeNode =

@@ -80,7 +80,7 @@ function answer(read: ReadContext, type: MultiReadOp['type'], path: string): num
 function sizeOfNames(names: Buffer): number {
   let size = names.length;
   if (isAscii(names)) return size;
-  for (let at = 0; at < names.length; ) {
+  for (let at = 0; at < names.length;) {
     const end = at + 4 + names.readInt32BE(at);
     for (at += 4; at < end; at++) if ((names[at]! & 0xc0) === 0x80) size -= 1;
   }

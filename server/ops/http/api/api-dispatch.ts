@@ -207,7 +207,7 @@ export class ApiDispatch {
   ): AsyncGenerator<Uint8Array> {
     let last: ApiLastLine = { kind: 'end' };
     try {
-      for (let next = first; ; ) {
+      for (let next = first; ;) {
         const result = await this.#beforePause(next);
         check();
         if (result?.done === true) break;

@@ -175,12 +175,7 @@ export type ApiFinding = {
 
 /** `rate` is the default. Numbers descend, `connected` has the newest first, texts ascend. */
 export type ApiSessionSort =
-  | 'rate'
-  | 'ephemerals'
-  | 'watches'
-  | 'connected'
-  | 'address'
-  | 'session';
+  'rate' | 'ephemerals' | 'watches' | 'connected' | 'address' | 'session';
 
 /** `filter` is a part of a session id, address or user, in any case; `server` a member's name. */
 export type ApiSessions = ApiPartial & {

@@ -119,7 +119,7 @@ async function countOvertakers(reply: Promise<unknown>, counter: Int32Array): Pr
   };
   reply.then(over, over);
   const first = Atomics.load(counter, 0);
-  for (let overtakers = 0; ; ) {
+  for (let overtakers = 0; ;) {
     await delay(10);
     const count = Atomics.load(counter, 0) - first;
     // Sockets are polled between the timers and the end of a turn.

@@ -23,7 +23,7 @@ test('ReplyScanner finds every frame, wherever the chunks are divided', () => {
     });
     // One buffer for all chunks, as on a connection.
     const chunk = Buffer.alloc(4096);
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const length = Math.min(random.between(1, random.pick([4, 30, 4096])), stream.length - at);
       stream.copy(chunk, 0, at, at + length);
       assert.ok(scanner.scan(chunk, length));

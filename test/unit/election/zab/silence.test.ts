@@ -8,7 +8,7 @@ import {
 
 /** Time until a leader that is silent from now on is left, in ms. */
 function patienceMs(silence: LeaderSilence, limitTicks: number, minMs = 0): number {
-  for (let ms = 0; ; ) {
+  for (let ms = 0; ;) {
     ms += silence.stepMs;
     silence.step();
     if (silence.isTooLong(limitTicks, minMs)) return ms;

@@ -44,7 +44,7 @@ function writeDirectory(random: Random): { files: Map<string, Buffer>; txns: Txn
     isInSnapshot = false;
     files.set(`snapshot.${int64ToHex(zxid)}`, writeSnapshot(snapshot));
   }
-  for (let start = 0; start < txns.length; ) {
+  for (let start = 0; start < txns.length;) {
     const end = start + random.between(5, 40);
     // A learner can log transactions a second time.
     const part = txns.slice(start > 3 && random.chance(20) ? start - 3 : start, end);

@@ -22,7 +22,7 @@ async function rowsOf(history: History, query: RowsQuery = ALL): Promise<FoundRo
 
 async function pagedRows(history: History, query: RowsQuery, limit: number): Promise<FoundRow[]> {
   const rows: FoundRow[] = [];
-  for (let before = {}; ; ) {
+  for (let before = {}; ;) {
     const page = await readPage(history, { ...query, ...before, limit });
     rows.push(...(page.rows as FoundRow[]));
     if (page.next === null) return rows;

@@ -39,7 +39,7 @@ class Scene {
   ) {
     this.store = opened;
     const { database, store, clock, log, notes } = this;
-    for (; this.#zxid < before; ) this.#apply();
+    for (; this.#zxid < before;) this.#apply();
     this.checkpointer = new Checkpointer(
       { snapCount: 100, snapSizeLimitBytes: null, digestEnabled: true, ...options },
       {

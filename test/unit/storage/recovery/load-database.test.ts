@@ -544,7 +544,7 @@ test('loadDatabase restores the end of the logs or fails with random histories, 
     }
     const oldest = Number.parseInt(Object.keys(files)[0]?.slice(9) ?? '0', 16);
     const from = random.fraction() < 0.5 ? 1 : 1 + random.below(Math.max(oldest, 1));
-    for (let at = from; at <= count; ) {
+    for (let at = from; at <= count;) {
       const to = Math.min(count, at + random.below(30));
       files[`log.${at.toString(16)}`] = history.log(at, to);
       at = to + 1;

@@ -92,7 +92,7 @@ test('Purger has removed the first files after a power failure or a kill, and th
     for (let steps = 0; steps <= SUPERFLUOUS.length; steps++) {
       const { disk, purger } = scene(seed);
       void purger.purge(RULE, CHECKPOINT);
-      for (let done = 0; done < steps; ) {
+      for (let done = 0; done < steps;) {
         await new Promise(setImmediate);
         if (disk.step()) done++;
       }

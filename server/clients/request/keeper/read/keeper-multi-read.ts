@@ -73,7 +73,7 @@ export function setWatchesAhead(read: ListRead): void {
   const { reader, tree } = read;
   const { offset } = reader;
   reader.offset = read.part.offset;
-  for (let { type } = read.part; ; ) {
+  for (let { type } = read.part; ;) {
     const start = reader.offset;
     reader.skipBuffer();
     const next = reader.offset + READ_TAIL_BYTES.get(type)!;

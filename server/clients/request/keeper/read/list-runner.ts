@@ -100,7 +100,7 @@ export class ListRunner {
   readonly #endTurn = (): void => {
     this.#isScheduled = false;
     this.#visitedCount = 0;
-    for (let visitedCount = 0; visitedCount < TurnBudget.LIST_TURN_NODES; ) {
+    for (let visitedCount = 0; visitedCount < TurnBudget.LIST_TURN_NODES;) {
       const running = this.#running.shift();
       if (running === undefined) return;
       const before = running.read.visitedCount;

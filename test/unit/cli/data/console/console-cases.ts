@@ -58,7 +58,7 @@ export async function listen(
     .getReader();
   t.after(() => reader.cancel().catch(() => null));
   return async (pattern: RegExp): Promise<void> => {
-    for (let seen = ''; !pattern.test(seen); ) {
+    for (let seen = ''; !pattern.test(seen);) {
       const { value, done } = await reader.read();
       assert(!done, `no ${pattern} in ${seen}`);
       seen += value;

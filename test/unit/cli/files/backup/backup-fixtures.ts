@@ -161,7 +161,7 @@ export async function drive<T>(disk: SimDisk, promise: Promise<T>): Promise<T> {
   };
   promise.then(settled, settled);
   // A command can wait for a dynamic import, which takes real time and any number of turns.
-  for (let steppedMs = performance.now(); !isSettled; ) {
+  for (let steppedMs = performance.now(); !isSettled;) {
     assert(performance.now() - steppedMs < 60_000, 'the promise is pending, but the disk is idle');
     await new Promise(setImmediate);
     if (disk.step()) steppedMs = performance.now();

@@ -37,14 +37,14 @@ function drawRequests(random: Random, count: number): KeeperRequest[] {
 function exchange(server: InProcessServer, sent: readonly Buffer[], random: Random): Buffer[] {
   const connection = server.connect();
   const bytes = Buffer.concat(sent);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + random.between(1, random.pick([8, 3000]));
     connection.send(bytes.subarray(at, end));
     server.settle();
     at = end;
   }
   const frames: Buffer[] = [];
-  for (let rest = connection.take(); rest.length > 0; ) {
+  for (let rest = connection.take(); rest.length > 0;) {
     const end = 4 + rest.readInt32BE();
     frames.push(rest.subarray(4, end));
     rest = rest.subarray(end);

@@ -42,7 +42,7 @@ class Model {
 
   watchersOf(path: string): Client[] {
     const watchers = new Set(this.byPath.get(path)?.keys());
-    for (let above = path; above.length > 1; ) {
+    for (let above = path; above.length > 1;) {
       above = above.slice(0, Math.max(1, above.lastIndexOf('/')));
       for (const [watcher, modes] of this.byPath.get(above) ?? []) {
         if ((modes & PERSISTENT_RECURSIVE) !== 0) watchers.add(watcher);

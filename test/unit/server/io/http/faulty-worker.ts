@@ -6,7 +6,7 @@ parentPort!.on('message', ({ call, port }: JobStart) => {
   const { path } = call.query as { path: string };
   if (path === '/throw') throw new Error('a bug');
   if (path === '/exit') process.exit(3);
-  for (const list: unknown[] = []; path === '/memory'; ) list.push(new Array(10_000).fill(path));
+  for (const list: unknown[] = []; path === '/memory';) list.push(new Array(10_000).fill(path));
   port.postMessage({ kind: 'chunk', bytes: Buffer.from(String(threadId)) });
   if (path === '/stuck') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
   port.on('message', ({ kind }: ToWorker) => {

@@ -20,7 +20,7 @@ test('LastFrame finds the last frame of each part, wherever the parts end', () =
     const starts = frames.map((_, i) => Buffer.concat(frames.slice(0, i)).length);
     const stream = Buffer.concat(frames);
     const lastFrame = new LastFrame();
-    for (let from = 0; from < stream.length; ) {
+    for (let from = 0; from < stream.length;) {
       const to = Math.min(stream.length, from + 1 + random.below(random.pick([1, 10, 500])));
       const last = starts.findLast((start) => start < to)!;
       const found = lastFrame.startIn(stream.subarray(from, to));

@@ -54,7 +54,7 @@ export class EchoClient {
     const random = this.#random;
     const pieceBytes = random.pick([100, 20_000, 500_000]);
     const stopAt = this.ending === 'reset' ? random.below(this.sent.length) : this.sent.length;
-    for (let start = 0; start < stopAt; ) {
+    for (let start = 0; start < stopAt;) {
       const end = Math.min(stopAt, start + 1 + random.below(pieceBytes));
       if (!this.#socket.writable) return;
       this.#socket.write(this.sent.subarray(start, end));

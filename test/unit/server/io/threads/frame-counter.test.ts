@@ -21,7 +21,7 @@ test('FrameCounter counts frames without events, however their bytes arrive', ()
     const frames = xids.map((xid) => frame(4 + random.below(random.pick([1, 5, 300])), xid));
     const stream = Buffer.concat(frames);
     const counter = new FrameCounter('replies');
-    for (let start = 0; start < stream.length; ) {
+    for (let start = 0; start < stream.length;) {
       const end = Math.min(stream.length, start + 1 + random.below(random.pick([1, 10, 500])));
       // The part before `start` was added before, or does not count.
       counter.add(stream.subarray(0, end), start);

@@ -55,7 +55,7 @@ test('others read the whole subtree while its removal is prepared, and then noth
   fill(other, '/a', 5000);
   remover.send(encodeRequest(removeAll('/a')));
   const counts = [];
-  for (let isGone = false; !isGone; ) {
+  for (let isGone = false; !isGone;) {
     other.send(read(OpCode.getChildren, '/a'));
     server.turn();
     for (const frame of other.take()) {

@@ -4,7 +4,7 @@
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 3) || major > 22)) {
   process.stderr.write(
-    `okapi cannot run on Node.js ${process.versions.node}: it needs 20.19 or a later 20, or 22.3 or later; install Node.js 24\n`,
+    `okapi cannot run on Node.js ${process.versions.node}: it needs 20.19 or a later 20, or 22.3 or later; install Node.js 26\n`,
   );
   process.exitCode = 1;
 } else {

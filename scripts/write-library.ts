@@ -8,7 +8,7 @@ import path from 'node:path/posix';
 import { build } from 'rolldown';
 import { publicTypes, typesModuleOf } from './public-types.ts';
 
-const VERSION_CHECK = `if (process.getBuiltinModule === undefined) throw new Error(\`Okapi's client cannot run on Node.js \${process.versions.node}: it needs 20.19 or a later 20, or 22.3 or later; install Node.js 24\`);`;
+const VERSION_CHECK = `if (process.getBuiltinModule === undefined) throw new Error(\`Okapi's client cannot run on Node.js \${process.versions.node}: it needs 20.19 or a later 20, or 22.3 or later; install Node.js 26\`);`;
 
 /**
  * Writes `NAME.cjs`, `NAME.mjs` and their types for each entry. The compiler must have run.

@@ -13,6 +13,7 @@ import { ReleaseError, runTool } from './run-tool.ts';
  * symbols, so it would require the glibc of the machine that makes the release.
  */
 const PACKAGES = [
+  { depends: 'libatomic1', libraries: /^libatomic\.so\.1$/, versions: ['LIBATOMIC_1.0'] },
   {
     depends: 'libc6 (>= 2.34)',
     libraries: /^(lib[cm]\.so\.6|libdl\.so\.2|libpthread\.so\.0|ld-linux-.*)$/,

@@ -5,7 +5,7 @@ import { REFERENCE_VERSION } from '../../support/maven-jars.ts';
 import { REPOSITORY } from '../../support/repository.ts';
 import { RefusalError, type Setting } from './results.ts';
 
-const NODE_MAJOR = '24';
+const NODE_MAJOR = '26';
 /** With these, the servers would not be those of the commit with their defaults. */
 const DISTORTING_VARIABLES = ['OKAPI_MAIN', 'NODE_OPTIONS', 'JAVA_TOOL_OPTIONS'];
 

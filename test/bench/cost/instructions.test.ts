@@ -9,7 +9,7 @@ import { COUNTED_ROUNDS, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
 
 /**
  * If a change needs half as much again, requests have become slower. If there is a good reason,
- * enter the new number and state the reason in the commit. CI checks those of Node.js 24.
+ * enter the new number and state the reason in the commit. CI checks those of Node.js 26.
  */
 const USUAL = process.versions.node.startsWith('20.')
   ? {

@@ -29,7 +29,7 @@ import { assertHasDeployFiles, assertHasManual } from './shipped-files.ts';
 import { assertCommonJsRuns, assertExamplesRun, assertPagesCompile } from './user-programs.ts';
 
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
-const OTHER_VERSIONS = ['20.19.0', '22.3.0', '23.0.0', '22', '26'];
+const OTHER_VERSIONS = ['20.19.0', '22.3.0', '23.0.0', '22', '24'];
 const SUPPORTED = HAS_NODE_PACKAGES ? OTHER_VERSIONS : [];
 const UNSUPPORTED = HAS_NODE_PACKAGES ? ['21.7.3', '22.2.0'] : [];
 

@@ -204,7 +204,10 @@ describe('a release', { skip }, () => {
     const root = `${temp.path}/root`;
     await run('dpkg-deb', ['--raw-extract', file, root], { cwd });
     const [, depends] = /^Depends: (.*)/m.exec(await read(`${root}/DEBIAN/control`))!;
-    assert.equal(depends!.replace(/ \(.*?\)/g, ''), 'passwd, libc6, libgcc-s1, libstdc++6');
+    assert.equal(
+      depends!.replace(/ \(.*?\)/g, ''),
+      'passwd, libatomic1, libc6, libgcc-s1, libstdc++6',
+    );
     // Debian's own tool agrees. It runs only beside this file.
     await mkdir(`${temp.path}/debian`);
     await writeFile(`${temp.path}/debian/control`, '');

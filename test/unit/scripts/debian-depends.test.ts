@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { unmetNeeds } from '../../../scripts/release/debian-package.ts';
 
 test('unmetNeeds finds libraries that the Debian package does not depend on', () => {
-  const lines = ['libc.so.6', 'libatomic.so.1', 'ld-linux-aarch64.so.1'].map(
+  const lines = ['libc.so.6', 'libz.so.1', 'ld-linux-aarch64.so.1'].map(
     (name) => ` 0x0000000000000001 (NEEDED)             Shared library: [${name}]`,
   );
-  assert.deepEqual(unmetNeeds(lines.join('\n')), ['libatomic.so.1']);
+  assert.deepEqual(unmetNeeds(lines.join('\n')), ['libz.so.1']);
 });
 
 test('unmetNeeds finds symbol versions that are newer or unknown', () => {

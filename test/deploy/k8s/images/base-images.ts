@@ -14,7 +14,10 @@ export async function pauseImage(signal: AbortSignal): Promise<Image> {
 /** Returns a root folder like that of `node:VERSION-slim`: Debian, Node.js, npm and a user. */
 export async function nodeRoot(version: string, signal: AbortSignal): Promise<string> {
   const debian = await cached(
-    { name: 'debian', script: 'mmdebstrap --variant=minbase bookworm root.tar' },
+    {
+      name: 'debian',
+      script: 'mmdebstrap --variant=minbase --include=libatomic1 bookworm root.tar',
+    },
     signal,
   );
   const node = `node-linux-${process.arch}`;

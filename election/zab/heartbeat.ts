@@ -192,7 +192,8 @@ export class Heartbeat {
     // A limit binds the leader until a quorum has answered later PINGs, whatever happens to the
     // connections meanwhile.
     this.#announcements = this.#announcements.filter(({ atMs }) => atMs >= this.#confirmedMs);
-    if (this.#announcements.length === 0) return false;
+    // A follower gets one step to connect again, as it must when its role has changed.
+    if (this.#announcements.length === 0 || this.#unconfirmedSteps <= 1) return false;
     const limitMs = Math.min(...this.#announcements.map((each) => each.limitMs));
     const limitSteps = Math.floor(limitMs / this.#stepMs);
     return !learners.isQuorum(

@@ -67,6 +67,10 @@ class SickMember implements Applications {
     this.#liveness.start();
     await until(run, 'clients connect', () => this.#liveness.isReady);
     await world.run(random.below(600));
+    // A member that restarts without znodes waits 2 s for a silent voter, which may have data.
+    await until(run, 'the first znode', () =>
+      ensemble.members.every((it) => it.isWitness || it.peer!.replica.hasZnodes),
+    );
     const phases = new Phases(run, this.#plan);
     const isHarmless = HARMLESS.some((it) => it === sickness);
     await phases.reach(this.#liveness.clientOf(phases.leader), (victim) => {

@@ -15,6 +15,7 @@ for (const [what, seeds] of [
   ['a restarted follower joins while the election port of the other one drops packets', [86]],
   ['an observer that is promoted while a follower is sick needs no second election', [466, 513]],
   ['a new leader waits for a promoted observer that connects again', [733485815]],
+  ['a leader restarts in time although its successor is frozen', [1501070872]],
   ['a leader is replaced while the promotion of an observer is pending', [255]],
   ['a leader-elect that can send and not receive steps down', [95, 197]],
   ['a leader-elect that was frozen joins its successor', [286, 497]],

@@ -20,11 +20,11 @@ const USUAL = process.versions.node.startsWith('20.')
       'watch and event': 40_000,
     }
   : {
-      get: 12_000,
-      set: 32_000,
-      'create and delete': 62_000,
-      'multi of 10': 155_000,
-      'watch and event': 37_500,
+      get: 12_800,
+      set: 27_500,
+      'create and delete': 58_000,
+      'multi of 10': 198_000,
+      'watch and event': 53_000,
     };
 /** V8 can decide otherwise about which code to compile, which changes the numbers by a quarter. */
 const TOLERANCE = 1.5;

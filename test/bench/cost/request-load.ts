@@ -21,7 +21,7 @@ import { COUNTED_ROUNDS, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts
 
 const CONNECTIONS = 16;
 /** Number of rounds until V8 has compiled all code that matters. */
-const WARMING_ROUNDS = 3 * COUNTED_ROUNDS;
+const WARMING_ROUNDS = 6 * COUNTED_ROUNDS;
 const DATA = 'x'.repeat(100);
 
 /** A disk that stores nothing in files, because that would cost more than the requests. */

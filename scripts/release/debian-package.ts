@@ -19,7 +19,7 @@ const PACKAGES = [
     libraries: /^(lib[cm]\.so\.6|libdl\.so\.2|libpthread\.so\.0|ld-linux-.*)$/,
     versions: ['GLIBC_2.34'],
   },
-  { depends: 'libgcc-s1 (>= 3.4)', libraries: /^libgcc_s\.so\.1$/, versions: ['GCC_3.4'] },
+  { depends: 'libgcc-s1 (>= 4.3)', libraries: /^libgcc_s\.so\.1$/, versions: ['GCC_4.3.0'] },
   {
     depends: 'libstdc++6 (>= 11)',
     libraries: /^libstdc\+\+\.so\.6$/,

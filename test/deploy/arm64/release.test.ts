@@ -95,7 +95,7 @@ describe('a release for ARM64', { skip: process.env['CI'] !== 'true' && missing 
   test('has a Debian package with the program of the archive', async () => {
     assert.equal(
       await outputOf('dpkg-deb', '--field', packageOf('arm64'), 'Architecture', 'Depends'),
-      'Architecture: arm64\nDepends: passwd, libatomic1, libc6 (>= 2.34), libgcc-s1 (>= 3.4), libstdc++6 (>= 11)\n',
+      'Architecture: arm64\nDepends: passwd, libatomic1, libc6 (>= 2.34), libgcc-s1 (>= 4.3), libstdc++6 (>= 11)\n',
     );
     for (const arch of ['amd64', 'arm64']) {
       await outputOf('dpkg-deb', '--extract', packageOf(arch), `../${arch}`);

@@ -33,7 +33,7 @@ test('voters and observers with larger and smaller sids find the leader, and the
   // Without the leader, the votes of server 2 and of Okapi elect the next one.
   const length = two.log().length;
   await four.kill('SIGKILL');
-  await untilLogged(two, /QuorumPeer LOOKING/, length);
+  equal(await again.events.next(), '2 looks');
   again.look(NOTHING);
   equal(await again.events.next(), 'FOLLOWING 2');
   await untilLogged(two, /QuorumPeer LEADING/, length);

@@ -211,7 +211,10 @@ describe('a release', { skip }, () => {
     // Debian's own tool agrees. It runs only beside this file.
     await mkdir(`${temp.path}/debian`);
     await writeFile(`${temp.path}/debian/control`, '');
-    const find = [root, '-name', '*node', '-type', 'f', '-exec', 'dpkg-shlibdeps', '-O', '{}', '+'];
+    // A compiler from elsewhere can put its libstdc++ before Debian's.
+    const triplet = (await outputOf('dpkg-architecture', '-qDEB_HOST_MULTIARCH')).trim();
+    const shlibdeps = ['dpkg-shlibdeps', `-l/usr/lib/${triplet}`, '-O'];
+    const find = [root, '-name', '*node', '-type', 'f', '-exec', ...shlibdeps, '{}', '+'];
     const { stdout } = await run('find', find, { cwd: temp.path });
     for (const it of stdout.match(/lib(c|stdc\+\+)6 \(.*?\)/g)!) assert(depends!.includes(it), it);
     const [, glibc] = /libc6 \(>= (.*?)\)/.exec(depends!)!;

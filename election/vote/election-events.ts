@@ -80,6 +80,11 @@ export type LookInput = {
    * supports no shorter history, whose leader its own would end.
    */
   readonly suspect?: ServerId | undefined;
+  /**
+   * Whether this server asks the others for their members. Newer ones in a notification from before
+   * this election are then ignored, because its sender may have had another volume.
+   */
+  readonly hasAskedMembers?: boolean;
 };
 
 /** A voter whose notifications keep this server from electing a leader with it. */

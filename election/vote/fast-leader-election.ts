@@ -207,7 +207,10 @@ export class FastLeaderElection {
     // A server that has a leader replies to this election. It may have lost that leader since.
     const missed = [...this.#missed].filter(([, { state }]) => state === 'LOOKING');
     this.#missed.clear();
-    for (const [from, notification] of missed) this.#onNotification(from, notification);
+    for (const [from, body] of missed) {
+      const isNewer = this.#configs.newerIn(body, from, this.#view.committed) !== null;
+      if (!isNewer || look.hasAskedMembers !== true) this.#onNotification(from, body);
+    }
   }
 
   /** Starts a new round. */

@@ -680,6 +680,7 @@ export class Member implements RoleHost, JoiningMember {
       isCandidateByChange: limits.isCandidateByChange || this.#backoff.hasFailedRepeatedly,
       completesQuorum: !this.#backoff.hasFailed,
       suspect: this.#search.suspect,
+      hasAskedMembers: this.declared !== null,
     });
     this.#expectCandidate();
   }

@@ -40,3 +40,8 @@ test('a run ends at its limit if the only declared server loses its volume besid
   const total = await runSeeds([63836553], (seed) => new DeclaredRun({ seed }).run());
   mustReach(total, ['ended early: all declared volumes are lost']);
 });
+
+test('no server takes over the members of a foreign volume that has been replaced', async () => {
+  const total = await runSeeds([1640136836], (seed) => new DeclaredRun({ seed }).run());
+  mustReach(total, ['foreign volumes', 'remedy: empty volume', 'converged']);
+});

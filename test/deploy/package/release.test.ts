@@ -212,7 +212,7 @@ describe('a release', { skip }, () => {
     await mkdir(`${temp.path}/debian`);
     await writeFile(`${temp.path}/debian/control`, '');
     // A compiler from elsewhere can put its libstdc++ before Debian's.
-    const triplet = (await outputOf('dpkg-architecture', '-qDEB_HOST_MULTIARCH')).trim();
+    const triplet = (await run('dpkg-architecture', ['-qDEB_HOST_MULTIARCH'])).stdout.trim();
     const shlibdeps = ['dpkg-shlibdeps', `-l/usr/lib/${triplet}`, '-O'];
     const find = [root, '-name', '*node', '-type', 'f', '-exec', ...shlibdeps, '{}', '+'];
     const { stdout } = await run('find', find, { cwd: temp.path });

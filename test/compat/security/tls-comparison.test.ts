@@ -131,12 +131,8 @@ const DEFAULT_SUITES = [
 ]
   .map((cipher) => `ECDHE-RSA-AES${cipher}`)
   .concat('TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256');
-const NETTY_SUITES = [
-  'AES128-GCM-SHA256',
-  'AES128-SHA',
-  'AES256-SHA',
-  ...DEFAULT_SUITES.filter((suite) => !/\d-SHA\d|CHACHA/.test(suite)),
-];
+/** Without the three that lack forward secrecy, which Java 25 disables. */
+const NETTY_SUITES = DEFAULT_SUITES.filter((suite) => !/\d-SHA\d|CHACHA/.test(suite));
 
 for (const kind of SERVERS) {
   const { name, skip } = kind;

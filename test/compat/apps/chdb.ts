@@ -13,11 +13,11 @@ import { assertLoopbackOnly } from './loopback-only.ts';
 const SOURCES = path.resolve(import.meta.dirname, '../../../../test/compat/apps/python');
 
 /** Releases of ClickHouse. The first is the default. */
-export const CHDB_RELEASES = ['26.12', '25.8'] as const;
+export const CHDB_RELEASES = ['26.11', '25.8'] as const;
 type Release = (typeof CHDB_RELEASES)[number];
 
-function pythonOf(release: Release = '26.12'): string {
-  return path.join(SOURCES, release === '26.12' ? '' : release, 'target/venv/bin/python');
+function pythonOf(release: Release = '26.11'): string {
+  return path.join(SOURCES, release === '26.11' ? '' : release, 'target/venv/bin/python');
 }
 
 /** If it were `config.xml`, the import of the library would also start on it. */

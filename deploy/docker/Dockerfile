@@ -4,7 +4,7 @@
 #
 #   docker build -t okapi -f deploy/docker/Dockerfile .
 
-ARG NODE_IMAGE=node:26-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 # With buildx, this stage must run on the target platform too, for LMDB's binary and V8's bytecode.
 FROM ${NODE_IMAGE} AS build

@@ -11,7 +11,7 @@ export async function pauseImage(signal: AbortSignal): Promise<Image> {
   return { layers: [layer], config: { Entrypoint: ['/pause', '-P'], User: '65535:65535' } };
 }
 
-/** Returns a root folder like that of `node:VERSION-slim`: Debian, Node.js, npm and a user. */
+/** Returns a root folder like `node:VERSION-bookworm-slim`: Debian, Node.js, npm and a user. */
 export async function nodeRoot(version: string, signal: AbortSignal): Promise<string> {
   const debian = await cached(
     {

@@ -14,10 +14,15 @@ import { startServer } from '../../support/test-server.ts';
 import { REPOSITORY, run } from '../package/installation.ts';
 
 const LIBRARIES = '/usr/aarch64-linux-gnu';
-const NEEDED = ['/usr/bin/qemu-aarch64', '/usr/bin/readelf', `${LIBRARIES}/lib/libstdc++.so.6`];
+const NEEDED = [
+  '/usr/bin/qemu-aarch64',
+  '/usr/bin/readelf',
+  `${LIBRARIES}/lib/libstdc++.so.6`,
+  `${LIBRARIES}/lib/libatomic.so.1`,
+];
 const missing =
   (process.arch !== 'x64' || !NEEDED.every(existsSync)) &&
-  'needs Debian or Ubuntu on x64, with qemu-user, libstdc++6-arm64-cross and binutils';
+  'needs Debian or Ubuntu on x64, with qemu-user, libstdc++6-arm64-cross, libatomic1-arm64-cross and binutils';
 
 /** Offset and value of `e_machine` in an ELF header. */
 const [MACHINE_OFFSET, AARCH64] = [18, 183];

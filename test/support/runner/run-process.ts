@@ -36,16 +36,16 @@ export type ProcessResult = {
 };
 
 const HAS_GROUPS = process.platform !== 'win32';
-const IS_NODE_24 = process.versions.node.startsWith('24.');
+const HAS_FLAGS = /^2[46]\./.test(process.versions.node);
 
 /**
  * Tests allocate many large buffers, and V8 would mark the whole heap after each few of them. That
  * is a third of the CPU time of a simulation. Servers that tests start do not get this flag.
  * Other versions can lack it, and an unknown flag prevents the start.
  */
-const RARE_COLLECTIONS = IS_NODE_24 ? ['--external-memory-accounted-in-global-limit'] : [];
+const RARE_COLLECTIONS = HAS_FLAGS ? ['--external-memory-accounted-in-global-limit'] : [];
 /** Saves a further sixth of the CPU time of a simulation. */
-const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
+const LARGE_HEAP = HAS_FLAGS ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
 /** A line of the report about a test that has ended. */
 const RESULT_LINE = /^ *[✔✖﹣]/;
 const PROGRESS_INTERVAL_MS = 250;

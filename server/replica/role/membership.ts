@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { ConfigError } from '../../../config/config-error.ts';
 import type { ConfigFiles } from '../../../config/config-files.ts';
 import type { EnsembleConfig } from '../../../config/config-type.ts';
 import { QuorumConfig, QuorumConfigError } from '../../../election/membership/quorum-config.ts';
@@ -86,6 +87,7 @@ export class Membership {
     if (!isCommitted && parts.lastLogged !== null && isLater(this.#proposed, parts.lastLogged)) {
       this.#proposed = this.#committed;
       parts.files?.removeProposed();
+      if (this.own === undefined) throw notAdded(parts.serverId);
     }
     this.#logged = configIn(tree);
     // Without a version, an operator has written the server lines, and they replace those in the
@@ -285,6 +287,14 @@ export class Membership {
     if (this.#unstored === null || compareInt64(zxid, this.#unstored) < 0) run();
     else void this.#stored.then(run);
   }
+}
+
+/** Returns the error of a removed server that has crashed while a change was adding it again. */
+function notAdded(serverId: ServerId): ConfigError {
+  const text = `reconfig has removed server ${serverId}, and it has not logged the change that adds it again; start it with an empty dataDir and the lines of the members and server.${serverId}, and repeat the change if okapi member list lacks it`;
+  return new ConfigError([
+    { code: 'CONFLICT', key: 'myid', source: 'myid', line: null, text, message: text },
+  ]);
 }
 
 /** Whether the transaction of a change is after `zxid`. */

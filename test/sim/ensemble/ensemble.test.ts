@@ -55,3 +55,8 @@ test('the same seed produces the same events', async () => {
     500,
   );
 });
+
+test('a removed server that crashes while it is added again is refused with a remedy', async () => {
+  const total = await runSeeds([189411189], (seed) => new EnsembleRun({ seed }).run());
+  mustReach(total, ['removed server restarted']);
+});

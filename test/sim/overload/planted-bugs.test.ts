@@ -17,7 +17,7 @@ import { SimLink } from '../peer-network.ts';
 import { firstFailure } from '../runner.ts';
 import { MIB, type OverloadProfile } from './overload-profile.ts';
 import { overloadRun } from './overload-run.ts';
-import { NO_BURST, PLAIN, SMALL_BURST } from './plain-profile.ts';
+import { NO_BURST, PLAIN } from './plain-profile.ts';
 
 type Bug = {
   readonly profile: Partial<OverloadProfile>;
@@ -40,7 +40,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
     violation: /BurstsComplete/,
   },
   'a leader drops followers that it needs': {
-    profile: { burst: SMALL_BURST },
+    profile: {},
     plant: (t) =>
       t.after(
         wrap(ConnectedLearners.prototype, 'propose', ([{ packet }], original, learners) => {

@@ -208,8 +208,10 @@ export class FastLeaderElection {
     const missed = [...this.#missed].filter(([, { state }]) => state === 'LOOKING');
     this.#missed.clear();
     for (const [from, body] of missed) {
-      const isNewer = this.#configs.newerIn(body, from, this.#view.committed) !== null;
-      if (!isNewer || look.hasAskedMembers !== true) this.#onNotification(from, body);
+      const isSkipped =
+        look.hasAskedMembers === true &&
+        this.#configs.newerIn(body, from, this.#view.committed) !== null;
+      if (!isSkipped) this.#onNotification(from, body);
     }
   }
 

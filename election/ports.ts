@@ -58,6 +58,8 @@ export interface Link {
    * taken them.
    */
   write(bytes: Buffer, done?: () => void): void;
+  /** Sends the writes of this turn now, if the link collects them until its end. */
+  flush?(): void;
   /** Number of written bytes that the network has not taken. */
   readonly unsentBytes: number;
   /**

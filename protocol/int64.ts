@@ -17,6 +17,11 @@ export function equalInt64(a: Int64, b: Int64): boolean {
   return a.hi === b.hi && a.lo === b.lo;
 }
 
+/** Returns the smaller of two values, in the order of `compareInt64`. */
+export function minInt64(a: Int64, b: Int64): Int64 {
+  return compareInt64(a, b) <= 0 ? a : b;
+}
+
 /** Returns `value + 1`, wrapping at 64 bits. */
 export function incrementInt64(value: Int64): Int64 {
   const lo = (value.lo + 1) | 0;

@@ -78,6 +78,13 @@ export const PacketType = {
    * a learner whose first packet asks for it, with the silence limit. L→Ld: after such a packet.
    */
   ALIVE: 1014,
+  /** Ld→F: a COMMIT for each proposal up to this zxid that the follower has not committed. */
+  COMMITTED: 1015,
+  /**
+   * Ld→F: the leader has everything up to this zxid on disk, and is a quorum with this follower,
+   * which commits as much of it as is on its own disk.
+   */
+  DURABLE: 1016,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

@@ -35,6 +35,8 @@ export const LEARNER_BITS = {
   retainsClients: 2048,
   /** It knows the packet SECRETS, and can check the session passwords that derive from its keys. */
   knowsSecrets: 4096,
+  /** It knows the packets COMMITTED and DURABLE. */
+  knowsWatermarks: 8192,
 } as const;
 
 /** The bits of a leader, in UPTODATE and CAPABILITIES. */

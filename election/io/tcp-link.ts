@@ -94,6 +94,13 @@ export class TcpLink implements Link {
     });
   }
 
+  flush(): void {
+    this.#passCopies();
+    if (!this.#isCorked) return;
+    this.#isCorked = false;
+    this.#socket.uncork();
+  }
+
   pause(): void {
     // With `onread`, the socket's own method stops reading, so that a close would go unnoticed.
     Readable.prototype.pause.call(this.#socket);
@@ -147,10 +154,7 @@ export class TcpLink implements Link {
 
   readonly #endTurn = (): void => {
     this.#isScheduled = false;
-    this.#passCopies();
-    if (!this.#isCorked) return;
-    this.#isCorked = false;
-    this.#socket.uncork();
+    this.flush();
   };
 }
 

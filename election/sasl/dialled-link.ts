@@ -62,6 +62,10 @@ export class DialledLink implements Link, LinkEvents {
     if (this.#state === 'connecting') this.#authenticate();
   }
 
+  flush(): void {
+    this.#link?.flush?.();
+  }
+
   pause(): void {
     this.#isPaused = true;
     if (this.#state === 'open') this.#link?.pause();

@@ -19,6 +19,8 @@ export interface BroadcastEffects<P extends Proposal> {
   isReady(proposal: P): boolean;
   /** Applies `proposal`. A quorum has acknowledged it, and all earlier proposals are committed. */
   commit(proposal: P): void;
+  /** Called after the last of the commits that one event has caused. */
+  committedAll?(): void;
 }
 
 /**
@@ -120,6 +122,12 @@ export class Broadcast<P extends Proposal> {
   }
 
   #commitAcknowledged(): void {
+    const { first } = this.#outstanding;
+    this.#commitInOrder();
+    if (this.#outstanding.first !== first) this.#effects.committedAll?.();
+  }
+
+  #commitInOrder(): void {
     while (!this.#isStopped) {
       const verifier = this.#verifierOfFirst();
       const committed = this.#quorumZxid(verifier);

@@ -107,7 +107,7 @@ export class ConnectedLearners {
   }
 
   /**
-   * Tells the learners that a proposal is committed.
+   * Tells the learners that a proposal is committed. `endCommits` must follow a series of calls.
    *
    * @param designated leader of the new ensemble, if the transaction has changed the ensemble
    */
@@ -119,11 +119,18 @@ export class ConnectedLearners {
       if (learner.isObserver) {
         inform ??= informOf(zxid, packet, designated);
         for (const piece of inform) learner.send(piece);
+      } else if (learner.takesWatermarks && designated === null) {
+        learner.commitUpTo(zxid);
       } else {
         commit ??= commitOf(zxid, designated);
         learner.send(commit);
       }
     }
+  }
+
+  /** Ends a series of commits, of which `zxid` is the last. */
+  endCommits(zxid: Zxid): void {
+    for (const learner of this.#all) learner.sendCommits();
     this.#disconnectSlow(zxid);
   }
 

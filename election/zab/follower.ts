@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { Fifo } from '../../lib/fifo.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
@@ -7,7 +8,7 @@ import type { LearnerEffects, LearnerRole } from './learner-effects.ts';
 
 /**
  * Processes transactions on a follower. It logs each one, acknowledges it when it is on disk, and
- * applies it when the leader commits it. Each step keeps the order of receipt.
+ * applies it when it is committed. Each step keeps the order of receipt.
  */
 export class Follower implements LearnerRole {
   readonly #effects: Pick<LearnerEffects, 'append' | 'send'>;
@@ -16,6 +17,8 @@ export class Follower implements LearnerRole {
   /** Proposals that are not acknowledged. */
   readonly #unacknowledged = new Fifo<Zxid>();
   #isAcknowledging = false;
+  /** Whether the leader has sent a watermark, and so needs only the last ACK of a batch. */
+  #hasWatermarks = false;
   committed: Zxid = INT64_MINUS_ONE;
 
   constructor(effects: Pick<LearnerEffects, 'append' | 'send'>) {
@@ -43,6 +46,15 @@ export class Follower implements LearnerRole {
     return null;
   }
 
+  /** Commits the pending proposals up to a watermark. Returns whether there were any. */
+  commitUpTo(zxid: Zxid): boolean {
+    assert(this.#isAcknowledging, 'watermarks must follow NEWLEADER');
+    this.#hasWatermarks = true;
+    const before = this.committed;
+    this.committed = takeUpTo(this.#pending, zxid) ?? before;
+    return this.committed !== before;
+  }
+
   onInform(): string {
     return 'only observers receive INFORM';
   }
@@ -50,24 +62,28 @@ export class Follower implements LearnerRole {
   /** All transactions received before NEWLEADER are on disk now. */
   acknowledge(): void {
     this.#isAcknowledging = true;
-    this.#acknowledgeUpTo(null);
+    this.#acknowledgeUpTo(this.#unacknowledged.last ?? INT64_MINUS_ONE);
   }
 
   onDurable(zxid: Zxid): void {
     if (this.#isAcknowledging) this.#acknowledgeUpTo(zxid);
   }
 
-  /** Sends one ACK for each transaction, because Apache's leader counts the ACKs of each zxid. */
-  #acknowledgeUpTo(zxid: Zxid | null): void {
+  /** Apache's leader counts the ACKs of each zxid, and so needs one for each transaction. */
+  #acknowledgeUpTo(zxid: Zxid): void {
     const zxids: Zxid[] = [];
-    for (
-      let first = this.#unacknowledged.first;
-      first !== undefined && (zxid === null || compareInt64(first, zxid) <= 0);
-      first = this.#unacknowledged.first
-    ) {
-      zxids.push(first);
-      this.#unacknowledged.shift();
-    }
-    if (zxids.length > 0) this.#effects.send(encodeEmptyPackets(PacketType.ACK, zxids));
+    const last = takeUpTo(this.#unacknowledged, zxid, this.#hasWatermarks ? null : zxids);
+    if (last === undefined) return;
+    this.#effects.send(encodeEmptyPackets(PacketType.ACK, this.#hasWatermarks ? [last] : zxids));
   }
+}
+
+/** Removes the zxids up to `limit`, and adds them to `taken`. Returns the last one. */
+function takeUpTo(zxids: Fifo<Zxid>, limit: Zxid, taken: Zxid[] | null = null): Zxid | undefined {
+  let last: Zxid | undefined;
+  while (zxids.first !== undefined && compareInt64(zxids.first, limit) <= 0) {
+    last = zxids.shift() as Zxid;
+    taken?.push(last);
+  }
+  return last;
 }

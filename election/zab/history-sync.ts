@@ -1,4 +1,4 @@
-import { incrementInt64 } from '../../protocol/int64.ts';
+import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { encodeEmptyPackets, encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -25,6 +25,8 @@ export interface SyncSource {
    */
   readonly isChanging: boolean;
   outstanding(): Iterable<LeaderProposal>;
+  /** Returns whether a learner keeps the outstanding proposals with which its history ends. */
+  keepsProposals(learner: LearnerHandler): boolean;
   forgetAcks(sid: ServerId): void;
   refuse(learner: LearnerHandler, why: string): void;
 }
@@ -79,8 +81,10 @@ export class HistorySync {
       this.#wait(learner);
       return;
     }
+    const keepsProposals = source.keepsProposals(learner);
     const plan = planSync({
       learnerZxid: learner.lastZxid,
+      keepsProposals,
       truncatesExactly: learner.capabilities.truncatesExactly,
       lastCommittedZxid: source.lastCommittedZxid,
       lastProcessedZxid: source.lastProcessedZxid,
@@ -106,8 +110,10 @@ export class HistorySync {
     } else if (plan.replayAfter !== null) {
       this.#replay(learner, plan.replayAfter, plan.fromLog);
     }
-    if (!learner.isObserver) {
-      for (const { packet, zxid } of source.outstanding()) learner.propose(packet, zxid);
+    if (keepsProposals) learner.keepProposals();
+    for (const { packet, zxid } of learner.isObserver ? [] : source.outstanding()) {
+      if (!keepsProposals || compareInt64(zxid, learner.lastZxid) > 0)
+        learner.propose(packet, zxid);
     }
     learner.endHistory(source.newLeader);
   }

@@ -101,6 +101,8 @@ export interface KnownServers {
 export type LeaderProposal = Proposal & {
   /** The encoded PROPOSAL. It must not be changed. */
   readonly packet: Buffer;
+  /** Whether no follower may commit it before this leader has. That holds for each change, too. */
+  readonly isBarrier?: boolean;
 };
 
 /** The ends of a leader that change its next election, with their texts for the log. */

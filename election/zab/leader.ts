@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { Fifo } from '../../lib/fifo.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
-import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
+import { compareInt64, INT64_ZERO, incrementInt64, minInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, isShort } from '../../protocol/quorum-packet.ts';
@@ -19,6 +19,7 @@ import type { ServerId } from '../membership/server-id.ts';
 import { Broadcast } from './broadcast.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { ConnectedLearners } from './connected-learners.ts';
+import { FollowerCommits } from './follower-commits.ts';
 import { HandOver } from './hand-over.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
@@ -63,8 +64,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   readonly #pendingSyncs: PendingSyncs<LearnerHandler | (() => void)>;
   readonly #start: LeaderStart;
   readonly #quorum: QuorumInForce;
-  /** Synchronized learners that get UPTODATE after the commit of `zxid`. */
-  readonly #returning = new Fifo<{ readonly learner: LearnerHandler; readonly zxid: Zxid }>();
+  readonly #followerCommits: FollowerCommits;
+  /** Steps in the return of learners that wait for the commit of `zxid`. */
+  readonly #returning = new Fifo<{ readonly zxid: Zxid; readonly run: () => void }>();
   #hasEnded = false;
   /** Within this leader's epoch, both advance in steps of one. */
   #lastCommitted: Zxid;
@@ -93,6 +95,10 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#broadcast = new Broadcast<P>(verifier, {
       isReady: (proposal) => this.#effects.isReady(proposal),
       commit: (proposal) => this.#commit(proposal),
+      committedAll: () => {
+        this.#learners.endCommits(this.#lastCommitted);
+        this.#release();
+      },
     });
     this.#quorum = new QuorumInForce(verifier, this.#broadcast);
     this.#learners = new ConnectedLearners({
@@ -120,6 +126,10 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
         if (typeof waiter === 'function') waiter();
         else if (waiter.state === 'active') waiter.send(SYNC);
       },
+    });
+    this.#followerCommits = new FollowerCommits({
+      learners: this.#learners,
+      beforeSyncOf: (follower) => this.#pendingSyncs.proposedBefore(follower),
     });
     const source = this.#syncSource();
     this.#sync = new HistorySync(options, window, source, effects);
@@ -317,7 +327,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   /** Records that this server's log is on disk up to `zxid`. */
   onDurable(zxid: Zxid): void {
     if (this.isEstablished) {
+      this.#followerCommits.onDurable(zxid);
       this.#broadcast.onAck(this.#options.sid, zxid);
+      this.#release();
       this.#witnesses.onStored(this.#options.sid, zxid);
     }
     this.handOver.proceed();
@@ -348,6 +360,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       'zxids must be consecutive',
     );
     const change = recordChange?.(proposal) ?? null;
+    const isBarrier = change !== null || proposal.isBarrier === true;
+    if (isBarrier) this.#followerCommits.stopAfter(this.#lastProposed);
     this.#lastProposed = zxid;
     if (change !== null) this.#quorum.propose(zxid, change);
     this.#broadcast.propose(proposal);
@@ -372,11 +386,13 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   }
 
   /**
-   * Calls `confirmed` when a quorum has confirmed that it still follows this leader. Never calls it
-   * if the leader ends first.
+   * Calls `confirmed` when a quorum has confirmed that it still follows this leader, and this server
+   * has applied all that a follower may have committed by now. Never calls it if the leader ends
+   * first.
    */
   confirm(confirmed: () => void): void {
-    this.#pendingSyncs.add(confirmed, { zxid: null, proposed: this.#lastProposed });
+    const zxid = this.#followerCommits.released;
+    this.#pendingSyncs.add(confirmed, { zxid, proposed: this.#lastProposed });
   }
 
   /**
@@ -417,11 +433,21 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#effects.committed(proposal);
     this.#pendingSyncs.onCommitted(zxid);
     while (this.#returning.first && compareInt64(this.#returning.first.zxid, zxid) <= 0) {
-      this.#activate(this.#returning.shift()!.learner);
+      this.#returning.shift()!.run();
     }
     if (change === null) return;
     this.#sync.resume();
     this.#witnesses.update();
+  }
+
+  /** Calls `run` when all that is proposed by now is committed. */
+  #whenCommitted(run: () => void): void {
+    if (this.outstandingCount === 0) run();
+    else this.#returning.push({ zxid: this.#lastProposed, run });
+  }
+
+  #release(): void {
+    if (!this.isLeaving) this.#followerCommits.release(this.#lastCommitted);
   }
 
   #askFollowers(): void {
@@ -435,6 +461,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     const { round } = this.#pendingSyncs;
     if (this.#learners.isQuorum((learner) => learner.answeredPing.round >= round)) {
       this.#pendingSyncs.onConfirmed(this.#lastCommitted);
+      this.#release();
     }
   }
 
@@ -506,23 +533,34 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   }
 
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void {
-    this.#start.onEpochAck(learner, currentEpoch);
+    const synchronize = (): void => {
+      if (learner.state === 'accepted') this.#start.onEpochAck(learner, currentEpoch);
+    };
+    // TRUNC and SNAP end a history at this leader's last commit, which a follower can have passed.
+    const shown = minInt64(learner.lastZxid, this.#followerCommits.released);
+    const isAhead = !learner.isWitness && compareInt64(shown, this.#lastProcessed) > 0;
+    if (isAhead && !this.#keepsProposals(learner)) this.#whenCommitted(synchronize);
+    else synchronize();
+  }
+
+  /** Whether a follower's history ends with outstanding proposals, and needs no TRUNC or SNAP. */
+  #keepsProposals({ takesWatermarks, lastZxid }: LearnerHandler): boolean {
+    if (!takesWatermarks || !this.isEstablished || this.#options.forceSnapshotSync) return false;
+    const isProposed = compareInt64(lastZxid, this.#lastProposed) <= 0;
+    return isProposed && compareInt64(lastZxid, this.#lastProcessed) > 0;
   }
 
   onNewLeaderAck(learner: LearnerHandler): void {
     this.#sync.onSynchronized(learner);
     if (!this.isEstablished) {
       this.#start.onSynchronized(learner);
-    } else if (!learner.retainsClients) {
+    } else if (!learner.retainsClients && !learner.keepsProposals) {
       this.#activate(learner);
     } else {
-      // It submits again what its history lacks at UPTODATE, so nothing that it has forwarded on an
-      // earlier connection may be committed later.
+      // At UPTODATE, it applies the proposals that it has kept, and submits again the requests that
+      // its history lacks. So none that it has forwarded on an earlier connection may be pending.
       this.#witnesses.update();
-      this.#effects.whenProposed(() => {
-        if (this.outstandingCount === 0) this.#activate(learner);
-        else this.#returning.push({ learner, zxid: this.#lastProposed });
-      });
+      this.#effects.whenProposed(() => this.#whenCommitted(() => this.#activate(learner)));
     }
   }
 
@@ -609,6 +647,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
         return leader.#quorum.isChanging;
       },
       outstanding: () => leader.#broadcast.outstanding(),
+      keepsProposals: (learner) => leader.#keepsProposals(learner),
       forgetAcks: (sid) => leader.#broadcast.forgetAcks(sid),
       refuse: (learner, why) => leader.refuse(learner, why),
     };

@@ -64,6 +64,8 @@ export type PingReport = LearnerReport & {
 export interface LearnerEffects {
   /** Sends encoded packets to the leader. */
   send(packets: Buffer): void;
+  /** Passes what was sent to the network now, ahead of the replies to clients in this turn. */
+  flush(): void;
   /** @param ids ids of the epochs in the leader's history, including its own */
   writeAcceptedEpoch(epoch: number, ids: EpochIds): void;
   writeCurrentEpoch(epoch: number, ids: EpochIds): void;

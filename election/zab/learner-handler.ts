@@ -146,6 +146,10 @@ export class LearnerHandler {
   readonly #pings: SentPing[] = [];
   #answeredPing: SentPing = { round: 0, sentMs: Number.NEGATIVE_INFINITY };
   #report: LearnerReport | null = null;
+  #keepsProposals = false;
+  #released: Zxid = INT64_MINUS_ONE;
+  /** Zxid for the next COMMITTED, which precedes every later packet; null if none is due. */
+  #unsentCommit: Zxid | null = null;
 
   constructor(master: LearnerMaster) {
     this.#master = master;
@@ -182,6 +186,21 @@ export class LearnerHandler {
   /** Whether the learner votes without data. */
   get isWitness(): boolean {
     return this.#capabilities.isWitness;
+  }
+
+  /** Whether the learner is a follower with data that knows COMMITTED and DURABLE. */
+  get takesWatermarks(): boolean {
+    return this.#capabilities.knowsWatermarks && !this.isObserver && !this.isWitness;
+  }
+
+  /** Zxid of the last DURABLE on this connection; −1 if there was none. */
+  get released(): Zxid {
+    return this.#released;
+  }
+
+  /** Whether the learner has connected with outstanding proposals, and has not truncated them. */
+  get keepsProposals(): boolean {
+    return this.#keepsProposals;
   }
 
   get retainsClients(): boolean {
@@ -358,6 +377,12 @@ export class LearnerHandler {
     if (this.#capabilities.knowsProgress) this.send(PROGRESS);
   }
 
+  /** Leaves the learner its outstanding proposals. Its ACK of NEWLEADER acknowledges them. */
+  keepProposals(): void {
+    this.#keepsProposals = true;
+    this.#acks.onProposed(this.#lastZxid);
+  }
+
   /** Ends the history with the encoded NEWLEADER. */
   endHistory(newLeader: Buffer): void {
     this.#master.side.emit('history sent', this, null);
@@ -405,6 +430,7 @@ export class LearnerHandler {
   /** Closes this side. No packet is handled or sent afterwards. */
   close(): void {
     this.#state = 'closed';
+    this.#unsentCommit = null;
     this.queue.clear();
   }
 
@@ -415,6 +441,7 @@ export class LearnerHandler {
 
   /** Adds an item to the queue. */
   push(item: LearnerItem): void {
+    if (this.#unsentCommit !== null) this.sendCommits();
     this.queue.push(item);
     this.traffic.queuedCount++;
     this.#master.wake(this);
@@ -431,6 +458,26 @@ export class LearnerHandler {
   propose(packet: Buffer, zxid: Zxid): void {
     this.#acks.onProposed(zxid);
     this.send(packet);
+  }
+
+  /** Lets a follower commit up to `zxid` as soon as it has that on disk; see FollowerCommits. */
+  release(zxid: Zxid): void {
+    this.#released = zxid;
+    this.send(encodePacket(PacketType.DURABLE, zxid, null));
+  }
+
+  /** Records a commit for a follower that takes watermarks; `sendCommits` must follow. */
+  commitUpTo(zxid: Zxid): void {
+    this.#unsentCommit = zxid;
+  }
+
+  /** Sends one packet for the recorded commits, unless the follower has made them itself. */
+  sendCommits(): void {
+    const zxid = this.#unsentCommit;
+    if (zxid === null) return;
+    this.#unsentCommit = null;
+    if (this.hasAcknowledged(zxid) && compareInt64(zxid, this.#released) <= 0) return;
+    this.send(encodePacket(PacketType.COMMITTED, zxid, null));
   }
 
   /**
@@ -521,7 +568,8 @@ export class LearnerHandler {
     }
     this.#state = 'synchronized';
     this.#acks.steps = 0;
-    this.#master.onNewLeaderAck(this);
+    if (this.#keepsProposals) this.#onAck(this.#lastZxid);
+    if (this.isSynchronized) this.#master.onNewLeaderAck(this);
   }
 
   #onActive(packet: QuorumPacket): void {

@@ -470,6 +470,7 @@ export class Learner {
       knowsProfiles: true,
       knowsProgress: true,
       knowsSecrets: true,
+      knowsWatermarks: true,
       retainsClients: this.#options.retainsClients === true,
       ...(this.#options.keeper ?? NO_KEEPER),
       isWitness: this.#isWitness,
@@ -587,6 +588,8 @@ export class Learner {
     switch (packet.type) {
       case PacketType.PROPOSAL:
       case PacketType.COMMIT:
+      case PacketType.COMMITTED:
+      case PacketType.DURABLE:
       case PacketType.COMMITANDACTIVATE:
       case PacketType.INFORM:
       case PacketType.INFORMANDACTIVATE:

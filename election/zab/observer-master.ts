@@ -106,6 +106,7 @@ export class ObserverMaster implements LearnerMaster {
       isChanging: false,
       // Observers receive only committed transactions.
       outstanding: () => [],
+      keepsProposals: () => false,
       forgetAcks: () => {},
       refuse: (observer, why) => this.refuse(observer, why),
     };

@@ -3,7 +3,7 @@ import type { Zxid } from '../../protocol/zxid.ts';
 
 type PendingSync<W> = {
   readonly waiter: W;
-  /** Zxid that must be committed before the reply. Null if there were no outstanding proposals. */
+  /** Zxid that must be committed before the reply; null if the leader has committed enough. */
   readonly zxid: Zxid | null;
   /** Zxid of the last proposal at the time of the sync. */
   readonly proposed: Zxid;
@@ -42,6 +42,11 @@ export class PendingSyncs<W> {
 
   get count(): number {
     return this.#pending.length;
+  }
+
+  /** Returns the last proposal before the oldest pending sync of `waiter`; null if it has none. */
+  proposedBefore(waiter: W): Zxid | null {
+    return this.#pending.find((it) => it.waiter === waiter)?.proposed ?? null;
   }
 
   /** @param sync see PendingSync */

@@ -13,6 +13,8 @@ export interface QuorumLink {
   readonly isFull: boolean;
   /** Sends bytes, which must not be changed afterwards. Has no effect on a closed connection. */
   send(bytes: Buffer): void;
+  /** As in Link. */
+  flush?(): void;
   /**
    * Stops and resumes the delivery of received bytes. Some may still be delivered after `pause`.
    */
@@ -115,6 +117,10 @@ class LinkStream implements QuorumLink {
 
   send(bytes: Buffer): void {
     if (!this.#isClosed) this.#link.write(bytes);
+  }
+
+  flush(): void {
+    if (!this.#isClosed) this.#link.flush?.();
   }
 
   pause(): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
-import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import { compareInt64, INT64_MINUS_ONE, minInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { decodeActivation } from '../../protocol/quorum-bodies.ts';
 import { epochOf, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
@@ -26,6 +26,9 @@ export class ReceivedHistory {
   #lastDurable: Zxid;
   /** Zxid of the SNAP that the history started with; −1 if there was none. */
   #snapshotZxid: Zxid = INT64_MINUS_ONE;
+  /** Zxid of the leader's last DURABLE, until all up to it is committed; else null. */
+  #released: Zxid | null = null;
+  #isAcknowledging = false;
   #isApplying = false;
 
   constructor(
@@ -72,11 +75,13 @@ export class ReceivedHistory {
   onDurable(zxid: Zxid): void {
     if (compareInt64(zxid, this.#lastDurable) > 0) this.#lastDurable = zxid;
     this.#role.onDurable(zxid);
+    this.#commitReleased();
   }
 
   /** Starts to acknowledge transactions, because NEWLEADER is acknowledged. */
   acknowledge(): void {
     assert(this.isDurable, 'NEWLEADER may be acknowledged only when its history is on disk');
+    this.#isAcknowledging = true;
     this.#role.acknowledge();
   }
 
@@ -102,6 +107,15 @@ export class ReceivedHistory {
       case PacketType.COMMIT:
         this.#onCommit(packet, null);
         break;
+      case PacketType.COMMITTED:
+        if (this.#followerFor(packet).commitUpTo(packet.zxid))
+          this.#onCommitted(packet, null, null);
+        break;
+      case PacketType.DURABLE:
+        this.#followerFor(packet);
+        this.#released = packet.zxid;
+        this.#commitReleased();
+        break;
       case PacketType.COMMITANDACTIVATE: {
         const { designatedLeader } = decodeActivation(asBuffer(packet.data));
         this.#onCommit(packet, designatedLeader);
@@ -121,6 +135,29 @@ export class ReceivedHistory {
         // These are PINGs before this server serves clients, and unknown packets of later versions.
         break;
     }
+  }
+
+  /** @throws QuorumPacketError if this server cannot take the watermark in `packet` */
+  #followerFor(packet: QuorumPacket): Follower {
+    const role = this.#role;
+    if (!(role instanceof Follower) || !this.#isAcknowledging) {
+      throw invalidPacket('the leader', packet, 'only synchronized followers receive it');
+    }
+    if (compareInt64(packet.zxid, this.#lastZxid) <= 0) return role;
+    const problem = `the history ends with ${zxidToString(this.#lastZxid)}`;
+    throw invalidPacket('the leader', packet, problem);
+  }
+
+  /** Commits what is on the disks of both the leader and this follower, which are a quorum. */
+  #commitReleased(): void {
+    const [role, released] = [this.#role, this.#released];
+    if (released === null || !this.#isApplying || !(role instanceof Follower)) return;
+    const zxid = minInt64(released, this.#lastDurable);
+    if (zxid === released) this.#released = null;
+    if (!role.commitUpTo(zxid)) return;
+    // A client that has its reply may read through the leader at once, which needs the ACK for it.
+    this.#effects.flush();
+    this.#effects.commit(role.committed, null);
   }
 
   #onProposal(packet: QuorumPacket): void {

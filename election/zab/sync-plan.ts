@@ -23,6 +23,8 @@ export type SyncFacts = {
   readonly lastCommittedZxid: Zxid;
   /** The same, or the start of the leader's epoch if that is later. */
   readonly lastProcessedZxid: Zxid;
+  /** Whether the learner keeps its last transactions, which are outstanding proposals. */
+  readonly keepsProposals?: boolean;
   /** Start of the leader's epoch, which may not be established yet. */
   readonly epochStart: Zxid;
   /** The last zxid before each epoch of the leader's history, as far as it is known. */
@@ -60,8 +62,7 @@ export const LOOK_INTO_THE_LOG = 'look into the log';
  * Decides how to synchronize a learner:
  *
  * 1. If it has the same history, send an empty DIFF.
- * 2. If it has later transactions, which were never committed, truncate it to the last committed
- *    one.
+ * 2. If it has later transactions, truncate it to the last committed one, unless it keeps them.
  * 3. If its last transaction is in the window or in the log on disk, send a DIFF. If its last zxid
  *    is between two transactions there, truncate it to the earlier one, and send those that follow.
  * 4. Otherwise, send a snapshot.
@@ -80,6 +81,7 @@ export function planSync(facts: SyncFacts): SyncPlan | typeof LOOK_INTO_THE_LOG 
   if (compareInt64(learnerZxid, lastCommittedZxid) > 0) {
     // The learner has accepted this epoch or a later one, but received no transaction of it.
     if (isEpochStart(learnerZxid)) return diff(lastCommittedZxid, null);
+    if (facts.keepsProposals === true) return diff(lastCommittedZxid, null);
     return truncateTo(lastCommittedZxid, facts, { replays: false, fromLog: false });
   }
   if (window.minZxid !== null && compareInt64(learnerZxid, window.minZxid) >= 0) {

@@ -7,6 +7,7 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
+import { FENCE } from './session-fence.ts';
 
 /** A reply whose body takes several turns to write. */
 export interface StreamedReply {
@@ -271,6 +272,14 @@ export class Request {
   /** Size of the whole request in bytes, including its header. */
   get bytes(): number {
     return HEADER_BYTES + this.end - this.start;
+  }
+
+  /**
+   * As in LeaderProposal. A server on which a client resumes its session relies on the order of the
+   * leader's answer and commits: the session's creation comes before, and its fence after.
+   */
+  get isBarrier(): boolean {
+    return this.type === OpCode.createSession || this.type === FENCE.type;
   }
 }
 

@@ -8,9 +8,10 @@ import { TurnQueue } from '../../../lib/turn-queue.ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../../protocol/generated/txn.ts';
-import { equalInt64 } from '../../../protocol/int64.ts';
+import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { LEASE_QUESTION } from '../../../protocol/quorum-bodies.ts';
+import { epochOf } from '../../../protocol/zxid.ts';
 import { ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
@@ -150,6 +151,22 @@ export class LeaderSessions implements Sessions {
   }
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
+    const { database, confirmedMs, clock } = this.#parts;
+    const [seen, own] = [request.lastZxidSeen, database.lastProcessedZxid];
+    if (confirmedMs === null || epochOf(seen) !== epochOf(own) || compareInt64(seen, own) <= 0) {
+      this.#connect(connection, request);
+      return;
+    }
+    // The client comes from a follower that has committed before this leader. The sync completes
+    // within a commit, where no request may be proposed.
+    this.#pipeline.afterSync(() =>
+      clock.afterTurn(() => {
+        if (!this.#stopped && connection.isConnecting) this.#connect(connection, request);
+      }),
+    );
+  }
+
+  #connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
       role: 'leader',
       creations: this.#creations,

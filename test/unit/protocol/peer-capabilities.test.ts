@@ -35,6 +35,7 @@ test('each capability of a learner has its released bits in ACKEPOCH', () => {
     [{ knowsProgress: true }, 0x100],
     [{ retainsClients: true }, 0x800],
     [{ knowsSecrets: true }, 0x1000],
+    [{ knowsWatermarks: true }, 0x2000],
     ...OF_KEEPER,
   ] as const) {
     const data = Buffer.concat([encodeInt(7), encodeInt(bits)]);

@@ -68,6 +68,7 @@ test('other bodies are decoded as they were encoded', () => {
       storesHistory: (capabilities & 16) !== 0,
       knowsProfiles: (capabilities & 32) !== 0,
       knowsSecrets: capabilities % 3 === 0,
+      knowsWatermarks: capabilities % 4 === 0,
       knowsProgress: (capabilities & 64) !== 0,
       retainsClients: (capabilities & 128) !== 0,
       keeper: (['none', 'withheld', 'announced'] as const)[capabilities % 3]!,

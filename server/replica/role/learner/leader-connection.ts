@@ -88,6 +88,11 @@ export class LeaderConnection {
     this.#link.send(packets);
   }
 
+  /** As in Link. */
+  flush(): void {
+    this.#link?.flush?.();
+  }
+
   /** Sets the receiver of the snapshot that the leader has announced. */
   receive(snapshot: SnapshotReceiver): void {
     assert(this.#stream !== null, 'a snapshot is announced in a stream');

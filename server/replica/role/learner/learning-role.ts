@@ -167,6 +167,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       server.fatal(error, 'cannot store the history of the leader');
     return {
       send: (packets) => this.#connection.send(packets),
+      flush: () => this.#connection.flush(),
       writeAcceptedEpoch: (epoch, ids) =>
         epochs.accept(epoch, ids, () =>
           this.#connection.complete(() => this.#learner.onAcceptedEpochWritten()),

@@ -88,6 +88,7 @@ export class WitnessRole implements Role {
     const { epochs, host } = this.#parts;
     return {
       send: (packets) => this.#connection.send(packets),
+      flush: () => this.#connection.flush(),
       writeAcceptedEpoch: (epoch, ids) =>
         epochs.accept(epoch, ids, () =>
           this.#connection.complete(() => this.learner.onAcceptedEpochWritten()),

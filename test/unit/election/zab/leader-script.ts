@@ -21,6 +21,8 @@ import { packetTexts, zxid, zxidText } from './packet-text.ts';
 
 export type LeaderScriptOptions = Partial<LeaderOptions> & {
   readonly voters?: number;
+  /** Whether the Okapi learners know COMMITTED and DURABLE, which those of 0.5.0 do not. */
+  readonly hasWatermarks?: boolean;
   /** Txns in the window, as `2:1 2:2`. The last one is the leader's last zxid. */
   readonly history?: string;
 };
@@ -42,11 +44,13 @@ export class LeaderScript {
   /** Ids of the epochs that the leader has stored. */
   storedIds: EpochIds = new Map();
   readonly #learners = new Map<number, LearnerHandler>();
+  readonly #hasWatermarks: boolean;
   #lines: string[] = [];
   #nowMs = 1000;
 
   constructor(options: LeaderScriptOptions = {}) {
-    const { voters = 3, history = '' } = options;
+    const { voters = 3, history = '', hasWatermarks = false } = options;
+    this.#hasWatermarks = hasWatermarks;
     for (const text of history.split(' ').filter((part) => part !== '')) {
       this.window.add({ zxid: zxid(text), packet: proposal(text).packet });
     }
@@ -208,6 +212,7 @@ export class LeaderScript {
       knowsProfiles: isOkapi,
       knowsProgress: false,
       knowsSecrets: false,
+      knowsWatermarks: isOkapi && this.#hasWatermarks,
       retainsClients: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,

@@ -37,6 +37,7 @@ export class LearnerScript {
       },
       {
         send: (packets) => this.#lines.push(...packetTexts(packets)),
+        flush: () => this.#note('flush'),
         writeAcceptedEpoch: (epoch, ids) =>
           this.#note(`write acceptedEpoch ${epoch}${idsText(ids)}`),
         writeCurrentEpoch: (epoch, ids) => this.#note(`write currentEpoch ${epoch}${idsText(ids)}`),

@@ -170,6 +170,7 @@ function epochAck(currentEpoch: number): Buffer {
     knowsProfiles: true,
     knowsProgress: false,
     knowsSecrets: false,
+    knowsWatermarks: false,
     retainsClients: false,
     keeper: 'none',
     largeMultis: 'none',

@@ -126,12 +126,11 @@ export class ConnectedLearners {
         learner.send(commit);
       }
     }
+    this.#disconnectSlow(zxid);
   }
 
-  /** Ends a series of commits, of which `zxid` is the last. */
-  endCommits(zxid: Zxid): void {
+  endCommits(): void {
     for (const learner of this.#all) learner.sendCommits();
-    this.#disconnectSlow(zxid);
   }
 
   /** Keeps the learners connected that wait while another one is being synchronized. */

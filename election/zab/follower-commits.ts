@@ -1,6 +1,7 @@
 import { Fifo } from '../../lib/fifo.ts';
 import { compareInt64, INT64_MINUS_ONE, minInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import type { ServerId } from '../membership/server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import type { LearnerHandler } from './learner-handler.ts';
 
@@ -21,6 +22,8 @@ export class FollowerCommits {
   /** The zxid before each outstanding proposal that only the leader commits, oldest first. */
   readonly #beforeBarriers = new Fifo<Zxid>();
   #released: Zxid = INT64_MINUS_ONE;
+  /** The last zxid that each server was released, on any of its connections. */
+  readonly #releasedTo = new Map<ServerId | null, Zxid>();
 
   constructor(parts: FollowerCommitsParts) {
     this.#parts = parts;
@@ -29,6 +32,13 @@ export class FollowerCommits {
   /** Highest zxid that a follower may have committed by itself, also one that has left since. */
   get released(): Zxid {
     return this.#released;
+  }
+
+  /** Returns how far a learner that has just connected may have applied released transactions. */
+  shownBy({ sid, isObserver, lastZxid }: LearnerHandler): Zxid {
+    // An observer can come from any follower.
+    const released = isObserver ? this.#released : this.#releasedTo.get(sid);
+    return minInt64(lastZxid, released ?? INT64_MINUS_ONE);
   }
 
   /** Records that the leader's log is on disk up to `zxid`. */
@@ -56,6 +66,7 @@ export class FollowerCommits {
         continue;
       if (!learners.isQuorum((it) => it === follower)) continue;
       follower.release(zxid);
+      this.#releasedTo.set(follower.sid, zxid);
       if (compareInt64(zxid, this.#released) > 0) this.#released = zxid;
     }
   }

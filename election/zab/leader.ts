@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { Fifo } from '../../lib/fifo.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
-import { compareInt64, INT64_ZERO, incrementInt64, minInt64 } from '../../protocol/int64.ts';
+import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, isShort } from '../../protocol/quorum-packet.ts';
@@ -96,7 +96,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       isReady: (proposal) => this.#effects.isReady(proposal),
       commit: (proposal) => this.#commit(proposal),
       committedAll: () => {
-        this.#learners.endCommits(this.#lastCommitted);
+        this.#learners.endCommits();
         this.#release();
       },
     });
@@ -537,8 +537,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       if (learner.state === 'accepted') this.#start.onEpochAck(learner, currentEpoch);
     };
     // TRUNC and SNAP end a history at this leader's last commit, which a follower can have passed.
-    const shown = minInt64(learner.lastZxid, this.#followerCommits.released);
-    const isAhead = !learner.isWitness && compareInt64(shown, this.#lastProcessed) > 0;
+    const isAhead = compareInt64(this.#followerCommits.shownBy(learner), this.#lastProcessed) > 0;
     if (isAhead && !this.#keepsProposals(learner)) this.#whenCommitted(synchronize);
     else synchronize();
   }

@@ -7,7 +7,7 @@ import { PacketType } from '../../protocol/packet-type.ts';
 import type { LeaderCapabilities } from '../../protocol/peer-capabilities.ts';
 import { informOfChange, type LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
-import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
+import { epochOf, firstZxidOf, mayFollow, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { Lineage } from '../membership/lineage.ts';
 import { toServerId } from '../membership/server-id.ts';
@@ -160,7 +160,7 @@ export class ObserverMaster implements LearnerMaster {
   // -- events from the leader ---------------------------------------------------------------------
 
   /**
-   * Sends the new transactions of the window to the observers.
+   * Sends the new transactions of the window to the observers. The window must still have them.
    *
    * @param designatedLeader as in `LearnerEffects.commit`
    */
@@ -168,6 +168,7 @@ export class ObserverMaster implements LearnerMaster {
     const window = this.#window;
     for (let i = window.indexFrom(incrementInt64(this.#lastCommitted)); i < window.count; i++) {
       const { zxid, packet } = window.at(i);
+      if (!mayFollow(this.#lastCommitted, zxid)) assert.fail('observers must get every transaction');
       this.#lastTxn = zxid;
       this.#lastCommitted = zxid;
       const changes = designatedLeader !== null && i === window.count - 1;

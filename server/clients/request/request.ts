@@ -6,6 +6,7 @@ import { INT64_ZERO, int64Key, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
+import { TurnBudget } from '../../turn-budgets.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import { FENCE } from './session-fence.ts';
 
@@ -276,10 +277,17 @@ export class Request {
 
   /**
    * As in LeaderProposal. A server on which a client resumes its session relies on the order of the
-   * leader's answer and commits: the session's creation comes before, and its fence after.
+   * leader's answer and commits: the session's creation comes before, and its fence after. The
+   * leader's commits also space out large multis.
    */
   get isBarrier(): boolean {
-    return this.type === OpCode.createSession || this.type === FENCE.type;
+    return this.type === OpCode.createSession || this.type === FENCE.type || this.isLargeMulti;
+  }
+
+  /** Whether its transaction takes so long to apply that no other commit follows in that turn. */
+  get isLargeMulti(): boolean {
+    const { txn } = this;
+    return txn?.type === OpCode.multi && txn.ops.length > TurnBudget.APPLIED_OPS;
   }
 }
 

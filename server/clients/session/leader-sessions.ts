@@ -46,6 +46,9 @@ export type LeaderSessionsParts = HandshakeParts & {
   readonly local: LocalSessions | null;
 };
 
+/** Limit of `#aheadCount`. The handshakes stay in memory while commits are stuck. */
+const MAX_HANDSHAKES_AHEAD = 1000;
+
 /** A learner's REVALIDATE; `session` is undefined if there was none with its id. */
 type Question = {
   readonly session: Session | undefined;
@@ -72,6 +75,8 @@ export class LeaderSessions implements Sessions {
    * only with its oldest question, and after one swap passes no answer on any more.
    */
   readonly #apacheQuestions = new Map<SessionOwner, Fifo<Question>>();
+  /** Number of handshakes that wait for this leader to reach the zxid of their clients. */
+  #aheadCount = 0;
   #stopped = false;
 
   constructor(parts: LeaderSessionsParts) {
@@ -153,14 +158,17 @@ export class LeaderSessions implements Sessions {
   connect(connection: SessionConnection, request: ConnectRequest): void {
     const { database, confirmedMs, clock } = this.#parts;
     const [seen, own] = [request.lastZxidSeen, database.lastProcessedZxid];
-    if (confirmedMs === null || epochOf(seen) !== epochOf(own) || compareInt64(seen, own) <= 0) {
+    const isAhead = epochOf(seen) === epochOf(own) && compareInt64(seen, own) > 0;
+    if (!isAhead || confirmedMs === null || this.#aheadCount >= MAX_HANDSHAKES_AHEAD) {
       this.#connect(connection, request);
       return;
     }
     // The client comes from a follower that has committed before this leader. The sync completes
     // within a commit, where no request may be proposed.
+    this.#aheadCount += 1;
     this.#pipeline.afterSync(() =>
       clock.afterTurn(() => {
+        this.#aheadCount -= 1;
         if (!this.#stopped && connection.isConnecting) this.#connect(connection, request);
       }),
     );

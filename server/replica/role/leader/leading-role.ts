@@ -408,8 +408,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         if (ms !== undefined) metrics.quorum_ack_latency.add(ms);
         this.#expectPauseFor(request);
         this.#running.apply(request);
-        const { txn } = request;
-        if (txn?.type === OpCode.multi && txn.ops.length > TurnBudget.APPLIED_OPS) this.#yield();
+        if (request.isLargeMulti) this.#yield();
       },
       committed: (request) => {
         this.#pace.onCommitted(request.packet.length);

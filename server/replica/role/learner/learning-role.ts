@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import type { Int64 } from 'jute-ts';
 import { type ServerId, serverIdFromInt64 } from '../../../../election/membership/server-id.ts';
 import { fitnessOf } from '../../../../election/zab/hand-over.ts';
 import type { SnapshotReceiver } from '../../../../election/zab/leader-stream.ts';
@@ -51,6 +52,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #service: LearnerService | null = null;
   /** Null if this server serves no observers. */
   #observers: ObserverMasterPort | null = null;
+  /** As in `LearnerEffects.commit`, for the running commit. */
+  #designatedLeader: Int64 | null = null;
   #isOver = false;
   #hasWarnedOfLimits = false;
   readonly #times = new TxnTimes();
@@ -225,8 +228,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
       commit: (zxid, designatedLeader) => {
         if (!this.#learner.isServing && !this.#isOver)
           assert.fail('nothing may be applied before UPTODATE');
+        this.#designatedLeader = designatedLeader;
         replica.live.commit(zxid, this);
-        this.#observers?.onCommitted(designatedLeader);
       },
       activate: (designatedLeader) => this.#endFor(this.#members.onActivated(designatedLeader)),
       configure: (text) => this.#members.onNewLeader(text),
@@ -276,6 +279,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
     metrics.learner_commit_received_count.add(1);
     metrics.commit_propagation_latency.add(Math.max(0, tookMs));
     this.#service.committed(txn, result);
+    // The observers get it from the window, which can be shorter than what one packet commits.
+    this.#observers?.onCommitted(this.#designatedLeader);
     if (txn.type === OpCode.closeSession) this.#observers?.onSessionClosed(txn.header.clientId);
   }
 

@@ -1,12 +1,13 @@
 /**
  * A member of three with only Okapi's I/O: it forwards, proposes, logs, acknowledges, commits and
  * replies. It has no tree, sessions, checksums, limits or recovery. As in Okapi, the log is written
- * with O_DSYNC on libuv's pool, in batches, so that a slow disk cannot block the main thread.
+ * with O_DSYNC on libuv's pool, in batches, so that a slow disk cannot block the main thread. A
+ * follower commits what it and the leader have on disk, without waiting for a COMMIT.
  *
  *   node minimal-member.js ID CLIENT_PORT QUORUM_PORT LOG_FILE     # member 0 leads
  *
- *   packet = int32 length, type, zxid, member, client, and the client's request unless it is an ACK
- *            or a COMMIT
+ *   packet = int32 length, type, zxid, member, client, and the client's request in a REQUEST
+ *            or a PROPOSAL
  */
 import assert from 'node:assert';
 import { constants, openSync, write, writeFileSync } from 'node:fs';
@@ -14,7 +15,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { readInto } from '../../../server/io/tuning/read-buffer.ts';
 
-const [REQUEST, PROPOSAL, ACK, COMMIT] = [1, 2, 3, 4];
+const [REQUEST, PROPOSAL, ACK, COMMIT, DURABLE] = [1, 2, 3, 4, 5];
 const HEADER_BYTES = 20;
 /** The log wraps around in a file of zeros, so that no write allocates a block. */
 const LOG_BYTES = 16 << 20;
@@ -39,10 +40,12 @@ const peers: Socket[] = [];
 const output = new Map<Socket, Buffer[]>();
 /** Proposals of this member's clients that are not committed. */
 const waiting: Buffer[] = [];
-/** On the leader: the highest zxid on the disk of each member. */
-const acked = [0, 0, 0];
+/** On the leader: the highest zxid on the disk of each of `peers`. */
+const acked: [number, number] = [0, 0];
 let unlogged: Buffer[] = [];
 let [lastZxid, committedZxid, logPosition, clientCount] = [0, 0, 0, 0];
+/** The highest zxid on this member's disk, and that of the leader's last DURABLE. */
+let [durableZxid, releasedZxid] = [0, 0];
 let isLogging = false;
 
 function onClient(socket: Socket): void {
@@ -80,25 +83,46 @@ function onProposal(packet: Buffer): void {
   if (packet.readInt32BE(12) === id) waiting.push(packet);
 }
 
-function onPacket(packet: Buffer): void {
+function onPacket(packet: Buffer, peer: number): void {
   const [type, zxid] = [packet.readInt32BE(4), packet.readInt32BE(8)];
   if (type === REQUEST) onRequest(Buffer.from(packet));
   else if (type === PROPOSAL) onProposal(Buffer.from(packet));
-  else if (type === ACK) onAck(packet.readInt32BE(12), zxid);
-  else onCommit(zxid);
+  else if (type === ACK) {
+    acked[peer] = zxid;
+    commitMajority();
+  } else if (type === DURABLE) {
+    releasedZxid = zxid;
+    onCommit(Math.min(releasedZxid, durableZxid));
+  } else onCommit(zxid);
 }
 
-function onAck(member: number, zxid: number): void {
-  acked[member] = zxid;
-  const [a, b, c] = acked as [number, number, number];
-  const ofMajority = a + b + c - Math.min(a, b, c) - Math.max(a, b, c);
-  if (ofMajority === committedZxid) return;
-  const commit = packetOf(COMMIT, ofMajority, 0);
-  for (const peer of peers) send(peer, commit);
-  onCommit(ofMajority);
+function onDurable(zxid: number): void {
+  durableZxid = zxid;
+  if (id !== 0) {
+    send(peers[0]!, packetOf(ACK, zxid, 0));
+    onCommit(Math.min(releasedZxid, durableZxid));
+    return;
+  }
+  commitMajority();
+  if (zxid <= committedZxid) return;
+  releasedZxid = zxid;
+  const durable = packetOf(DURABLE, zxid, 0);
+  for (const peer of peers) send(peer, durable);
+}
+
+function commitMajority(): void {
+  const [a, b] = acked;
+  const zxid = Math.max(Math.min(a, b), Math.min(durableZxid, Math.max(a, b)));
+  if (zxid === committedZxid) return;
+  for (const [i, peer] of peers.entries()) {
+    // Otherwise that follower commits by itself.
+    if (Math.min(acked[i]!, releasedZxid) < zxid) send(peer, packetOf(COMMIT, zxid, 0));
+  }
+  onCommit(zxid);
 }
 
 function onCommit(zxid: number): void {
+  if (zxid <= committedZxid) return;
   committedZxid = zxid;
   while (waiting.length > 0 && waiting[0]!.readInt32BE(8) <= zxid) {
     const packet = waiting.shift()!;
@@ -118,8 +142,7 @@ function startLogWrite(): void {
     assert(error === null && written === bytes.length, 'the log must be writable');
     logPosition += written;
     isLogging = false;
-    if (id === 0) onAck(id, zxid);
-    else send(peers[0]!, packetOf(ACK, zxid, 0));
+    onDurable(zxid);
     afterTurn();
   });
 }
@@ -133,6 +156,12 @@ function afterTurn(): void {
 
 function flush(): void {
   isFlushDue = false;
+  // A follower's ACK precedes its replies.
+  const toLeader = id === 0 ? undefined : output.get(peers[0]!);
+  if (toLeader !== undefined) {
+    peers[0]!.write(joined(toLeader));
+    output.delete(peers[0]!);
+  }
   for (const [socket, frames] of output) socket.write(joined(frames));
   output.clear();
   if (!isLogging && unlogged.length > 0) startLogWrite();
@@ -186,7 +215,8 @@ function joined(parts: readonly Buffer[]): Buffer {
 
 /** Tells the parent when this member has all its links, and accepts clients. */
 function onPeer(socket: Socket): void {
-  onFrames(socket, onPacket);
+  const peer = peers.length;
+  onFrames(socket, (packet) => onPacket(packet, peer));
   if (peers.push(socket) < (id === 0 ? 2 : 1)) return;
   createServer(onClient).listen(clientPort, '127.0.0.1', () => process.send?.('serves'));
 }

@@ -1,10 +1,11 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import path from 'node:path';
 import { median } from '../../../cli/bench/figures.ts';
 import { freePort } from '../../support/free-port.ts';
 import { redirectLinks } from '../../support/loopback-links.ts';
+import { skipUnless } from '../../support/program.ts';
 import { inRepository } from '../../support/repository.ts';
 
 const MARK = 1;
@@ -12,20 +13,35 @@ const PROBE_COUNT = 500;
 /** For the loopback interface, and the wake-ups of the relay and the probe. */
 const MAX_OVERHEAD_MS = 1;
 
+export type Delay = {
+  readonly roundTripMs: number;
+  /** Receives the compiled relay. */
+  readonly directory: string;
+};
+
+/** Returns the `skip` option of a test that needs {@link startRelay}. */
+export function skipWithoutRelay(): string | false {
+  const script = 'PATH=$PATH:/usr/sbin:/sbin; command -v nft && command -v gcc';
+  return skipUnless(spawnSync('sh', ['-c', script]).status === 0, 'needs `nft` and `gcc`');
+}
+
 /**
  * Adds `roundTripMs` to new connections to `ports`, half in each direction, until the process ends.
- * Only in a namespace of `enterOwnNetwork`.
- *
- * @param directory receives the compiled relay
- * @returns the round trip that was then measured, in ms
+ * Only in a namespace of `enterLoopbackOnly`.
  */
-export async function delayLinks(
+export async function startRelay(
   ports: readonly number[],
-  { roundTripMs, directory }: { readonly roundTripMs: number; readonly directory: string },
-): Promise<number> {
+  { roundTripMs, directory }: Delay,
+): Promise<void> {
   const program = path.join(directory, 'delay-relay');
-  execFileSync('gcc', ['-O2', '-o', program, inRepository('test/bench/throughput/delay-relay.c')]);
-  const [relayPort, probePort] = [await freePort(), await freePort()];
+  execFileSync('gcc', [
+    '-std=c23',
+    '-O2',
+    '-o',
+    program,
+    inRepository('test/bench/throughput/delay-relay.c'),
+  ]);
+  const relayPort = await freePort();
   const relay = spawn(program, [relayPort, MARK, Math.round(500 * roundTripMs)].map(String));
   relay.on('exit', (code, signal) => {
     throw new Error(`the relay between the members exited with ${signal ?? code}`);
@@ -34,7 +50,18 @@ export async function delayLinks(
   relay.stdout.destroy();
   relay.stderr.destroy();
   relay.unref();
-  redirectLinks([...ports, probePort], { toPort: relayPort, exceptMark: MARK });
+  redirectLinks(ports, { toPort: relayPort, exceptMark: MARK });
+}
+
+/**
+ * Like {@link startRelay}, for a benchmark: rejects if the machine is too busy to keep the delay.
+ *
+ * @returns the round trip that was then measured, in ms
+ */
+export async function delayLinks(ports: readonly number[], delay: Delay): Promise<number> {
+  const { roundTripMs } = delay;
+  const probePort = await freePort();
+  await startRelay([...ports, probePort], delay);
   const measuredMs = await measureRoundTrip(probePort);
   if (measuredMs < roundTripMs || measuredMs > roundTripMs + MAX_OVERHEAD_MS) {
     throw new Error(`a round trip takes ${measuredMs} ms, not ${roundTripMs}; stop other programs`);

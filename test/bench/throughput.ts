@@ -7,8 +7,14 @@
  *   npm run bench -- throughput --main ../earlier/dist/cli/main.js --config socketThreads=1
  *
  * --dir DIR           where the servers have their data, on a disk; the temporary directory
- * --main FILE         compares with another build of Okapi instead; can be repeated
+ * --main FILE         compares with another build of Okapi, or with `apache`; can be repeated
  * --members 3         ensembles; the clients are spread over the members, at least one on each
+ * --placed LIST       cases whose clients are on certain members, beside or instead of --case:
+ *                     `follower` is one writer on a follower. `flood` is four connections with 1,000
+ *                     writes each on that follower. In `flood-same`, `flood-other` and
+ *                     `flood-leader`, the writer runs beside a flood on its own member, the other
+ *                     follower or the leader. With `-10k`, a flood writes 10 kB. --rate paces the
+ *                     writer
  * --limit             also measures three minimal processes, which answer only the cases of `set`
  * --round-trip-ms N   adds this to each round trip between members; needs root, nft and gcc
  * --config K=V        a line of zoo.cfg for this build of Okapi; can be repeated
@@ -48,6 +54,7 @@ import { record } from './samples.ts';
 import { settle } from './settle.ts';
 import { delayLinks } from './throughput/delayed-links.ts';
 import { startMinimalEnsemble } from './throughput/minimal-ensemble.ts';
+import { selectPlaced } from './throughput/placed-cases.ts';
 import { type Contestant, measureRound, type RoundFigures, shareOf } from './throughput/rounds.ts';
 import { DIGEST_LOGIN, prepareTls } from './throughput/security.ts';
 
@@ -65,10 +72,11 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     members: { type: 'string', default: '1' },
-    main: { type: 'string', multiple: true, default: [] },
+    main: { type: 'string', multiple: true, default: ['apache'] },
     dir: { type: 'string', default: tmpdir() },
     config: { type: 'string', multiple: true, default: [] },
     'other-config': { type: 'string', multiple: true, default: [] },
+    placed: { type: 'string' },
     limit: { type: 'boolean', default: false },
     'round-trip-ms': { type: 'string', default: '0' },
     tls: { type: 'boolean', default: false },
@@ -111,14 +119,13 @@ const args = {
 };
 // Each contestant has its own address.
 const plan = benchPlan(args, 'localhost');
-for (const benchCase of plan.cases) {
+const placed = selectPlaced(values.placed?.split(',') ?? []);
+const cases = [...placed, ...(placed.length > 0 && given.case === null ? [] : plan.cases)];
+for (const benchCase of cases) {
   shareOf(benchCase, 0, Number(values.members));
-  if (values.limit && !benchCase.name.startsWith('set-')) {
+  if (values.limit && !/^(set-|follower)/.test(benchCase.name)) {
     throw new Error(`the limit cannot run ${benchCase.name}; omit one of them`);
   }
-}
-if (roundTripMs > 0 && args['data-bytes'] !== null) {
-  throw new Error('long data could block the relay of --round-trip-ms; omit --data-bytes');
 }
 const serverAccess = await findServerAccess(args['client-configuration']);
 const access = { ...serverAccess, login: await findLogin(args, serverAccess) };
@@ -138,7 +145,7 @@ if (values.limit) {
   contestants.push(await startMinimalEnsemble(path.join(directory, 'limit'), quorumPorts.pop()!));
 }
 if (maxSeconds === 0) say('Without a warm-up, these figures mean nothing.');
-for (const benchCase of plan.cases) await compare(benchCase);
+for (const benchCase of cases) await compare(benchCase);
 await Promise.all(contestants.map((it) => it.stop()));
 
 async function compare(benchCase: BenchCase): Promise<void> {
@@ -206,16 +213,16 @@ function configOf(lines: readonly string[]): Config {
 
 function others(): readonly Entrant[] {
   const config = configOf(values['other-config']);
-  if (values.main.length > 0) {
-    return values.main.map((name) => {
+  return values.main.map((name) => {
+    if (name !== 'apache') {
       const main = path.resolve(name);
       const args = (home: string): string[] => [main, 'server', path.join(home, 'zoo.cfg')];
       return { name, kind: { ...OKAPI, args }, config };
-    });
-  }
-  const kind = isEnsemble ? apache(HEAP_MB, 'quorum.QuorumPeerMain') : apache(HEAP_MB);
-  if ('missing' in kind) throw new Error(`Apache ZooKeeper cannot be started: ${kind.missing}`);
-  return [{ name: kind.name, kind, config }];
+    }
+    const kind = isEnsemble ? apache(HEAP_MB, 'quorum.QuorumPeerMain') : apache(HEAP_MB);
+    if ('missing' in kind) throw new Error(`Apache ZooKeeper cannot be started: ${kind.missing}`);
+    return { name: kind.name, kind, config };
+  });
 }
 
 async function start({ name, kind, config: settings }: Entrant): Promise<Contestant> {
@@ -249,8 +256,8 @@ async function startEnsemble(
 ): Promise<readonly BenchServer[]> {
   const ports = MEMBER_IDS.map(() => quorumPorts.pop()!);
   const ensemble = await BenchEnsemble.start(kind, home, config, [], ports);
-  await ensemble.whenWhole();
-  return ensemble.servers;
+  const { leader, others } = await ensemble.whenWhole();
+  return [leader, ...others].map(({ server }) => server);
 }
 
 async function startStandalone(

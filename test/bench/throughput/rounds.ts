@@ -5,10 +5,14 @@ import { Histogram } from '../../../cli/bench/histogram.ts';
 import { measureCase } from '../../../cli/bench/io/bench-run.ts';
 import type { BenchTarget } from '../../../cli/bench/io/bench-target.ts';
 import type { LoadAddress } from '../../../cli/bench/io/load-connection.ts';
+import type { SourceOptions } from '../../../cli/bench/request-source.ts';
+import { totalCpuMs } from '../settle.ts';
+import { isPlaced, type PlacedCase } from './placed-cases.ts';
 
 /** A standalone server or an ensemble, with the znodes of the run. */
 export type Contestant = {
   readonly name: string;
+  /** The leader is the first. */
   readonly members: readonly { readonly address: LoadAddress; readonly pid: number }[];
   readonly znodes: Pick<BenchTarget, 'dataAcl' | 'root' | 'prepareCase' | 'cleanUpCase'>;
   stop(): Promise<void>;
@@ -30,7 +34,9 @@ export async function measureRound(
   // The end of a window is a sum of fractions.
   while ((rows[0]?.elapsedMs ?? 0) < plan.caseMs - 1) {
     await contestant.znodes.prepareCase(benchCase, plan.znodeCount);
-    const more = await measureMembers(contestant, benchCase, plan);
+    const more = isPlaced(benchCase)
+      ? await measurePlaced(contestant, benchCase, plan)
+      : await measureMembers(contestant, benchCase, plan);
     await contestant.znodes.cleanUpCase();
     if (more.some(({ unansweredCount }) => unansweredCount > 0)) {
       throw new Error(`${contestant.name} has left requests of ${benchCase.name} unanswered`);
@@ -77,14 +83,43 @@ export function combine(samples: readonly Sample[], when: 'at once' | 'in turn')
   };
 }
 
+function sourcesOf({ znodes }: Contestant, { znodeCount, dataBytes }: BenchPlan): SourceOptions {
+  const { root, dataAcl: acl } = znodes;
+  return { root, znodeCount, dataBytes, acl, hasKeeperRequests: false };
+}
+
+/** `plan.rate` is that of the single writer. The first row gets the CPU time of all members. */
+async function measurePlaced(
+  contestant: Contestant,
+  placed: PlacedCase,
+  plan: BenchPlan,
+): Promise<readonly Sample[]> {
+  const { members } = contestant;
+  const pids = members.map(({ pid }) => pid);
+  const [startMs, startCpuMs] = [performance.now(), totalCpuMs(pids)];
+  const rows = await Promise.all(
+    placed.groups.map((group) =>
+      measureCase({ ...placed, groups: [group] }, sourcesOf(contestant, { ...plan, ...group }), {
+        address: members[group.member % members.length]!.address,
+        rate: group.depth === 1 ? plan.rate : null,
+        process: null,
+        windowAt: (nowMs) => windowOf(placed, plan, nowMs),
+        signal: new AbortController().signal,
+      }),
+    ),
+  );
+  const serverCpuShare = (totalCpuMs(pids) - startCpuMs) / (performance.now() - startMs);
+  return rows.flat().map((it, row) => (row === 0 ? { ...it, serverCpuShare } : it));
+}
+
 async function measureMembers(
-  { members, znodes }: Contestant,
+  contestant: Contestant,
   benchCase: BenchCase,
   plan: BenchPlan,
 ): Promise<readonly Sample[]> {
-  const { rate, znodeCount, dataBytes } = plan;
-  const acl = znodes.dataAcl;
-  const sources = { root: znodes.root, znodeCount, dataBytes, acl, hasKeeperRequests: false };
+  const { members } = contestant;
+  const { rate } = plan;
+  const sources = sourcesOf(contestant, plan);
   const parts = await Promise.all(
     members.map(({ address, pid }, i) =>
       measureCase(shareOf(benchCase, i, members.length), sources, {

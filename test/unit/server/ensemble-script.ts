@@ -192,6 +192,11 @@ export class ScriptClient {
     return this.#xid;
   }
 
+  /** Sends requests in one write. */
+  sendTogether(operations: readonly SentOperation[]): void {
+    this.#link.write(Buffer.concat(operations.map((it) => requestFrame(it, ++this.#xid))));
+  }
+
   /** Sends a request and returns its reply. Null if the server closes the connection. */
   async ask(operation: SentOperation): Promise<Reply | null> {
     const xid = this.send(operation);

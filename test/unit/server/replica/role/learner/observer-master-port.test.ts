@@ -156,3 +156,15 @@ test('an observer connects to the leader when there are no followers', async () 
   const script = await EnsembleScript.start({ voterCount: 1, observerCount: 1, settings });
   assert.equal(masterOf(script, 2), 1);
 });
+
+test('observers get every transaction of a commit that is longer than the window', async () => {
+  const script = await EnsembleScript.start({ ...OPTIONS, latencyMs: [1, 1] });
+  const reader = await script.session(4);
+  const writer = await script.session(script.inMode('leader'));
+  await writer.ask(create('/a'));
+  writer.sendTogether(Array.from({ length: 900 }, () => setData('/a', 'x')));
+  await writer.ask(setData('/a', 'last'));
+  assert.equal(await reader.errorOf(onPath(OpCode.sync, '/')), ErrorCode.OK);
+  const seen = await reader.ask(read(OpCode.getData, '/a'));
+  assert.equal(seen?.body.readBuffer()?.toString(), 'last');
+});

@@ -9,6 +9,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['all', 'all', 'all tables of docs/reference/performance.md, which it writes there'],
   ['throughput', 'throughput', 'requests per second, latency and CPU time'],
   ['everyday', 'everyday', 'CPU time, latency and device writes at a fixed, moderate rate'],
+  ['stale', 'stale-reads', 'stale reads through another member, with members in three zones'],
   ['start', 'start', 'time from the start of an empty server to the first read'],
   ['idle', 'idle-sessions', 'memory of an idle session'],
   ['growth', 'growth', 'start, memory, catch-up and pauses, by number of znodes'],

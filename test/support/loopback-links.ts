@@ -31,13 +31,21 @@ export function cutLinks(ports: readonly number[]): () => void {
   return () => run('nft delete table inet cut');
 }
 
-/** Sends new connections to `ports` to a relay instead, except for the relay's own. */
+/** Stands for 127.0.0.1 as seen from another zone, after {@link redirectLinks}. */
+export const FAR_HOST = '127.0.0.2';
+
+/**
+ * Sends new connections to `ports`, and to any port of {@link FAR_HOST}, to a relay instead, except
+ * for the relay's own.
+ */
 export function redirectLinks(
   ports: readonly number[],
   { toPort, exceptMark }: { readonly toPort: number; readonly exceptMark: number },
 ): void {
-  const rule = `meta mark != ${exceptMark} tcp dport { ${ports.join()} } redirect to :${toPort};`;
-  run(`nft table ip relayed { chain out { type nat hook output priority 0; ${rule} }; }`);
+  const rules = [`tcp dport { ${ports.join()} }`, `ip daddr ${FAR_HOST} ip protocol tcp`]
+    .map((match) => `meta mark != ${exceptMark} ${match} redirect to :${toPort};`)
+    .join(' ');
+  run(`nft table ip relayed { chain out { type nat hook output priority 0; ${rules} }; }`);
 }
 
 function run(command: string): void {

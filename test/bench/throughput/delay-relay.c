@@ -4,8 +4,8 @@
  *
  *   delay-relay PORT MARK MICROSECONDS
  *
- * Its own connections carry MARK, so that they are not redirected. It prints a line when it
- * listens, and exits when its standard input ends.
+ * Its own connections go to the original port of 127.0.0.1, and carry MARK, so that they are not
+ * redirected. It prints a line when it listens, and exits when its standard input ends.
  *
  * No call blocks. While a socket is full, the relay does not read from the other end of that
  * connection, so the sender gets backpressure, and all other traffic continues.
@@ -84,8 +84,9 @@ static void relay(int from, int mark) {
   struct sockaddr_in target;
   socklen_t size = sizeof target;
   int to = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), on = 1;
-  if (getsockopt(from, IPPROTO_IP, SO_ORIGINAL_DST, &target, &size) != 0 ||
-      setsockopt(to, SOL_SOCKET, SO_MARK, &mark, sizeof mark) != 0 ||
+  bool is_redirected = getsockopt(from, IPPROTO_IP, SO_ORIGINAL_DST, &target, &size) == 0;
+  target.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  if (!is_redirected || setsockopt(to, SOL_SOCKET, SO_MARK, &mark, sizeof mark) != 0 ||
       (connect(to, (struct sockaddr *)&target, size) != 0 && errno != EINPROGRESS)) {
     close(from);
     close(to);

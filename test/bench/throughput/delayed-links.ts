@@ -26,8 +26,8 @@ export function skipWithoutRelay(): string | false {
 }
 
 /**
- * Adds `roundTripMs` to new connections to `ports`, half in each direction, until the process ends.
- * Only in a namespace of `enterLoopbackOnly`.
+ * Adds `roundTripMs` to new connections to `ports` or to `FAR_HOST`, half in each direction, until
+ * the process ends. Only in a namespace of `enterLoopbackOnly`.
  */
 export async function startRelay(
   ports: readonly number[],

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { skipWithoutRelay, startRelay } from '../../bench/throughput/delayed-links.ts';
 import { enterLoopbackOnly } from '../../compat/apps/loopback-only.ts';
 import { freePort } from '../../support/free-port.ts';
+import { FAR_HOST } from '../../support/loopback-links.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
 
 const skip = skipWithoutRelay() || enterLoopbackOnly();
@@ -22,14 +23,14 @@ test('a full connection loses nothing in the relay, and stops no other', { skip 
   const echo = createServer({ allowHalfOpen: true }, (it) => it.pipe(it)).listen(port, '127.0.0.1');
   t.after(() => echo.close());
   await once(echo, 'listening');
-  const send = (data: Buffer) => connect(port, '127.0.0.1').end(data);
+  const send = (data: Buffer, host = '127.0.0.1') => connect(port, host).end(data);
 
   const long = randomBytes(LONG_BYTES);
   const unread = send(long);
   // Each also takes two descriptors of the relay, which has 1,024.
   for (let count = 0; count < 600; count++) {
     const startMs = performance.now();
-    assert.equal(String(await buffer(send(Buffer.from('short')))), 'short');
+    assert.equal(String(await buffer(send(Buffer.from('short'), FAR_HOST))), 'short');
     assert(performance.now() - startMs >= ROUND_TRIP_MS);
   }
   assert(unread.writableLength > 0, 'the sender must get backpressure');

@@ -8,7 +8,7 @@ import { readServerState } from '../../compat/takeover/server-state.ts';
 import { buildRelease, LAST_RELEASE } from '../../support/earlier-release.ts';
 import { Ensemble } from '../../support/ensemble.ts';
 import { OKAPI_MAIN } from '../../support/okapi-server.ts';
-import { SessionHolder, SteadyWriter } from '../../support/steady-clients.ts';
+import { FLAT_OUT, SessionHolder, SteadyWriter } from '../../support/steady-clients.ts';
 import { SUPER_DIGEST } from '../../support/targets.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { fillServer, toRecord } from '../../support/vectors/fill-server.ts';
@@ -28,6 +28,8 @@ const OPTIONS = {
     'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
   },
 };
+/** Of each member's client in each mix of releases. Several in flight make batches. */
+const LOAD = { concurrency: 16, writeCount: 100 };
 
 test('an ensemble of the last release is upgraded and downgraded, and loses no write or session', (t) =>
   upgradeAndDowngrade(t));
@@ -74,7 +76,27 @@ async function upgradeAndDowngrade(t: TestContext, { crashes = false } = {}): Pr
       await ensemble.start(member.sid);
       assert.equal(await isEarlier(member.sid), main === earlierMain);
       if (crashes) await crashLeader();
+      await writeThroughEachMember();
     }
+  };
+  let mixCount = 0;
+  const writeThroughEachMember = async (): Promise<void> => {
+    const { leader, others } = await ensemble.whenWhole();
+    const members = [leader, ...others];
+    const mix = ++mixCount;
+    const options = { ...FLAT_OUT, concurrency: LOAD.concurrency };
+    const writers = await Promise.all(
+      members.map(({ address, sid }) => SteadyWriter.begin(address, `/mix-${mix}-${sid}`, options)),
+    );
+    for (const { client } of writers) t.after(() => client.close());
+    await Promise.all(writers.map((it) => it.untilWritten(LOAD.writeCount)));
+    await Promise.all(writers.map((it) => it.pause()));
+    for (const it of writers) await Promise.all(writers.map(({ client }) => it.check(client)));
+    await Promise.all(writers.map(({ client }) => client.close()));
+    const releases = await Promise.all(
+      members.map(async ({ sid }) => ((await isEarlier(sid)) ? 'old' : 'new')),
+    );
+    t.diagnostic(`leader and followers under load: ${releases.join(', ')}`);
   };
   const crashLeader = async (): Promise<void> => {
     const leader = await ensemble.leader();

@@ -7,12 +7,13 @@ import { makeFolder } from '../../support/temp-dir.ts';
 import { removeTree, runLine, runUndo } from '../../system/soak/command-line.ts';
 import type { AppProcess } from './app-process.ts';
 import { eventually, type NumberedRecords, type RecordStore } from './numbered-records.ts';
+import { seenFrom } from './zones.ts';
 
 /** What an application needs. docs/history.md tells its operators the same. */
 export type Recovery = {
   /** The znode above all of its own. */
   readonly top: string;
-  /** The processes that have sessions. */
+  /** The processes that have sessions, by replica. */
   readonly servers: readonly AppProcess[];
   /** If the loss of `top` makes running servers delete their files: a subtree to lose. */
   readonly losable?: string;
@@ -114,7 +115,7 @@ async function whileStopped(
 ): Promise<void> {
   await Promise.all(servers.map(({ child }) => child.kill('SIGKILL')));
   await work();
-  await Promise.all(servers.map((server) => server.start(ensemble)));
+  await Promise.all(servers.map((server, replica) => server.start(seenFrom(replica, ensemble))));
 }
 
 /** Asserts that each replica acknowledges new records, and has them and all earlier ones. */

@@ -16,6 +16,7 @@ import {
 import type { AppProcess } from './app-process.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 import { eventually, NumberedRecords, type RecordStore } from './numbered-records.ts';
+import { placeInZones, seenFrom } from './zones.ts';
 
 export type Application = Recovery & {
   /** Creates a table, topic or collection with two replicas, whose state is in the ensemble. */
@@ -27,9 +28,12 @@ export type Application = Recovery & {
   killLeaderOf?(store: RecordStore): Promise<number>;
 };
 
-/** Starts an application. It passes each of its processes through `own`, which ends them. */
+/**
+ * Starts an application, with each replica in its own zone. It passes each of its processes through
+ * `own`, which ends them.
+ */
 export type StartApplication = (
-  connectString: string,
+  connectStringOf: (replica: number) => string,
   own: <T extends AppProcess>(starting: Promise<T>) => Promise<T>,
 ) => Promise<Application>;
 
@@ -46,7 +50,12 @@ const LOG_LINES = 60;
 export async function writeThroughFaults(t: TestContext, start: StartApplication): Promise<void> {
   assertLoopbackOnly();
   const threads = RUN_THREADS === null ? {} : { socketThreads: RUN_THREADS };
-  const busy = await BusyEnsemble.start({ load: LOAD, incidents: [], ...threads });
+  const busy = await BusyEnsemble.start({
+    load: LOAD,
+    incidents: [],
+    prepareLinks: placeInZones,
+    ...threads,
+  });
   assertLoopbackOnly(busy.members.map(({ pid }) => pid));
   const processes: AppProcess[] = [];
   const other = await Ensemble.make(
@@ -55,13 +64,15 @@ export async function writeThroughFaults(t: TestContext, start: StartApplication
   );
   try {
     await busy.run(async (signal) => {
-      const application = await start(busy.connectString, async (starting) => {
+      const connectStringOf = (replica: number): string => seenFrom(replica, busy.connectString);
+      const application = await start(connectStringOf, async (starting) => {
         const started = await starting;
         processes.push(started);
         if (signal.aborted) await started.child.kill('SIGKILL');
         return started;
       });
       const all = await runFaults(busy, application);
+      await placeInZones(other.peerPorts);
       await other.startAll();
       await copyAndSwitch(application, { from: busy.connectString, to: other.connectString }, all);
       await restoreAndGoOn(application, other, all);

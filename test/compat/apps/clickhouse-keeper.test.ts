@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { type OkapiClient, openClient } from '../../../client/index.ts';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { Ensemble } from '../../support/ensemble.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
 import { Chdb, type ChdbOptions, MAPS, skipWithoutChdb } from './chdb.ts';
@@ -9,8 +10,9 @@ import { createKeeperMap } from './keeper-map.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually, NumberedRecords, type RecordStore } from './numbered-records.ts';
 import { OpcodeCounter } from './opcode-counter.ts';
+import { placeInZones } from './zones.ts';
 
-const skip = skipWithoutChdb() || enterLoopbackOnly();
+const skip = skipWithoutChdb() || skipWithoutRelay() || enterLoopbackOnly();
 
 const OKAPI = { kind: 'okapi' } as const;
 const CONFIG = { 'clickhouse.enabled': 'true', 'clickhouse.availabilityZone': 'zone-a' };
@@ -34,6 +36,7 @@ describe('ClickHouse with clickhouse.enabled', { skip }, () => {
 
   before(async () => {
     ensemble = await Ensemble.make({ 1: OKAPI, 2: OKAPI, 3: OKAPI }, { config: CONFIG });
+    await placeInZones(ensemble.peerPorts);
     await ensemble.startAll();
     client = openClient({ servers: ensemble.connectString, sessionTimeoutMs: 120_000 });
     for (const { ports } of ensemble.running) {

@@ -2,14 +2,16 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { type OkapiClient, openClient } from '../../../client/index.ts';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { Ensemble, type EnsembleMember } from '../../support/ensemble.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
 import { CHDB_RELEASES, Chdb, MAPS, skipWithoutChdb } from './chdb.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { serveNumberedFiles } from './numbered-files.ts';
 import { eventually } from './numbered-records.ts';
+import { placeInZones } from './zones.ts';
 
-const skip = skipWithoutChdb() || enterLoopbackOnly();
+const skip = skipWithoutChdb() || skipWithoutRelay() || enterLoopbackOnly();
 
 const OKAPI = { kind: 'okapi' } as const;
 const CONFIG = { 'clickhouse.enabled': 'true' };
@@ -27,6 +29,7 @@ for (const release of CHDB_RELEASES) {
 
     before(async () => {
       ensemble = await Ensemble.make({ 1: OKAPI, 2: OKAPI, 3: OKAPI }, { config: CONFIG });
+      await placeInZones(ensemble.peerPorts);
       await ensemble.startAll();
       leader = await ensemble.leader();
       follower = ensemble.running.find((it) => it !== leader)!;

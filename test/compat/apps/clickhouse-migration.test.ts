@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../../client/index.ts';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { skipWithoutApache } from '../../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type StartOptions } from '../../support/ensemble.ts';
 import { REPLICAS } from './app-accidents.ts';
@@ -11,9 +12,14 @@ import { createKeeperMap } from './keeper-map.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually, NumberedRecords } from './numbered-records.ts';
 import { OpcodeCounter } from './opcode-counter.ts';
+import { placeInZones, seenFrom } from './zones.ts';
 
 const skip =
-  skipWithoutChdb() || skipWithoutClickHouse() || skipWithoutApache() || enterLoopbackOnly();
+  skipWithoutChdb() ||
+  skipWithoutClickHouse() ||
+  skipWithoutApache() ||
+  skipWithoutRelay() ||
+  enterLoopbackOnly();
 
 const APACHE = { kind: 'apache', config: {} } as const;
 const OKAPI = { kind: 'okapi', config: { 'clickhouse.enabled': 'true' } } as const;
@@ -24,6 +30,7 @@ const NEEDS_FLAGS = /\b(22|50\d)\b/;
 test('ClickHouse keeps its rows while Apache ZooKeeper becomes Okapi', { skip }, async (t) => {
   const ensemble = await Ensemble.make({ 1: APACHE, 2: APACHE, 3: APACHE });
   t.after(() => ensemble.remove());
+  await placeInZones(ensemble.peerPorts);
   await ensemble.startAll();
   const { connectString } = ensemble;
   const counter = new OpcodeCounter();
@@ -31,8 +38,8 @@ test('ClickHouse keeps its rows while Apache ZooKeeper becomes Okapi', { skip },
   const chdb = new Chdb({ connectString: await counter.before(connectString) });
   t.after(() => chdb.stop());
   const old = await Promise.all(
-    ['a', 'b'].map(async (replica) => {
-      const server = await startClickHouse({ connectString, replica });
+    ['a', 'b'].map(async (replica, i) => {
+      const server = await startClickHouse({ connectString: seenFrom(i, connectString), replica });
       t.after(() => server.child.kill('SIGKILL'));
       return server;
     }),

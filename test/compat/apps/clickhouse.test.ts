@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { numbersIn } from './app-process.ts';
 import { writeThroughFaults } from './app-scenario.ts';
 import {
@@ -11,12 +12,14 @@ import {
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually } from './numbered-records.ts';
 
-const skip = skipWithoutClickHouse() || enterLoopbackOnly();
+const skip = skipWithoutClickHouse() || skipWithoutRelay() || enterLoopbackOnly();
 
 test('ClickHouse keeps each acknowledged row through kills, undo, copy, restore', { skip }, (t) =>
-  writeThroughFaults(t, async (connectString, own) => {
+  writeThroughFaults(t, async (connectStringOf, own) => {
     const servers = await Promise.all(
-      ['a', 'b'].map((replica) => own(startClickHouse({ connectString, replica }))),
+      ['a', 'b'].map((replica, i) =>
+        own(startClickHouse({ connectString: connectStringOf(i), replica })),
+      ),
     );
     return {
       top: '/clickhouse',

@@ -1,16 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { numbersIn, skipWithoutModule } from './app-process.ts';
 import { writeThroughFaults } from './app-scenario.ts';
 import { type KafkaClients, startBroker, startClients } from './kafka-broker.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually, type RecordStore } from './numbered-records.ts';
 
-const skip = skipWithoutModule('kafka') || enterLoopbackOnly();
+const skip = skipWithoutModule('kafka') || skipWithoutRelay() || enterLoopbackOnly();
 
 test('Kafka keeps each acknowledged record through kills, undo, copy, restore', { skip }, (t) =>
-  writeThroughFaults(t, async (connectString, own) => {
-    const brokers = await Promise.all([0, 1].map((id) => own(startBroker(connectString, id))));
+  writeThroughFaults(t, async (connectStringOf, own) => {
+    const brokers = await Promise.all(
+      [0, 1].map((id) => own(startBroker(connectStringOf(id), id))),
+    );
     const clients = await own(startClients(brokers));
     return {
       top: '/kafka',

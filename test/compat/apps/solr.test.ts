@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { skipWithoutRelay } from '../../bench/throughput/delayed-links.ts';
 import { numbersIn, skipWithoutModule } from './app-process.ts';
 import { writeThroughFaults } from './app-scenario.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
@@ -14,14 +15,14 @@ type Replica = {
   readonly leader?: 'true';
 };
 
-const skip = skipWithoutModule('solr') || enterLoopbackOnly();
+const skip = skipWithoutModule('solr') || skipWithoutRelay() || enterLoopbackOnly();
 
 test('Solr keeps each acknowledged document through kills, undo, copy, restore', { skip }, (t) =>
-  writeThroughFaults(t, async (connectString, own) => {
+  writeThroughFaults(t, async (connectStringOf, own) => {
     // The first node creates the chroot and uploads the configset.
     const nodes = [
-      await own(startSolr(connectString, 'a')),
-      await own(startSolr(connectString, 'b')),
+      await own(startSolr(connectStringOf(0), 'a')),
+      await own(startSolr(connectStringOf(1), 'b')),
     ];
     return {
       top: '/solr',

@@ -49,6 +49,8 @@ export type BusyOptions = ProgramOptions & {
   readonly program?: readonly string[];
   /** Returns the command that starts a member, for instance in a cgroup. */
   readonly wrap?: Wrap;
+  /** Is awaited before the first start, with the ports on which the members reach each other. */
+  readonly prepareLinks?: (peerPorts: readonly number[]) => Promise<void>;
   /** Lines of the servers' logs that are no failure, although their level is `error`. */
   readonly expectedErrors?: readonly RegExp[];
   /** Is told of each incident. */
@@ -239,7 +241,8 @@ export class BusyEnsemble {
 
   async #start(): Promise<void> {
     const members = this.#members;
-    const { load = 1 } = this.#options;
+    const { load = 1, prepareLinks } = this.#options;
+    await prepareLinks?.(members.peerPorts);
     await members.startAll();
     await untilAtRest(members);
     this.#filesAtStart = members.all.map((member) => member.openFiles(members.peerPorts));

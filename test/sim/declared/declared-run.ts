@@ -90,6 +90,7 @@ export class DeclaredRun {
       targets: () => (set.present.length > 0 ? set.present : ensemble.members),
       isLeading: (member) => checkers.probeOf(member)?.isLeading === true,
       onProposal: (listener) => checkers.proposals.listen(listener),
+      onCommitted: (listener) => checkers.onCommitted(listener),
       clients: () => load.clients,
       onFault: (fault) => world.count(fault),
     });

@@ -5,6 +5,8 @@ import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { DirectoryView } from './checkers/directory-view.ts';
+import { DurableCommits } from './checkers/durable-commits.ts';
+import { EarlyCommits } from './checkers/early-commits.ts';
 import { ExactlyOnce } from './checkers/exactly-once.ts';
 import { KeeperFlags } from './checkers/keeper-flags.ts';
 import { type Proposal, Proposals } from './checkers/proposals.ts';
@@ -45,6 +47,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   readonly directories: DirectoryView = new DirectoryView();
   readonly replaced: ReplacedHistories;
   readonly flags: KeeperFlags;
+  #commits: readonly (DurableCommits | EarlyCommits)[] = [];
   #promises: ZabPromises | null = null;
   readonly #world: World;
   readonly #meddle: Meddle;
@@ -74,11 +77,17 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.replaced = new ReplacedHistories(this.proposals, (error) => world.fail(error));
   }
 
-  /** Adds {@link ZabPromises}, if the ensemble meets its conditions. No server may have started. */
+  /**
+   * Adds the checkers of commits, and {@link ZabPromises} if the ensemble meets its conditions. No
+   * server may have started, and all must keep their volumes.
+   */
   checkPromises({ settings, hasFiles }: EnsembleOptions): void {
-    if (hasFiles === true || settings['witness'] !== undefined) return;
+    const hasWitness = settings['witness'] !== undefined;
+    const durable = new DurableCommits(this.#world, this.proposals, { hasWitness });
+    this.#commits = [durable, new EarlyCommits(this.#world, this.proposals, durable)];
+    if (hasFiles === true || hasWitness) return;
     const forcesSnapshots = settings['forceSnapshotSync'] === true;
-    this.#promises = new ZabPromises(this.#world, this.proposals, { forcesSnapshots });
+    this.#promises = new ZabPromises(this.#world, this.proposals, durable, { forcesSnapshots });
   }
 
   /** Calls `listener` with each committed transaction, after it was applied to `tree`. */
@@ -106,6 +115,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.directories.onRecovered(member, peer.replica.database).catch(fail);
     this.#probes.set(member, new ServerProbe(member.sid, peer, this.proposals, fail));
     this.flags.onRecovered(member);
+    for (const checker of this.#commits) checker.watch(member, peer);
     this.#promises?.watch(member, peer);
     this.#meddle(peer, member);
     this.replaced.watch(member, peer.replica);

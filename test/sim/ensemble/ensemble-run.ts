@@ -14,6 +14,7 @@ import { HandOvers } from './hand-overs.ts';
 import { KeeperKeys } from './keeper-keys.ts';
 import { KeeperWorkload } from './keeper-workload.ts';
 import { MemberChanges } from './member-changes.ts';
+import { MixedReleases } from './mixed-releases.ts';
 import { completeProfile, drawProfile, type Profile, ZAB } from './profile.ts';
 import { SessionEnds } from './session-ends.ts';
 import type { SimMember } from './sim-member.ts';
@@ -81,9 +82,11 @@ export class EnsembleRun {
     this.#seed = seed;
     this.#profile = completeProfile({ ...drawProfile(random.fork()), ...profile });
     this.world = new World(random, narrativeLines);
-    const { epochTxnCount } = this.#profile;
+    const { epochTxnCount, mixesReleases = false } = this.#profile;
+    const releases = mixesReleases ? new MixedReleases(this.world, random.fork()) : null;
     this.checkers = new EnsembleCheckers(this.world, (peer, member) => {
       if (epochTxnCount !== null) endEpochsAfter(epochTxnCount, peer);
+      releases?.onRecovered(member, peer);
       sabotage?.(peer, member);
     });
     if (this.#profile.volumeFaults.length === 0)
@@ -109,6 +112,7 @@ export class EnsembleRun {
       profile: this.#profile,
       isLeading: (member) => this.checkers.probeOf(member)?.isLeading === true,
       onProposal: (listener) => this.checkers.proposals.listen(listener),
+      onCommitted: (listener) => this.checkers.onCommitted(listener),
       clients: () => [...this.load.clients, ...(this.#applications?.hosts ?? [])],
       onFault: (fault) => this.world.count(fault),
     });

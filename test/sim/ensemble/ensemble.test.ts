@@ -40,6 +40,13 @@ const LEAST: Readonly<Record<string, number>> = {
   'truncated a log file, because the leader sent TRUNC': 5,
   'loaded the checkpoint': 200,
   'truncating the log': 15,
+  'early commit': 5000,
+  'lost the ACK of an early commit': 50,
+  'early commit kept': 2,
+  'early commit kept after a restart': 4,
+  'sync on a leader that has released more': 100,
+  'client ahead of the leader': 4,
+  'followers with and without watermarks': 30,
 };
 
 test(`ensembles keep what they promise through faults, and work when those are over (${SEEDS} seeds)`, async () => {

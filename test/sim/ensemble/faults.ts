@@ -1,8 +1,9 @@
-import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { epochOf, type Zxid } from '../../../protocol/zxid.ts';
 import type { Txn } from '../../../storage/txn/txn-codec.ts';
 import type { Random } from '../../support/random.ts';
-import type { ProposalListener } from './checkers/proposals.ts';
+import type { Proposal, ProposalListener } from './checkers/proposals.ts';
 import type { Ensemble } from './ensemble.ts';
 import type { Fault, Profile } from './profile.ts';
 import type { SimMember } from './sim-member.ts';
@@ -16,6 +17,8 @@ export type FaultsParts = {
   readonly targets?: () => readonly SimMember[];
   readonly isLeading: (member: SimMember) => boolean;
   readonly onProposal: (listener: ProposalListener) => void;
+  /** Reports each transaction when the first server applies it. Only 'lost ACKs' needs it. */
+  readonly onCommitted?: (listener: (proposal: Proposal) => void) => void;
   readonly clients: () => readonly { readonly name: string }[];
   readonly onFault: (fault: Fault) => void;
 };
@@ -27,6 +30,9 @@ export class Faults {
   readonly #cuts = new Set<string>();
   #crashesInJob = false;
   #losesWrite = false;
+  #losesAcks = false;
+  /** Members whose disks a fault has stopped. */
+  readonly #hung = new Set<SimMember>();
   #isOver = false;
 
   constructor(parts: FaultsParts) {
@@ -35,7 +41,10 @@ export class Faults {
   }
 
   start(): void {
-    const { profile, onProposal } = this.#parts;
+    const { profile, onProposal, onCommitted } = this.#parts;
+    onCommitted?.((proposal) => this.#onCommitted(proposal));
+    // Among many faults, an ensemble is rarely whole when this one is chosen.
+    this.#losesAcks = profile.faults.includes('lost ACKs');
     onProposal((sid, txn) => this.#onProposal(sid, txn));
     if (profile.faults.length > 0) this.#next();
   }
@@ -46,6 +55,7 @@ export class Faults {
     this.#isOver = true;
     world.tell('world', 'all is well from now on');
     this.#unblockAll();
+    this.#resumeDisks();
     for (const member of ensemble.members) {
       ensemble.network.setResolvable(member.name, true);
       ensemble.network.setListenDelay(member.name, 0);
@@ -167,6 +177,9 @@ export class Faults {
       case 'lost write':
         this.#losesWrite = true;
         break;
+      case 'lost ACKs':
+        this.#losesAcks = true;
+        break;
     }
   }
 
@@ -207,6 +220,65 @@ export class Faults {
       for (const { name } of ensemble.members) ensemble.network.reset(leader.name, name);
       this.#unblockAll();
     });
+  }
+
+  #onCommitted({ zxid }: Proposal): void {
+    if (!this.#losesAcks || this.#isOver || this.#cuts.size + this.#hung.size > 0) return;
+    const { ensemble, isLeading } = this.#parts;
+    const lastOf = ({ peer }: SimMember): Zxid => peer!.replica.database.lastProcessedZxid;
+    const leader = ensemble.members.find(
+      (it) => isLeading(it) && epochOf(lastOf(it)) === epochOf(zxid),
+    );
+    const follower = ensemble.members.find(
+      (it) => it.peer?.mode === 'follower' && equalInt64(lastOf(it), zxid),
+    );
+    if (leader !== undefined && follower !== undefined) this.#loseAcks(leader, follower);
+  }
+
+  #loseAcks(leader: SimMember, follower: SimMember): void {
+    const random = this.#random;
+    const { world, ensemble, clients } = this.#parts;
+    const { members, network } = ensemble;
+    this.#losesAcks = false;
+    world.count('lost the ACK of an early commit');
+    const { lastProcessedZxid } = follower.peer!.replica.database;
+    for (const member of members) {
+      if (member.peer?.mode !== 'follower') continue;
+      if (compareInt64(member.peer.replica.lastDurable, lastProcessedZxid) >= 0) {
+        this.#block(member.name, leader.name);
+        continue;
+      }
+      // It still answers PINGs, and so confirms the leader for a sync.
+      world.tell(member.name, 'has a disk that hangs');
+      member.isDiskHung = true;
+      this.#hung.add(member);
+    }
+    const next = (lowMs: number, highMs: number, run: () => void): void =>
+      world.in(random.between(lowMs, highMs), () => {
+        if (!this.#isOver) run();
+      });
+    next(20, 150, () => {
+      world.tell('world', `resets the clients and observers of ${follower.name}`);
+      const observers = members.filter(({ peer }) => peer?.mode === 'observer');
+      for (const { name } of [...observers, ...clients()]) network.reset(follower.name, name);
+      next(0, 200, () => {
+        network.reset(follower.name, leader.name);
+        if (random.chance(40)) {
+          follower.stop(random.pick(['kill', 'crash'] as const));
+          follower.start();
+        }
+        network.unblock(follower.name, leader.name);
+        next(400, 1000, () => {
+          this.#unblockAll();
+          this.#resumeDisks();
+        });
+      });
+    });
+  }
+
+  #resumeDisks(): void {
+    for (const member of this.#hung) member.isDiskHung = false;
+    this.#hung.clear();
   }
 
   #stop(member: SimMember, how = this.#random.pick(['kill', 'crash'] as const)): void {

@@ -46,7 +46,12 @@ export type Fault =
   /** Some servers take any voter for the next leader. ZAB must be safe with every such result. */
   | 'wrong election'
   /** The leader logs its next transaction, which reaches no other server, and stops. */
-  | 'lost write';
+  | 'lost write'
+  /**
+   * The leader gets no ACK of the next write that a follower commits by itself. That follower then
+   * loses clients and observers, connects again or restarts. Seeds choose it separately.
+   */
+  | 'lost ACKs';
 
 /** Settings of a run, determined by its seed. */
 export type Profile = {
@@ -81,6 +86,8 @@ export type Profile = {
   readonly hasWitness: boolean;
   /** Whether clients send the requests of ClickHouse Keeper. In most such runs, keys change. */
   readonly hasKeeper: boolean;
+  /** Whether some processes do not know watermarks; see MixedReleases. Default false. */
+  readonly mixesReleases?: boolean;
   /** Duration of the phase with faults, in ms. */
   readonly faultyMs: number;
 };
@@ -90,7 +97,16 @@ export const ZAB: Partial<Profile> = {
   changesMembers: false,
   hasWitness: false,
   volumeFaults: [],
-  faults: ['wrong election', 'lost write', 'crash', 'reset', 'partition', 'slow disk', 'pause'],
+  faults: [
+    'wrong election',
+    'lost write',
+    'lost ACKs',
+    'crash',
+    'reset',
+    'partition',
+    'slow disk',
+    'pause',
+  ],
   faultMs: 600,
 };
 
@@ -124,6 +140,8 @@ export function drawProfile(random: Random): Profile {
     hasWitness: random.chance(25),
     endsSessions: random.chance(40),
     hasKeeper: false,
+    mixesReleases: random.chance(25),
+    faults: random.chance(60) ? [...profile.faults, 'lost ACKs'] : profile.faults,
     ensemble: { ...ensemble, settings, configVersions },
   };
 }

@@ -5,7 +5,7 @@ import { Broadcast } from '../../../election/zab/broadcast.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import { firstFailure, mustReach, runSeeds } from '../runner.ts';
-import type { EnsembleOptions } from './ensemble.ts';
+import { type EnsembleOptions, QUIET_ENSEMBLE } from './ensemble.ts';
 import { EnsembleRun, type Sabotage } from './ensemble-run.ts';
 import { type Profile, ZAB } from './profile.ts';
 import { Scenario } from './scenario.ts';
@@ -16,6 +16,24 @@ test(`ensembles keep their promises if elections name any server (${SEEDS} seeds
   const total = await runSeeds(SEEDS, (seed) => new EnsembleRun({ seed, profile: ZAB }).run());
   const least = { epochs: 60, 'wrong election': 40, 'lost a write': 20, 'histories restorable': 3 };
   mustReach(total, least);
+  mustReach(total, {
+    'early commit': 1000,
+    'early commit kept': 1,
+    'sync on a leader that has released more': 20,
+    'client ahead of the leader': 5,
+  });
+});
+
+test('a follower that needs a snapshot waits until its leader has its early commits', async () => {
+  const profile: Partial<Profile> = {
+    ...ZAB,
+    ensemble: { ...QUIET_ENSEMBLE, settings: { forceSnapshotSync: true } },
+    faults: ['lost ACKs', 'lost ACKs', 'crash'],
+    faultMs: 2000,
+    mixesReleases: false,
+  };
+  const total = await runSeeds(3, (seed) => new EnsembleRun({ seed, profile }).run());
+  mustReach(total, { 'follower waits for the leader': 2 });
 });
 
 const PLANTED: Readonly<Record<string, [property: string, Sabotage]>> = {

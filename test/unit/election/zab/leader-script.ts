@@ -204,6 +204,7 @@ export class LeaderScript {
     lastZxid: string,
     isOkapi = true,
     isWitness = false,
+    knowsWatermarks: boolean = isOkapi && this.#hasWatermarks,
   ): void {
     const capabilities = {
       truncatesExactly: isOkapi,
@@ -212,7 +213,7 @@ export class LeaderScript {
       knowsProfiles: isOkapi,
       knowsProgress: false,
       knowsSecrets: false,
-      knowsWatermarks: isOkapi && this.#hasWatermarks,
+      knowsWatermarks,
       retainsClients: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,
@@ -232,6 +233,11 @@ export class LeaderScript {
 
   proposes(id: string, change: EnsembleChange | null = null): void {
     this.leader.propose(proposal(id), () => change);
+  }
+
+  /** Proposes what only the leader may commit, such as the creation of a session. */
+  proposesBarrier(id: string): void {
+    this.leader.propose({ ...proposal(id), isBarrier: true });
   }
 
   halfTicks(count: number): void {

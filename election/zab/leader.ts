@@ -447,7 +447,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   }
 
   #release(): void {
-    if (!this.isLeaving) this.#followerCommits.release(this.#lastCommitted);
+    if (!this.isLeaving) this.#followerCommits.release(this.#lastProcessed);
   }
 
   #askFollowers(): void {

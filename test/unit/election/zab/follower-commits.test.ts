@@ -164,6 +164,19 @@ test('nothing from a barrier on is released until the leader has committed it', 
   assert.deepEqual(taken(script, /^to /), ['to 2: COMMITTED 2:4', 'to 2: DURABLE 2:5']);
 });
 
+test('the start of an epoch is not released, so no sync on the leader waits for it', () => {
+  const script = leading(['follower']);
+  script.proposesBarrier('2:1');
+  script.leader.onDurable(zxid('2:1'));
+  assert.deepEqual(taken(script, /DURABLE/), []);
+  let isConfirmed = false;
+  script.leader.confirm(() => {
+    isConfirmed = true;
+  });
+  script.says(2, PING, '2:1');
+  assert.equal(isConfirmed, true);
+});
+
 for (const [outcome, sids, after] of [
   ['the new quorum decides', [1, 2, 4], ['to 2: DURABLE 2:3', 'to 4: DURABLE 2:3']],
   ['no pair is a quorum', [1, 2, 3, 4], []],
@@ -190,6 +203,15 @@ for (const [outcome, sids, after] of [
     );
   });
 }
+
+test("a proposal after a follower's sync is released to it only after the answer", () => {
+  const script = leading();
+  script.leader.sync(script.learner(2));
+  logs(script, '2:1');
+  assert.deepEqual(taken(script, /DURABLE|SYNC/), ['to 3: DURABLE 2:1']);
+  script.says(3, PING, '2:0');
+  assert.deepEqual(script.take(), ['to 2: SYNC 0:0', 'to 2: DURABLE 2:1']);
+});
 
 test('SYNC follows the COMMITTED of earlier proposals, and precedes that of later ones', () => {
   const script = leading();

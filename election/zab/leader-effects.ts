@@ -116,6 +116,7 @@ export type QuorumFailure = keyof typeof QUORUM_FAILURES;
 /** Any other reason for which a server has stopped leading. It is only logged. */
 export type LeaderEnd =
   | 'a voter has a later history'
+  | 'the vote for the epoch was lost'
   | 'a voter has accepted a later epoch'
   | 'a voter has data, and this ensemble has none'
   | 'another ensemble has superseded or outnumbers this one'

@@ -40,6 +40,8 @@ export class LeaderStart {
   readonly #votes: Establishment;
   /** Voters whose history is later than that of this server. */
   readonly #ahead = new Set<ServerId>();
+  /** The first connection on which each learner was sent the epoch, until a quorum accepts it. */
+  readonly #informed = new Map<ServerId | null, LearnerHandler>();
   /** Voters that were being synchronized when `initLimit` ended; null before that. */
   #late: readonly LearnerHandler[] | null = null;
   #nextAnonymousSid = -1;
@@ -213,7 +215,11 @@ export class LeaderStart {
       return;
     }
     const voter = this.#voterOf(learner);
-    if (voter === null || currentEpoch === -1) return;
+    if (voter === null) return;
+    if (currentEpoch === -1) {
+      this.#onNoVote(learner);
+      return;
+    }
     const { lastZxid } = learner;
     if (this.#parts.options.servers.endangers(voter, lastZxid)) {
       this.#parts.learners.refuse(learner, 'it has writes that this server lacks');
@@ -221,6 +227,18 @@ export class LeaderStart {
     }
     if (votes.isLater(currentEpoch, lastZxid)) this.#onLaterHistory(learner, voter);
     else if (votes.acceptsEpoch(voter, lastZxid)) this.#beginSynchronization();
+  }
+
+  /**
+   * Handles a voter that gives no vote. If it has accepted this epoch on an earlier connection to
+   * this server, which lost its vote, it can vote only for a later epoch. This leader then ends,
+   * unless the other connected voters are a quorum, instead of waiting `initLimit` for one.
+   */
+  #onNoVote(learner: LearnerHandler): void {
+    const { learners, end } = this.#parts;
+    const first = this.#informed.get(learner.sid);
+    if (first === learner || first?.hasAcceptedEpoch !== false) return;
+    if (!learners.isQuorum((it) => it !== learner)) end('the vote for the epoch was lost');
   }
 
   /**
@@ -248,6 +266,8 @@ export class LeaderStart {
 
   #inform(learner: LearnerHandler): void {
     assert(this.#isEpochStored, 'an epoch must be on disk before it is sent');
+    const isFirst = this.phase === 'epoch acks' && !this.#informed.has(learner.sid);
+    if (isFirst && this.#voterOf(learner) !== null) this.#informed.set(learner.sid, learner);
     const hasZnodes = this.#parts.effects.hasZnodes();
     learner.inform(this.epoch, { hasZnodes, epochIds: this.epochIds });
   }
@@ -257,6 +277,7 @@ export class LeaderStart {
    * accepted it receive the history.
    */
   #beginSynchronization(): void {
+    this.#informed.clear();
     this.#parts.effects.writeCurrentEpoch(this.epoch, this.epochIds);
     for (const learner of this.#parts.learners.all) {
       if (learner.state === 'accepted') this.#synchronize(learner);

@@ -801,3 +801,21 @@ test('a leader that is not established ends when a voter has accepted a later ep
   script.greets(3, 7);
   assert.equal(script.take().at(-1), 'ended: a voter has accepted a later epoch');
 });
+
+test('a leader ends if it needs a voter whose vote for the epoch was lost with a connection', () => {
+  for (const [others, ended] of [
+    [[], ['ended: the vote for the epoch was lost']],
+    [[3], []],
+  ] as const) {
+    const script = new LeaderScript({ history: '1:1' });
+    for (const sid of [2, ...others]) script.greets(sid, 1);
+    script.leader.onAcceptedEpochWritten();
+    script.leader.disconnected(script.learner(2));
+    script.greets(2, 2);
+    script.acksEpoch(2, -1, '1:1');
+    assert.deepEqual(
+      script.take().filter((line) => line.startsWith('ended')),
+      ended,
+    );
+  }
+});

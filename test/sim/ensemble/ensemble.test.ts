@@ -1,7 +1,10 @@
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { Random } from '../../support/random.ts';
 import { mustReach, mustRepeat, runSeeds } from '../runner.ts';
 import { EnsembleRun } from './ensemble-run.ts';
+import { leadWithoutWatermarks } from './mixed-releases.ts';
+import { drawProfile } from './profile.ts';
 
 const SEEDS = usualOrFull(75, 300);
 
@@ -64,6 +67,9 @@ test('the same seed produces the same events', async () => {
 });
 
 test('a removed server that crashes while it is added again is refused with a remedy', async () => {
-  const total = await runSeeds([189411189], (seed) => new EnsembleRun({ seed }).run());
-  mustReach(total, ['removed server restarted']);
+  // The seed reaches this moment only without watermarks and their fault.
+  const seed = 189411189;
+  const faults = drawProfile(new Random(seed).fork()).faults.filter((it) => it !== 'lost ACKs');
+  const run = new EnsembleRun({ seed, profile: { faults }, sabotage: leadWithoutWatermarks });
+  mustReach(await run.run(), ['removed server restarted']);
 });

@@ -11,7 +11,7 @@ import { PendingSyncs } from '../../../election/zab/pending-syncs.ts';
 import { ReceivedHistory } from '../../../election/zab/received-history.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
+import { INT64_MINUS_ONE, int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType } from '../../../protocol/packet-type.ts';
 import { RequestPipeline } from '../../../server/clients/request/pipeline.ts';
@@ -21,6 +21,7 @@ import { wrap } from '../checkers/wrap.ts';
 import { mustReach } from '../runner.ts';
 import type { ClientOperation } from './client-operation.ts';
 import type { EnsembleOptions } from './ensemble.ts';
+import { withoutWatermarks } from './mixed-releases.ts';
 import { Scenario } from './scenario.ts';
 import type { Answer, SimClient } from './sim-client.ts';
 import type { SimMember } from './sim-member.ts';
@@ -338,7 +339,8 @@ async function moveBetweenFollowers(): Promise<void> {
 
 /** A client sends a write behind a sync, for which no follower confirms the leader. */
 async function writeAfterSync(): Promise<void> {
-  const stage = await start();
+  // The write must reach the leader before the answer to the PING for the sync does.
+  const stage = await start({ latencyMs: [5, 5] });
   const { scenario, leader, follower, third } = stage;
   const client = await clientOf(stage, follower);
   scenario.ensemble.network.block(third.name, leader.name);
@@ -361,21 +363,25 @@ async function syncOnLeader(): Promise<void> {
   await mustExist(stage.scenario, reader);
 }
 
-async function moveToLeader(): Promise<void> {
+/** The client of an early commit moves to the leader, which lacks the ACK for `waitMs` more. */
+async function moveToLeader(waitMs = 0): Promise<void> {
   const stage = await start();
   const { scenario, leader, follower } = stage;
   const { network } = scenario.ensemble;
   network.setNewConnections(leader.name, 'refused');
-  const client = await scenario.client([leader, follower], SESSION_MS);
+  const client = await scenario.client([leader, follower], 4000);
+  const { sessionId } = client;
   await commitEarly(stage, client);
   network.setNewConnections(leader.name, 'accepted');
   network.setNewConnections(follower.name, 'refused');
   client.move();
   await scenario.until('a handshake', () => 'client ahead of the leader' in scenario.world.counts);
+  await scenario.world.run(waitMs);
   await heal(stage);
-  equal(scenario.world.counts['client ahead of the leader'], 1);
-  equal(client.server, leader.name);
+  if (waitMs === 0) equal(scenario.world.counts['client ahead of the leader'], 1);
   await mustExist(scenario, client);
+  equal(client.server, leader.name);
+  equal(int64Key(client.sessionId), int64Key(sessionId));
 }
 
 /** The follower connects to the same leader again, which still lacks the ACK of its commit. */
@@ -392,14 +398,7 @@ async function returnToLeader(
     third.isDiskHung = false;
     await scenario.world.run(SETTLE_MS);
   }
-  if (how === 'downgrade') {
-    const { role } = leader.peer!.member!;
-    ok(role !== null && 'leader' in role);
-    wrap(role.leader, 'onEpochAck', ([{ capabilities }], original) => {
-      Object.assign(capabilities, { knowsWatermarks: false });
-      original();
-    });
-  }
+  if (how === 'downgrade') withoutWatermarks(leader);
   reconnect(stage, follower);
   if (how !== 'reset') follower.stop('crash');
   follower.start();

@@ -1,3 +1,4 @@
+import { ok } from 'node:assert/strict';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { Random } from '../../support/random.ts';
 import { wrap } from '../checkers/wrap.ts';
@@ -43,4 +44,22 @@ export class MixedReleases {
       });
     });
   }
+}
+
+/** Lets a leader take each learner that connects from now on for one of 0.5.0. */
+export function withoutWatermarks({ peer }: SimMember): void {
+  const role = peer?.member?.role ?? null;
+  ok(role !== null && 'leader' in role);
+  wrap(role.leader, 'onEpochAck', ([{ capabilities }], original) => {
+    Object.assign(capabilities, { knowsWatermarks: false });
+    original();
+  });
+}
+
+/** Lets a server that is about to start lead as 0.5.0 does, for seeds that were found with it. */
+export function leadWithoutWatermarks({ replica }: QuorumPeer, server: SimMember): void {
+  wrap(replica, 'subscribe', ([role], subscribe) => {
+    subscribe();
+    if ('leader' in role) withoutWatermarks(server);
+  });
 }

@@ -238,7 +238,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       Object.defineProperty(membership, 'verifier', { get: () => membership.committed.verifier });
       Object.defineProperty(membership, 'isChanging', { get: () => false });
     },
-    properties: ['TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
+    properties: ['CommittedIsDurable', 'TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
     profile: CHANGES,
     seeds: 60,
   },
@@ -248,7 +248,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       const isLost = (to: string): boolean => to === '/zoo.cfg' || to.endsWith('/members');
       disk.rename = (from, to) => (isLost(to) ? disk.remove(from) : rename(from, to));
     },
-    properties: ['TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
+    properties: ['CommittedIsDurable', 'TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
     profile: CHANGES,
     seeds: 60,
     firstSeed: 26,

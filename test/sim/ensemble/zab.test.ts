@@ -4,9 +4,11 @@ import { test } from 'node:test';
 import { Broadcast } from '../../../election/zab/broadcast.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
+import { wrap } from '../checkers/wrap.ts';
 import { firstFailure, mustReach, runSeeds } from '../runner.ts';
 import { type EnsembleOptions, QUIET_ENSEMBLE } from './ensemble.ts';
 import { EnsembleRun, type Sabotage } from './ensemble-run.ts';
+import { withoutWatermarks } from './mixed-releases.ts';
 import { type Profile, ZAB } from './profile.ts';
 import { Scenario } from './scenario.ts';
 
@@ -108,11 +110,12 @@ test('the checkers find: accept a stale NEWLEADER', () =>
   rejects(returnToEarlierEpoch({ forgets: true }), { property: 'EpochPromise' }));
 
 /**
- * One of four followers acknowledges a write, connects again, truncates the write, and crashes.
+ * One of four followers acknowledges a write, connects again, gives up the write, and crashes.
  * Then a second follower acknowledges the write, which is on two of five disks.
  */
-async function cutAcknowledgedWrite(): Promise<void> {
-  const scenario = await start({ voterCount: 5, syncLimitTicks: 60, tickTimeMs: 2000 });
+async function cutAcknowledgedWrite(by: 'TRUNC' | 'SNAP'): Promise<void> {
+  const settings = { forceSnapshotSync: by === 'SNAP' };
+  const scenario = await start({ voterCount: 5, syncLimitTicks: 60, tickTimeMs: 2000, settings });
   const { leader, followers, ensemble, world } = scenario;
   const [first, second] = followers;
   const client = await scenario.client([leader], 20_000);
@@ -124,11 +127,12 @@ async function cutAcknowledgedWrite(): Promise<void> {
   client.send({ kind: 'setData', path: '/a', data: 'cut', version: -1 });
   await world.run(100);
   ok(compareInt64(replica.lastZxid, before) > 0);
-  const truncate = replica.truncate.bind(replica);
-  replica.truncate = async (zxid) => {
-    await truncate(zxid);
+  wrap(replica, by === 'SNAP' ? 'replace' : 'truncate', async (_args, original) => {
+    await original();
     return new Promise(() => {});
-  };
+  });
+  // A follower that knows watermarks gets no TRUNC, because it keeps the outstanding write.
+  if (by === 'TRUNC') withoutWatermarks(leader);
   ensemble.network.reset(first!.name, leader.name);
   await scenario.until('a truncation', () => compareInt64(replica.lastZxid, before) === 0);
   await world.run(100);
@@ -139,9 +143,12 @@ async function cutAcknowledgedWrite(): Promise<void> {
   deepEqual(leader.peer!.replica.database.lastTxnZxid, before);
 }
 
-test('the acknowledgement of a write that was truncated does not count', cutAcknowledgedWrite);
+for (const by of ['TRUNC', 'SNAP'] as const) {
+  test(`the acknowledgement of a write that ${by} has removed does not count`, () =>
+    cutAcknowledgedWrite(by));
 
-test('the checkers find: count ACKs of a history that was cut', (t) => {
-  t.mock.method(Broadcast.prototype, 'forgetAcks', () => {});
-  return rejects(cutAcknowledgedWrite(), { property: 'CommittedIsDurable' });
-});
+  test(`the checkers find: count ACKs of a history that was cut by ${by}`, (t) => {
+    t.mock.method(Broadcast.prototype, 'forgetAcks', () => {});
+    return rejects(cutAcknowledgedWrite(by), { property: 'CommittedIsDurable' });
+  });
+}

@@ -1,5 +1,6 @@
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
+import { leadWithoutWatermarks } from '../ensemble/mixed-releases.ts';
 import { mustReach, runSeeds } from '../runner.ts';
 import { HARMLESS, PHASES, SICKNESSES } from './plan.ts';
 import { sickRun } from './sick-run.ts';
@@ -24,7 +25,7 @@ for (const [what, seeds] of [
   ['an observer leaves a silent leader that has announced a negative limit', [934301307]],
   ['a learner does not wait for a leader-elect that cannot hear it', [934301898]],
   ['a learner counts the first limit that it hears in short steps', [482116074]],
-  ['a leader-elect does not wait for a voter that has restarted with its epoch', [179508938]],
+  ['a leader-elect does not wait for a vote that a restart has lost', [179508938]],
   ['a leader that is stopping is not elected again when its successor fails', [1340537064]],
   ['a leader-elect gives up at the first step after it has become replaceable', [1340538308]],
   ['a quorum commits while a voter cannot reach the election port of its leader', [179508872]],
@@ -33,3 +34,7 @@ for (const [what, seeds] of [
     await runSeeds(seeds, (seed) => sickRun({ seed }).run());
   });
 }
+
+test('a leader-elect does not wait for a voter that has restarted with its epoch', async () => {
+  await runSeeds([179508938], (seed) => sickRun({ seed, sabotage: leadWithoutWatermarks }).run());
+});

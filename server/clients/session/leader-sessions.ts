@@ -156,15 +156,20 @@ export class LeaderSessions implements Sessions {
   }
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
-    const { database, confirmedMs, clock } = this.#parts;
+    const { database, confirmedMs, clock, tracker, ids } = this.#parts;
     const [seen, own] = [request.lastZxidSeen, database.lastProcessedZxid];
     const isAhead = epochOf(seen) === epochOf(own) && compareInt64(seen, own) > 0;
     if (!isAhead || confirmedMs === null || this.#aheadCount >= MAX_HANDSHAKES_AHEAD) {
       this.#connect(connection, request);
       return;
     }
-    // The client comes from a follower that has committed before this leader. The sync completes
-    // within a commit, where no request may be proposed.
+    // The client comes from a follower that has committed before this leader. No server may be able
+    // to take it for longer than its timeout, so the attempt counts as activity.
+    const session = tracker.get(request.sessionId);
+    if (session?.closing === false && ids.isPassword(session.id, request.passwd)) {
+      tracker.touch(session, clock.monotonicMs());
+    }
+    // The sync completes within a commit, where no request may be proposed.
     this.#aheadCount += 1;
     this.#pipeline.afterSync(() =>
       clock.afterTurn(() => {

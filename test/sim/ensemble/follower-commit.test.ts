@@ -170,6 +170,9 @@ test('an early commit survives if the quorum needs the follower that waits for i
   await mustExist(scenario, client);
 });
 
+test('a client keeps its session while it waits for a leader that is behind it', () =>
+  moveToLeader(7000));
+
 // -- bugs -----------------------------------------------------------------------------------------
 
 function ignoreBarriers(t: TestContext): void {

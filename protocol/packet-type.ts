@@ -85,6 +85,8 @@ export const PacketType = {
    * which commits as much of it as is on its own disk.
    */
   DURABLE: 1016,
+  /** Both directions: a light writer is active, so floods should yield for so many ms. */
+  CONTENDED: 1017,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

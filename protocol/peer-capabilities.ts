@@ -37,6 +37,8 @@ export const LEARNER_BITS = {
   knowsSecrets: 4096,
   /** It knows the packets COMMITTED and DURABLE. */
   knowsWatermarks: 8192,
+  /** It knows the packet CONTENDED. */
+  knowsContention: 16_384,
 } as const;
 
 /** The bits of a leader, in UPTODATE and CAPABILITIES. */
@@ -48,6 +50,8 @@ export const LEADER_BITS = {
    * learner with `retainsClients` before UPTODATE.
    */
   fencesSessions: 2,
+  /** It knows the packet CONTENDED. */
+  knowsContention: 4,
 } as const;
 
 /** The bits of each KeeperSupport. They are the same for a learner and a leader. */

@@ -1,8 +1,10 @@
 /** Encodes and decodes the data of QuorumPackets. */
 
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
+import { setBytes } from '../lib/copy-bytes.ts';
+import { writeInt32 } from '../lib/int32.ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
-import { INT64_ZERO } from './int64.ts';
+import { INT64_MINUS_ONE, INT64_ZERO } from './int64.ts';
 import type { KeeperCapabilities } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
 import {
@@ -13,7 +15,7 @@ import {
   type LearnerCapabilities,
   toCapabilityBits,
 } from './peer-capabilities.ts';
-import { dataOfPacket, encodePacket } from './quorum-packet.ts';
+import { dataOfPacket, encodePacket, PACKET_HEAD_BYTES, writePacketHead } from './quorum-packet.ts';
 import { QuorumPacketError } from './quorum-packet-reader.ts';
 import type { Zxid } from './zxid.ts';
 
@@ -251,15 +253,23 @@ export type LearnerRequest = {
 
 const REQUEST_HEAD_BYTES = 16;
 
-/** Encodes `data = sessionId:long cxid:int type:int body`. */
-export function encodeRequest(request: LearnerRequest): Buffer {
-  const data = Buffer.allocUnsafe(REQUEST_HEAD_BYTES + request.body.length);
-  data.writeInt32BE(request.sessionId.hi, 0);
-  data.writeInt32BE(request.sessionId.lo, 4);
-  data.writeInt32BE(request.cxid, 8);
-  data.writeInt32BE(request.type, 12);
-  request.body.copy(data, REQUEST_HEAD_BYTES);
-  return data;
+/**
+ * Encodes a whole REQUEST, with `data = sessionId:long cxid:int type:int body`.
+ *
+ * @param authinfo as `encodeIds` returns it
+ */
+export function encodeRequestPacket(request: LearnerRequest, authinfo: Buffer): Buffer {
+  const { sessionId, cxid, type, body } = request;
+  const dataBytes = REQUEST_HEAD_BYTES + body.length;
+  const packet = Buffer.allocUnsafe(PACKET_HEAD_BYTES + dataBytes + authinfo.length);
+  writePacketHead(packet, PacketType.REQUEST, INT64_MINUS_ONE, dataBytes);
+  writeInt32(packet, PACKET_HEAD_BYTES, sessionId.hi);
+  writeInt32(packet, PACKET_HEAD_BYTES + 4, sessionId.lo);
+  writeInt32(packet, PACKET_HEAD_BYTES + 8, cxid);
+  writeInt32(packet, PACKET_HEAD_BYTES + 12, type);
+  setBytes(packet, body, PACKET_HEAD_BYTES + REQUEST_HEAD_BYTES);
+  setBytes(packet, authinfo, PACKET_HEAD_BYTES + dataBytes);
+  return packet;
 }
 
 /** @throws QuorumPacketError */

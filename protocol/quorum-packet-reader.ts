@@ -46,6 +46,9 @@ export class QuorumPacketReader implements QuorumPacket {
   readonly #dataReader: JuteReader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
   readonly #received = new ChunkBuffer();
   #isBad = false;
+  /** The last ids and their bytes. Most requests have the identities of the one before. */
+  #lastIds: readonly Id[] = NO_IDS;
+  #lastIdsBytes: Uint8Array = new Uint8Array(0);
 
   type = 0;
   zxid: Zxid = INT64_ZERO;
@@ -167,6 +170,11 @@ export class QuorumPacketReader implements QuorumPacket {
   /** Returns false if fewer bytes have arrived. */
   #readIds(start: number, count: number): boolean {
     const received = this.#received;
+    if (count === this.#lastIds.length && this.#repeatsIds(start)) {
+      this.authinfo = this.#lastIds;
+      received.start = start + this.#lastIdsBytes.length;
+      return true;
+    }
     const jute = this.#jute.reset(received.buffer, start, received.end);
     const ids: Id[] = [];
     try {
@@ -180,6 +188,16 @@ export class QuorumPacketReader implements QuorumPacket {
     }
     this.authinfo = ids;
     received.start = jute.offset;
+    this.#lastIds = ids;
+    this.#lastIdsBytes = Buffer.from(received.buffer.subarray(start, jute.offset));
+    return true;
+  }
+
+  #repeatsIds(start: number): boolean {
+    const { buffer, end } = this.#received;
+    const last = this.#lastIdsBytes;
+    if (end - start < last.length) return false;
+    for (let i = 0; i < last.length; i++) if (buffer[start + i] !== last[i]) return false;
     return true;
   }
 

@@ -11,10 +11,11 @@
  * are written to the log.
  */
 import { JuteWriter } from 'jute-ts';
-import { setBytes } from '../lib/copy-bytes.ts';
+import { setBytes, unpooledCopy } from '../lib/copy-bytes.ts';
 import { writeInt32 } from '../lib/int32.ts';
 import type { Id } from './generated/data.ts';
 import { type QuorumPacket, sizeQuorumPacket, writeQuorumPacket } from './generated/quorum.ts';
+import { INT64_ZERO } from './int64.ts';
 import { PacketType } from './packet-type.ts';
 import type { Zxid } from './zxid.ts';
 
@@ -37,13 +38,24 @@ export const SNAPSHOT_SIGNATURE = 'BenWasHere';
 export function encodePacket(type: PacketType, zxid: Zxid, data: Uint8Array | null): Buffer {
   const dataBytes = data === null ? 0 : data.length;
   const packet = Buffer.allocUnsafe(EMPTY_PACKET_BYTES + dataBytes);
-  writeInt32(packet, 0, type);
-  writeInt32(packet, 4, zxid.hi);
-  writeInt32(packet, 8, zxid.lo);
-  writeInt32(packet, 12, data === null ? -1 : dataBytes);
+  writePacketHead(packet, type, zxid, data === null ? -1 : dataBytes);
   if (data !== null) setBytes(packet, data, PACKET_HEAD_BYTES);
   writeInt32(packet, PACKET_HEAD_BYTES + dataBytes, -1);
   return packet;
+}
+
+/** Writes the first PACKET_HEAD_BYTES of a packet. A length of −1 stands for no data. */
+export function writePacketHead(packet: Buffer, type: number, zxid: Zxid, dataBytes: number): void {
+  writeInt32(packet, 0, type);
+  writeInt32(packet, 4, zxid.hi);
+  writeInt32(packet, 8, zxid.lo);
+  writeInt32(packet, 12, dataBytes);
+}
+
+/** Encodes the authinfo of a packet, in memory of its own. */
+export function encodeIds(authinfo: readonly Id[] | null): Buffer {
+  const packet = encodeQuorumPacket({ type: 0, zxid: INT64_ZERO, data: null, authinfo });
+  return unpooledCopy(packet.subarray(PACKET_HEAD_BYTES));
 }
 
 /** Encodes a packet with authinfo. */

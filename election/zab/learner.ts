@@ -12,12 +12,12 @@ import {
   decodeSilenceLimit,
   encodeEpochAck,
   encodeLearnerInfo,
-  encodeRequest,
+  encodeRequestPacket,
   encodeTouched,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
-import { encodePacket, encodePingReply, encodeQuorumPacket } from '../../protocol/quorum-packet.ts';
+import { encodeIds, encodePacket, encodePingReply } from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { isAcrossRecovery, parseLineage } from '../membership/lineage.ts';
@@ -119,6 +119,8 @@ export class Learner {
   /** Number of bytes that have arrived in this step; −∞ if they include a PING. */
   #stepBytes = 0;
   #isLogBehind = false;
+  /** All requests of a connection share its list of identities. */
+  readonly #encodedIds = new WeakMap<readonly Id[], Buffer>();
   /** First packet of the synchronization, while it waits for the epoch ids; see `#mayBeRival`. */
   #syncStart: QuorumPacket | null = null;
 
@@ -292,11 +294,14 @@ export class Learner {
   // -- requests and timeouts ----------------------------------------------------------------------
 
   /** Forwards a client's request to the leader. */
-  request(request: LearnerRequest, ids: readonly Id[] | null): void {
+  request(request: LearnerRequest, ids: readonly Id[]): void {
     assert(this.#state === 'serving', 'only a serving learner may forward requests');
-    const data = encodeRequest(request);
-    const packet = { type: PacketType.REQUEST, zxid: INT64_MINUS_ONE, data, authinfo: ids };
-    this.#effects.send(encodeQuorumPacket(packet));
+    let authinfo = this.#encodedIds.get(ids);
+    if (authinfo === undefined) {
+      authinfo = encodeIds(ids);
+      this.#encodedIds.set(ids, authinfo);
+    }
+    this.#effects.send(encodeRequestPacket(request, authinfo));
   }
 
   /** Sends a packet of a side protocol, which the leader must know. */
@@ -471,6 +476,7 @@ export class Learner {
       knowsProgress: true,
       knowsSecrets: true,
       knowsWatermarks: true,
+      knowsContention: true,
       retainsClients: this.#options.retainsClients === true,
       ...(this.#options.keeper ?? NO_KEEPER),
       isWitness: this.#isWitness,

@@ -168,7 +168,8 @@ export class ObserverMaster implements LearnerMaster {
     const window = this.#window;
     for (let i = window.indexFrom(incrementInt64(this.#lastCommitted)); i < window.count; i++) {
       const { zxid, packet } = window.at(i);
-      if (!mayFollow(this.#lastCommitted, zxid)) assert.fail('observers must get every transaction');
+      if (!mayFollow(this.#lastCommitted, zxid))
+        assert.fail('observers must get every transaction');
       this.#lastTxn = zxid;
       this.#lastCommitted = zxid;
       const changes = designatedLeader !== null && i === window.count - 1;

@@ -9,6 +9,7 @@ export type SidePacket =
   | 'STAYED'
   | 'MOVED'
   | 'CLIENTS'
+  | 'CONTENDED'
   | 'PROFILE'
   | 'PROGRESS'
   | 'CAPABILITIES'

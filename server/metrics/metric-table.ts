@@ -235,6 +235,9 @@ export class MetricTable extends ApacheMetrics {
   readonly backpressure_wait_count = counter(
     'Requests that have waited until earlier ones were committed.',
   );
+  readonly okapi_flood_wait_count = counter(
+    'Times that a deep pipeline of writes has waited, so that other clients need not.',
+  );
   readonly backpressured_connections = gauge(
     'Connections that wait for the memory budget or for earlier commits.',
   );

@@ -3,20 +3,17 @@ import { FairQueue } from '../../../lib/fair-queue.ts';
 import { Fifo } from '../../../lib/fifo.ts';
 import type { FrameReader } from '../../../protocol/framing.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import type { ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { Clock } from '../../ports.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
 import { bytesOfIds, type Requester } from '../request/request.ts';
 import type { ClientConnection } from './client-connection.ts';
+import { FloodControl, type FloodControlParts } from './flood-control.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS } from './refusal-log.ts';
 
-export type AdmissionControlParts = {
+export type AdmissionControlParts = FloodControlParts & {
   readonly config: Config;
   readonly pipeline: RequestPipeline;
-  readonly clock: Clock;
-  readonly metrics: ServerMetrics;
 };
 
 /** Expected size of the replies to a client's waiting reads above which it is not read. */
@@ -31,6 +28,7 @@ const MAX_PASSED_BYTES = 64 << 10;
  *
  * - While the window of uncommitted bytes is full, a connection is not read beyond its next write.
  *   Connections take turns, and short writes pass long ones.
+ * - Deep pipelines of writes yield to other writers; see FloodControl.
  * - Reads that wait for a write are all answered at its commit, so their replies are limited here.
  * - Above `globalOutstandingLimit`, a connection with pending requests is not read until there are
  *   fewer.
@@ -40,6 +38,7 @@ const MAX_PASSED_BYTES = 64 << 10;
  *   `largeRequestMaxBytes`.
  */
 export class AdmissionControl {
+  readonly floods: FloodControl;
   readonly #parts: AdmissionControlParts;
   /** Connections that the request throttle has paused. The first stays while it has its turn. */
   readonly #throttled = new Fifo<ClientConnection>();
@@ -53,6 +52,7 @@ export class AdmissionControl {
 
   constructor(parts: AdmissionControlParts) {
     this.#parts = parts;
+    this.floods = new FloodControl(parts);
   }
 
   get waitingCount(): number {
@@ -77,6 +77,10 @@ export class AdmissionControl {
       const isFree = this.#waiting.count === 0 && pipeline.window.hasRoom;
       const isInTurn = connection === this.#inTurn;
       if (isInTurn) this.#inTurn = undefined;
+      else if (this.floods.holdsBack(connection) && this.#wouldWait(connection, frames)) {
+        this.floods.wait(connection);
+        return false;
+      }
       return isFree || isInTurn || this.#passesWindow(connection, frames);
     }
     metrics.request_throttle_wait_count.add(1);
@@ -97,15 +101,23 @@ export class AdmissionControl {
     return pipeline.requestCount < (config.requestThrottle.maxRequests ?? Infinity);
   }
 
+  /** Returns whether the next frame is a complete request that would wait in the queue. */
+  #wouldWait(connection: ClientConnection, frames: FrameReader): boolean {
+    const type = nextTypeOf(connection, frames);
+    if (type === null) return false;
+    return !connection.queue.isEmpty || type === OpCode.sync || this.#isWrite(type);
+  }
+
+  #isWrite(type: number | null): boolean {
+    return type !== null && this.#parts.pipeline.operations.get(type)?.kind === 'write';
+  }
+
   /** Returns whether the next frame needs no room in the window. If it does, it waits for that. */
   #passesWindow(connection: ClientConnection, frames: FrameReader): boolean {
+    if (!this.#wouldWait(connection, frames)) return true;
     const bytes = frames.peekInt() ?? 0;
-    if (bytes < connection.typeOffset || frames.bufferedBytes < 4 + bytes) return true;
-    const type = frames.peek(connection.typeOffset, 4)?.readInt32BE() ?? 0;
-    const { pipeline, metrics } = this.#parts;
-    const isWrite = pipeline.operations.get(type)?.kind === 'write';
-    const isAnsweredAtOnce = type !== OpCode.sync && connection.queue.isEmpty;
-    if (!isWrite && (isAnsweredAtOnce || bytes <= SHORT_BYTES)) return true;
+    const { metrics } = this.#parts;
+    if (bytes <= SHORT_BYTES && !this.#isWrite(nextTypeOf(connection, frames))) return true;
     if (bytes <= SHORT_BYTES && connection.queue.isEmpty && this.#passedBytes < MAX_PASSED_BYTES) {
       this.#passedBytes += bytes + bytesOfIds(connection.ids);
       return true;
@@ -184,9 +196,10 @@ export class AdmissionControl {
    * Called when a request of `requestBytes` has left the pipeline. The connection is null for the
    * server's own requests.
    */
-  onRequestDone(connection: Requester | null, requestBytes: number): void {
+  onRequestDone(connection: Requester | null, requestBytes: number, nowMs: number): void {
     const { pipeline, config } = this.#parts;
     if (connection !== null) {
+      this.floods.onRequestDone(connection, nowMs);
       this.release(connection, requestBytes);
       const limit = config.globalOutstandingLimit;
       if (pipeline.requestCount <= limit || connection.queue.outstandingCount === 0) {
@@ -199,6 +212,7 @@ export class AdmissionControl {
   onConnectionClosed(connection: ClientConnection): void {
     this.#release(connection, connection.largeBytes);
     this.#waiting.delete(connection);
+    this.floods.onConnectionClosed(connection);
     this.#scheduleTurns();
   }
 
@@ -225,4 +239,11 @@ export class AdmissionControl {
     this.#largeBytes -= bytes;
     connection.largeBytes -= bytes;
   }
+}
+
+/** Returns the type of the next request; null if that has not arrived completely. */
+function nextTypeOf({ typeOffset }: ClientConnection, frames: FrameReader): number | null {
+  const bytes = frames.peekInt() ?? 0;
+  if (bytes < typeOffset || frames.bufferedBytes < 4 + bytes) return null;
+  return frames.peek(typeOffset, 4)?.readInt32BE() ?? 0;
 }

@@ -205,6 +205,10 @@ export class ClientConnection
   hasEvents = false;
   /** Size of the connection's pending large requests in bytes; set by the host. */
   largeBytes = 0;
+  /** Monotonic time in ms until which it counts as a flood; set by FloodControl. */
+  floodsUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** Counter of the zxid that its last queued request gets if nobody else writes; the same. */
+  queuedAfter = 0;
   /**
    * Monotonic time in ms at which the request throttle paused this connection; undefined if it did
    * not.

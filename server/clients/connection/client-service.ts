@@ -86,7 +86,11 @@ const ELECTION_LIMIT_PART = 1 / 8;
 
 /** Reasons for a pause that end with a service. The admission of the next service decides anew. */
 const OF_SERVICE =
-  PauseReason.DEFERRED | PauseReason.OUTSTANDING | PauseReason.THROTTLED | PauseReason.WINDOW;
+  PauseReason.DEFERRED |
+  PauseReason.OUTSTANDING |
+  PauseReason.THROTTLED |
+  PauseReason.WINDOW |
+  PauseReason.ROUND;
 
 const STOPPED_SERVING = 'this server has stopped serving';
 
@@ -590,6 +594,8 @@ export class ClientService implements ConnectionHost {
       pipeline.submitRefused(connection, xid, type, ErrorCode.THROTTLEDOP);
     } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, bodyEnd)) {
       admission.release(connection, requestBytes);
+    } else if (!connection.queue.isEmpty) {
+      admission.floods.onQueued(connection, requestBytes);
     }
   }
 

@@ -20,4 +20,6 @@ export const PauseReason = {
   BUDGET: 256,
   /** Too many bytes wait for their commit; see ByteWindow. */
   WINDOW: 512,
+  /** Its deep pipeline of writes yields to other writers; see FloodControl. */
+  ROUND: 1024,
 } as const;

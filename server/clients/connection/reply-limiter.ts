@@ -32,7 +32,8 @@ const WAITING_REASONS =
   PauseReason.SHARE |
   PauseReason.STREAMED_REPLY |
   PauseReason.BUDGET |
-  PauseReason.WINDOW;
+  PauseReason.WINDOW |
+  PauseReason.ROUND;
 
 /** What the limiter needs of its `ClientConnection`, which describes the members. */
 export interface LimitedConnection {

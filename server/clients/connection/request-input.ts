@@ -63,6 +63,11 @@ export class RequestInput {
     return this.#shares.running === this;
   }
 
+  /** Number of received bytes that are not processed. */
+  get bufferedBytes(): number {
+    return this.#frames.bufferedBytes;
+  }
+
   get isPaused(): boolean {
     return this.#pausedFor !== 0;
   }
@@ -127,7 +132,8 @@ export class RequestInput {
 
   /** As `resumeFor`, but processes a share in this call. For callbacks of `afterTurn` only. */
   resumeNow(reason: number): void {
-    if (this.#unpause(reason)) this.#processShare();
+    // A round is short already, and would lose its batching in small shares.
+    if (this.#unpause(reason)) this.#processShare(reason === PauseReason.ROUND);
   }
 
   /** Returns whether `reason` was the last one of an open connection. */
@@ -175,7 +181,7 @@ export class RequestInput {
     return this.#frames.peekInt() === bufferedBytes - LENGTH_BYTES;
   }
 
-  #processShare(): void {
+  #processShare(isWhole: boolean = false): void {
     const shares = this.#shares;
     assert(shares.running === null && shares.busyCount === 0, 'requests must not be re-entrant');
     shares.running = this;
@@ -183,7 +189,7 @@ export class RequestInput {
     const frames = this.#frames;
     const bytesAfterShare = frames.bufferedBytes - TurnBudget.SHARE_BYTES;
     if (owner.queue.outstandingCount > TurnBudget.SHARE_REQUESTS) this.#isGreedy = true;
-    const isSmall = this.#isGreedy && shares.isContended(owner.heardMs);
+    const isSmall = !isWhole && this.#isGreedy && shares.isContended(owner.heardMs);
     const maxCount = isSmall ? TurnBudget.SMALL_SHARE_REQUESTS : TurnBudget.SHARE_REQUESTS;
     // A small share spans chunks, because many short chunks can arrive in one turn.
     if (!isSmall) this.#shareCount = 0;

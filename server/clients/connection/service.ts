@@ -129,7 +129,15 @@ export class Service implements PipelineOwner {
       metrics,
     });
     const { pipeline } = this;
-    this.admission = new AdmissionControl({ config, pipeline, clock, metrics });
+    const standaloneShares = role.mode === 'standalone' ? parts.shares : null;
+    this.admission = new AdmissionControl({
+      config,
+      database,
+      standaloneShares,
+      pipeline,
+      clock,
+      metrics,
+    });
     // The server that leads deletes unused containers and TTL nodes.
     const isLeading = role.mode === 'leader' || role.mode === 'standalone';
     const { container, extendedTypesEnabled, emulate353TtlNodes } = config;
@@ -193,7 +201,7 @@ export class Service implements PipelineOwner {
     if (connection?.isOpen === true && connection.session !== null) {
       this.sessions.touch(connection.session, nowMs);
     }
-    this.admission.onRequestDone(connection, requestBytes);
+    this.admission.onRequestDone(connection, requestBytes, nowMs);
   }
 }
 

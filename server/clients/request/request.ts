@@ -45,6 +45,9 @@ export interface Requester extends Watcher {
   readonly lastFrameBytes: number;
   /** Size of the pending large requests in bytes. */
   largeBytes: number;
+  /** As in ClientConnection. */
+  readonly floodsUntilMs: number;
+  readonly queuedAfter: number;
   readonly stats: {
     onResponse(operation: string, xid: number, zxid: Int64, nowMs: number, latencyMs: number): void;
   };

@@ -13,7 +13,7 @@ import type { LeaderLink } from '../session/learner-sessions.ts';
 import type { Sessions } from '../session/sessions.ts';
 
 export type ForwarderParts = {
-  readonly leader: Pick<LeaderLink, 'request'> & Omit<LeaderCapabilities, 'fencesSessions'>;
+  readonly leader: Pick<LeaderLink, 'request'> & Pick<LeaderCapabilities, 'canRaise' | 'keeper'>;
   readonly requestIds: RequestIds;
   readonly sessions: Pick<Sessions, 'connectionOf'>;
 };

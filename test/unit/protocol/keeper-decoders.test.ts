@@ -159,7 +159,13 @@ test('the capabilities of a leader are decoded as they were encoded', () => {
   for (const keeper of ['none', 'withheld', 'announced'] as const) {
     for (const canRaise of [true, false]) {
       const largeMultis = canRaise ? keeper : 'none';
-      const capabilities = { canRaise, fencesSessions: !canRaise, keeper, largeMultis } as const;
+      const capabilities = {
+        canRaise,
+        fencesSessions: !canRaise,
+        knowsContention: canRaise,
+        keeper,
+        largeMultis,
+      } as const;
       assert.deepEqual(
         decodeLeaderCapabilities(encodeLeaderCapabilities(capabilities)),
         capabilities,

@@ -36,6 +36,7 @@ test('each capability of a learner has its released bits in ACKEPOCH', () => {
     [{ retainsClients: true }, 0x800],
     [{ knowsSecrets: true }, 0x1000],
     [{ knowsWatermarks: true }, 0x2000],
+    [{ knowsContention: true }, 0x4000],
     ...OF_KEEPER,
   ] as const) {
     const data = Buffer.concat([encodeInt(7), encodeInt(bits)]);
@@ -51,6 +52,7 @@ test('each capability of a leader has its released bits in UPTODATE', () => {
     [{}, 0],
     [{ canRaise: true }, 0x1],
     [{ fencesSessions: true }, 0x2],
+    [{ knowsContention: true }, 0x4],
     ...OF_KEEPER,
   ] as const) {
     assert.deepEqual(encodeLeaderCapabilities({ ...none, ...capability }), encodeInt(bits));

@@ -11,12 +11,13 @@ import {
   encodeEpochAck,
   encodeInt,
   encodeLearnerInfo,
-  encodeRequest,
+  encodeRequestPacket,
   encodeRevalidate,
   encodeRevalidated,
   encodeTouched,
   visitTouched,
 } from '../../../protocol/quorum-bodies.ts';
+import { dataOfPacket, encodeIds } from '../../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../../protocol/quorum-packet-reader.ts';
 
 const ZERO = { hi: 0, lo: 0 };
@@ -68,6 +69,7 @@ test('other bodies are decoded as they were encoded', () => {
       storesHistory: (capabilities & 16) !== 0,
       knowsProfiles: (capabilities & 32) !== 0,
       knowsSecrets: capabilities % 3 === 0,
+      knowsContention: capabilities % 5 === 0,
       knowsWatermarks: capabilities % 4 === 0,
       knowsProgress: (capabilities & 64) !== 0,
       retainsClients: (capabilities & 128) !== 0,
@@ -83,7 +85,10 @@ test('other bodies are decoded as they were encoded', () => {
     assert.deepEqual(decodeRevalidated(encodeRevalidated(id, valid)), { id, valid });
   }
   const request = { sessionId: id, cxid: 9, type: -10, body: Buffer.from('body') };
-  assert.deepEqual(decodeRequest(encodeRequest(request)), request);
+  assert.deepEqual(
+    decodeRequest(dataOfPacket(encodeRequestPacket(request, encodeIds(null)))),
+    request,
+  );
   const touched = [
     { id, timeoutMs: 4000 },
     { id: ZERO, timeoutMs: 1 },

@@ -49,7 +49,12 @@ export class KeeperMembers {
   readonly #largeMultis: SharedCapability;
   /** The observers that each follower serves, as it has last reported them. */
   readonly #relayed = new WeakMap<LearnerHandler, readonly RelayedObserver[]>();
-  #capabilities: LeaderCapabilities = { canRaise: true, fencesSessions: true, ...NO_KEEPER };
+  #capabilities: LeaderCapabilities = {
+    canRaise: true,
+    fencesSessions: true,
+    knowsContention: true,
+    ...NO_KEEPER,
+  };
   #reported = '';
 
   constructor(parts: KeeperMembersParts) {

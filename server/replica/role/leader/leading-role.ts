@@ -44,6 +44,7 @@ import type { ObserverStatus } from '../../../server-status.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
 import type { LogListener } from '../../store/replica-store.ts';
 import { ClientBalance } from '../client-balance.ts';
+import { shareContention } from '../contention-sharing.ts';
 import { type Role, type RoleParts, reportOf, whenEpochStored, whenStored } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { FollowersRoom } from './followers-room.ts';
@@ -555,6 +556,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
     );
     this.#service = service;
+    const { contention } = service.service.admission.floods;
+    shareContention(contention, { toLeader: null, master: this.#leader }, clock);
     host.serve(service.service, zxid.hi);
   }
 

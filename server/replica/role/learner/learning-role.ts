@@ -28,6 +28,7 @@ import type { ObserverStatus } from '../../../server-status.ts';
 import type { CommitListener } from '../../store/live-database.ts';
 import type { SyncChange } from '../../store/replica-files.ts';
 import type { LeaderEpochs, LogListener, ReplicaStore } from '../../store/replica-store.ts';
+import { shareContention } from '../contention-sharing.ts';
 import { type ReportParts, type Role, type RoleParts, reportOf, whenStored } from '../role.ts';
 import { SecretReceiver, type SharingParts } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
@@ -323,6 +324,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
         secrets: this.#secrets,
       });
     }
+    const { contention } = this.#service.service.admission.floods;
+    const master = this.#observers?.master ?? null;
+    shareContention(contention, { toLeader: this.#learner, master }, clock);
     host.serve(this.#service.service, epoch);
     this.#observers?.start();
   }

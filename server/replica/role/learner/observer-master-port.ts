@@ -28,6 +28,7 @@ import {
   visitTouched,
 } from '../../../../protocol/quorum-bodies.ts';
 import { SESSION_GONE } from '../../../clients/request/request.ts';
+import type { ContentionLinks } from '../contention-sharing.ts';
 import { announceCapabilities } from '../leader/keeper-members.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
@@ -156,6 +157,10 @@ export class ObserverMasterPort {
     learner.side.on('MOVED', (data) => {
       for (const observer of observers) observer.sessionMoved(decodeLong(data));
     });
+  }
+
+  get master(): ContentionLinks['master'] {
+    return { side: this.#master.side, learners: this.#master.observers };
   }
 
   get syncedCount(): number {

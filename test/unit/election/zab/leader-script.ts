@@ -105,6 +105,7 @@ export class LeaderScript {
         capabilities: () => ({
           canRaise: true,
           fencesSessions: true,
+          knowsContention: false,
           keeper: 'none',
           largeMultis: 'none',
         }),
@@ -214,6 +215,7 @@ export class LeaderScript {
       knowsProgress: false,
       knowsSecrets: false,
       knowsWatermarks,
+      knowsContention: false,
       retainsClients: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,

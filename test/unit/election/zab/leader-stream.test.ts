@@ -78,7 +78,7 @@ test('LeaderStream pauses reading and queues packets while the learner writes to
   assert.deepEqual(flow.splice(0), ['pause']);
   script.learner.onAcceptedEpochWritten();
   stream.proceed();
-  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 00000001000031b5', 'truncate 1:3']);
+  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 00000001000071b5', 'truncate 1:3']);
   assert.deepEqual(flow, [], 'still paused');
   script.learner.onTruncated();
   stream.proceed();

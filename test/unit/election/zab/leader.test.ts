@@ -7,10 +7,11 @@ import { toServerId } from '../../../../election/membership/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
 import {
   decodeLeaderLineage,
-  encodeRequest,
+  encodeRequestPacket,
   encodeRevalidate,
   encodeTouched,
 } from '../../../../protocol/quorum-bodies.ts';
+import { dataOfPacket, encodeIds } from '../../../../protocol/quorum-packet.ts';
 import { QuorumPacketReader } from '../../../../protocol/quorum-packet-reader.ts';
 import { LeaderScript } from './leader-script.ts';
 import { zxid } from './packet-text.ts';
@@ -256,7 +257,9 @@ test('the leader processes requests, sessions and syncs in order of arrival', ()
   const script = new LeaderScript({ history: '1:1' });
   script.establish('1:1');
   const sessionId = { hi: 0, lo: 4 };
-  const request = encodeRequest({ sessionId, cxid: 1, type: 5, body: Buffer.from('set') });
+  const request = dataOfPacket(
+    encodeRequestPacket({ sessionId, cxid: 1, type: 5, body: Buffer.from('set') }, encodeIds(null)),
+  );
   script.says(2, PacketType.REQUEST, '-1', request);
   script.says(2, PacketType.PING, '2:0', encodeTouched([{ id: sessionId, timeoutMs: 400 }]));
   script.says(2, PacketType.REVALIDATE, '-1', encodeRevalidate(sessionId, 400));

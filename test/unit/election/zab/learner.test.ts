@@ -55,7 +55,7 @@ test('DIFF: epochs and history are acknowledged when they are on disk, and appli
   assert.deepEqual(script.take(), ['write acceptedEpoch 2']);
   assert.equal(learner.wants, 'nothing');
   learner.onAcceptedEpochWritten();
-  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 00000001000031b5']);
+  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 00000001000071b5']);
   script.hears(DIFF, '1:7');
   script.hears(PROPOSAL, '1:6', 'six');
   script.hears(COMMIT, '1:6');
@@ -167,7 +167,7 @@ test('an epoch that was accepted before does not count for the leader, and is no
   const script = new LearnerScript({ acceptedEpoch: 2 });
   script.take();
   script.hears(LEADERINFO, '2:0', encodeInt(0x10000));
-  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 ffffffff000031b5']);
+  assert.deepEqual(script.take(), ['ACKEPOCH 1:5 ffffffff000071b5']);
 });
 
 test('a follower acknowledges each txn when it is on its disk, even if it is already committed', () => {
@@ -196,7 +196,7 @@ test('an observer applies INFORM, and acknowledges only NEWLEADER', () => {
   script.hears(UPTODATE, '-1');
   assert.deepEqual(script.take(), [
     'write acceptedEpoch 2',
-    'ACKEPOCH 1:5 00000001000031b5',
+    'ACKEPOCH 1:5 00000001000071b5',
     'append 1:6 six',
     'append 2:1 one',
     'configure nothing',
@@ -234,7 +234,7 @@ test('a reconfiguration is committed, and then activated', () => {
 test('a learner forwards requests, sessions and syncs', () => {
   const script = serving();
   const sessionId = { hi: 0, lo: 4 };
-  script.learner.request({ sessionId, cxid: 1, type: 9, body: Buffer.alloc(0) }, null);
+  script.learner.request({ sessionId, cxid: 1, type: 9, body: Buffer.alloc(0) }, []);
   script.learner.tell('REVALIDATE', encodeRevalidate(sessionId, 400));
   assert.deepEqual(script.take(), [
     'REQUEST -1 00000000000000040000000100000009',
@@ -353,7 +353,7 @@ test('a learner with znodes does not accept the history of a leader of another e
     script.learner.onAcceptedEpochWritten();
     assert.deepEqual(
       script.take(),
-      ['ACKEPOCH 1:5 00000001000031b5'],
+      ['ACKEPOCH 1:5 00000001000071b5'],
       'a leader with less hears of it',
     );
     script.hears(SNAP, '1:9');
@@ -405,7 +405,7 @@ test('a learner without znodes asks for a snapshot when its leader is of another
     script.hears(LEADERINFO, '2:0', encodeLeaderInfo('data 1:bbbbbbbb 2:cccccccc'));
     assert.deepEqual(script.take(), ['write acceptedEpoch 2, ids 1:bbbbbbbb 2:cccccccc']);
     script.learner.onAcceptedEpochWritten();
-    assert.deepEqual(script.take(), [`ACKEPOCH 2147483647:0 ${vote}000031b5`]);
+    assert.deepEqual(script.take(), [`ACKEPOCH 2147483647:0 ${vote}000071b5`]);
   }
 });
 
@@ -413,7 +413,7 @@ test('a learner keeps the id of its epoch until a leader with another one has sh
   const script = new LearnerScript({ lineage: { ...OWN_ORIGIN, hasZnodes: false } });
   script.take();
   script.hears(LEADERINFO, '1:0', encodeLeaderInfo('empty 1:bbbbbbbb'));
-  assert.deepEqual(script.take(), ['ACKEPOCH 2147483647:0 ffffffff000031b5']);
+  assert.deepEqual(script.take(), ['ACKEPOCH 2147483647:0 ffffffff000071b5']);
   script.hears(PacketType.SNAP, '1:7');
   assert.deepEqual(script.take(), ['write acceptedEpoch 1, ids 1:bbbbbbbb']);
   assert.equal(script.learner.wants, 'nothing');

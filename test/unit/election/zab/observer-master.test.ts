@@ -36,6 +36,7 @@ class MasterScript {
         leaderCapabilities: {
           canRaise: true,
           fencesSessions: true,
+          knowsContention: false,
           keeper: 'none',
           largeMultis: 'none',
         },
@@ -170,6 +171,7 @@ function epochAck(currentEpoch: number): Buffer {
     knowsProfiles: true,
     knowsProgress: false,
     knowsSecrets: false,
+    knowsContention: false,
     knowsWatermarks: false,
     retainsClients: false,
     keeper: 'none',

@@ -157,7 +157,12 @@ test('a write that waits on the leader happens once if its follower reconnects',
 });
 
 test('a client with a pending write is disconnected if its leader did not fence sessions', async (t) => {
-  const capabilities = { canRaise: true, fencesSessions: false, ...NO_KEEPER };
+  const capabilities = {
+    canRaise: true,
+    fencesSessions: false,
+    knowsContention: false,
+    ...NO_KEEPER,
+  };
   t.mock.getter(Learner.prototype, 'leaderCapabilities', () => capabilities);
   const { script, network, leader, first, session } = await start();
   const [writer, idle] = [await session(first), await session(first)];

@@ -30,7 +30,6 @@ function start(): {
       request: (request) => sent.push(request),
       canRaise: true,
       keeper: 'none',
-      largeMultis: 'none',
     },
     requestIds: new RequestIds(1, 0),
     sessions: {

@@ -96,6 +96,16 @@ export class FrameReader {
     return received.buffer.subarray(at, at + length);
   }
 
+  /** Returns how many frames have begun to arrive, but at most `maxCount`. */
+  countFrames(maxCount: number): number {
+    const { buffer, start, end } = this.#received;
+    let count = 0;
+    for (let at = start; at + 4 <= end && count < maxCount; count++) {
+      at += 4 + Math.max(0, readInt32(buffer, at));
+    }
+    return count;
+  }
+
   /** Consumes bytes that `peek` has returned. They must not be part of a pooled frame. */
   skip(length: number): void {
     this.#received.start += length;

@@ -20,7 +20,7 @@ export type FloodControlParts = {
 
 /** A client floods with more requests in flight, or with more than two that exceed these bytes. */
 const LIGHT_REQUESTS = 16;
-const LIGHT_BYTES = 64 << 10;
+const LIGHT_BYTES = 48 << 10;
 /** Time for which it then counts as a flood, in ms. The end of each chunk looks light. */
 const FLOOD_MS = 1000;
 /**
@@ -37,6 +37,8 @@ const REQUESTS_PER_MS = 64;
  */
 const PROBE_INTERVAL = 32;
 const PROBE_COUNT = 4;
+/** The `queuedAfter` of a flood, whose requests never count as those of a light writer. */
+const LAST_COUNTER = 0x7fff_ffff;
 
 /**
  * Keeps deep pipelines of writes from delaying clients with few writes in flight. All writes share
@@ -65,8 +67,9 @@ export class FloodControl {
   }
 
   /** Whether the connection floods, and must call `wait` before it adds to its queue. */
-  holdsBack({ floodsUntilMs, heardMs }: ClientConnection): boolean {
-    return heardMs < floodsUntilMs && this.#leftCount <= 0 && this.#hasRoundsAt(heardMs);
+  holdsBack({ floodsUntilMs, heardMs, input }: ClientConnection): boolean {
+    if (heardMs >= floodsUntilMs || this.#leftCount > 0) return false;
+    return this.#hasRoundsAt(heardMs) && !input.isEnding;
   }
 
   #hasRoundsAt(nowMs: number): boolean {
@@ -84,16 +87,16 @@ export class FloodControl {
 
   /** Called when a request of this size has joined the queue of its connection. */
   onQueued(connection: ClientConnection, requestBytes: number): void {
-    const { queue, input, heardMs } = connection;
-    const count = queue.outstandingCount + input.bufferedBytes / (4 + requestBytes);
-    const wasFlooding = heardMs < connection.floodsUntilMs;
-    if (count > LIGHT_REQUESTS || (count > 2 && count * requestBytes > LIGHT_BYTES)) {
+    const { queue, heardMs } = connection;
+    if (connection.floodsUntilMs - heardMs < FLOOD_MS / 2 && isDeep(connection)) {
       connection.floodsUntilMs = heardMs + FLOOD_MS;
-    } else if (!wasFlooding) {
+      connection.queuedAfter = LAST_COUNTER;
+    }
+    if (heardMs >= connection.floodsUntilMs) {
       connection.queuedAfter = this.#parts.database.lastProcessedZxid.lo + queue.outstandingCount;
       return;
     }
-    if (!wasFlooding || queue.first === queue.last) this.#sending.add(connection);
+    this.#sending.add(connection);
     if (this.#leftCount > 0) this.#leftCount -= 1 + requestBytes / BYTES_PER_REQUEST;
   }
 
@@ -104,6 +107,8 @@ export class FloodControl {
       this.contention.onWrite(nowMs);
     }
     if (isLight || connection.queue.isEmpty) this.#onSent(connection);
+    // Without rounds, the other floods need never let their queues become empty.
+    if (this.#waiting.size > 0 && !this.#hasRoundsAt(nowMs)) this.#schedule();
   }
 
   onConnectionClosed(connection: ClientConnection): void {
@@ -124,7 +129,11 @@ export class FloodControl {
   }
 
   #scheduleRound(): void {
-    if (this.#isRoundDue || this.#sending.size > 0 || this.#waiting.size === 0) return;
+    if (this.#sending.size === 0 && this.#waiting.size > 0) this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isRoundDue) return;
     this.#isRoundDue = true;
     this.#parts.clock.afterTurn(this.#beginRound);
   }
@@ -132,7 +141,7 @@ export class FloodControl {
   readonly #beginRound = (): void => {
     const nowMs = this.#parts.clock.monotonicMs();
     const isProbe = this.#roundCount++ % PROBE_INTERVAL === 0;
-    const singleMs = this.#probesMs.length === 0 ? 0 : Math.min(...this.#probesMs);
+    const singleMs = this.#probesMs.length < 2 ? 0 : Math.min(...this.#probesMs);
     const fullCount = Math.max(ROUND_REQUESTS, REQUESTS_PER_MS * singleMs);
     const isLimited = this.#hasRoundsAt(nowMs);
     this.#leftCount = isProbe ? 1 : fullCount;
@@ -146,4 +155,10 @@ export class FloodControl {
     this.#isRoundDue = false;
     this.#scheduleRound();
   };
+}
+
+/** Returns whether the requests in a connection's queue and its unread ones make it a flood. */
+function isDeep({ queue, input: { unread } }: ClientConnection): boolean {
+  const count = queue.outstandingCount + unread.countFrames(LIGHT_REQUESTS + 1);
+  return count > LIGHT_REQUESTS || (count > 2 && queue.bytes + unread.bufferedBytes > LIGHT_BYTES);
 }

@@ -9,6 +9,8 @@ import type { ShareScheduler } from './share-scheduler.ts';
 const LENGTH_BYTES = 4;
 /** Length of a frame that has only the header of a request. */
 const PING_BYTES = LENGTH_BYTES + 8;
+/** Pauses in which input only waits for its turn among the clients. */
+const IN_TURN = PauseReason.SHARE | PauseReason.ROUND;
 
 /** The connection whose input is processed. */
 export interface InputOwner {
@@ -47,6 +49,7 @@ export class RequestInput {
   /** Whether the transport is not paused. */
   #isReading = true;
   #isGreedy = false;
+  #isEnding = false;
   /** Number of requests that were processed in the current share. */
   #shareCount = 0;
   /** Not null while the transport is read in spite of a pause; see `readAhead`. */
@@ -63,18 +66,23 @@ export class RequestInput {
     return this.#shares.running === this;
   }
 
-  /** Number of received bytes that are not processed. */
-  get bufferedBytes(): number {
-    return this.#frames.bufferedBytes;
+  /** Whether `processRest` was called, so that no request may wait for a round. */
+  get isEnding(): boolean {
+    return this.#isEnding;
+  }
+
+  /** The received frames that are not processed. */
+  get unread(): Pick<FrameReader, 'bufferedBytes' | 'countFrames'> {
+    return this.#frames;
   }
 
   get isPaused(): boolean {
     return this.#pausedFor !== 0;
   }
 
-  /** Whether received bytes wait for the client's next share, and for nothing else. */
+  /** Whether received bytes wait for the client's next share or round, and for nothing else. */
   get awaitsShare(): boolean {
-    return this.#pausedFor === PauseReason.SHARE;
+    return this.#pausedFor !== 0 && (this.#pausedFor & ~IN_TURN) === 0;
   }
 
   /** Whether one of these bits of PauseReason is set. */
@@ -147,7 +155,8 @@ export class RequestInput {
 
   /** Processes the requests that only wait for their share, because the connection ends. */
   processRest(): void {
-    while (this.awaitsShare) this.resumeNow(PauseReason.SHARE);
+    this.#isEnding = true;
+    while (this.awaitsShare) this.resumeNow(IN_TURN);
   }
 
   /** Processes new input at once, unless it is long and this turn has no time left for that. */

@@ -315,7 +315,8 @@ export class RequestQueue {
   #tail: Request | null = null;
   /** Number of requests with a positive xid, which excludes pings. */
   outstandingCount = 0;
-  /** Expected length of the replies to the reads. */
+  /** Length of the requests, and expected length of the replies to the reads. */
+  bytes = 0;
   replyBytes = 0;
   /** Length of the longest request since the queue was empty. */
   longestBytes = 0;
@@ -346,6 +347,7 @@ export class RequestQueue {
     else this.#tail.next = request;
     this.#tail = request;
     if (request.xid > 0) this.outstandingCount += 1;
+    this.bytes += request.bytes;
     this.replyBytes += request.replyBytes;
     this.longestBytes = Math.max(this.longestBytes, request.bytes);
   }
@@ -355,6 +357,7 @@ export class RequestQueue {
     if (request === null) return null;
     this.#head = request.next;
     if (request.xid > 0) this.outstandingCount -= 1;
+    this.bytes -= request.bytes;
     this.replyBytes -= request.replyBytes;
     if (this.#head === null) {
       this.#tail = null;

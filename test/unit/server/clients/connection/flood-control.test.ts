@@ -106,3 +106,47 @@ test('a flood that waits for its round continues under the next leader', async (
   script.ensemble.member(sids.leader).stop('crash');
   await script.until(() => zxidsOf(heavy).length === FLOOD_COUNT);
 });
+
+test('a flood that waits is resumed when the light writer has left, whatever others send', async () => {
+  const { script, sids, waitsOf } = await start();
+  const [waiting, steady] = [await script.session(sids.other), await script.session(sids.other)];
+  await collide(script, await script.session(sids.follower), sids.follower);
+  await script.run(150);
+  // The round of the steady flood outlasts the contention, and its queue is never empty again.
+  flood(waiting, 20);
+  await script.until(() => zxidsOf(waiting).length === 20);
+  const leader = script.ensemble.member(sids.leader);
+  leader.pause();
+  flood(steady, 20);
+  await script.run(2);
+  const waitCount = waitsOf(sids.other);
+  flood(waiting);
+  await script.run(150);
+  assert.equal(waitsOf(sids.other), waitCount + 1);
+  leader.resume();
+  for (let ms = 0; ms < 150; ms++) {
+    flood(steady, 5);
+    await script.run(1);
+  }
+  assert.equal(zxidsOf(waiting).length, 20 + FLOOD_COUNT);
+});
+
+test('a short request before a long one does not make a flood', async () => {
+  const { script, sids, waitsOf } = await start();
+  const light = await script.session(sids.follower);
+  await collide(script, light, sids.follower);
+  light.sendTogether([onPath(OpCode.sync, '/'), setData('/a', 'x'.repeat(30_000))]);
+  assert.equal(await light.errorOf(setData('/a', 'x')), 0);
+  assert.equal(waitsOf(sids.follower), 0);
+});
+
+test('a client that is dismissed while it waits for a round gets all its replies', async () => {
+  const { script, sids, waitsOf } = await start();
+  const heavy = await script.session(sids.other);
+  await collide(script, await script.session(sids.follower), sids.follower);
+  flood(heavy, 300);
+  await script.until(() => waitsOf(sids.other) > 1);
+  script.ensemble.member(sids.other).peer!.clients.shed(100, () => 0);
+  await script.until(() => heavy.isClosed);
+  assert.equal(zxidsOf(heavy).length, 300);
+});

@@ -14,6 +14,9 @@ export type SectionName =
   | 'throughput'
   | 'ensemble'
   | 'zones'
+  | 'flood'
+  | 'flood-threads'
+  | 'stale'
   | 'everyday'
   | 'churn'
   | 'start'
@@ -37,6 +40,12 @@ export type SectionName =
 
 /** Numbers of znodes of the sections on growth. */
 export const GROWTH_NODES = [1_000_000, 10_000_000] as const;
+
+/** The cases of the sections on floods, each of which has a writer beside the flood. */
+export const FLOOD_CASES = {
+  flood: ['flood-same', 'flood-other', 'flood-leader', 'flood-same-10k'],
+  'flood-threads': ['flood-same', 'flood-other-10k'],
+} as const;
 
 function throughput(options: string, benchOptions: string, seconds: number): Section {
   return {
@@ -65,14 +74,25 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   ),
   ensemble: throughput(
     '--members 3 --limit --warm-up 300',
-    '--rounds 7 --case set-1x1,set-64x1',
-    870,
+    '--rounds 5 --case set-1x1,set-64x1',
+    600,
   ),
   zones: throughput(
-    '--members 3 --limit --round-trip-ms 1 --warm-up 300',
-    '--rounds 5 --case set-1x1',
-    570,
+    '--members 3 --limit --round-trip-ms 1 --placed follower --warm-up 300',
+    '--rounds 3 --case set-1x1,set-64x1',
+    800,
   ),
+  flood: throughput(
+    `--members 3 --placed ${FLOOD_CASES.flood.join()} --warm-up 300`,
+    '--rounds 3',
+    600,
+  ),
+  'flood-threads': throughput(
+    `--members 3 --placed ${FLOOD_CASES['flood-threads'].join()} --config socketThreads=2 --warm-up 300`,
+    '--rounds 3',
+    400,
+  ),
+  stale: { command: 'stale', quick: '--rounds 1 --seconds 0.5', seconds: 90 },
   everyday: everyday('--seconds 35', 700),
   churn: { command: 'churn', quick: '--scale 0.01 --settle-seconds 1', seconds: 480 },
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },

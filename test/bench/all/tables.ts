@@ -8,7 +8,7 @@ import { PUBLISHED_STEPS } from '../long-steps/published.ts';
 import { LIMIT } from '../throughput/minimal-ensemble.ts';
 import { spread } from './markdown.ts';
 import type { Results } from './results.ts';
-import { GROWTH_NODES, type SectionName } from './sections.ts';
+import { FLOOD_CASES, GROWTH_NODES, type SectionName } from './sections.ts';
 
 /** Returns the values of the rounds, by the parts of the name that was given to `record`. */
 export type Lookup = (section: SectionName, ...name: readonly string[]) => readonly number[];
@@ -96,9 +96,11 @@ function throughput(section: SectionName, cases: readonly string[]): Block {
 }
 
 const ENSEMBLE_LOADS: readonly (readonly [label: string, section: SectionName, name: string])[] = [
+  ['One writer on a follower, across zones', 'zones', 'follower'],
   ['One writer on each member', 'ensemble', 'set-1x1'],
   ['The same, across zones', 'zones', 'set-1x1'],
   ['64 writers', 'ensemble', 'set-64x1'],
+  ['The same, across zones', 'zones', 'set-64x1'],
 ];
 
 function ensembleRows(of: Lookup): Rows {
@@ -118,6 +120,53 @@ function ensembleRows(of: Lookup): Rows {
           ...['p50Ms', 'p99Ms', 'cpuMicrosPerOp'].map((it) => cell(figure(it))),
         ];
       }),
+    ),
+  ];
+}
+
+const FLOOD_PLACES: Readonly<Record<string, string>> = {
+  same: "the writer's follower",
+  other: 'the other follower',
+  leader: 'the leader',
+};
+
+function floodRows(of: Lookup): Rows {
+  const sections = ['flood', 'flood-threads'] as const;
+  return [
+    [
+      'Flood',
+      'Server',
+      'Flood, writes per second',
+      'Okapi ÷ this',
+      'Writer, median',
+      'Writer, p99',
+    ],
+    ...sections.flatMap((section) =>
+      FLOOD_CASES[section].flatMap((name) => {
+        const [, place = '', size] = name.split('-');
+        const label = `${size === undefined ? '100 B' : '10 kB'} on ${FLOOD_PLACES[place]}`;
+        const [own = [], other = []] = SERVERS.map((it) => of(section, it, name, 'opsPerSecond'));
+        const waits = (server: string): string[] =>
+          ['p50Ms', 'p99Ms'].map((it) => cell(of(section, server, `${name}: set`, it), 'ms'));
+        const title = section === 'flood' ? 'Okapi' : 'Okapi, `socketThreads=2`';
+        return [
+          [label, title, cell(own), '', ...waits(OKAPI)],
+          ['', 'Apache', cell(other), cell(own.map((it, i) => it / other[i]!)), ...waits(APACHE)],
+        ];
+      }),
+    ),
+  ];
+}
+
+function staleRows(of: Lookup): Rows {
+  return [
+    ['Write and read', 'Application', 'Okapi', 'Apache'],
+    ...['follower to leader', 'follower to follower', 'leader to follower'].flatMap((pair) =>
+      ['near writer', 'near reader'].map((place) => [
+        pair,
+        place,
+        ...both(of, 'stale', [pair, place, 'without sync'], '%'),
+      ]),
     ),
   ];
 }
@@ -219,6 +268,8 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     ],
   },
   ensemble: { sections: ['ensemble', 'zones'], rows: ensembleRows },
+  flood: { sections: ['flood', 'flood-threads'], rows: floodRows },
+  stale: { sections: ['stale'], rows: staleRows },
   start: {
     sections: ['start', 'idle'],
     rows: (of) => [
@@ -432,6 +483,10 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
       [
         'Writes per second: the same, with one client on each server',
         ...both(of, 'ensemble', ['set-1x1', 'opsPerSecond']),
+      ],
+      [
+        'Writes per second: one client on a follower, with 1 ms between the servers',
+        ...both(of, 'zones', ['follower', 'opsPerSecond']),
       ],
       [
         'Latency, p99.9: one server, 6,000 requests per second, half of them writes of 200 B',

@@ -236,7 +236,7 @@ export class MetricTable extends ApacheMetrics {
     'Requests that have waited until earlier ones were committed.',
   );
   readonly okapi_flood_wait_count = counter(
-    'Times that a deep pipeline of writes has waited, so that other clients need not.',
+    'Rounds for which a flood of writes has yielded to other writers; normal during a bulk load.',
   );
   readonly backpressured_connections = gauge(
     'Connections that wait for the memory budget or for earlier commits.',

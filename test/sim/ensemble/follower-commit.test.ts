@@ -189,6 +189,7 @@ function onlyBarrier(type: number): Plant {
 /** The leader acts as if no follower could have committed more than itself. */
 function forgetReleased(t: TestContext): void {
   t.mock.getter(FollowerCommits.prototype, 'released', () => INT64_MINUS_ONE);
+  t.mock.method(FollowerCommits.prototype, 'shownBy', () => INT64_MINUS_ONE);
 }
 
 /** The leader synchronizes a follower at once, and does not let it keep its proposals. */

@@ -349,8 +349,11 @@ export class FastLeaderElection {
     state.onNotification(this.#now);
     if (vote !== undefined) {
       this.#onVote(state, from, vote);
-    } else if (body.state === 'LOOKING' && this.#histories.conflictWith(from) === 'no data') {
-      // Servers without data can elect this one only in their own round.
+    } else if (
+      body.state === 'LOOKING' &&
+      (hasNoCandidate(body) || this.#histories.conflictWith(from) === 'no data')
+    ) {
+      // Servers without a candidate or without data can elect this one only in their own round.
       if (state.enterRound(body.electionEpoch)) this.#broadcast(state.tracker);
     }
     if (body.state !== 'LOOKING') {

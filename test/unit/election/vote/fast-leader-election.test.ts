@@ -597,3 +597,22 @@ test('after an outage, an observer that a voter has answered soon asks for the r
   equal(scenario.machine(3).peerState, 'LEADING');
   equal(scenario.machine(4).peerState, 'OBSERVING');
 });
+
+test('a candidate enters the later round of a voter that proposes nobody', () => {
+  const scenario = new ElectionScenario(ensemble([2, 3]));
+  // Server 2 has missed the change that gives it a vote, and so takes no vote of an earlier round.
+  scenario.restart(2, ensemble([3], { observers: [2] }));
+  for (let round = 1; round <= 5; round++) {
+    scenario.input(3, { kind: 'pause' });
+    scenario.look(3, { zxid: '1.5' });
+  }
+  scenario.look(2, { zxid: '1.4' });
+  scenario.deliver((from) => from === 3);
+  scenario.restart(3, ensemble([2, 3]));
+  scenario.look(3, { zxid: '1.5' });
+  scenario.narrative();
+  scenario.pass(400);
+  scenario.deliver();
+  const ofCandidate = scenario.narrative().filter((line) => line.startsWith('3 > 2'));
+  equal(ofCandidate.at(-1), '3 > 2  LOOKING 3 epoch 1 zxid 1.5 round 5');
+});

@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { ConnectedLearners } from '../../../election/zab/connected-learners.ts';
 import { LearnerQueue } from '../../../election/zab/learner-queue.ts';
 import { ClientConnection } from '../../../server/clients/connection/client-connection.ts';
+import { FloodControl } from '../../../server/clients/connection/flood-control.ts';
 import { MemoryBudget } from '../../../server/clients/connection/memory-budget.ts';
 import { ReplyLimiter } from '../../../server/clients/connection/reply-limiter.ts';
 import { ByteWindow } from '../../../server/clients/request/byte-window.ts';
@@ -31,7 +32,10 @@ const STALLERS = { ...PLAIN.burst, stallerCount: 50 };
 const BUGS: Readonly<Record<string, Bug>> = {
   'a small write waits behind a whole burst': {
     profile: { memoryBytes: 1024 * MIB, diskRate: 4000, sessionTimeoutMs: 20_000 },
-    plant: (t) => t.mock.getter(ByteWindow.prototype, 'hasRoom', () => true),
+    plant: (t) => {
+      t.mock.getter(ByteWindow.prototype, 'hasRoom', () => true);
+      t.mock.method(FloodControl.prototype, 'holdsBack', () => false);
+    },
     violation: /WritesComplete/,
   },
   'stalled clients keep the budget': {

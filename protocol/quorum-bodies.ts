@@ -199,9 +199,13 @@ export function decodeRevalidate(data: Buffer | null): TouchedSession {
   return { id: longAt(data, 0), timeoutMs: data.readInt32BE(8) };
 }
 
-/** Encodes the reply to a REVALIDATE: `data = sessionId:long valid:boolean`. */
-export function encodeRevalidated(sessionId: Int64, valid: boolean): Buffer {
-  const data = Buffer.allocUnsafe(9);
+/**
+ * Encodes the reply to a REVALIDATE: `data = sessionId:long valid:boolean needsSync:boolean?`.
+ *
+ * @param needsSync whether a follower may have committed more than what precedes this reply
+ */
+export function encodeRevalidated(sessionId: Int64, valid: boolean, needsSync = false): Buffer {
+  const data = Buffer.alloc(needsSync ? 10 : 9, 1);
   data.writeInt32BE(sessionId.hi, 0);
   data.writeInt32BE(sessionId.lo, 4);
   data[8] = valid ? 1 : 0;
@@ -212,9 +216,10 @@ export function encodeRevalidated(sessionId: Int64, valid: boolean): Buffer {
 export function decodeRevalidated(data: Buffer | null): {
   readonly id: Int64;
   readonly valid: boolean;
+  readonly needsSync: boolean;
 } {
   if (data === null || data.length < 9) throw new QuorumPacketError('REVALIDATE has no result');
-  return { id: longAt(data, 0), valid: data[8] !== 0 };
+  return { id: longAt(data, 0), valid: data[8] !== 0, needsSync: data.length === 10 };
 }
 
 /**

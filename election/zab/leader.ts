@@ -207,6 +207,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return this.#broadcast.outstandingCount;
   }
 
+  /** Whether a follower may have committed what this leader has not. */
+  get isBehind(): boolean {
+    return compareInt64(this.#followerCommits.released, this.#lastCommitted) > 0;
+  }
+
   /** Size of the longest queue of a learner at the last commit, in bytes. */
   get longestQueueBytes(): number {
     return this.#learners.longestQueueBytes;

@@ -150,19 +150,21 @@ export class LearnerSessions implements Sessions {
     const { session } = connection;
     if (session === null || session.connection !== connection) return;
     session.connection = null;
-    if (!connection.queue.isEmpty) {
-      session.pendingWriteCount = 1;
-      // The leader answers a sync behind the commits of all that was forwarded before it.
-      this.#pipeline.afterSync(() => this.#onWritesSettled(session));
-    }
+    // The leader answers a sync behind the commits of all that was forwarded before it.
+    if (!connection.queue.isEmpty) this.#holdUntilSync(session);
     if (session.pendingWriteCount === 0) this.#sessions.delete(session.key);
   }
 
-  #onWritesSettled(before: Session): void {
-    const session = this.#sessions.get(before.key) ?? before;
-    session.pendingWriteCount = 0;
-    if (session.connection === null) this.#sessions.delete(session.key);
-    else session.connection.writesSettled();
+  /** Reads no request of a resumed session until a sync is complete. */
+  #holdUntilSync(before: Session): void {
+    before.pendingWriteCount += 1;
+    this.#pipeline.afterSync(() => {
+      const session = this.#sessions.get(before.key) ?? before;
+      session.pendingWriteCount -= 1;
+      if (session.pendingWriteCount > 0) return;
+      if (session.connection === null) this.#sessions.delete(session.key);
+      else session.connection.writesSettled();
+    });
   }
 
   connectionOf(sessionId: Int64): SessionConnection | null {
@@ -206,8 +208,8 @@ export class LearnerSessions implements Sessions {
     if (refusal !== undefined) this.#refuse(refusal);
   }
 
-  /** Handles the leader's reply to the oldest request about this session. */
-  onRevalidated(id: Int64, isValid: boolean): void {
+  /** Handles the leader's reply to the oldest request about this session; see `encodeRevalidated`. */
+  onRevalidated(id: Int64, isValid: boolean, needsSync = false): void {
     const key = int64Key(id);
     const questions = this.#revalidations.get(key) ?? [];
     const waiting = questions.shift();
@@ -233,6 +235,8 @@ export class LearnerSessions implements Sessions {
     session.awaitsFence = this.#parts.leader.fencesSessions;
     session.pendingWriteCount = this.#sessions.get(key)?.pendingWriteCount ?? 0;
     this.#attach(session, connection);
+    // A watch event does not advance the zxid that a client has seen, but its reads must follow it.
+    if (needsSync) this.#holdUntilSync(session);
     connection.sessionOpened(session, password);
   }
 

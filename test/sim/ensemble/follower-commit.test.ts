@@ -118,6 +118,11 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       t.mock.method(RequestPipeline.prototype, 'afterSync', (done: () => void) => done()),
     found: 'LeaderCatchesUp',
   },
+  'a read on another follower that misses the change of a watch event': {
+    play: moveAfterEvent,
+    plant: (t) => t.mock.getter(Leader.prototype, 'isBehind', () => false),
+    found: 'WatchesAreNotAhead',
+  },
   'TRUNC of an early commit': {
     play: () => returnToLeader('reset', 'early commit kept'),
     plant: truncateProposals,
@@ -365,6 +370,25 @@ async function syncOnLeader(): Promise<void> {
   await heal(stage);
   equal(answers.length, 1);
   await mustExist(stage.scenario, reader);
+}
+
+/** A watcher learns of an early commit only by its event, and moves to the other follower. */
+async function moveAfterEvent(): Promise<void> {
+  const stage = await start();
+  const { scenario, follower, third } = stage;
+  const { network } = scenario.ensemble;
+  network.setNewConnections(third.name, 'refused');
+  const watcher = await scenario.client([follower, third], SESSION_MS);
+  await scenario.ask(watcher, { kind: 'exists', path: '/a', watch: true });
+  await commitEarly(stage);
+  await scenario.world.run(SETTLE_MS);
+  network.setNewConnections(third.name, 'accepted');
+  network.setNewConnections(follower.name, 'refused');
+  watcher.move();
+  await scenario.until('it has moved', () => watcher.isConnected && watcher.server === third.name);
+  const answers = send(watcher, { kind: 'exists', path: '/a', watch: false });
+  await heal(stage);
+  equal(answers[0]?.err, ErrorCode.OK);
 }
 
 /** The client of an early commit moves to the leader, which lacks the ACK for `waitMs` more. */

@@ -82,7 +82,10 @@ test('other bodies are decoded as they were encoded', () => {
   }
   assert.deepEqual(decodeRevalidate(encodeRevalidate(id, 4000)), { id, timeoutMs: 4000 });
   for (const valid of [true, false]) {
-    assert.deepEqual(decodeRevalidated(encodeRevalidated(id, valid)), { id, valid });
+    for (const needsSync of [true, false]) {
+      const data = encodeRevalidated(id, valid, needsSync);
+      assert.deepEqual(decodeRevalidated(data), { id, valid, needsSync });
+    }
   }
   const request = { sessionId: id, cxid: 9, type: -10, body: Buffer.from('body') };
   assert.deepEqual(

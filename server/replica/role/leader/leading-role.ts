@@ -479,7 +479,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         const nowMs = this.#parts.clock.monotonicMs();
         const answer = equalInt64(id, LEASE_QUESTION)
           ? encodeLeaseAnswer(nowMs - this.#leader.confirmedMs(nowMs))
-          : encodeRevalidated(id, isValid);
+          : encodeRevalidated(id, isValid, this.#leader.isBehind);
         learner.tell('REVALIDATE', answer);
       });
     });

@@ -252,10 +252,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
     side.on('SYNC', () => forwarder.onSynced());
     side.on('MOVED', (data) => sessions.onMoved(decodeLong(data)));
     side.on('REVALIDATE', (data) => {
-      const { id, valid } = decodeRevalidated(data);
+      const { id, valid, needsSync } = decodeRevalidated(data);
       if (equalInt64(id, LEASE_QUESTION)) sessions.lease.onAnswer(decodeLeaseAge(data));
-      else if (this.#observers?.onRevalidated(id, valid) !== true)
-        sessions.onRevalidated(id, valid);
+      else if (this.#observers?.onRevalidated(id, valid, needsSync) !== true)
+        sessions.onRevalidated(id, valid, needsSync);
     });
   }
 

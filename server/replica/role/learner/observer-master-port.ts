@@ -212,7 +212,7 @@ export class ObserverMasterPort {
   }
 
   /** Handles the leader's reply about a session. Returns false if it is not for an observer. */
-  onRevalidated(sessionId: Int64, isValid: boolean): boolean {
+  onRevalidated(sessionId: Int64, isValid: boolean, needsSync: boolean): boolean {
     const key = int64Key(sessionId);
     const [observer = null, ...others] = this.#revalidations.get(key) ?? [];
     if (others.length > 0) this.#revalidations.set(key, others);
@@ -224,7 +224,7 @@ export class ObserverMasterPort {
     // The session may have been closed before the question, or never have existed.
     const isGone = !isValid && this.#parts.replica.database.sessions.get(key) === undefined;
     if (isGone && others.length === 0) this.#owners.delete(key);
-    observer.tell('REVALIDATE', encodeRevalidated(sessionId, isValid));
+    observer.tell('REVALIDATE', encodeRevalidated(sessionId, isValid, needsSync));
     return true;
   }
 

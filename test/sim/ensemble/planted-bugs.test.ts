@@ -427,7 +427,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
         };
       });
     },
-    properties: ['WritesKeepTheirOrder', 'ExactlyOnce', 'FifoOrder'],
+    properties: ['WritesKeepTheirOrder', 'RepliesFollowWrites', 'ExactlyOnce', 'FifoOrder'],
     // A write must wait on a cut link that outlasts the move of its client, but ends no role.
     profile: {
       ...SAME_MEMBERS,
@@ -442,7 +442,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       movesPermille: 100,
     },
     seeds: 40,
-    firstSeed: 7,
+    firstSeed: 14,
   },
 };
 

@@ -1,7 +1,8 @@
+import { MAX_CONSOLE_FILE, OVER_CONSOLE_FILE } from '../../lib/text/console-file.ts';
 import { maskedExportText } from '../../lib/text/masked-export.ts';
 import { toLetters } from '../../lib/text/permission-letters.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
-import { send } from '../api/client.ts';
+import { readLines, send } from '../api/client.ts';
 import { formatCount } from '../text/format.ts';
 import { visible } from '../text/visible.ts';
 import { commandText, copyText, download } from '../ui/command.tsx';
@@ -19,6 +20,9 @@ type Part = {
   readonly consistent?: false;
 };
 
+/** Returns `text` after adding it to the size of the file. Throws if that is then too large. */
+type Measure = (text: string, znodes: number) => string;
+
 /**
  * Saves subtrees as one file of `okapi export`, and reports the outcome. Such a file has one top,
  * so several subtrees come with their ancestors, up to the nearest that they share.
@@ -27,10 +31,20 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
   const tops = topsOf(paths);
   const top = sharedTop(tops);
   const all = [...new Set(tops.flatMap(lineageOf))].filter((it) => isBelow(it, top));
+  const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
+  const action = { label: 'Copy command', run: () => void copyText(command) };
+  // The console saves no file that it could not import.
+  const size = { znodes: 0, bytes: 0 };
+  const measure: Measure = (text, znodes) => {
+    size.znodes += znodes;
+    size.bytes += /[^\0-~]/.test(text) ? new Blob([text]).size : text.length;
+    if (size.znodes <= MAX_CONSOLE_FILE.znodes && size.bytes <= MAX_CONSOLE_FILE.bytes) return text;
+    throw new Error(`${OVER_CONSOLE_FILE}, the limit of the console; use okapi export`);
+  };
   try {
     const parts: Part[] = [];
     for (const path of all.sort(comparePaths)) {
-      parts.push(await (tops.includes(path) ? readSubtree : readAncestor)(path, at));
+      parts.push(await (tops.includes(path) ? readSubtree : readAncestor)(path, at, measure));
     }
     const count = parts.reduce((sum, it) => sum + it.count, 0);
     const denied = parts.reduce((sum, it) => sum + it.denied, 0);
@@ -38,15 +52,18 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
     // Each request without a point in time reads its own state.
     const isMixed = parts.some((it) => it.consistent === false) || (parts.length > 1 && !at);
     download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [
-      toLine({ format: 'okapi-export', version: 1, path: top }),
+      measure(toLine({ format: 'okapi-export', version: 1, path: top }), 0),
       ...parts.map((it) => it.lines),
-      toLine({
-        end: true,
-        count,
-        denied,
-        ...(masked > 0 && { masked }),
-        ...(isMixed && { consistent: false }),
-      }),
+      measure(
+        toLine({
+          end: true,
+          count,
+          denied,
+          ...(masked > 0 && { masked }),
+          ...(isMixed && { consistent: false }),
+        }),
+        0,
+      ),
     ]);
     const ancestors = all.length - tops.length;
     const message = [
@@ -56,27 +73,28 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
       masked > 0 && `; ${maskedExportText(masked)}; log in as a user who may administer them`,
       isMixed && '; they were read in parts, so they can mix several states',
     ];
-    const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
     toast(message.filter(Boolean).join(''), {
       tone: denied + masked > 0 ? 'warn' : 'ok',
-      action: { label: 'Copy command', run: () => void copyText(command) },
+      action,
     });
   } catch (error) {
-    toast(`Cannot export: ${visible((error as Error).message)}`, { tone: 'bad' });
+    toast(`Cannot export: ${visible((error as Error).message)}`, { tone: 'bad', action });
   }
 }
 
-async function readSubtree(path: string, at: string | undefined): Promise<Part> {
-  const text = await (await send('download', { query: { path, at } })).text();
-  const lastStart = text.lastIndexOf('\n', text.length - 2) + 1;
-  const last = text.endsWith('}\n') ? JSON.parse(text.slice(lastStart)) : {};
-  if (last.end !== true) throw new Error(`${last.message ?? 'the reply is truncated'}; try again`);
-  const lines = text.slice(text.indexOf('}\n') + 2, lastStart);
-  const { count, denied, masked = 0, consistent } = last;
-  return { lines, count, denied, masked, consistent };
+async function readSubtree(path: string, at: string | undefined, measure: Measure): Promise<Part> {
+  const lines: string[] = [];
+  let last = '{}';
+  for await (const line of readLines(await send('download', { query: { path, at } }))) {
+    if (line.startsWith('{"path":')) lines.push(measure(`${line}\n`, 1));
+    else last = line || last;
+  }
+  const { end, message, count, denied, masked = 0, consistent } = JSON.parse(last);
+  if (end !== true) throw new Error(`${message ?? 'the reply is truncated'}; try again`);
+  return { lines: lines.join(''), count, denied, masked, consistent };
 }
 
-async function readAncestor(path: string, at: string | undefined): Promise<Part> {
+async function readAncestor(path: string, at: string | undefined, measure: Measure): Promise<Part> {
   const node = await readNode({ path, at });
   if (node === null) throw new Error(`${path} has been deleted; select other znodes`);
   const acl = node.acl.map(({ scheme, id, perms }) => ({
@@ -85,7 +103,12 @@ async function readAncestor(path: string, at: string | undefined): Promise<Part>
     permissions: toLetters(perms),
   }));
   const masked = Number(node.acl.some((it) => it.isMasked));
-  return { lines: toLine({ path, value: node.data, acl }), count: 1, denied: 0, masked };
+  return {
+    lines: measure(toLine({ path, value: node.data, acl }), 1),
+    count: 1,
+    denied: 0,
+    masked,
+  };
 }
 
 function toLine(fields: object): string {

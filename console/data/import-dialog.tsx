@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { MAX_CONSOLE_FILE, OVER_CONSOLE_FILE } from '../../lib/text/console-file.ts';
 import type { ApiImported, ImportBody } from '../../subtree/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
@@ -7,9 +8,6 @@ import { Confirm } from '../ui/confirm.tsx';
 import { go } from './data-route.ts';
 import { useAccess } from './use-access.tsx';
 import { useTransfer } from './use-transfer.tsx';
-import { toApiData } from './value-codec.ts';
-
-const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
 type Existing = NonNullable<ImportBody['existing']>;
 
@@ -26,10 +24,7 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
     more: Partial<ImportBody>,
     abort?: AbortSignal,
   ): Promise<ApiImported | undefined> => {
-    if (file!.size > MAX_FILE_BYTES) {
-      throw new Error('cannot import the file: it is larger than 8 MiB; use the command line');
-    }
-    const data = toApiData(new Uint8Array(await file!.arrayBuffer()));
+    const data = await encode(file!);
     const acls = access.choice === 'parent' ? { acls: false } : access.body;
     const body: ImportBody = { file: data, existing, ...acls, ...(path && { path }), ...more };
     const reply = await access.guard(post<ApiImported>('import', body, abort));
@@ -93,6 +88,20 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
       </p>
     </Confirm>
   );
+}
+
+/** Resolves with the file in base64, without blocking the page. */
+function encode(file: File): Promise<ImportBody['file']> {
+  return new Promise((resolve, reject) => {
+    if (file.size > MAX_CONSOLE_FILE.bytes)
+      throw new Error(
+        `cannot import the file in the console: ${OVER_CONSOLE_FILE}; use okapi import`,
+      );
+    const reader = new FileReader();
+    reader.onload = () => resolve({ base64: String(reader.result).split(';base64,')[1] ?? '' });
+    reader.onerror = () => reject(reader.error);
+    reader.readAsDataURL(file);
+  });
 }
 
 function describe({ created, existing, overwritten, ephemeral }: ApiImported): string {

@@ -1,7 +1,7 @@
 /** What the dialogs for copy, rename and import share: a dry run, and the choice about counters. */
 
 import type { VNode } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import type { ApiImported } from '../../subtree/api/tree-types.ts';
 import { me } from '../api/caller.ts';
 import { hasCode } from '../api/client.ts';
@@ -46,8 +46,15 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
   const [acceptedForm, setAcceptedForm] = useState<object>();
   const lost = asked?.form === form ? asked : undefined;
   const counters = acceptedForm !== form;
-  const attempt = async (dryRun: boolean, abort?: AbortSignal): Promise<Reply | undefined> =>
-    send?.({ dryRun, counters }, abort).catch((error: unknown) => {
+  // A server holds only one large file at a time, so each request waits for the one before.
+  const previous = useRef<Promise<unknown>>(Promise.resolve());
+  const sendInTurn = (dryRun: boolean, abort?: AbortSignal): Promise<Reply | undefined> => {
+    const reply = previous.current.then(() => send?.({ dryRun, counters }, abort));
+    previous.current = reply.catch(() => undefined);
+    return reply;
+  };
+  const attempt = (dryRun: boolean, abort?: AbortSignal): Promise<Reply | undefined> =>
+    sendInTurn(dryRun, abort).catch((error: unknown) => {
       if (!hasCode(error, 'COUNTERS')) throw error;
       setAsked({
         ...(error.body as { details: LostCounters }).details,

@@ -235,7 +235,7 @@ export type ApiChangeDetails = {
 
 /** Body of `POST import`. */
 export type ImportBody = {
-  /** The file of `okapi export` or `download`, within the limit of a body: 4 MiB by default. */
+  /** The file of `okapi export` or `download`, with at most 250,000 znodes and 64 MiB. */
   readonly file: NonNullable<ApiData>;
   /** Where its top goes. Default: where it was. */
   readonly path?: string;

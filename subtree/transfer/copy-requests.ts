@@ -6,7 +6,6 @@ import { isSystemPath, parentPath } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiCopied, ApiImported } from '../api/tree-types.ts';
 import type { Finding } from '../tree/findings.ts';
-import { Pace } from '../tree/pace.ts';
 import { isPresent } from '../tree/present-nodes.ts';
 import { type TreeRequest, unreadError, withoutAbort } from '../tree/tree-walk.ts';
 import { JsonFields } from '../write/edits.ts';
@@ -14,23 +13,27 @@ import { BEHIND_REASONS, countersError } from '../write/raising.ts';
 import { afterPart, RefusedWrite, refusalError } from '../write/write-refusal.ts';
 import { CopySource } from './copy-source.ts';
 import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
-import type { CheckedExport } from './export-check.ts';
-import { checkExport, deniedText } from './export-check.ts';
-import { ExportError, readLines } from './export-lines.ts';
-import { readExport, type SourceNode } from './export-reader.ts';
+import { deniedText } from './export-check.ts';
+import type { SourceNode } from './export-reader.ts';
+import { ImportFile } from './import-file.ts';
 import { Originals } from './originals.ts';
 import type { CopyOptions, CopyResult } from './tree-copy.ts';
 import { aboutFirst, OTHER_KIND, TreeCopy } from './tree-copy.ts';
 
 const RULES = { chroot: '', isMove: false, keepsKinds: true } as const;
-/** Bytes of the file that are parsed in a step. */
-const CHUNK_BYTES = 32 << 10;
 
 /** Limit of `POST copy`, which holds a slot for writes, and for a move the paths in memory. */
 const MAX_COPIED = { znodes: 100_000, bytes: 64 << 20 } as const;
 
-/** @throws ApiError with `ApiChangeDetails` */
-export async function importFile(request: TreeRequest, body: unknown): Promise<ApiImported> {
+/**
+ * @param received the file, if it was taken out of the body
+ * @throws ApiError with `ApiChangeDetails`
+ */
+export async function importFile(
+  request: TreeRequest,
+  body: unknown,
+  received?: ImportFile,
+): Promise<ApiImported> {
   const fields = new JsonFields(body, 'the body', [
     'file',
     'path',
@@ -43,8 +46,9 @@ export async function importFile(request: TreeRequest, body: unknown): Promise<A
   const rule = fields.choice('existing', ['refuse', 'keep', 'overwrite']);
   const [hasAcls, isDryRun] = [fields.flag('acls', true), fields.flag('dryRun', false)];
   if (fields.has('acl') && fields.has('acls')) throw fields.invalid('acls', 'omit it, or acl');
-  const file = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
-  const { path: from, read, notes, deniedCount } = file;
+  const inBody = fields.data('file') ?? Buffer.alloc(0);
+  const file = received ?? new ImportFile().add(inBody);
+  const { path: from, read, notes, deniedCount } = await file.check(request);
   const to = fields.has('path') ? fields.path('path') : from;
   const job: CopyJob = {
     ...{ ...RULES, read, from, to },
@@ -169,22 +173,6 @@ function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
     ...about(skipped.of('keeper'), 'it belongs to ClickHouse Keeper, and is left out'),
     ...about(skipped.of('ownKeeper'), 'this server has a /keeper of its own, so it is left out'),
   ];
-}
-
-async function checkFile({ clock }: TreeRequest, file: Buffer): Promise<CheckedExport> {
-  const pace = new Pace(clock);
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let at = 0; at < file.length; at += CHUNK_BYTES) {
-      await pace.step();
-      yield file.subarray(at, at + CHUNK_BYTES);
-    }
-  }
-  try {
-    return await checkExport(() => readExport(readLines(chunks(), 'file'), 'file'));
-  } catch (error) {
-    if (!(error instanceof ExportError)) throw error;
-    throw new ApiError('BAD_REQUEST', `cannot import ${error.reason}`, error.remedy);
-  }
 }
 
 function obstacleError(path: string, why: CopyObstacle): ApiError {

@@ -24,6 +24,10 @@ export class ServerHistory implements ApiBackend {
     this.#parts = parts;
   }
 
+  get isMemoryLow(): boolean {
+    return this.#parts.memory?.isLow === true;
+  }
+
   idsOfTicket(ticket: string): readonly Id[] | null {
     const { clients, tickets } = this.#parts;
     const sessions = clients.current?.sessions;
@@ -37,12 +41,12 @@ export class ServerHistory implements ApiBackend {
   }
 
   async committed(caller: ZnodeCaller, top: string): Promise<Zxid> {
-    const { replica, memory } = this.#parts;
+    const { replica } = this.#parts;
     if (!replica.isLogging) {
       const why = 'it is a witness, or an observer with syncEnabled=false';
       throw new ApiError('UNAVAILABLE', `the server has no log: ${why}`, 'ask another member');
     }
-    if (memory?.isLow === true) {
+    if (this.isMemoryLow) {
       throw new ApiError('UNAVAILABLE', 'the memory of the server is almost full', ELSEWHERE);
     }
     await this.#inTime(this.#service().pipeline.sync(), 'the leader does not reply');

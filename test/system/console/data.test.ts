@@ -269,6 +269,31 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await shows(/hush10.*a=1 b=1.*nine/);
   });
 
+  test('an export of 20,000 znodes is imported, and one above the limit names the command', async (t) => {
+    await client.create('/many');
+    for (let first = 0; first < 20_000; first += 2000) {
+      const paths = Array.from({ length: 2000 }, (_, i) => `/many/n${first + i}`);
+      await client.multi(paths.map((path) => ({ kind: 'create', path, data: 'x'.repeat(100) })));
+    }
+    const page = await open(t, 'path=/many');
+    const download = page.waitForEvent('download');
+    await button(page, 'Export').click();
+    const file = await (await download).path();
+    await button(page, 'Import').click();
+    await page.getByLabel('Export file').setInputFiles(file);
+    await page.getByLabel('Destination path').fill('/many-again');
+    await submit(page, 'Import');
+    await page.getByText('This takes several transactions').waitFor();
+    await confirm(page, 'Import');
+    assert.equal((await client.exists('/many-again'))?.numChildren, 20_000);
+
+    // JSON has six characters for each of these bytes.
+    for (let i = 0; i < 11; i++) await client.create(`/many-again/z${i}`, Buffer.alloc(1_000_000));
+    await selected(page, 'many-again');
+    await button(page, 'Export').click();
+    await page.getByText('64 MiB, the limit of the console; use okapi export').waitFor();
+  });
+
   test('a selection is exported, deleted and put back, and its file is imported', async (t) => {
     await create({
       '/from': '',

@@ -5,6 +5,8 @@ import type { ZnodeCaller } from '../caller-access.ts';
 
 /** What the API needs from a server whose data is loaded. Methods fail with ApiError. */
 export interface ApiBackend {
+  /** Whether the available memory is below its low-water mark. */
+  readonly isMemoryLow: boolean;
   /** Returns the identities of the connection that has this ticket; null if there is none. */
   idsOfTicket(ticket: string): readonly Id[] | null;
   /**

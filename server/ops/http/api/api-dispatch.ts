@@ -8,6 +8,7 @@ import type { Clock } from '../../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { ApiAnswer, ApiHandler, Caller } from './api-handler.ts';
+import { ImportBodyReader } from './import-body.ts';
 import { JsonBodies } from './json-body.ts';
 
 /** The parameters that name a moment. */
@@ -35,6 +36,7 @@ export type ApiDispatchPorts = {
   ) => Promise<ApiHandler | undefined>;
   readonly clock: Pick<Clock, 'setTimer' | 'wallMs'>;
   readonly log: Log;
+  readonly isMemoryLow?: () => boolean;
 };
 
 /** No cache may keep a reply, and no page of another origin may embed it. */
@@ -78,7 +80,7 @@ export class ApiDispatch {
   constructor(options: ApiDispatchOptions, ports: ApiDispatchPorts) {
     this.#options = options;
     this.#ports = ports;
-    this.#bodies = new JsonBodies(options.maxRequestBytes, ports.clock);
+    this.#bodies = new JsonBodies(options.maxRequestBytes, ports.clock, ports.isMemoryLow);
   }
 
   /**
@@ -124,8 +126,9 @@ export class ApiDispatch {
     const handler = await handlerOf(`${route.method} ${path.slice(API_PREFIX.length)}`, request);
     if (handler === undefined) throw new ApiError('NOT_SUPPORTED', `${path} is not available here`);
     let body: unknown;
+    const reader = path === `${API_PREFIX}import` ? new ImportBodyReader() : undefined;
     if (route.method === 'POST') {
-      body = await this.#bodies.read(request, route);
+      body = await this.#bodies.read(request, route, reader);
       const { to } = (body ?? {}) as { readonly to?: unknown };
       if (path.startsWith(`${API_PREFIX}undo`) && typeof to === 'string')
         body = { ...body!, to: fixed(to) };
@@ -136,7 +139,13 @@ export class ApiDispatch {
     if (request.signal.aborted) stop.abort(request.signal.reason);
     request.signal.addEventListener('abort', () => stop.abort(request.signal.reason));
     try {
-      const answer = await handler({ caller, query, body, signal: stop.signal });
+      const answer = await handler({
+        caller,
+        query,
+        body,
+        file: reader?.file,
+        signal: stop.signal,
+      });
       if (answer.kind === 'json') return jsonReply(200, answer.value);
       const check = answer.kind === 'events' ? () => void admit(route, request) : () => {};
       if (answer.kind === 'events') this.#addListener(caller, stop.signal);

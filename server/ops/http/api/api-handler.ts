@@ -1,6 +1,7 @@
 /** What the implementation of a route below `/api/v1/` gets and returns. Types only. */
 import type { Id } from '../../../../protocol/generated/data.ts';
 import type { ApiAccess } from '../../../../subtree/api/api-types.ts';
+import type { ImportFile } from '../../../../subtree/transfer/import-file.ts';
 
 /** Who has sent a request to the API. */
 export type Caller = {
@@ -33,6 +34,8 @@ export type ApiRequest = {
   readonly query: URLSearchParams;
   /** The parsed JSON of a POST request, not validated further; undefined for GET. */
   readonly body: unknown;
+  /** The file of `POST import`, whose string in `body` is then empty. */
+  readonly file?: ImportFile | undefined;
   /** Aborted when the reply is sent, the connection is closed, or the login of a stream ends. */
   readonly signal: AbortSignal;
 };

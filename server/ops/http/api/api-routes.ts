@@ -46,6 +46,7 @@ export class ApiRoutes {
       {
         admit: (route, request) => this.#admit(route, request),
         handlerOf: (key, request) => this.#handlerOf(key, request),
+        isMemoryLow: () => parts.backend()?.isMemoryLow === true,
         clock,
         log,
       },

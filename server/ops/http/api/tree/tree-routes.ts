@@ -150,7 +150,8 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
       return json(writes, request, (tree) => applyEdits(tree, edits));
     },
     'POST copy': (request) => json(writes, request, (tree) => copySubtree(tree, request.body)),
-    'POST import': (request) => json(writes, request, (tree) => importFile(tree, request.body)),
+    'POST import': (request) =>
+      json(writes, request, (tree) => importFile(tree, request.body, request.file)),
   };
 }
 

@@ -34,6 +34,7 @@ export type SimRouterOptions = {
 /** A server that serves, and has given no tickets. */
 export const SIM_API: ApiBackend = {
   idsOfTicket: () => null,
+  isMemoryLow: false,
   authorsWritten: async () => {},
   committed: async () => INT64_ZERO,
   presentRights: (_ids, paths) => new Uint8Array(paths.length),

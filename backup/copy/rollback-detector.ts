@@ -1,3 +1,4 @@
+import { TextMap } from '../../lib/text-map.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
@@ -33,10 +34,10 @@ export class RollbackDetector {
   /** Whether a visited znode lacks a write. */
   hasLoss = false;
   /** By path; that of the root is empty. A deleted znode has no version that is high enough. */
-  readonly #versions = new Map<string, Count>();
-  readonly #creates = new Map<string, Count>();
+  readonly #versions = new TextMap<Count>();
+  readonly #creates = new TextMap<Count>();
   /** For visited parents: the number of children that can have been created after the txn. */
-  readonly #room = new Map<string, Count>();
+  readonly #room = new TextMap<Count>();
 
   /** Reads the newest snapshot of the backup, and the last logs after it. */
   static async read({ writer: { catalog }, ports }: CopyContext): Promise<RollbackDetector> {
@@ -111,7 +112,7 @@ export class RollbackDetector {
 }
 
 /** Adds a count, and forgets the oldest ones if there are too many. */
-function keep(counts: Map<string, Count>, path: string, count: Count): void {
+function keep(counts: TextMap<Count>, path: string, count: Count): void {
   counts.set(path, count);
   if (counts.size <= 2 * MAX_PATHS) return;
   const oldestFirst = [...counts].sort(([, a], [, b]) => compareInt64(a.zxid, b.zxid));

@@ -1,4 +1,5 @@
 import { JuteError } from 'jute-ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { type PathBytes, parentOf } from '../../protocol/path-bytes.ts';
@@ -18,7 +19,7 @@ import { unlessDamaged } from '../backup-error.ts';
 /** What clients are known to have received after the state that a new history begins with. */
 export type LaterHistory = {
   /** By path, the next sequence number of the state's znodes, where it is higher than theirs. */
-  readonly sequences: ReadonlyMap<string, number>;
+  readonly sequences: Pick<TextMap<number>, 'get'>;
   /** The longest timeout of a session; 0 if there was none. */
   readonly longestTimeoutMs: number;
   /** Names of the files that could not be read to their end. */
@@ -26,7 +27,7 @@ export type LaterHistory = {
 };
 
 export const NO_LATER_HISTORY: LaterHistory = {
-  sequences: new Map(),
+  sequences: new TextMap(),
   longestTimeoutMs: 0,
   damaged: [],
 };
@@ -62,7 +63,7 @@ export async function readLaterHistory(
 }
 
 class LaterReader implements LaterHistory {
-  readonly sequences: Map<string, number> = new Map();
+  readonly sequences: TextMap<number> = new TextMap();
   readonly damaged: string[] = [];
   longestTimeoutMs = 0;
   readonly #database: Database;

@@ -7,6 +7,7 @@ import {
   RECOVERY_EPOCH_STEP,
   withEpochId,
 } from '../../election/membership/lineage.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -250,7 +251,7 @@ function survey({ tree, lastProcessedZxid }: Database): { fingerprint: number; c
 /** What is known of the sequence numbers that clients have received beyond those of a state. */
 type IssuedSequences = {
   /** By path, the next number at the end of the backup, if it is higher than in the state. */
-  readonly known: ReadonlyMap<string, number>;
+  readonly known: Pick<TextMap<number>, 'get'>;
   /** Number of histories that began with the same backup, and are not in it. */
   readonly lostHistoryCount: number;
   /** The data of a running server that is replaced. It has no lost tail, and needs no margin. */

@@ -3,6 +3,7 @@ import { MultiError } from '../../client/multi.ts';
 import type { NodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
@@ -81,7 +82,7 @@ export class ClientTree implements TreePort {
   #isKeeper: boolean | null = null;
   #user: Promise<TreeUser> | null = null;
   /** The answers of the server about a permission and an ACL. */
-  readonly #permitted = new Map<string, boolean>();
+  readonly #permitted = new TextMap<boolean>();
 
   constructor(ports: ClientTreePorts) {
     this.#ports = ports;

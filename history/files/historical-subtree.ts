@@ -1,3 +1,4 @@
+import { TextMap } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
@@ -112,7 +113,7 @@ class Page implements NodeSteps {
   last: string | null = null;
   readonly #isWanted: (path: string) => boolean;
   readonly #maxBytes: number;
-  readonly #nodes = new Map<string, ReplayedNode>();
+  readonly #nodes = new TextMap<ReplayedNode>();
   #bytes = 0;
   /** Data that operations have brought since the last compaction. */
   #appliedBytes = 0;

@@ -3,6 +3,7 @@
  * different znodes can be applied in any order. A step overwrites what it sets, which also mends a
  * base that is ahead.
  */
+import { TextSet } from '../../lib/text-map.ts';
 import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
 import { compareInt64, INT64_MINUS_ONE, int64FromNumber } from '../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
@@ -68,7 +69,7 @@ export async function replayNodes(
   const { piece, base, bases, reader } = source;
   const uncertain = await uncertainPaths(filter, source);
   /** The uncertain paths that exist according to the logs. The base has no say about them. */
-  const counted = new Set<string>();
+  const counted = new TextSet();
   const replay = new Replay(filter, reader);
   const onBaseNode = (node: SnapshotNode, acl: readonly ACL[]): void => {
     replay.onBaseNode(node, base);
@@ -96,8 +97,8 @@ export async function replayNodes(
 async function uncertainPaths(
   filter: PathFilter,
   { piece, base, facts, reader }: ReplaySource,
-): Promise<ReadonlySet<string>> {
-  const paths = new Set<string>();
+): Promise<TextSet> {
+  const paths = new TextSet();
   const range = { after: base.zxid, upTo: facts.exactFrom };
   await new Replay(filter, reader).run(piece, range, ({ op, path }) => {
     if (op === 'create' || op === 'delete') paths.add(path);

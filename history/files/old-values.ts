@@ -1,9 +1,11 @@
+import { TextMap, TextSet } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Lifetime, NodeValue } from '../../storage/history-types.ts';
 import { dataOf, pathOf, statOf } from '../../storage/tree/node-record.ts';
+import { Ancestry } from './ancestry.ts';
 import type { Base, BaseReader } from './base-reader.ts';
 import {
   type BlockReader,
@@ -59,7 +61,7 @@ export class OldValues {
   bytesSearchedAgain = 0;
   readonly #readCounts = new Map<object, number>();
   readonly #source: OldValueSource;
-  readonly #remembered = new Map<string, Remembered>();
+  readonly #remembered = new TextMap<Remembered>();
 
   constructor(source: OldValueSource) {
     this.#source = source;
@@ -75,14 +77,14 @@ export class OldValues {
   async before(
     ops: readonly LoggedOp[],
     older: readonly LoggedOp[],
-  ): Promise<Map<string, OldNode> | null> {
+  ): Promise<TextMap<OldNode> | null> {
     const maxBytes = ops.length === 1 ? Number.POSITIVE_INFINITY : this.#source.maxBytes;
     const search = new Search(this.#wantedBy(ops), maxBytes);
     for (let i = older.length - 1; i >= 0; i--) search.onOp(older[i]!);
     await this.#searchFiles(search, previousZxid((older[0] ?? ops[0]!).txn.zxid));
     if (search.isOverLimit) return null;
     if (this.#remembered.size > MAX_REMEMBERED) this.#remembered.clear();
-    const values = new Map<string, OldNode>();
+    const values = new TextMap<OldNode>();
     for (const [path, wanted] of search.nodes) {
       const { content = UNKNOWN_CONTENT, acl = UNKNOWN, lifetime = UNKNOWN } = wanted;
       const { data, version } = content;
@@ -99,13 +101,13 @@ export class OldValues {
     this.#remembered.clear();
   }
 
-  #wantedBy(ops: readonly LoggedOp[]): Map<string, Wanted> {
+  #wantedBy(ops: readonly LoggedOp[]): TextMap<Wanted> {
     const { zxid } = ops[0]!.txn;
     const { aclsUpTo } = this.#source;
     const valid = <T extends Dated<unknown>>(field: T | undefined): T | undefined =>
       field !== undefined && compareInt64(field.since, zxid) < 0 ? field : undefined;
-    const nodes = new Map<string, Wanted>();
-    const created = new Set<string>();
+    const nodes = new TextMap<Wanted>();
+    const created = new TextSet();
     const want = (path: string): Wanted | undefined => {
       if (created.has(path) || nodes.has(path)) return nodes.get(path);
       const { acl, lifetime } = this.#remembered.get(path) ?? {};
@@ -119,9 +121,10 @@ export class OldValues {
       nodes.set(path, wanted);
       return wanted;
     };
+    const ancestry = aclsUpTo === null ? null : new Ancestry(aclsUpTo, want);
     for (const { op, path } of ops) {
       want(parentPath(path));
-      if (aclsUpTo !== null) for (const above of ancestorsOf(path, aclsUpTo)) want(above);
+      ancestry?.parentOf(path);
       if (op === 'create') created.add(path);
       const wanted = created.has(path) ? undefined : want(path);
       // The data of a mere parent is not searched for.
@@ -206,7 +209,7 @@ type KnownValue = {
 
 /** Collects fields from operations that it receives newest first: the first one counts. */
 class Search {
-  readonly nodes: ReadonlyMap<string, Wanted>;
+  readonly nodes: TextMap<Wanted>;
   bytesLeft: number;
   readonly #incomplete: PathHashes;
   readonly #withoutContent: PathHashes;
@@ -214,7 +217,7 @@ class Search {
   #incompleteCount = 0;
   #withoutSequenceCount = 0;
 
-  constructor(nodes: ReadonlyMap<string, Wanted>, maxBytes: number) {
+  constructor(nodes: TextMap<Wanted>, maxBytes: number) {
     this.nodes = nodes;
     this.bytesLeft = maxBytes;
     this.#incomplete = new PathHashes(nodes.size);

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { TextMap, TextSet } from '../../lib/text-map.ts';
 import { compareInt64, INT64_ZERO, int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
@@ -25,8 +26,8 @@ import type { Piece } from './pieces.ts';
 export class Replay {
   readonly #filter: PathFilter;
   readonly #reader: BlockReader;
-  readonly #owners = new Map<string, string>();
-  readonly #owned = new Map<string, Set<string>>();
+  readonly #owners = new TextMap<string>();
+  readonly #owned = new TextMap<TextSet>();
 
   constructor(filter: PathFilter, reader: BlockReader) {
     this.#filter = filter;
@@ -59,7 +60,7 @@ export class Replay {
         }
         if (this.#owners.size === 0 || reader.typeAt(at) !== OpCode.closeSession) continue;
         const txn = reader.factsAt(at);
-        for (const path of [...(this.#owned.get(int64Key(txn.session)) ?? [])].sort()) {
+        for (const path of [...(this.#owned.get(int64Key(txn.session))?.keys() ?? [])].sort()) {
           this.#disown(path);
           visit(deleteOf(txn, path), false);
         }
@@ -72,7 +73,7 @@ export class Replay {
     if (lifetimeOf(owner).kind !== 'ephemeral') return;
     const key = int64Key(owner);
     this.#owners.set(path, key);
-    this.#owned.set(key, (this.#owned.get(key) ?? new Set<string>()).add(path));
+    this.#owned.set(key, (this.#owned.get(key) ?? new TextSet()).add(path));
   }
 
   #disown(path: string): void {

@@ -280,9 +280,11 @@ function merge(newer: Draft, older: Draft): void {
 
 /** Returns the deepest path that is, or is above, both paths. */
 export function commonAncestor(a: string, b: string): string {
-  let path = a;
-  while (!isBelow(b, path)) path = parentPath(path);
-  return path;
+  if (isBelow(b, a)) return a;
+  if (isBelow(a, b)) return b;
+  let length = 0;
+  while (a.charCodeAt(length) === b.charCodeAt(length)) length++;
+  return parentPath(a.slice(0, length));
 }
 
 function bytesOf({ before, after }: Change): number {

@@ -1,4 +1,5 @@
 import { type ScratchFile, Spool } from '../../lib/spool.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 
 export type ScratchOptions = {
@@ -27,7 +28,7 @@ export class Scratch {
   #dataBytes = 0;
   readonly #unwritten: Buffer[] = [];
   readonly #acls: (readonly ACL[])[] = [];
-  readonly #aclKeys = new Map<string, number>();
+  readonly #aclKeys = new TextMap<number>();
   #lastAcl: { readonly acl: readonly ACL[]; readonly key: number } | null = null;
 
   constructor(options: ScratchOptions) {

@@ -1,9 +1,11 @@
+import { TextMap } from '../../lib/text-map.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { Change, ChangesQuery } from '../../storage/history-types.ts';
+import type { Change, ChangesQuery, NodeValue } from '../../storage/history-types.ts';
+import { Ancestry } from './ancestry.ts';
 import type { Base } from './base-reader.ts';
 import {
   blocksWithin,
@@ -14,7 +16,7 @@ import {
 } from './block-reader.ts';
 import { changeOf, type OldNode } from './change-of.ts';
 import type { LogBlock } from './log-index.ts';
-import { ancestorsOf, type OldValueSource, OldValues, previousZxid } from './old-values.ts';
+import { type OldValueSource, OldValues, previousZxid } from './old-values.ts';
 import { type PathFilter, subtreeFilter } from './path-filter.ts';
 import { findBase, firstState } from './pieces.ts';
 import { Replay } from './replay.ts';
@@ -95,7 +97,7 @@ export class SearchedChanges {
     const values = ops.length > MAX_BATCH_OPS ? null : await this.#oldValues.before(ops, older);
     const middle = values === null ? ops.length >> 1 : await this.#firstKnown(ops, values);
     if (values !== null && middle <= 0) {
-      const changes = ops.map((op) => this.#apply(op, values));
+      const changes = this.#applyAll(ops, values);
       yield changes.filter((_, i) => this.#isShown(ops[i]!)).reverse();
       return;
     }
@@ -112,7 +114,7 @@ export class SearchedChanges {
    * If old values are unknown, returns the index of the first operation that follows a known state,
    * from which on they can be found. Otherwise, or if there is none, returns −1.
    */
-  async #firstKnown(ops: readonly LoggedOp[], values: Map<string, OldNode>): Promise<number> {
+  async #firstKnown(ops: readonly LoggedOp[], values: TextMap<OldNode>): Promise<number> {
     const isKnown = ({ value: { acl, lifetime } }: OldNode): boolean =>
       acl !== 'unknown' && lifetime !== 'unknown';
     if ([...values.values()].every(isKnown)) return -1;
@@ -124,14 +126,21 @@ export class SearchedChanges {
     return !isHelper && (this.#only === null ? path !== this.#parent : path === this.#only);
   }
 
-  #apply(op: LoggedOp, values: Map<string, OldNode>): Change {
+  #applyAll(ops: readonly LoggedOp[], values: TextMap<OldNode>): Change[] {
     const { aclsUpTo } = this.#source;
-    const change = apply(op, values);
-    if (aclsUpTo === null) return change;
-    const ancestors = ancestorsOf(op.path, aclsUpTo);
-    const ancestorAcls = ancestors.map((path) => values.get(path)?.value.acl ?? 'unknown');
-    // A copy with one more field would be many times slower.
-    return Object.assign(change, { ancestorAcls });
+    if (aclsUpTo === null) return ops.map((op) => apply(op, values));
+    const aclOf = (path: string): NodeValue['acl'] => values.get(path)?.value.acl ?? 'unknown';
+    const ancestry = new Ancestry(aclsUpTo, aclOf);
+    return ops.map((op) => {
+      const change = apply(op, values);
+      const own = ancestry.get(op.path);
+      if (own !== undefined) own.value = aclOf(op.path);
+      const ancestorAcls: NodeValue['acl'][] = [];
+      for (let it = ancestry.parentOf(op.path); it !== null; it = it.parent)
+        ancestorAcls.push(it.value);
+      // A copy with one more field would be many times slower.
+      return Object.assign(change, { ancestorAcls });
+    });
   }
 
   async #opsOf(block: LogBlock, range: ZxidRange): Promise<LoggedOp[]> {
@@ -199,7 +208,7 @@ export class SearchedChanges {
 }
 
 /** Applies an operation to the values, and returns its change. */
-function apply(logged: LoggedOp, values: Map<string, OldNode>): Change {
+function apply(logged: LoggedOp, values: TextMap<OldNode>): Change {
   const { op, path, value } = logged;
   const [parent, old] = [values.get(parentPath(path)), values.get(path)];
   const change = changeOf(logged, old, parent?.value.acl ?? 'unknown');

@@ -1,12 +1,15 @@
+import { countWhile } from '../../lib/count-while.ts';
 import type { Spool } from '../../lib/spool.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Change } from '../../storage/history-types.ts';
+import { Ancestry } from './ancestry.ts';
 import { isCreateOrDelete, type ZxidRange } from './block-reader.ts';
 import { changeOf, type OldNode } from './change-of.ts';
 import { type ReplaySource, replayNodes } from './node-replay.ts';
-import { ancestorsOf, type OldValueSource, previousZxid } from './old-values.ts';
+import { type OldValueSource, previousZxid } from './old-values.ts';
 import { type PathFilter, PathHashes, subtreeFilter } from './path-filter.ts';
 import { basesUpTo, findBase } from './pieces.ts';
 import { lifetimeOf, Replay } from './replay.ts';
@@ -25,8 +28,11 @@ type KeptOld = [
   ownerLo: number,
 ];
 
+const NO_ACLS = { orders: [], acls: [] } as const;
 /** Numbers below this one have equal length, so that they sort as text. */
 const LAST_KEY = 9e12;
+/** About so many ancestors are remembered. */
+const ANCESTRY_PATHS = 4096;
 
 /**
  * The changes of a subtree since one base, in time proportional to the files. It sorts the
@@ -94,15 +100,16 @@ export class SortedChanges {
     const replay = new Replay(isWithin, reader);
     if (facts.hasEphemerals)
       await bases.read(base, isWithin, (node) => replay.onBaseNode(node, base));
-    let lastParent = '';
+    const newAncestry = () => new Ancestry(this.#top, (above) => needed.count(above, 1));
+    let [ancestry, hasChanges] = [newAncestry(), false];
     await replay.run(piece, { after: base.zxid, upTo }, ({ txn, path }) => {
       if (compareInt64(txn.zxid, after) <= 0) return;
       needed.count(path, 1);
-      if (parentPath(path) === lastParent) return;
-      lastParent = parentPath(path);
-      for (const above of ancestorsOf(path, this.#top)) needed.count(above, 1);
+      hasChanges = true;
+      if (ancestry.characters > ANCESTRY_PATHS * path.length) ancestry = newAncestry();
+      ancestry.parentOf(path);
     });
-    if (lastParent === '') return null;
+    if (!hasChanges) return null;
     return (type, view, at, length) => {
       if (!isWithin(type, view, at, length)) return isParent(type, view, at, length);
       if (needed.has(view, at, length)) return true;
@@ -119,13 +126,12 @@ export class SortedChanges {
       onOp: ({ txn, op, path, isHelper }, step, before) => {
         const [, , , acl, order] = step;
         if (!isHelper && path.length >= top.length && compareInt64(txn.zxid, after) > 0) {
-          const ancestors = path === top ? [parentPath(top)] : ancestorsOf(path, top);
           const old = op === 'create' || before === undefined ? null : this.#keep(before);
           found.push([
             `${LAST_KEY - order}`,
             step,
             old,
-            ancestors.map((it) => acls.get(it, order)),
+            acls.above(path, path === top ? parentPath(top) : top, order),
           ]);
         }
         if (op === 'create' || op === 'acl') acls.set(path, order, acl);
@@ -164,7 +170,7 @@ class AclsOnTheWay {
   /** Records an ACL from the operation with this number on. */
   set(path: string, order: number, acl: number): void {
     const way = this.#way;
-    while (way.length > 0 && !path.startsWith(way.at(-1)!.path)) way.pop();
+    while (way.length > 0 && !isBelow(path, way.at(-1)!.path)) way.pop();
     if (way.at(-1)?.path !== path) way.push({ path, orders: [], acls: [] });
     const { orders, acls } = way.at(-1)!;
     if (acls.at(-1) === acl) return;
@@ -172,9 +178,19 @@ class AclsOnTheWay {
     acls.push(acl);
   }
 
-  /** Returns the ACL before an operation; null if it is unknown. */
-  get(path: string, order: number): number | null {
-    const node = this.#way.findLast((it) => it.path === path);
-    return node?.acls[node.orders.findLastIndex((it) => it < order)] ?? null;
+  /** Returns the ACLs before an operation, from the parent up to `top`; null if one is unknown. */
+  above(path: string, top: string, order: number): (number | null)[] {
+    const way = this.#way;
+    while (way.length > 0 && !isBelow(path, way.at(-1)!.path)) way.pop();
+    const found: (number | null)[] = [];
+    // The root is its own parent.
+    let [length, index] = [path.length, way.length - 1];
+    do {
+      length = Math.max(1, path.lastIndexOf('/', length - 1));
+      while (index >= 0 && way[index]!.path.length > length) index--;
+      const { orders, acls } = way[index]?.path.length === length ? way[index]! : NO_ACLS;
+      found.push(acls[countWhile(orders.length, (i) => orders[i]! < order) - 1] ?? null);
+    } while (length > top.length);
+    return found;
   }
 }

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { copyWords } from '../../lib/copy-bytes.ts';
 import type { Spool } from '../../lib/spool.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { viewOf } from '../../lib/view-of.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { ChangeOp } from '../../storage/history-types.ts';
@@ -56,7 +57,7 @@ export class SortedSteps implements NodeSteps {
   readonly #isWanted: (path: string) => boolean;
   readonly #spool: Spool<Step>;
   readonly #waiting: Step[] = [];
-  readonly #joined = new Map<string, ChildrenStep>();
+  readonly #joined = new TextMap<ChildrenStep>();
   readonly #stat = Buffer.alloc(STAT_PERSISTED_BYTES);
   readonly #statView = viewOf(this.#stat);
   #opCount = 0;

@@ -1,7 +1,7 @@
 import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
+import { TextMap, TextSet } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type {
@@ -15,6 +15,7 @@ import type {
 } from '../../storage/history-types.ts';
 import { ApiError } from '../../subtree/api/api-error.ts';
 import type { AclView } from '../../subtree/api/api-json.ts';
+import { type Ancestor, Ancestry } from '../files/ancestry.ts';
 import { type IdleParts, LaterAcls } from './later-acls.ts';
 
 /** Bits of what the ACLs of today give to a caller for the history of a path. */
@@ -80,7 +81,7 @@ export type CallerPorts = {
 
 type Rights = {
   /** The bits of `PresentRight` by path. */
-  readonly today: ReadonlyMap<string, number>;
+  readonly today: TextMap<number>;
   readonly later: LaterAcls;
   readonly gaps: readonly Gap[];
 };
@@ -158,22 +159,24 @@ export class CallerRights implements HistoryRights {
     const { later, gaps } = await this.#since(storedHistory, subtree);
     const changes = storedHistory.changes({ ...query, hasAncestorAcls: true });
     for await (const burst of this.#bursts(changes)) {
-      const paths = new Set<string>();
+      const paths = new TextSet();
+      // The value of an ancestor is its entry in `today`, once that has been looked up.
+      const ancestry = new Ancestry<number | undefined>(top, (path) => void paths.add(path));
       for (const it of burst) {
         if (it.kind === 'gap') continue;
-        for (let path = it.path; !paths.has(path); path = parentPath(path)) {
-          paths.add(path);
-          if (path === top) break;
-        }
+        ancestry.parentOf(it.path);
+        paths.add(it.path);
       }
-      const rights = { later, gaps, today: await this.#ask([...paths], gaps) };
+      const today = await this.#ask([...paths.keys()], gaps);
+      const rights = { later, gaps, today };
       for (const it of burst) {
         if (it.kind === 'change' && later.hasStepsFrom(it.zxid)) {
           await later.goBackTo(it.zxid, 'changes');
         }
         if (later.hidesAll && query.needsAll === true) throw hiddenByAncestor(top);
         if (later.hidesAll) return;
-        const viewed = it.kind === 'gap' ? it : this.#viewChange(top, it, rights);
+        const viewed =
+          it.kind === 'gap' ? it : this.#viewChange(it, ancestry.parentOf(it.path), rights);
         if (viewed !== null) yield viewed;
       }
     }
@@ -196,15 +199,20 @@ export class CallerRights implements HistoryRights {
     };
   }
 
-  #viewChange(top: string, change: Change, rights: Rights): ViewedChange | null {
+  #viewChange(
+    change: Change,
+    parent: Ancestor<number | undefined> | null,
+    rights: Rights,
+  ): ViewedChange | null {
     const { path, op, ancestorAcls } = change;
     const isListed = op === 'create' || op === 'delete';
     const acls = [change.before?.acl, change.after?.acl, isListed ? change.parentAcl : undefined];
     if (!acls.some((it) => it !== undefined && this.#names(it))) return null;
-    for (let level = 0, above = path; above !== top; level++) {
-      above = parentPath(above);
+    for (let level = 0, above = parent; above !== null; level++, above = above.parent) {
+      above.value ??= rights.today.get(above.path) ?? 0;
+      if (!canRead(above.value) || rights.later.hides(above.path)) return null;
       const acl = ancestorAcls?.[level] ?? 'unknown';
-      if (this.#viewOf(acl, bitsOf(above, rights)) === 'denied') return null;
+      if (!this.#ports.permits(acl === 'unknown' ? UNKNOWN_ACL : acl, Permission.READ)) return null;
     }
     const bits = bitsOf(path, rights);
     // The list of children shows a create or delete, but no other change (CVE-2026-59739).
@@ -237,9 +245,9 @@ export class CallerRights implements HistoryRights {
     return isAdmin && this.#ports.permits(acl, Permission.ADMIN) ? 'whole' : 'masked';
   }
 
-  async #ask(paths: readonly string[], gaps: readonly Gap[]): Promise<Map<string, number>> {
+  async #ask(paths: readonly string[], gaps: readonly Gap[]): Promise<TextMap<number>> {
     const since = gaps[0]?.after.zxid ?? INT64_ZERO;
-    const answers = new Map<string, number>();
+    const answers = new TextMap<number>();
     for (let start = 0, end = 0; start < paths.length; start = end) {
       const limit = Math.min(paths.length, start + QUESTION.paths);
       for (let length = 0; end < limit && length < QUESTION.characters; end++) {

@@ -1,3 +1,4 @@
+import { TextSet } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
@@ -69,6 +70,7 @@ export class LaterAcls {
 
   hides(path: string): boolean {
     if (this.hidesAll || this.#hidden.has(path)) return true;
+    if (this.#laterQueues.isEmpty) return false;
     return /\d{10}/.test(path.slice(-10)) && this.#laterQueues.has(parentPath(path));
   }
 
@@ -175,15 +177,19 @@ function isOnlyForReaders(acl: readonly ACL[], permission: number): boolean {
 class PathSet {
   /** Whether a path was left out. */
   isFull = false;
-  readonly #paths = new Set<string>();
+  readonly #paths = new TextSet();
   #bytesLeft: number;
 
   constructor(maxBytes: number) {
     this.#bytesLeft = maxBytes;
   }
 
+  get isEmpty(): boolean {
+    return this.#paths.size === 0;
+  }
+
   has(path: string): boolean {
-    return this.#paths.size > 0 && this.#paths.has(path);
+    return this.#paths.has(path);
   }
 
   add(path: string): void {

@@ -3,6 +3,7 @@
 import type { SpoolOptions } from '../../lib/spool.ts';
 import { Spool } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
+import { TextMap, TextSet } from '../../lib/text-map.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import type { NodeValue } from '../../storage/history-types.ts';
@@ -94,9 +95,9 @@ export class Goals {
   readonly #facts: Spool<Fact>;
   readonly #weigh: GoalPorts['weigh'];
   /** The paths that are to exist, with their highest numbers; null if they are too many. */
-  #wanted: Map<string, Numbers | null> | null = new Map();
+  #wanted: TextMap<Numbers | null> | null = new TextMap();
   /** Those of them with a delete that the user may not read. */
-  readonly #hidden = new Set<string>();
+  readonly #hidden = new TextSet();
   #pathCharacters = 0;
 
   constructor({ openFile, weigh }: GoalPorts) {

@@ -1,5 +1,6 @@
 /** Reads from the past what an undo is to take back, and plans it. */
 
+import { TextSet } from '../../lib/text-map.ts';
 import { isSystemPath, parentPath } from '../../protocol/path.ts';
 import { ApiError } from '../../subtree/api/api-error.ts';
 import { fromHex } from '../../subtree/api/api-json.ts';
@@ -294,9 +295,9 @@ async function addAncestors(
 ): Promise<void> {
   const paths = [...ancestors.keys()];
   const recursive =
-    paths.length > FEW_ANCESTORS && new Set(paths.map(parentPath)).size < paths.length;
+    paths.length > FEW_ANCESTORS && new TextSet(paths.map(parentPath)).size < paths.length;
   for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths) {
-    const unread = new Set(recursive ? paths : [path]);
+    const unread = new TextSet(recursive ? paths : [path]);
     if (start.takesLastValues === true) {
       const query = { path, recursive, firstZxid: addToHex(start.zxid, 1) };
       const addDeleted = async (): Promise<void> => {
@@ -321,7 +322,7 @@ async function addAncestors(
       return isWhole;
     };
     const isWhole = (await unlessDenied(read())) === true;
-    for (const it of unread) {
+    for (const it of unread.keys()) {
       await goals.addAncestor(it, NO_COUNTERS);
       // It did not exist yet, so it need not have been deleted.
       if (isWhole) await goals.addCounters(it, 'last', NO_COUNTERS);

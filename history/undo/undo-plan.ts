@@ -1,5 +1,7 @@
 /** What an undo is going to do: counts, and the first znodes of each kind. */
+
 import { createHash } from 'node:crypto';
+import { TextMap } from '../../lib/text-map.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { Permission } from '../../protocol/permission.ts';
@@ -32,7 +34,7 @@ export type UndoPlan = {
   /** The first write that a present ACL forbids. */
   readonly forbidden: { readonly kind: keyof typeof NEEDED; readonly path: string } | null;
   /** Ancestors that have to return too: 'whole', or only their counters if they exist again. */
-  readonly ancestors: ReadonlyMap<string, 'whole' | 'counters'>;
+  readonly ancestors: TextMap<'whole' | 'counters'>;
   readonly tally: WriterTally;
   readonly agreed: Agreed;
   /** A hash of what the plan depends on, and the zxids of its znodes do not show. */
@@ -65,7 +67,7 @@ export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promi
   const limits = new Findings<LimitReason>(NAMED_ZNODES);
   const live = new Findings<LiveReason>(NAMED_ZNODES);
   const kinds = new Set<NodeLifetime['kind']>();
-  const ancestors = new Map<string, 'whole' | 'counters'>();
+  const ancestors = new TextMap<'whole' | 'counters'>();
   const hash = createHash('sha256');
   let top: string | null = null;
   let forbidden: UndoPlan['forbidden'] = null;
@@ -124,7 +126,7 @@ export function isAtomic({ tally }: Pick<UndoPlan, 'tally'>): boolean {
 function noteAncestors(
   it: Judged,
   { rules, isFromFiles }: Undo,
-  found: Map<string, 'whole' | 'counters'>,
+  found: TextMap<'whole' | 'counters'>,
 ): void {
   const { change, obstacle, live } = it.verdict;
   const returns = change?.kind === 'create' || obstacle === 'noParent' || live !== undefined;

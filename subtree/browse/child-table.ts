@@ -1,7 +1,9 @@
 /** The route `table`. It compares all children in slices, and keeps only the first rows. */
+
 import { countWhile } from '../../lib/count-while.ts';
 import { isGzip, openGzipHead } from '../../lib/gzip-value.ts';
 import { readableName } from '../../lib/text/readable-name.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { fromApiData, toApiStat } from '../api/api-json.ts';
 import type { ApiStat, HistoryApi } from '../api/api-types.ts';
 import type { ApiTable, ApiTableRow, TableQuery } from '../api/tree-types.ts';
@@ -63,7 +65,7 @@ export async function presentTable(
         )
       : first.rows;
   const previewed = rows.filter((it) => hasPreview(it.stat)).map(({ name }) => name);
-  const previews = new Map<string, ApiTableRow['preview']>();
+  const previews = new TextMap<ApiTableRow['preview']>();
   while (previewed.length > 0) {
     for (const it of await read(previewed.splice(0, DEFAULT_ROWS), 'data'))
       previews.set(it.name, it.preview);

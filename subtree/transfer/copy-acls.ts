@@ -2,7 +2,7 @@ import { isBelow } from '../../lib/text/znode-path.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import { equalAcls, grantedTo, looksEqual, permitsAll } from '../tree/acls.ts';
+import { equalAcls, grantedToAll, looksEqual, permitsAll } from '../tree/acls.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import type { TreePort, Unread } from '../tree/tree-port.ts';
 import { inheritedAcl, readAcl } from '../write/inherited-acl.ts';
@@ -74,7 +74,7 @@ export class CopyAcls {
       const parent = await this.#parent(path);
       if (this.#keepsAcl(node, parent))
         return isPublic(parent.acl) ? own : { ...own, remark: 'exposed' };
-    } else if (present !== 'denied' && permitsAll(present.acl, grantedTo(node.acl, ANYONE))) {
+    } else if (present !== 'denied' && permitsAll(present.acl, grantedToAll(node.acl))) {
       return own;
     }
     const acl = await this.#unstated(path, present);
@@ -135,8 +135,6 @@ export class CopyAcls {
     return ancestors.at(-1);
   }
 }
-
-const ANYONE = OPEN_ACL_UNSAFE[0]!;
 
 function isPublic(acl: readonly ACL[] | 'denied'): boolean {
   return acl !== 'denied' && permitsAll(acl, Permission.READ);

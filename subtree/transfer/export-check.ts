@@ -1,4 +1,5 @@
 import { toPlural } from '../../lib/text/quantities.ts';
+import { TextMap } from '../../lib/text-map.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { NO_COUNTERS, sequenceByName } from '../tree/counters.ts';
 import { walkedNote } from '../tree/open-subtree.ts';
@@ -38,7 +39,7 @@ export async function checkExport(
   onNode: (count: number) => void = () => {},
   heldBytes = 0,
 ): Promise<CheckedExport> {
-  const sequences = new Map<string, number>();
+  const sequences = new TextMap<number>();
   let hasCounters = true;
   let held: SourceNode[] | null = [];
   let bytes = 0;

@@ -2,6 +2,7 @@ import type { Line } from '../../lib/decode-text.ts';
 import { isObject, parseShaped } from '../../lib/json-shape.ts';
 import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import { fromLetters } from '../../lib/text/permission-letters.ts';
+import { TextSet } from '../../lib/text-map.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
@@ -109,7 +110,7 @@ export function movedPath(path: string, { from, to }: { from: string; to: string
 /** Checks that each znode occurs once, and within the lines of its parent's subtree. */
 class NodeOrder {
   readonly top: string;
-  readonly #ancestors: { path: string; isEphemeral: boolean; names: Set<string> | null }[] = [];
+  readonly #ancestors: { path: string; isEphemeral: boolean; names: TextSet | null }[] = [];
 
   constructor(top: string) {
     this.top = top;
@@ -128,7 +129,7 @@ class NodeOrder {
       if (parent === undefined)
         throw fail('does not follow its parent or the subtree of a sibling');
       if (parent.isEphemeral) throw fail('has an ephemeral parent');
-      parent.names ??= new Set();
+      parent.names ??= new TextSet();
       const name = path.slice(path.lastIndexOf('/') + 1);
       if (parent.names.has(name)) throw fail('occurs twice');
       parent.names.add(name);

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { toLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
+import { isIdenticalAcl } from '../tree/acls.ts';
 import {
   EXPORT_FORMAT,
   EXPORT_VERSION,
@@ -84,15 +85,4 @@ function toAclText(acl: readonly ACL[]): AclText {
   }));
   const isMasked = entries.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'));
   return { acl, json: asciiJson(entries), isMasked };
-}
-
-/** Returns whether two ACLs have the same entries in the same order. */
-function isIdenticalAcl(a: readonly ACL[], b: readonly ACL[]): boolean {
-  return (
-    a.length === b.length &&
-    a.every(({ perms, id }, at) => {
-      const other = b[at]!;
-      return perms === other.perms && id.scheme === other.id.scheme && id.id === other.id.id;
-    })
-  );
 }

@@ -1,5 +1,6 @@
 /** Reads what a tree has at the places that are about to be written. */
 
+import { type TextMap } from '../../lib/text-map.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
@@ -97,12 +98,12 @@ export function isOtherKind(a: NodeLifetime | undefined, b: NodeLifetime | undef
 export async function missingParents(
   tree: TreePort,
   path: string,
-  exists: ReadonlyMap<string, boolean> = new Map(),
+  exists?: TextMap<boolean>,
 ): Promise<string[]> {
   const missing: string[] = [];
   let characters = 0;
   for (let parent = parentPath(path); parent !== ROOT_PATH; parent = parentPath(parent)) {
-    if (exists.get(parent) ?? (await isPresent(tree, parent))) break;
+    if (exists?.get(parent) ?? (await isPresent(tree, parent))) break;
     missing.push(parent);
     characters += parent.length;
     if (characters <= tree.maxRequestBytes) continue;

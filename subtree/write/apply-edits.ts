@@ -1,3 +1,4 @@
+import { TextMap } from '../../lib/text-map.ts';
 import { CreateMode, isSequential } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
@@ -74,9 +75,9 @@ class EditRun {
   async plan(): Promise<Step[][]> {
     const steps: Step[] = [];
     /** Whether a znode exists after the steps so far. */
-    const exists = new Map<string, boolean>();
+    const exists = new TextMap<boolean>();
     /** The ACLs of the znodes that the steps create, and of the parents that were read. */
-    const acls = new Map<string, readonly ACL[]>();
+    const acls = new TextMap<readonly ACL[]>();
     const { tree } = this.#request;
     let [bytes, characters] = [0, 0];
     const add = (step: Step): void => {

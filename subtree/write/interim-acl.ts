@@ -5,7 +5,7 @@
 
 import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { grantedTo, hasEntry } from '../tree/acls.ts';
+import { entriesBeyond, grantsOf } from '../tree/acls.ts';
 
 /**
  * 'marked' has an entry that says so, since an undo also works on znodes whose final ACL it cannot
@@ -22,10 +22,12 @@ export function interimAcl(
   own: ACL,
   form: InterimForm,
 ): readonly ACL[] {
-  const common = (one: readonly ACL[], other: readonly ACL[]): ACL[] =>
-    one
-      .map((entry) => ({ id: entry.id, perms: entry.perms & grantedTo(other, entry) }))
+  const common = (one: readonly ACL[], other: readonly ACL[]): ACL[] => {
+    const granted = grantsOf(other);
+    return one
+      .map((entry) => ({ id: entry.id, perms: entry.perms & granted(entry) }))
       .filter(({ perms }) => perms !== 0);
+  };
   const entries = from === to ? to : [...common(to, from), ...common(from, to)];
   return [...entries, ...(form === 'marked' ? [own, MARK] : [{ perms: PLAIN_PERMS, id: own.id }])];
 }
@@ -37,10 +39,10 @@ export function isMarkedInterim(acl: readonly ACL[]): boolean {
 
 /** Returns whether `present` can be the interim ACL of the form 'plain' of a new znode. */
 export function isPlainInterim(present: readonly ACL[], wanted: readonly ACL[]): boolean {
-  const further = present.filter((entry) => !hasEntry(wanted, entry));
+  const further = entriesBeyond(present, wanted);
   return (
     further.length > 0 &&
     further.every(({ perms, id }) => perms === PLAIN_PERMS && id.scheme !== 'world') &&
-    wanted.every((entry) => hasEntry(present, entry))
+    entriesBeyond(wanted, present).length === 0
   );
 }

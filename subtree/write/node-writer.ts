@@ -1,4 +1,5 @@
 import { isBelow } from '../../lib/text/znode-path.ts';
+import { TextSet } from '../../lib/text-map.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
@@ -132,7 +133,7 @@ export class NodeWriter {
   #batch: Entry[] = [];
   #batchBytes = 0;
   /** The ACLs, as JSON, that have refused the creation of a child. */
-  readonly #forbidding = new Set<string>();
+  readonly #forbidding = new TextSet();
 
   constructor(tree: TreePort, session: WriteSession, options: WriterOptions = {}) {
     this.#tree = tree;

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
+import { TextMap } from '../../../lib/text-map.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { int64Key } from '../../../protocol/int64.ts';
 import type { Lifetime } from '../../../storage/history-types.ts';
@@ -55,10 +56,10 @@ export class SnapshotStatistics implements SnapshotSink {
   };
   readonly largest: TopList<string>;
   /** By path. */
-  readonly subtrees: Map<string, SubtreeSize> = new Map();
+  readonly subtrees: TextMap<SubtreeSize> = new TextMap();
   readonly tables: SnapshotTables = new SnapshotTables();
   readonly #options: StatisticsOptions;
-  readonly #children: Map<string, ChildrenSize> = new Map();
+  readonly #children: TextMap<ChildrenSize> = new TextMap();
   readonly #owners: Set<string> = new Set();
   /** ACL list of the previous node, and whether it is the open one. */
   #lastAcl: readonly ACL[] | null = null;

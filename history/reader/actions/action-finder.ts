@@ -4,6 +4,7 @@
  */
 
 import { isBelow } from '../../../lib/text/znode-path.ts';
+import { TextSet } from '../../../lib/text-map.ts';
 import { compareInt64, int64Key } from '../../../protocol/int64.ts';
 import { nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
@@ -155,8 +156,8 @@ class Names {
   readonly #first: string[] = [];
 
   add(ops: Step['ops']): this {
-    const paths = new Set(ops.filter(({ op }) => op !== 'acl').map(({ path }) => path));
-    for (const path of paths) {
+    const paths = new TextSet(ops.filter(({ op }) => op !== 'acl').map(({ path }) => path));
+    for (const path of paths.keys()) {
       if (this.#count++ < MAX_PARENTS) this.#first.push(path);
       this.#sum = (this.#sum + pathHash(nameOf(path))) | 0;
     }
@@ -216,7 +217,7 @@ async function aclsAround(step: Step, { log, horizon, aclRuns }: AclSearch): Pro
   async function follow(top: Step, first: 1 | -1): Promise<Members> {
     const { path } = top.ops[0]!;
     const members = new Members(top);
-    const seen = new Set([path]);
+    const seen = new TextSet([path]);
     const below = { kind: 'acl', below: path } as const;
     for (const direction of [first, first === 1 ? -1 : 1] as const) {
       let last = path;

@@ -1,6 +1,7 @@
 /** Finds what cp, import and undo write in several multis, with the ACLs that they set last. */
 
 import { isBelow } from '../../../lib/text/znode-path.ts';
+import { TextMap, TextSet } from '../../../lib/text-map.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
@@ -167,7 +168,7 @@ export class Copies {
   async #addAcls(members: Members, top: string, acls: WrittenAcls): Promise<string> {
     const { first: from, last } = members;
     const wanted = [{ kind: 'acl', below: ROOT_PATH }] as const;
-    const interim = new Set<string>();
+    const interim = new TextSet();
     let path = top;
     const add = (step: Step): void => {
       const { path: own, acl } = step.ops[0]!;
@@ -177,7 +178,7 @@ export class Copies {
     };
     // An undo also sets the ACLs of existing znodes that it fills, just before or after that.
     const { ops } = await this.#log.at(from.zxid);
-    const filled = new Set(
+    const filled = new TextSet(
       ops.some(({ op }) => op === 'create')
         ? ops.filter(({ op }) => op === 'set').map((it) => it.path)
         : [],
@@ -221,13 +222,19 @@ export class Copies {
 
 /** The ACLs of created znodes. Only those are stored that differ from their parent's. */
 class WrittenAcls {
-  readonly #created = new Map<string, readonly ACL[]>();
-  readonly #final = new Map<string, readonly ACL[]>();
+  readonly #created = new TextMap<readonly ACL[]>();
+  readonly #final = new TextMap<readonly ACL[]>();
+  /** What `get` returns for the last path and its ancestors, which spares a search for each. */
+  readonly #way: { readonly path: string; readonly acl: readonly ACL[] | null }[] = [];
 
   set(path: string, acl: readonly ACL[]): void {
-    const above = this.get(parentPath(path));
-    if (above !== null && equalAcls(above, acl)) return;
-    if (this.#created.size < MAX_ACLS) this.#created.set(path, acl);
+    const [way, parent] = [this.#way, parentPath(path)];
+    while (way.length > 0 && !isBelow(parent, way.at(-1)!.path)) way.pop();
+    if (way.at(-1)?.path !== parent) way.push({ path: parent, acl: this.get(parent) });
+    const above = way.at(-1)!.acl;
+    const isStored = (above === null || !equalAcls(above, acl)) && this.#created.size < MAX_ACLS;
+    if (isStored) this.#created.set(path, acl);
+    way.push({ path, acl: isStored ? acl : above });
   }
 
   finish(path: string, acl: readonly ACL[]): void {
@@ -270,7 +277,7 @@ function continues(step: Step, next: Step): boolean {
 
 /** Returns whether a step changes only persistent znodes that it creates. */
 function onlyCreates({ ops, session }: Step): boolean {
-  const created = new Set<string>();
+  const created = new TextSet();
   return ops.every(({ op, path, owner }) => {
     if (op === 'create' && !equalInt64(owner, session)) created.add(path);
     return created.has(path);

@@ -10,6 +10,7 @@
  */
 
 import { isBelow } from '../../../lib/text/znode-path.ts';
+import { TextMap, TextSet } from '../../../lib/text-map.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
 import { nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/step-types.ts';
@@ -28,7 +29,7 @@ const MAX_RETRIES = 1000;
 
 /** Returns the recursive delete in the subtree `top` whose last transaction is `end`. */
 export async function walkDelete(log: StepLog, end: Step, top: string): Promise<Found> {
-  const first = await new DeleteWalk(end, top, new Map()).run(log);
+  const first = await new DeleteWalk(end, top, new TextMap()).run(log);
   // A queue shows only after its last items have been passed.
   const { members, doubted, retryCount } =
     first.queues.size === 0 ? first : await new DeleteWalk(end, top, first.queues).run(log);
@@ -48,26 +49,26 @@ type Bar = { readonly place: number; count: number };
 class DeleteWalk {
   readonly members: Members;
   /** For each family that is a queue, the place before which its deletes are left out. */
-  readonly queues = new Map<string, number>();
+  readonly queues = new TextMap<number>();
   /** The oldest delete that is left out although it may belong to the action. */
   doubted: StepPoint | null = null;
   retryCount = 0;
   readonly #top: string;
   /** By family. */
-  readonly #bars = new Map<string, Bar>();
+  readonly #bars = new TextMap<Bar>();
   /** Where znodes were created. Earlier deletes are those of their predecessors. */
-  readonly #created = new Map<string, number>();
+  readonly #created = new TextMap<number>();
   /** Parents that got a child. Their other families are barred beyond a pause. */
-  readonly #listedLater = new Set<string>();
+  readonly #listedLater = new TextSet();
   /** The number of refusals that have followed the delete of each path. */
-  readonly #deleted = new Map<string, number>();
-  readonly #stalls = new Map<string, number>();
+  readonly #deleted = new TextMap<number>();
+  readonly #stalls = new TextMap<number>();
   #oldest: Step;
   /** A delete that is judged when the session's step before it is known. */
   #pending: Step | null = null;
   /** The delete of a new znode. It is a heartbeat only if the action was under way by then. */
   #brief: Step | null = null;
-  readonly #briefFamilies = new Set<string>();
+  readonly #briefFamilies = new TextSet();
   #refusalCount = 0;
   /** The last refusal that a new child explains, and the last that was counted, by number. */
   #lastRetry = 0;
@@ -77,7 +78,7 @@ class DeleteWalk {
   #refusal: StepPoint | null = null;
   #isOver = false;
 
-  constructor(end: Step, top: string, queues: ReadonlyMap<string, number>) {
+  constructor(end: Step, top: string, queues: TextMap<number>) {
     this.members = new Members(end);
     this.#top = top;
     this.#oldest = end;

@@ -1,4 +1,5 @@
 import { highestOf, isBelow } from '../../../lib/text/znode-path.ts';
+import { TextMap, TextSet } from '../../../lib/text-map.ts';
 import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/step-types.ts';
@@ -24,8 +25,8 @@ export class Deletes {
   readonly #horizon: number;
   readonly #scope: string;
   /** By session and path: the first delete or refusal after the place `from`. */
-  readonly #next = new Map<string, { from: number; step: StepPoint | null }>();
-  readonly #walks = new Map<string, Found>();
+  readonly #next = new TextMap<{ from: number; step: StepPoint | null }>();
+  readonly #walks = new TextMap<Found>();
   /** By the place of a refusal. */
   readonly #failures = new Map<number, End | null>();
   /** By the place of a refusal: the next one of its session. */
@@ -127,7 +128,7 @@ export class Deletes {
   async #endBefore(refusal: StepPoint): Promise<End | null> {
     const { isMulti } = await this.#log.at(refusal.zxid);
     let end: End | null = null;
-    const tried = new Set<string>([ROOT_PATH]);
+    const tried = new TextSet([ROOT_PATH]);
     for await (const step of take(NEAR_STEPS, this.#deletes(refusal, -1, ROOT_PATH))) {
       if (!onlyDeletes(step) || step.isMulti !== isMulti) continue;
       // A znode that is gone was not refused.
@@ -171,7 +172,7 @@ export class Deletes {
 
   /** Returns whether `top` got a child that stayed, while the session deleted below it. */
   async #hasNewChild(refusal: StepPoint, top: string): Promise<boolean> {
-    const deleted = new Set<string>();
+    const deleted = new TextSet();
     const wanted = [{ kind: 'delete', below: top }] as const;
     const beside = [{ kind: 'create', below: top }] as const;
     let oldest = refusal;

@@ -96,7 +96,12 @@ export async function firstOf(steps: AsyncIterable<Step>): Promise<Step | null> 
 }
 
 /** Adds an entry to a map of at most `limit` entries. A full map is emptied first. */
-export function remember<K, V>(map: Map<K, V>, key: K, value: V, limit: number): V {
+export function remember<K, V>(
+  map: Pick<Map<K, V>, 'size' | 'clear'> & { set(key: K, value: V): unknown },
+  key: K,
+  value: V,
+  limit: number,
+): V {
   if (map.size >= limit) map.clear();
   map.set(key, value);
   return value;

@@ -66,9 +66,7 @@ export class ServerHistory implements ApiBackend {
 
   presentRights(caller: ZnodeCaller, paths: readonly string[], since: Zxid): Uint8Array {
     const { tree } = this.#service().database;
-    return Uint8Array.from(paths, (path) =>
-      presentRights(tree, this.#parts.access, caller, path, since),
-    );
+    return presentRights(tree, this.#parts.access, caller, paths, since);
   }
 
   #service(): Service {

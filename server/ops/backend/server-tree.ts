@@ -2,6 +2,7 @@ import { JuteReader, JuteWriter } from 'jute-ts';
 import type { Config } from '../../../config/config-type.ts';
 import { lifetimeOf } from '../../../history/files/replay.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
+import { TextSet } from '../../../lib/text-map.ts';
 import { viewOf } from '../../../lib/view-of.ts';
 import { isSequential } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
@@ -349,7 +350,7 @@ type NamedWritesParts = {
 function namedWrites(session: WriteSession, parts: NamedWritesParts): WriteSession {
   const { access, ids } = parts;
   // The caller has chosen the ACLs of the znodes that the same request creates.
-  const created = new Set<string>();
+  const created = new TextSet();
   const codeOf = (tree: Tree, path: string, permission: number): number => {
     if (created.has(path)) return ErrorCode.OK;
     const node = tree.find(path);
@@ -363,7 +364,7 @@ function namedWrites(session: WriteSession, parts: NamedWritesParts): WriteSessi
     id: session.id,
     async multi(ops) {
       const tree = await parts.tree();
-      const creates = new Set<string>();
+      const creates = new TextSet();
       for (const [index, op] of ops.entries()) {
         const path = op.kind === 'create' || op.kind === 'delete' ? parentPath(op.path) : op.path;
         const code = creates.has(path) ? ErrorCode.OK : codeOf(tree, path, NEEDED[op.kind]);
@@ -371,7 +372,7 @@ function namedWrites(session: WriteSession, parts: NamedWritesParts): WriteSessi
         if (op.kind === 'create' && !isSequential(op.mode)) creates.add(op.path);
       }
       const outcome = await session.multi(ops);
-      if (outcome.kind === 'done') for (const path of creates) created.add(path);
+      if (outcome.kind === 'done') for (const path of creates.keys()) created.add(path);
       return outcome;
     },
     async setAcl(path, acl, aversion, minAversion) {

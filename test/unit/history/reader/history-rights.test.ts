@@ -92,7 +92,7 @@ class World {
     ];
   }
 
-  #today(path: string, since = zxid(0)): number {
+  #today(asked: readonly string[], since = zxid(0)): Uint8Array {
     const [paths, nodes] = [[...this.nodes.keys()], [...this.nodes.values()]];
     const tree = {
       find: (wanted: string) => paths.indexOf(wanted),
@@ -103,7 +103,7 @@ class World {
       tree,
       { permits } as unknown as AccessControl,
       { ids: [], znodeAccess: 'acls' },
-      path,
+      asked,
       since,
     );
   }
@@ -119,8 +119,7 @@ class World {
       rights: new CallerRights({
         permits,
         ...(this.isNamedOnly && { names: (acl) => acl.some(({ id }) => id.id === 'me') }),
-        presentRights: async (paths, since) =>
-          Uint8Array.from(paths, (it) => this.#today(it, since)),
+        presentRights: async (paths, since) => this.#today(paths, since),
         idlePartsOf: (key) =>
           this.#idleParts.set(key, this.#idleParts.get(key) ?? new WeakMap()).get(key)!,
         maxBytes: this.maxBytes,
@@ -136,7 +135,7 @@ class World {
     const refused = (error: unknown): void =>
       assert(isApiError(error, 'NO_AUTH', 'NO_NODE', 'BEFORE_REACH', 'IN_GAP'), error as Error);
     const lastZxid = `0x${count.toString(16)}`;
-    for (const path of PATHS.filter((it) => this.#today(it) !== 0)) {
+    for (const path of PATHS.filter((it) => this.#today([it])[0] !== 0)) {
       replies.push(await collect(api.changes({ path, recursive: true, lastZxid })));
       for (let at = 1; at <= count; at++) {
         replies.push(

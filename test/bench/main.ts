@@ -28,6 +28,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['recipes', 'recipes', 'locks and caches, beside Curator and kazoo'],
   ['commands', 'commands', 'whole processes of okapi and of zkCli'],
   ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],
+  ['balancer', 'virtual-servers', 'many virtual servers, beside keepalived; needs root'],
   ['tree', 'tree-bench', 'memory and time for each znode, without a server'],
   ['watches', 'watch-memory', 'memory of a watch'],
 ];

@@ -9,8 +9,10 @@ import { settingsKey } from '../config/settings-key.ts';
 import type { MailQueue } from '../notify/mail-queue.ts';
 import type { NotifyFifos } from '../notify/notify-fifos.ts';
 import { NotifyScripts } from '../notify/notify-scripts.ts';
+import type { Programs } from '../programs.ts';
 import type { CheckLoop, CheckPorts } from './checks/check-loop.ts';
 import { ServerHealth } from './checks/server-health.ts';
+import { COSTS } from './pacer.ts';
 import { type PoolServer, type Service, serverName } from './service.ts';
 import { reportOf, type ServiceReport } from './service-report.ts';
 
@@ -48,6 +50,9 @@ export class ServiceMonitor {
   #settings: { readonly server: VirtualServer; readonly config: VipConfig } | null = null;
   /** Null before the first call of `update`. */
   #isQuorate: boolean | null = null;
+  /** Kept until the next `update`, so that others can tell by identity that nothing has changed. */
+  #service: Service | null = null;
+  #report: ServiceReport | null = null;
 
   /**
    * @param onResult called when a check has found something else; `update` is due then
@@ -66,6 +71,8 @@ export class ServiceMonitor {
   /** Watches these real servers from now on. Those with the same checks keep their results. */
   apply(server: VirtualServer, config: VipConfig): void {
     this.#settings = { server, config };
+    this.#service = null;
+    this.#report = null;
     const before = new Map(this.#members);
     this.#members.clear();
     for (const real of server.realServers) {
@@ -102,18 +109,25 @@ export class ServiceMonitor {
   update(): void {
     for (const member of this.#members.values()) this.#tellServer(member);
     this.#tellQuorum();
+    this.#service = null;
+    this.#report = null;
   }
 
   /** The virtual server with the real servers that it has now. */
   get service(): Service {
-    return serviceOf(this.#server, this.#candidates, this.#isQuorate === true);
+    this.#service ??= serviceOf(this.#server, this.#candidates, this.#isQuorate === true);
+    return this.#service;
   }
 
   get report(): ServiceReport {
-    const failures = [...this.#members.values()].map(({ health }) =>
-      health.isAlive ? null : (health.failed?.detail ?? 'not checked yet'),
+    this.#report ??= reportOf(
+      this.#server,
+      this.service,
+      [...this.#members.values()].map(({ health }) =>
+        health.isAlive ? null : (health.failed?.detail ?? 'not checked yet'),
+      ),
     );
-    return reportOf(this.#server, this.service, failures);
+    return this.#report;
   }
 
   /**
@@ -170,7 +184,11 @@ export class ServiceMonitor {
   }
 
   #openPrograms(): NotifyScripts {
-    return new NotifyScripts(this.#ports, this.#onProblems);
+    const { clock, programs, log } = this.#ports;
+    const paced: Programs = {
+      run: (...args) => clock.start(COSTS.program, () => programs.run(...args)),
+    };
+    return new NotifyScripts({ clock, programs: paced, log }, this.#onProblems);
   }
 
   #run(programs: NotifyScripts, command: Command | null): void {

@@ -14,6 +14,9 @@ export type ServerReport = Pick<PoolServer, 'ip' | 'port'> & {
   readonly why: string;
 };
 
+/** Longest reason in a report, which has to fit into a znode with all servers down. */
+export const MAX_WHY = 60;
+
 /**
  * Returns the report about a virtual server.
  *
@@ -25,12 +28,13 @@ export function reportOf(
   failures: readonly (string | null)[],
 ): ServiceReport {
   const { pool, ...facts } = service;
+  const weights = new Map(pool.map(({ ip, port, weight }) => [`${ip} ${port}`, weight]));
   const weightOf = ({ ip, port }: Pick<PoolServer, 'ip' | 'port'>): number =>
-    pool.find((it) => it.ip === ip && it.port === port)?.weight ?? 0;
+    weights.get(`${ip} ${port}`) ?? 0;
   const servers = realServers.map(({ ip, port }, at): ServerReport => {
     const why = failures[at] ?? null;
     const state = why === null ? 'up' : 'down';
-    return { ip, port, weight: weightOf({ ip, port }), state, why: why ?? '' };
+    return { ip, port, weight: weightOf({ ip, port }), state, why: why?.slice(0, MAX_WHY) ?? '' };
   });
   const serves = sorryServer !== null && weightOf(sorryServer) > 0;
   const isExtra = serves && !realServers.some(({ ip }) => ip === sorryServer.ip);

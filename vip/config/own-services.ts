@@ -8,7 +8,8 @@ export function ownServices(
   { virtualServers }: Pick<VipConfig, 'virtualServers'>,
   localAddresses: readonly string[],
 ): readonly VirtualServer[] {
+  const local = new Set(localAddresses);
   return virtualServers.filter(({ realServers }) =>
-    realServers.some(({ ip, forwarding }) => forwarding === 'DR' && localAddresses.includes(ip)),
+    realServers.some(({ ip, forwarding }) => forwarding === 'DR' && local.has(ip)),
   );
 }

@@ -1,9 +1,8 @@
-import type { MonotonicClock, Timer } from '../../../lib/clock.ts';
+import type { Timer } from '../../../lib/clock.ts';
 import type { CheckTimes, HealthCheck } from '../../config/model.ts';
-import { attempt, type Finding, type ProbePorts } from './prober.ts';
+import { attempt, costOf, type Finding, type ProbePorts } from './prober.ts';
 
 export type CheckPorts = ProbePorts & {
-  readonly clock: MonotonicClock;
   /** Returns a number from 0 to 1, without 1. */
   readonly random: () => number;
 };
@@ -48,8 +47,7 @@ export class CheckLoop {
   }
 
   start(): void {
-    const { clock, random } = this.#ports;
-    this.#timer = clock.setTimer(random() * this.check.warmupMs, () => this.#run());
+    this.#runAfter(this.#ports.random() * this.check.warmupMs);
   }
 
   stop(): void {
@@ -57,14 +55,20 @@ export class CheckLoop {
     this.#timer?.cancel();
   }
 
+  #runAfter(delayMs: number): void {
+    const { clock } = this.#ports;
+    this.#timer = clock.setTimer(delayMs, () => clock.start(costOf(this.check), () => this.#run()));
+  }
+
   #run(): void {
+    if (this.#isStopped) return;
     attempt(this.check, this.#ports, (finding) => {
       if (this.#isStopped) return;
       const before = { isGood: this.isGood, weight: this.weight };
       const delayMs = this.#counter.add(finding.isGood);
       // One failure does not end what a server has asked for.
       if (finding.isGood || this.isGood !== true) this.#finding = finding;
-      this.#timer = this.#ports.clock.setTimer(delayMs, () => this.#run());
+      this.#runAfter(delayMs);
       if (before.isGood !== this.isGood) this.#onChange('result');
       else if (before.weight !== this.weight) this.#onChange('weight');
     });

@@ -14,13 +14,15 @@ export class HttpReply {
   #bodyBytes = 0;
   /** Length of the body; null if the end of the connection tells it. */
   #length: number | null = null;
-  readonly #digest: Hash = createHash('md5');
+  /** Null if the check expects no digest. */
+  readonly #digest: Hash | null;
   readonly #url: CheckedUrl;
   /** Start of the body, if an expression needs it. */
   readonly #body: Buffer[] = [];
 
   constructor(url: CheckedUrl) {
     this.#url = url;
+    this.#digest = url.digest === null ? null : createHash('md5');
   }
 
   push(chunk: Buffer): void {
@@ -55,7 +57,7 @@ export class HttpReply {
     if (!statusCodes.some(([first, last]) => status >= first && status <= last)) {
       return `status code ${status}`;
     }
-    const found = this.#digest.digest('hex');
+    const found = this.#digest?.digest('hex');
     if (digest !== null && digest !== found) return `digest ${found}`;
     if (pattern === null) return null;
     const { source, flags, isForbidden } = pattern;
@@ -67,7 +69,7 @@ export class HttpReply {
   #pushBody(chunk: Buffer): void {
     // What a server sends beyond the length that it has named is not part of the body.
     const rest = this.#length === null ? chunk.length : this.#length - this.#bodyBytes;
-    this.#digest.update(chunk.subarray(0, rest));
+    this.#digest?.update(chunk.subarray(0, rest));
     if (this.#url.pattern !== null && this.#bodyBytes < MAX_PATTERN_BYTES) {
       this.#body.push(chunk.subarray(0, rest));
     }

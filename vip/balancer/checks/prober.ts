@@ -1,5 +1,7 @@
+import type { MonotonicClock } from '../../../lib/clock.ts';
 import type { ConnectionCheck, HealthCheck, MiscCheck } from '../../config/model.ts';
 import { endText, isGoodCheck, type ProgramEnd, type Programs } from '../../programs.ts';
+import { COSTS, type Pacer } from '../pacer.ts';
 
 /** What an attempt of a health check has found. */
 export type Finding = {
@@ -13,19 +15,29 @@ export type Finding = {
 /** Connects to real servers. */
 export interface Prober {
   /** Makes one attempt. Resolves always, and within the time limits of the check. */
-  probe(check: ConnectionCheck): Promise<Finding>;
+  probe(check: ConnectionCheck, clock: MonotonicClock): Promise<Finding>;
 }
 
-export type ProbePorts = { readonly prober: Prober; readonly programs: Programs };
+export type ProbePorts = {
+  readonly prober: Prober;
+  readonly programs: Programs;
+  readonly clock: Pacer;
+};
+
+/** Returns what the start of an attempt costs a {@link Pacer}. */
+export function costOf(check: HealthCheck): number {
+  if (check.kind === 'misc') return COSTS.program;
+  return check.kind === 'http' && check.isTls ? COSTS.tlsConnection : COSTS.connection;
+}
 
 /** Makes one attempt of a health check. `onEnd` comes later, never from within the call. */
 export function attempt(
   check: HealthCheck,
-  { prober, programs }: ProbePorts,
+  { prober, programs, clock }: ProbePorts,
   onEnd: (finding: Finding) => void,
 ): void {
   if (check.kind !== 'misc') {
-    void prober.probe(check).then(onEnd);
+    void prober.probe(check, clock).then(onEnd);
     return;
   }
   const { command, timeoutMs } = check;

@@ -1,6 +1,6 @@
-import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import type { MonotonicClock, Timer } from '../../../lib/clock.ts';
 import type {
   CheckConnection,
   CheckedUrl,
@@ -25,66 +25,87 @@ const ERRORS: ReadonlyMap<string, string> = new Map([
 
 /** Connects to real servers from this process. */
 export class CheckConnections implements Prober {
-  async probe(check: ConnectionCheck): Promise<Finding> {
-    const problem = await findProblem(check).catch(
+  /** Shared by all checks, because it takes longer to make than a handshake. */
+  #tls: SecureContext | null = null;
+
+  async probe(check: ConnectionCheck, clock: MonotonicClock): Promise<Finding> {
+    const problem = await this.#findProblem(check, clock).catch(
       ({ code = '', message }) => ERRORS.get(code) ?? message,
     );
     return { isGood: problem === null, detail: problem ?? 'it replies', weight: null };
   }
-}
 
-/** Returns what is wrong with a server; null if it is good. Rejects if the connection fails. */
-async function findProblem(check: ConnectionCheck): Promise<string | null> {
-  switch (check.kind) {
-    case 'tcp':
-      close(await open(check.connection), check.connection);
-      return null;
-    case 'smtp':
-      return findSmtpProblem(check);
-    case 'http':
-      for (const url of check.urls) {
-        const problem = await findHttpProblem(check, url);
-        if (problem !== null) return `${url.path}: ${problem}`;
-      }
-      return null;
-  }
-}
-
-async function findHttpProblem(check: HttpCheck, url: CheckedUrl): Promise<string | null> {
-  const { connection, isTls, serverName, intervalMs } = check;
-  const { connectTimeoutMs } = connection;
-  const plain = await open(connection);
-  const sni = serverName === null ? {} : { servername: serverName };
-  // As in keepalived, only the reply counts: certificates of internal servers are often their own.
-  const socket = isTls ? connectTls({ socket: plain, rejectUnauthorized: false, ...sni }) : plain;
-  // Errors after the reply are ignored.
-  socket.on('error', () => {});
-  // A page that never ends must not keep the check from its next turn.
-  const signal = AbortSignal.timeout(connectTimeoutMs + intervalMs);
-  signal.addEventListener('abort', () => socket.destroy(new Error('the reply has no end')));
-  try {
-    const reply = new HttpReply(url);
-    socket.setTimeout(connectTimeoutMs, () => socket.destroy(timeout(connectTimeoutMs)));
-    socket.write(httpRequest(url, check));
-    for await (const chunk of socket) {
-      reply.push(chunk as Buffer);
-      if (reply.isComplete) break;
+  /** Returns what is wrong with a server; null if it is good. Rejects if the connection fails. */
+  async #findProblem(check: ConnectionCheck, clock: MonotonicClock): Promise<string | null> {
+    switch (check.kind) {
+      case 'tcp':
+        close(await open(check.connection, clock), check.connection);
+        return null;
+      case 'smtp':
+        return findSmtpProblem(check, clock);
+      case 'http':
+        for (const url of check.urls) {
+          const problem = await this.#findHttpProblem(check, url, clock);
+          if (problem !== null) return `${url.path}: ${problem}`;
+        }
+        return null;
     }
-    return reply.findProblem();
-  } finally {
-    socket.destroy();
-    close(plain, connection);
+  }
+
+  async #findHttpProblem(
+    check: HttpCheck,
+    url: CheckedUrl,
+    clock: MonotonicClock,
+  ): Promise<string | null> {
+    const { connection, isTls, serverName, intervalMs } = check;
+    const { connectTimeoutMs } = connection;
+    const plain = await open(connection, clock);
+    const socket = isTls ? this.#secure(plain, serverName) : plain;
+    // A page that never ends must not keep the check from its next turn.
+    const end = clock.setTimer(connectTimeoutMs + intervalMs, () =>
+      socket.destroy(new Error('the reply has no end')),
+    );
+    const silence = limitSilence(socket, clock, connectTimeoutMs);
+    const reply = new HttpReply(url);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        socket.on('error', reject).on('end', resolve).on('close', resolve);
+        socket.on('data', (chunk: Buffer) => {
+          silence.restart();
+          reply.push(chunk);
+          if (!reply.isComplete) return;
+          socket.pause();
+          resolve();
+        });
+        socket.write(httpRequest(url, check));
+      });
+      return reply.findProblem();
+    } finally {
+      end.cancel();
+      silence.cancel();
+      socket.destroy();
+      close(plain, connection);
+    }
+  }
+
+  /** As in keepalived, only the reply counts: internal servers often sign their own certificates. */
+  #secure(socket: Socket, serverName: string | null): Socket {
+    this.#tls ??= createSecureContext();
+    const sni = serverName === null ? {} : { servername: serverName };
+    return connectTls({ socket, secureContext: this.#tls, rejectUnauthorized: false, ...sni });
   }
 }
 
-async function findSmtpProblem({ connection, heloName }: SmtpCheck): Promise<string | null> {
+async function findSmtpProblem(
+  { connection, heloName }: SmtpCheck,
+  clock: MonotonicClock,
+): Promise<string | null> {
   const { ip, port, connectTimeoutMs } = connection;
   const socket = connect({ host: ip, port, ...sourceOf(connection) }).setEncoding('latin1');
   // The limit applies to the connection, and to each reply.
-  socket.setTimeout(connectTimeoutMs, () => {
-    const seconds = connectTimeoutMs / 1000;
-    socket.destroy(new Error(`the mail server ${ip} has not replied in ${seconds} s`));
-  });
+  const late = `the mail server ${ip} has not replied in`;
+  const silence = limitSilence(socket, clock, connectTimeoutMs, late);
+  socket.on('connect', silence.restart);
   socket.on('error', () => {});
   const chunks = socket[Symbol.asyncIterator]();
   let received = '';
@@ -99,6 +120,7 @@ async function findSmtpProblem({ connection, heloName }: SmtpCheck): Promise<str
       }
       const { done, value } = await chunks.next();
       if (done) throw new Error(`the mail server ${ip} has hung up`);
+      silence.restart();
       received += value;
       if (received.length > MAX_REPLY_LENGTH) throw new Error('the reply is too long');
     }
@@ -111,18 +133,39 @@ async function findSmtpProblem({ connection, heloName }: SmtpCheck): Promise<str
     await ask('QUIT').catch(() => {});
     return null;
   } finally {
+    silence.cancel();
     socket.destroy();
   }
 }
 
 /** Resolves with a connection; rejects if there is none within the time limit. */
-async function open(connection: CheckConnection): Promise<Socket> {
+function open(connection: CheckConnection, clock: MonotonicClock): Promise<Socket> {
   const { ip, port, connectTimeoutMs } = connection;
   const socket = connect({ host: ip, port, ...sourceOf(connection) });
-  socket.setTimeout(connectTimeoutMs, () => socket.destroy(timeout(connectTimeoutMs)));
-  await once(socket, 'connect');
-  socket.on('error', () => {});
-  return socket;
+  const silence = limitSilence(socket, clock, connectTimeoutMs);
+  return new Promise<Socket>((resolve, reject) => {
+    // The listener stays, so that later errors are ignored.
+    socket.on('error', reject).on('connect', () => resolve(socket));
+  }).finally(silence.cancel);
+}
+
+/** Destroys a socket after `limitMs`, unless the limit is restarted or cancelled before. */
+function limitSilence(
+  socket: Socket,
+  clock: MonotonicClock,
+  limitMs: number,
+  text = 'no reply in',
+): Timer & { readonly restart: () => void } {
+  const start = (): Timer =>
+    clock.setTimer(limitMs, () => socket.destroy(new Error(`${text} ${limitMs / 1000} s`)));
+  let timer = start();
+  return {
+    cancel: () => timer.cancel(),
+    restart: () => {
+      timer.cancel();
+      timer = start();
+    },
+  };
 }
 
 function sourceOf({ bindTo, bindPort }: CheckConnection) {
@@ -136,8 +179,4 @@ function sourceOf({ bindTo, bindPort }: CheckConnection) {
 function close(socket: Socket, { bindPort }: CheckConnection): void {
   if (bindPort === 0) socket.destroy();
   else socket.resetAndDestroy();
-}
-
-function timeout(limitMs: number): Error {
-  return new Error(`no reply in ${limitMs / 1000} s`);
 }

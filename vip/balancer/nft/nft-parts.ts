@@ -2,8 +2,6 @@ import type { PoolServer, Service } from '../service.ts';
 
 /** The parts of one virtual server in a table of nftables. */
 export type NftService = {
-  /** Type of each set. */
-  readonly sets: ReadonlyMap<string, string>;
   readonly chains: ReadonlyMap<string, readonly string[]>;
   /** Chain for each packet, before connections are tracked; null if there is none. */
   readonly onPacket: string | null;
@@ -19,6 +17,8 @@ export type NftContext = {
   readonly ip: 'ip' | 'ip6';
   /** Whether an address belongs to this machine. */
   readonly isLocal: (ip: string) => boolean;
+  /** Returns the tag of the real server with this name, see `ServerTags`. */
+  readonly tagOf: (server: string) => number;
 };
 
 /** Returns a name that nft accepts, as in `tcp-10.0.0.1-80` or `fwmark-7`. */
@@ -32,22 +32,20 @@ export function protocolMatch({ protocol, fwmark }: Service): string {
   return `meta l4proto ${fwmark === undefined ? protocol.toLowerCase() : '{ tcp, udp, sctp }'}`;
 }
 
-/** Returns the name of the chain of a real server. */
-export function chainOf(name: string, { ip, port }: Pick<PoolServer, 'ip' | 'port'>): string {
-  return `${name}-to-${ip.replaceAll(':', '-')}-${port}`;
-}
+/** A real server in a table. */
+export type NftMember = {
+  readonly server: PoolServer;
+  /** As in `tcp-10.0.0.1-80-to-10.0.0.2-80-tag-7`. */
+  readonly chain: string;
+  /** Its tag as nft writes a class id, as in `0:7`. */
+  readonly tag: string;
+};
 
-/** Returns the type of a set of clients. */
-export function addressType(ip: NftContext['ip']): string {
-  return ip === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
-}
-
-/** Returns the rule that keeps a client on its server; none if it may change. */
-export function rememberClient(
-  chain: string,
-  { persistenceSeconds }: Service,
-  ip: NftContext['ip'],
-): readonly string[] {
-  if (persistenceSeconds === null) return [];
-  return [`update @${chain}-clients { ${ip} saddr timeout ${persistenceSeconds}s }`];
+export function membersOf(service: Service, { tagOf }: NftContext): readonly NftMember[] {
+  return service.pool.map((server) => {
+    const name = `${nameOf(service)}-to-${server.ip.replaceAll(':', '-')}-${server.port}`;
+    const number = tagOf(name);
+    const tag = `${(number >>> 16).toString(16)}:${(number & 0xffff).toString(16)}`;
+    return { server, chain: `${name}-tag-${number}`, tag };
+  });
 }

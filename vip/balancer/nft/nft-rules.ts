@@ -1,14 +1,6 @@
 import type { VirtualServer } from '../../config/model.ts';
 import type { Service } from '../service.ts';
-import {
-  addressType,
-  chainOf,
-  type NftContext,
-  type NftService,
-  nameOf,
-  protocolMatch,
-  rememberClient,
-} from './nft-parts.ts';
+import { membersOf, type NftContext, type NftService, nameOf, protocolMatch } from './nft-parts.ts';
 import { scheduleRule } from './nft-schedule.ts';
 
 /** A table of nftables, by the names of its parts. */
@@ -42,45 +34,61 @@ const LOCAL = 'fib daddr type local';
  */
 const REASSEMBLE = 'ct state untracked accept';
 
+/**
+ * All virtual servers share three sets, because the kernel searches a list of all sets for each
+ * rule that it loads, and holds up the fences meanwhile. So each key ends with the tag of a real
+ * server. The tag is put into the packet's priority for the time of the lookup, because older
+ * releases of nft accept no constant in a key.
+ */
+const TAG = 'meta priority';
+const UNTAG = `${TAG} set none`;
+
+/** Chains that every table has. */
+export const REFUSE = 'refuse';
+export const TRACK_TCP = 'track-tcp';
+
 type Entry = { readonly service: Service; readonly built: NftService };
 
 /** Returns the chain of a service that packets go to; null if there is none. */
 type ChainOf = (built: NftService) => string | null;
 
-/** Returns the table for virtual servers of one address family. */
-export function nftRules(services: readonly Service[], context: NftContext): NftRules {
-  const entries = services.map((service) => ({ service, built: nftService(service, context) }));
+/**
+ * Returns the table for virtual servers of one address family.
+ *
+ * @param entries the virtual servers, each with the result of `nftService`
+ */
+export function nftRules(entries: readonly Entry[], ip: NftContext['ip']): NftRules {
   const built = entries.map((it) => it.built);
   const marked = entries.filter(({ service }) => service.fwmark !== undefined);
-  const addressed = entries.filter((entry) => !marked.includes(entry));
+  const addressed = entries.filter(({ service }) => service.fwmark === undefined);
   // As in IPVS, a mark counts before an address.
   const match = (chainOf: ChainOf): readonly string[] => [
     ...markRules(marked, chainOf),
-    ...addressRules(addressed, context, chainOf),
+    ...addressRules(addressed, ip, chainOf),
   ];
   const onPacket: ChainOf = (it) => it.onPacket;
   const onConnection = match((it) => it.onConnection);
-  const refused = match((it) => (it.isEmpty ? 'refuse' : null));
+  const refused = match((it) => (it.isEmpty ? REFUSE : null));
+  const errors = { marked: errorRules(marked, ip), addressed: errorRules(addressed, ip) };
   const afterMangle: NftChain = {
     hook: 'type filter hook prerouting priority -110;',
-    rules: [...markRules(marked, onPacket), ...errorRules(marked, context)],
+    rules: [...markRules(marked, onPacket), ...errors.marked.rules],
   };
   // The hooks are after the reassembly of fragments (-400) and the fence (-500). The tracking of
   // connections is at -200, marks are set at -150, and the translation of addresses is at -100.
   const chains: readonly (readonly [string, NftChain])[] = [
-    ['refuse', { hook: null, rules: ['reject'] }],
-    ...built.flatMap(({ chains }) =>
-      [...chains].map(([name, rules]) => [name, { hook: null, rules }] as const),
-    ),
+    ...[
+      [REFUSE, ['reject']] as const,
+      ...trackingChains(ip),
+      ...errors.marked.chains,
+      ...errors.addressed.chains,
+      ...built.flatMap(({ chains }) => [...chains]),
+    ].map(([name, rules]) => [name, { hook: null, rules }] as const),
     [
       'packets',
       {
         hook: 'type filter hook prerouting priority -250;',
-        rules: [
-          ...addressRules(addressed, context, onPacket),
-          ...errorRules(addressed, context),
-          REASSEMBLE,
-        ],
+        rules: [...addressRules(addressed, ip, onPacket), ...errors.addressed.rules, REASSEMBLE],
       },
     ],
     ...(marked.length === 0 ? [] : [['marked-packets', afterMangle] as const]),
@@ -94,7 +102,13 @@ export function nftRules(services: readonly Service[], context: NftContext): Nft
       },
     ],
   ];
-  return { sets: new Map(built.flatMap(({ sets }) => [...sets])), chains: new Map(chains) };
+  const address = ip === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
+  const sets = new Map([
+    ['clients', `${address} . classid`],
+    ['flows', `${address} . inet_service . classid`],
+    ['closing', `${address} . inet_service . classid`],
+  ]);
+  return { sets, chains: new Map(chains) };
 }
 
 /** Returns a rule for each mark. A routing rule for the mark can make any address local. */
@@ -109,7 +123,7 @@ function markRules(entries: readonly Entry[], chainOf: ChainOf): readonly string
 /** Returns a rule for the services with a port, and one for those of all ports after it. */
 function addressRules(
   entries: readonly Entry[],
-  { ip }: NftContext,
+  ip: NftContext['ip'],
   chainOf: ChainOf,
 ): readonly string[] {
   return [true, false].flatMap((hasPort) => {
@@ -129,21 +143,65 @@ function addressRules(
  * Passes on what routers and clients report about packets, such as that one was too large. All
  * servers of an address get it, and those that have not sent the packet ignore it.
  */
-function errorRules(entries: readonly Entry[], { ip }: NftContext): readonly string[] {
+function errorRules(
+  entries: readonly Entry[],
+  ip: NftContext['ip'],
+): { readonly rules: readonly string[]; readonly chains: NftService['chains'] } {
+  const receivers = new Map<string, Set<string>>();
+  for (const { service, built } of entries) {
+    const target = `${service.fwmark ?? service.ip}`;
+    for (const to of built.errorReceivers) {
+      receivers.set(target, (receivers.get(target) ?? new Set()).add(`dup to ${to}`));
+    }
+  }
   const match =
     ip === 'ip'
       ? 'icmp type destination-unreachable'
       : 'icmpv6 type { destination-unreachable, packet-too-big }';
-  const rules = entries.flatMap(({ service, built }) => {
-    const { fwmark } = service;
-    const target = fwmark === undefined ? `${ip} daddr ${service.ip}` : `meta mark ${fwmark}`;
-    return built.errorReceivers.map((to) => `${LOCAL} ${target} ${match} dup to ${to}`);
-  });
-  return [...new Set(rules)];
+  const key = entries[0]?.service.fwmark === undefined ? `${ip} daddr` : 'meta mark';
+  const chainFor = (target: string): string => `errors-${target.replaceAll(':', '-')}`;
+  const jumps = [...receivers.keys()].map((target) => `${target} : jump ${chainFor(target)}`);
+  return {
+    rules: jumps.length === 0 ? [] : [`${match} ${LOCAL} ${key} vmap { ${jumps.join(', ')} }`],
+    chains: new Map([...receivers].map(([target, rules]) => [chainFor(target), [...rules]])),
+  };
+}
+
+/** Returns the chains that remember the connection of a tagged packet. */
+function trackingChains(ip: NftContext['ip']): NftService['chains'] {
+  const key = flowKey(ip);
+  const renewFor = (idle: string): string => `update @flows { ${key} timeout ${idle} }`;
+  // A port can be used again soon after its last connection, whose end is in the set `closing`.
+  const tcp = [
+    `tcp flags & (fin | rst) != 0x0 add @closing { ${key} timeout ${CLOSING} }`,
+    `tcp flags & (fin | syn | rst) != 0x0 ${renewFor(CLOSING)}`,
+    `tcp flags & syn != 0x0 ${key} @closing ${renewFor(IDLE.TCP)}`,
+    `tcp flags & (fin | syn | rst) == 0x0 ${key} != @closing ${renewFor(IDLE.TCP)}`,
+  ];
+  return new Map([
+    [TRACK_TCP, tcp],
+    ['track-udp', [renewFor(IDLE.UDP)]],
+    ['track-sctp', [renewFor(IDLE.SCTP)]],
+    ['track-any', [...tcp, `meta l4proto != tcp ${renewFor(IDLE.UDP)}`]],
+  ]);
+}
+
+function flowKey(ip: NftContext['ip']): string {
+  return `${ip} saddr . th sport . ${TAG}`;
+}
+
+/** Returns the match for the clients that stay on the tagged server. */
+function knownClient(ip: NftContext['ip']): string {
+  return `${ip} saddr . ${TAG} @clients`;
+}
+
+/** Returns the statement that keeps a client on the tagged server for this time. */
+function keepClient(ip: NftContext['ip'], seconds: number): string {
+  return `update @clients { ${ip} saddr . ${TAG} timeout ${seconds}s }`;
 }
 
 /** Returns the rules of a virtual server. Their names begin with `nameOf`. */
-function nftService(service: Service, context: NftContext): NftService {
+export function nftService(service: Service, context: NftContext): NftService {
   const pool = service.pool.filter((it) => {
     return it.forwarding !== 'TUN' && it.forwarding === service.forwarding;
   });
@@ -156,50 +214,32 @@ function nftService(service: Service, context: NftContext): NftService {
 /**
  * DR: each packet is sent on as it is, but to the hardware address of its server, which has the
  * virtual address, too, and answers the client itself. The kernel cannot track connections of which
- * it sees one direction, so that a set for each server remembers them.
+ * it sees one direction, so that a set remembers them.
  */
-function routedService(service: Service, { ip, isLocal }: NftContext): NftService {
+function routedService(service: Service, context: NftContext): NftService {
+  const { ip, isLocal } = context;
   const name = nameOf(service);
   const { persistenceSeconds, protocol, fwmark, pool } = service;
-  const sets = new Map<string, string>();
   const chains = new Map<string, readonly string[]>();
-  const key = `${ip} saddr . th sport`;
-  const members = pool.map((server) => ({ server, chain: chainOf(name, server) }));
-  const closing = `${name}-closing`;
-  const hasTcp = protocol === 'TCP' || fwmark !== undefined;
-  if (hasTcp) sets.set(closing, `${addressType(ip)} . inet_service`);
-  for (const { server, chain } of members) {
-    const connections = `${chain}-connections`;
-    sets.set(connections, `${addressType(ip)} . inet_service`);
-    if (persistenceSeconds !== null) sets.set(`${chain}-clients`, addressType(ip));
-    const renewFor = (idle: string): string => `update @${connections} { ${key} timeout ${idle} }`;
-    const renew = renewFor(IDLE[protocol]);
-    const renewShortly = renewFor(CLOSING);
-    // A port can be used again soon after its last connection, whose end is in the set `closing`.
-    const tcp = [
-      `tcp flags & (fin | rst) != 0x0 add @${closing} { ${key} timeout ${CLOSING} }`,
-      `tcp flags & (fin | syn | rst) != 0x0 ${renewShortly}`,
-      `tcp flags & syn != 0x0 ${key} @${closing} ${renew}`,
-      `tcp flags & (fin | syn | rst) == 0x0 ${key} != @${closing} ${renew}`,
-    ];
+  const members = membersOf(service, context);
+  const keep = persistenceSeconds === null ? '' : ` ${keepClient(ip, persistenceSeconds)}`;
+  const track = `jump track-${fwmark === undefined ? protocol.toLowerCase() : 'any'}`;
+  for (const { server, chain, tag } of members) {
     chains.set(chain, [
-      ...rememberClient(chain, service, ip),
-      ...(hasTcp ? tcp : [renew]),
-      ...(fwmark === undefined ? [] : [`meta l4proto != tcp ${renewFor(IDLE.UDP)}`]),
-      ...(isLocal(server.ip) ? ['accept'] : [`dup to ${server.ip}`, 'drop']),
+      `${TAG} set ${tag}${keep} ${track}`,
+      ...(isLocal(server.ip) ? [`${UNTAG} accept`] : [`${UNTAG} dup to ${server.ip}`, 'drop']),
     ]);
   }
   const targets = members.map(({ chain }) => chain);
   const schedule = scheduleRule(service, targets, ip);
+  const known = [`${flowKey(ip)} @flows`, ...(keep === '' ? [] : [knownClient(ip)])];
   chains.set(name, [
-    ...targets.map((chain) => `${key} @${chain}-connections goto ${chain}`),
-    ...(persistenceSeconds === null
-      ? []
-      : targets.map((chain) => `${ip} saddr @${chain}-clients goto ${chain}`)),
-    ...(schedule === null ? [] : [schedule]),
+    ...known.flatMap((match) =>
+      members.map(({ chain, tag }) => `${TAG} set ${tag} ${match} goto ${chain}`),
+    ),
+    schedule ?? UNTAG,
   ]);
   return {
-    sets,
     chains,
     onPacket: name,
     onConnection: null,
@@ -212,12 +252,14 @@ function routedService(service: Service, { ip, isLocal }: NftContext): NftServic
  * NAT: the first packet of a connection chooses a server, and the kernel translates the later
  * packets. Each packet of a client renews the time for which it stays on its server.
  */
-function translatedService(service: Service, { ip }: NftContext): NftService {
+function translatedService(service: Service, context: NftContext): NftService {
+  const { ip } = context;
   const name = nameOf(service);
-  const { persistenceSeconds, fwmark, pool } = service;
+  const { persistenceSeconds, fwmark } = service;
   const chains = new Map<string, readonly string[]>();
-  const members = pool.map((server) => ({ server, chain: chainOf(name, server) }));
-  for (const { server, chain } of members) {
+  const members = membersOf(service, context);
+  const keep = persistenceSeconds === null ? null : keepClient(ip, persistenceSeconds);
+  for (const { server, chain, tag } of members) {
     // The loopback address is none for packets from outside: the virtual one stays.
     const target = isLoopback(server.ip) ? service.ip : server.ip;
     const host = target.includes(':') ? `[${target}]` : target;
@@ -227,7 +269,7 @@ function translatedService(service: Service, { ip }: NftContext): NftService {
     const isOwn = fwmark !== undefined && isLoopback(server.ip);
     const verdict = isOwn ? own : `dnat to ${port === '' ? target : host + port}`;
     chains.set(chain, [
-      ...rememberClient(chain, service, ip),
+      ...(keep === null ? [] : [`${TAG} set ${tag} ${keep}`, UNTAG]),
       `${protocolMatch(service)} ${verdict}`,
     ]);
   }
@@ -236,22 +278,20 @@ function translatedService(service: Service, { ip }: NftContext): NftService {
     members.map(({ chain }) => chain),
     ip,
   );
-  const known = members.map(({ chain }) => `${ip} saddr @${chain}-clients`);
-  const isPersistent = persistenceSeconds !== null;
-  const returning = members.map(({ chain }, at) => `${known[at]} goto ${chain}`);
-  chains.set(name, [...(isPersistent ? returning : []), ...(schedule === null ? [] : [schedule])]);
-  if (isPersistent) {
+  const ifKnown = (then: (chain: string) => string): readonly string[] => [
+    ...members.map(({ chain, tag }) => `${TAG} set ${tag} ${knownClient(ip)} ${then(chain)}`),
+    UNTAG,
+  ];
+  const returning = keep === null ? [] : ifKnown((chain) => `goto ${chain}`);
+  chains.set(name, [...returning, ...(schedule === null ? [] : [schedule])]);
+  if (keep !== null)
     chains.set(
       `${name}-packet`,
-      members.map(({ chain }, at) => `${known[at]} ${rememberClient(chain, service, ip)[0]}`),
+      ifKnown(() => keep),
     );
-  }
   return {
-    sets: new Map(
-      isPersistent ? members.map((it) => [`${it.chain}-clients`, addressType(ip)]) : [],
-    ),
     chains,
-    onPacket: isPersistent ? `${name}-packet` : null,
+    onPacket: keep === null ? null : `${name}-packet`,
     onConnection: name,
     isEmpty: schedule === null,
     errorReceivers: [],

@@ -1,8 +1,11 @@
 import type { Service } from '../service.ts';
 import { nftScheduler } from './nft-differences.ts';
 
-/** More slots than this are given at random, instead of one after the other. */
-const MAX_MIXED_SLOTS = 1000;
+/**
+ * More slots than this, and than there are servers, are given at random instead of one after the
+ * other, because each is an element that the kernel loads.
+ */
+const MAX_MIXED_SLOTS = 100;
 
 /**
  * Returns the rule that chooses a server for a new connection; null if none gets connections.
@@ -27,7 +30,7 @@ export function scheduleRule(
   const source = service.schedulerFlags?.includes('flag-2') ? 'saddr . th sport' : 'saddr';
   const hash = { sh: source, dh: 'daddr' }[scheduler as string];
   const whole = shareSlots(weights);
-  const isMixed = hash === undefined && whole.count <= MAX_MIXED_SLOTS;
+  const isMixed = hash === undefined && whole.count <= Math.max(MAX_MIXED_SLOTS, weights.length);
   const { count, shares } = isMixed ? mixSlots(weights) : whole;
   if (count === 0) return null;
   const used = new Set(shares.map(({ index }) => index));

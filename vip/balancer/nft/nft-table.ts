@@ -4,7 +4,10 @@ import { IN_ORDER, type KernelTable, type SyncResult } from '../kernel-table.ts'
 import { type Service, serverName } from '../service.ts';
 import type { Tool } from '../tool.ts';
 import { nftDifferences } from './nft-differences.ts';
-import { type NftRules, nftRules } from './nft-rules.ts';
+import type { NftService } from './nft-parts.ts';
+import { type NftRules, nftRules, nftService, REFUSE, TRACK_TCP } from './nft-rules.ts';
+import { ServerTags } from './server-tags.ts';
+import { StaleFlows } from './stale-flows.ts';
 
 export type NftPorts = {
   /** `nft -i -t`, which lists sets without their elements. */
@@ -15,8 +18,15 @@ export type NftPorts = {
   readonly conntrack: Tool;
 };
 
-/** Number of clients or connections that a set remembers. Later ones are not remembered. */
-const SET_SIZE = 1_048_576;
+/** Number of clients or connections that a table remembers. Later ones are not remembered. */
+const SET_SIZE = 16_777_216;
+
+/**
+ * Largest table of which an inspection lists all rules. The kernel's time for a listing grows with
+ * the square, and nft begins it again after each transaction of a fence, so that a long one would
+ * never end.
+ */
+const MAX_LISTED_RULES = 500;
 
 /** A rule that no table needs, so that the chain is written again. */
 const UNKNOWN = '';
@@ -33,25 +43,18 @@ const NOTHING: NftRules = { sets: new Map(), chains: new Map() };
 
 /** nftables, for kernels without IPVS. */
 export class NftTable implements KernelTable {
-  readonly #ports: NftPorts;
   readonly #facts: { readonly why: string; readonly hasConntrack: boolean };
-  /**
-   * What the table of a family had to be last, and what nft has listed then; null if it was changed
-   * at once.
-   */
-  readonly #known = new Map<4 | 6, { readonly rules: NftRules; readonly listing: string | null }>();
-  /** The services of the last call. */
-  #services: readonly Service[] = [];
-  /** Families that can have a table: an agent that was killed may have left one. */
-  readonly #used = new Set<4 | 6>([4, 6]);
+  readonly #families: readonly FamilyTable[];
+  readonly #flows: StaleFlows | null;
 
   /**
    * @param facts.why reason for which IPVS is not used
    * @param facts.hasConntrack whether `conntrack` is installed
    */
   constructor(ports: NftPorts, facts: { readonly why: string; readonly hasConntrack: boolean }) {
-    this.#ports = ports;
     this.#facts = facts;
+    this.#families = [new FamilyTable('ip', ports), new FamilyTable('ip6', ports)];
+    this.#flows = facts.hasConntrack ? new StaleFlows(ports.conntrack) : null;
   }
 
   differences(servers: readonly VirtualServer[]): readonly string[] {
@@ -70,15 +73,8 @@ export class NftTable implements KernelTable {
 
   async sync(services: readonly Service[]): Promise<SyncResult> {
     const results: SyncResult[] = [];
-    for (const family of [4, 6] as const) {
-      const some = services.filter(({ ip }) => ip.includes(':') === (family === 6));
-      if (some.length > 0 || this.#used.has(family)) results.push(await this.#sync(family, some));
-    }
-    const before = this.#services;
-    this.#services = services;
-    if (this.#facts.hasConntrack) {
-      for (const args of staleFlows(before, services)) await this.#ports.conntrack(args);
-    }
+    for (const family of this.#families) results.push(await family.sync(services));
+    void this.#flows?.update(services);
     return {
       problem: results.find(({ problem }) => problem !== null)?.problem ?? null,
       isRepaired: results.some(({ isRepaired }) => isRepaired),
@@ -87,42 +83,99 @@ export class NftTable implements KernelTable {
 
   async clear(): Promise<void> {
     await this.sync([]);
+    await this.#flows?.update([]);
+  }
+}
+
+/** The table of one address family. */
+class FamilyTable {
+  readonly #ip: 'ip' | 'ip6';
+  readonly #name: string;
+  readonly #ports: NftPorts;
+  readonly #tags = new ServerTags();
+  /** Rules of each service, with those of its servers that were addresses of this machine. */
+  #built = new Map<Service, { readonly own: string; readonly built: NftService }>();
+  /** What was last written, and what nft has listed then; null if it was changed at once. */
+  #known: { readonly rules: NftRules; readonly listing: string | null } | null = null;
+  /** Whether the table can exist: an agent that was killed may have left one. */
+  #isUsed = true;
+  #isFirst = true;
+
+  constructor(ip: 'ip' | 'ip6', ports: NftPorts) {
+    this.#ip = ip;
+    this.#name = `${ip} ${SERVERS_TABLE}`;
+    this.#ports = ports;
   }
 
-  async #sync(family: 4 | 6, services: readonly Service[]): Promise<SyncResult> {
-    const ip = family === 4 ? 'ip' : 'ip6';
-    const table = `${ip} ${SERVERS_TABLE}`;
+  async sync(all: readonly Service[]): Promise<SyncResult> {
+    const services = all.filter(({ ip }) => ip.includes(':') === (this.#ip === 'ip6'));
+    const table = this.#name;
     if (services.length === 0) {
-      this.#known.delete(family);
-      this.#used.delete(family);
-      await this.#run(`delete table ${table}`);
+      if (this.#isUsed) await this.#run(`delete table ${table}`);
+      this.#isUsed = false;
+      this.#known = null;
+      this.#build([]);
       return IN_ORDER;
     }
-    const local = new Set(this.#ports.localAddresses());
-    const rules = nftRules(services, {
-      ip,
-      isLocal: (it) => it.startsWith('127.') || local.has(it),
-    });
-    const known = this.#known.get(family);
-    const found = await this.#list(table);
-    const isIntact = known !== undefined && known.listing === found;
-    const update = nftUpdate(table, isIntact ? known.rules : foundRules(found), rules);
+    const known = this.#known;
+    const isIntact = known !== null && known.listing === (await this.#list(known.rules));
+    const before = isIntact ? known.rules : await this.#findChains();
+    if (this.#isFirst) this.#tags.adopt(before.chains.keys());
+    this.#isFirst = false;
+    const rules = this.#build(services);
+    const update = nftUpdate(table, before, rules);
     if (update === null) return IN_ORDER;
-    this.#known.delete(family);
-    this.#used.add(family);
-    // A table of another release can conflict with the new rules.
-    const anew = `add table ${table}; delete table ${table}; ${nftUpdate(table, NOTHING, rules)}`;
-    const error = (await this.#run(update)) === null ? null : await this.#run(anew);
+    this.#known = null;
+    this.#isUsed = true;
+    // A table of another release has other sets, and any table can conflict with the new rules.
+    const isUpdated = before.chains.has(TRACK_TCP) && (await this.#run(update)) === null;
+    const anew = (): string =>
+      `add table ${table}; delete table ${table}; ${nftUpdate(table, NOTHING, rules)}`;
+    const error = isUpdated ? null : await this.#run(anew());
     if (error !== null) return { problem: `nft has failed: ${error}`, isRepaired: false };
-    const listing = await this.#list(table);
-    this.#known.set(family, { rules, listing: hasRules(listing, rules) ? listing : null });
-    return { problem: null, isRepaired: known !== undefined && !isIntact };
+    const listing = await this.#list(rules);
+    this.#known = { rules, listing: hasRules(listing, rules) ? listing : null };
+    return { problem: null, isRepaired: known !== null && !isIntact };
   }
 
-  /** Returns what nft prints about a table; '' if it does not exist. */
-  async #list(table: string): Promise<string> {
-    const reply = await runLine(this.#ports.nft, `list table ${table}`);
+  #build(services: readonly Service[]): NftRules {
+    const local = new Set(this.#ports.localAddresses());
+    const isLocal = (ip: string): boolean => ip.startsWith('127.') || local.has(ip);
+    const context = { ip: this.#ip, isLocal, tagOf: (chain: string) => this.#tags.tagOf(chain) };
+    const entries = services.map((service) => {
+      const own = service.pool.flatMap(({ ip }) => (isLocal(ip) ? ip : [])).join();
+      const last = this.#built.get(service);
+      const built = last?.own === own ? last.built : nftService(service, context);
+      return { service, own, built };
+    });
+    // Only the services of the last call are remembered, because others have retired tags.
+    this.#built = new Map(entries.map((entry) => [entry.service, entry]));
+    const rules = nftRules(entries, this.#ip);
+    this.#tags.keepOnly(rules.chains);
+    return rules;
+  }
+
+  /**
+   * Returns what nft prints about the table with these rules; '' if it does not exist. Of a large
+   * table it is one chain, which shows whether the table was deleted or flushed.
+   */
+  async #list(rules: NftRules): Promise<string> {
+    const what = isLarge(rules) ? `chain ${this.#name} ${REFUSE}` : `table ${this.#name}`;
+    const reply = await runLine(this.#ports.nft, `list ${what}`);
     return reply === null || errorIn(reply) !== null ? '' : reply;
+  }
+
+  /** Returns the chains that the table has, without the content of their rules. */
+  async #findChains(): Promise<NftRules> {
+    const tables = ((await runLine(this.#ports.nft, `list chains ${this.#ip}`)) ?? '').split(
+      /^table /m,
+    );
+    const own = tables.find((it) => it.startsWith(`${this.#name} {`)) ?? '';
+    const names = [...own.matchAll(/^\tchain (\S+) \{/gm)].map(([, name = '']) => name);
+    return {
+      ...NOTHING,
+      chains: new Map(names.map((it) => [it, { hook: null, rules: [UNKNOWN] }])),
+    };
   }
 
   /** Executes a line. Resolves with the error; null if there is none. */
@@ -136,36 +189,28 @@ function errorIn(reply: string): string | null {
   return /Error: (.*)/.exec(reply)?.[1] ?? null;
 }
 
-/** Returns the parts of a table by what nft lists of it, without the content of the rules. */
-function foundRules(listing: string): NftRules {
-  const names = (kind: 'chain' | 'set'): readonly string[] =>
-    [...listing.matchAll(new RegExp(`^\\t${kind} (\\S+) \\{`, 'gm'))].map(([, name = '']) => name);
-  return {
-    sets: new Map(names('set').map((name) => [name, UNKNOWN])),
-    chains: new Map(names('chain').map((name) => [name, { hook: null, rules: [UNKNOWN] }])),
-  };
+function isLarge({ chains }: NftRules): boolean {
+  return [...chains.values()].reduce((sum, { rules }) => sum + rules.length, 0) > MAX_LISTED_RULES;
 }
 
 /**
  * Returns the line for `nft` that replaces the rules of a table, in one transaction; null if they
- * are the same. Sets that stay keep their elements.
+ * are the same. The sets keep their elements.
  *
  * @param table with its family, as in `ip okapi-servers`
  */
 function nftUpdate(table: string, before: NftRules, { sets, chains }: NftRules): string | null {
   const isSame = (name: string): boolean => {
     const [known, wanted] = [before.chains.get(name)?.rules, chains.get(name)?.rules];
-    return known?.join('\n') === wanted?.join('\n');
+    return known === wanted || known?.join('\n') === wanted?.join('\n');
   };
   const stale = [...before.chains.keys()].filter((name) => !isSame(name));
-  const gone = (known: ReadonlyMap<string, unknown>, wanted: ReadonlyMap<string, unknown>) =>
-    [...known.keys()].filter((name) => !wanted.has(name));
+  const gone = stale.filter((name) => !chains.has(name));
   const added = [...chains].filter(([name]) => !before.chains.has(name));
   const changes = [
-    // Nothing refers to a chain or a set any more when it is deleted.
+    // Nothing refers to a chain any more when it is deleted.
     ...stale.map((name) => `flush chain ${table} ${name}`),
-    ...gone(before.chains, chains).map((name) => `delete chain ${table} ${name}`),
-    ...gone(before.sets, sets).map((name) => `delete set ${table} ${name}`),
+    ...gone.map((name) => `delete chain ${table} ${name}`),
     ...[...sets]
       .filter(([name]) => !before.sets.has(name))
       .map(([name, type]) => {
@@ -182,39 +227,15 @@ function nftUpdate(table: string, before: NftRules, { sets, chains }: NftRules):
   return changes.length === 0 ? null : [`add table ${table}`, ...changes].join('; ');
 }
 
-/** Returns whether a table has all of these rules, by what nft lists of it. */
-function hasRules(listing: string, { chains }: NftRules): boolean {
+/** Returns whether a listing has all the rules that it should show. */
+function hasRules(listing: string, table: NftRules): boolean {
   const found = new Map(
     [...listing.matchAll(/^\tchain (\S+) \{\n(.*?)^\t\}$/gms)].map(([, name = '', body = '']) => {
       return [name, body.split('\n').length - 1];
     }),
   );
-  return [...chains].every(([name, { hook, rules }]) => {
+  return (isLarge(table) ? [REFUSE] : [...table.chains.keys()]).every((name) => {
+    const { hook, rules } = table.chains.get(name)!;
     return (found.get(name) ?? -1) >= rules.length + (hook === null ? 0 : 1);
   });
-}
-
-/**
- * Returns the arguments with which `conntrack` forgets the clients of UDP servers that are gone.
- * The kernel keeps a client on its server as long as it sends from the same port, as name servers
- * and syslog do. A connection over TCP ends by itself, or continues with a server that was only
- * slow.
- */
-function staleFlows(
-  before: readonly Service[],
-  now: readonly Service[],
-): readonly (readonly string[])[] {
-  const left = new Set(now.flatMap((service) => flowsOf(service)));
-  return before
-    .flatMap((service) => flowsOf(service))
-    .filter((flow) => !left.has(flow))
-    .map((flow) => flow.split(' '));
-}
-
-function flowsOf({ ip, port, protocol, fwmark, forwarding, pool }: Service): readonly string[] {
-  if ((protocol !== 'UDP' && fwmark === undefined) || forwarding !== 'NAT') return [];
-  const ofPort = port === 0 ? '' : ` --orig-port-dst ${port}`;
-  const family = ip.includes(':') ? 'ipv6' : 'ipv4';
-  const target = fwmark === undefined ? `--orig-dst ${ip}${ofPort}` : '--dst-nat';
-  return pool.map((server) => `-D -f ${family} -p udp ${target} --reply-src ${server.ip}`);
 }

@@ -27,7 +27,7 @@ import { isAddress, readVirtualAddress } from '../values/read-virtual-address.ts
 import { buildFileCheck, buildProcessCheck, buildScriptCheck } from './build-checks.ts';
 import { buildGlobal, type GlobalDefaults } from './build-global.ts';
 import { buildInstance, readNotify } from './build-instance.ts';
-import { buildVirtualServers } from './build-virtual-server.ts';
+import { buildAllVirtualServers } from './build-virtual-server.ts';
 
 /** Words that are followed by the name of an interface. */
 const BEFORE_INTERFACE = /^(?:interface|dev|iif|oif)$/;
@@ -62,9 +62,7 @@ export function buildConfig(
   });
   const instances = single.map((it) => withoutWeights(it, syncGroups, diagnostics));
   const groups = readServiceGroups(top.all('virtual_server_group'), diagnostics);
-  const builtServers = top.sections('virtual_server').flatMap((section) => {
-    return buildVirtualServers(section, { defaults, groups });
-  });
+  const builtServers = buildAllVirtualServers(top.sections('virtual_server'), { defaults, groups });
   const virtualServers = withoutRepetition(builtServers, diagnostics);
   reportForeignAddresses(virtualServers, instances, diagnostics);
   if (instances.length === 0 && virtualServers.length === 0) {

@@ -23,13 +23,46 @@ const DEFAULT_CHECKS: CheckDefaults = {
   startsBad: false,
 };
 
+/** Largest configuration. Its status has to fit into one znode, with every real server down. */
+const MAX_COUNTS = { virtualServers: 1000, realServers: 5000 } as const;
+
+type BuildOptions = { readonly defaults: GlobalDefaults; readonly groups: ServiceGroups };
+
+/** Returns the services of the blocks `virtual_server`, and reports an error if they are too many. */
+export function buildAllVirtualServers(
+  sections: readonly Section[],
+  options: BuildOptions,
+): readonly VirtualServer[] {
+  const services: VirtualServer[] = [];
+  let realCount = 0;
+  for (const section of sections) {
+    for (const service of buildVirtualServers(section, options)) {
+      services.push(service);
+      realCount += service.realServers.length;
+    }
+    const { virtualServers, realServers } = MAX_COUNTS;
+    if (services.length <= virtualServers && realCount <= realServers) continue;
+    const excess =
+      services.length > virtualServers
+        ? `${virtualServers} virtual servers`
+        : `${realServers} real servers in all virtual servers`;
+    section.diagnostics.error(section.place, {
+      what: `this virtual_server exceeds the limit of ${excess}`,
+      instead: 'the configuration is not used',
+      remedy: 'join addresses or ports by fwmark, or move virtual servers to other machines',
+    });
+    return [];
+  }
+  return services;
+}
+
 /**
  * Returns the services of a block `virtual_server`: one, one for each line of its group, or none if
  * it cannot run. Only the first service of a group runs programs and sends mails.
  */
-export function buildVirtualServers(
+function buildVirtualServers(
   section: Section,
-  { defaults, groups }: { readonly defaults: GlobalDefaults; readonly groups: ServiceGroups },
+  { defaults, groups }: BuildOptions,
 ): readonly VirtualServer[] {
   const { place, diagnostics, values } = section;
   const title = `virtual_server ${values.join(' ')}`;

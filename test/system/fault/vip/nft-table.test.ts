@@ -30,10 +30,10 @@ test('nftables divides connections of each kind', async (t) => {
   const own = [network.addressOf('a'), network.address6Of('a'), '127.0.0.1', '::1'];
   const hasConntrack = spawnSync('conntrack', ['--version']).error === undefined;
   if (!hasConntrack && process.env['CI'] === 'true') assert.fail('conntrack is not installed');
-  const conntrack: Tool = async (args) => {
-    // Its exit status only tells that there was nothing to forget.
-    const command = ['sh', '-c', 'conntrack "$@" || true', 'sh', ...args];
-    return { status: 0, output: network.run('a', ...command), error: '' };
+  const conntrack: Tool = async (args, input = '') => {
+    const [program = '', ...rest] = network.commandOn('a', 'conntrack', ...args);
+    const { status, stdout, stderr } = spawnSync(program, rest, { input, encoding: 'utf8' });
+    return { status, output: stdout, error: stderr };
   };
   const ports = { nft, localAddresses: () => own, conntrack };
   const table = new NftTable(ports, { why: 'this is a test', hasConntrack });
@@ -100,3 +100,55 @@ test('nftables divides connections of each kind', async (t) => {
     }
   }
 });
+
+for (const forwarding of ['NAT', 'DR'] as const) {
+  test(`in a large table with ${forwarding}, a client stays on its server`, async (t) => {
+    const network = AddressNetwork.make(t, ['a', 'one', 'two'], forwarding);
+    if (network === null) return;
+    const servers = new RealServers(t, network);
+    if (forwarding === 'DR') servers.prepareRouted(['one', 'two']);
+    else servers.prepareTranslated(['one', 'two'], 'a');
+    network.run('a', 'ip', 'address', 'add', `${VIP}/24`, 'dev', 'lan0');
+    await Promise.all(['one', 'two'].map((it) => servers.start(it)));
+    const command = network.commandOn('a', NFT_TERSE.command).join(' ');
+    const nft = new CommandChild({ ...NFT_TERSE, command });
+    t.after(() => nft.close());
+    const ports = { nft, localAddresses: () => [], conntrack: async () => null };
+    const open = () => new NftTable(ports, { why: 'this is a test', hasConntrack: false });
+    const service = (port: number, ...machines: readonly string[]): Service => ({
+      ...{ ip: VIP, port, protocol: 'TCP', forwarding, scheduler: 'rr', persistenceSeconds: 600 },
+      pool: machines.map((it) => ({ ip: network.addressOf(it), port, weight: 1, forwarding })),
+    });
+    const others = Array.from({ length: 100 }, (_, at) => service(1000 + at, 'one', 'two'));
+    const expect = (name: string, why: string): void => {
+      const reply = `${name} ${network.addressOf('client')}`;
+      assert.deepEqual(servers.ask(VIP, 80, 2, 'TCP'), [reply, reply], why);
+    };
+    const both = [service(80, 'one', 'two'), ...others];
+    let table = open();
+    await table.sync(both);
+    expect('one', 'the first server is chosen');
+    await table.sync([service(80, 'two'), ...others]);
+    expect('two', 'its server has failed');
+    await table.sync(both);
+    expect('two', 'its former server has returned');
+    await table.sync(both.slice(0, -1));
+    expect('two', 'another virtual server was removed');
+    table = open();
+    assert.deepEqual(await table.sync(both), { problem: null, isRepaired: false });
+    expect('two', 'the agent was killed');
+    assert.deepEqual(await table.sync(both), { problem: null, isRepaired: false });
+    for (const verb of ['flush', 'delete']) {
+      network.run('a', 'nft', `${verb} table ip okapi-servers`);
+      assert.deepEqual(await table.sync(both), { problem: null, isRepaired: true });
+      expect(verb === 'flush' ? 'two' : 'one', `after ${verb}`);
+    }
+    // A killed agent of 0.5.0 leaves a set for each server.
+    await table.clear();
+    const old = 'set old-clients { type ipv4_addr; }; chain refuse { ip saddr @old-clients; };';
+    network.run('a', 'nft', `table ip okapi-servers { ${old} }`);
+    assert.equal((await open().sync(both)).problem, null);
+    assert.doesNotMatch(network.run('a', 'nft', 'list sets'), /old-clients/);
+    expect('one', 'the table is that of this release');
+  });
+}

@@ -6,7 +6,9 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
+import { nodePorts } from '../../../../../client/io/node-ports.ts';
 import { CheckConnections } from '../../../../../vip/balancer/io/check-connections.ts';
+import { Pacer } from '../../../../../vip/balancer/pacer.ts';
 import type { ConnectionCheck } from '../../../../../vip/config/model.ts';
 import { loadText } from '../../../../support/config-files.ts';
 import { MailServer } from '../../../../support/mail-server.ts';
@@ -29,7 +31,10 @@ async function probe(port: number, text: string, limit = 2): Promise<string> {
     [],
   );
   const [check] = config.virtualServers[0]!.realServers[0]!.checks;
-  const { isGood, detail } = await new CheckConnections().probe(check as ConnectionCheck);
+  const { isGood, detail } = await new CheckConnections().probe(
+    check as ConnectionCheck,
+    new Pacer(nodePorts().clock),
+  );
   return isGood ? 'good' : detail;
 }
 

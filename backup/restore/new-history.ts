@@ -7,7 +7,7 @@ import {
   RECOVERY_EPOCH_STEP,
   withEpochId,
 } from '../../election/membership/lineage.ts';
-import { TextMap } from '../../lib/text-map.ts';
+import type { TextMap } from '../../lib/text-map.ts';
 import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';

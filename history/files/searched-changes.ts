@@ -1,4 +1,4 @@
-import { TextMap } from '../../lib/text-map.ts';
+import type { TextMap } from '../../lib/text-map.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';

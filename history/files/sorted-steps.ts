@@ -20,6 +20,7 @@ import {
   type NodeSteps,
   type ReplayedNode,
 } from './node-replay.ts';
+import { fromSortKey, toSortKey } from './path-filter.ts';
 import type { KeptData, Scratch } from './scratch.ts';
 
 /** The steps as short JSON. `key` is the path in a form that sorts as `comparePaths` does. */
@@ -48,8 +49,6 @@ export type StepVisitor = {
 
 /** Limit of the parents whose steps are joined in memory. */
 const MAX_JOINED = 4096;
-/** Stands for the slash in a key. No path has it, and it sorts first. */
-const SEPARATOR = '\t';
 
 /** Sorts the steps of a replay by path, so that only one znode at a time needs to be in memory. */
 export class SortedSteps implements NodeSteps {
@@ -73,7 +72,13 @@ export class SortedSteps implements NodeSteps {
     const scratch = this.#scratch;
     copyWords(node.stat, node.statAt, this.#statView, 0, STAT_PERSISTED_BYTES);
     const stat = this.#stat.toString('base64');
-    this.#waiting.push([toKey(path), 'base', scratch.keep(dataOf(node)), scratch.keyOf(acl), stat]);
+    this.#waiting.push([
+      toSortKey(path),
+      'base',
+      scratch.keep(dataOf(node)),
+      scratch.keyOf(acl),
+      stat,
+    ]);
   }
 
   onOp(op: LoggedOp): void {
@@ -103,7 +108,7 @@ export class SortedSteps implements NodeSteps {
     for await (const batch of this.#spool.batches()) {
       for (const step of batch) {
         if (step[0] !== key) {
-          if (node !== undefined) visitor.onEnd?.(fromKey(key), node);
+          if (node !== undefined) visitor.onEnd?.(fromSortKey(key), node);
           key = step[0];
           node = undefined;
         }
@@ -111,7 +116,7 @@ export class SortedSteps implements NodeSteps {
       }
       yield;
     }
-    if (node !== undefined) visitor.onEnd?.(fromKey(key), node);
+    if (node !== undefined) visitor.onEnd?.(fromSortKey(key), node);
     await this.#spool.close();
     yield;
   }
@@ -129,7 +134,7 @@ export class SortedSteps implements NodeSteps {
     this.#stat.write(step[4], 'base64');
     const stat = statOf({ stat: this.#statView, statAt: 0 });
     const first = { data: step[2], acl: this.#scratch.aclOf(step[3]), stat, childCount: 0 };
-    visitor.onBaseNode?.(fromKey(step[0]), first);
+    visitor.onBaseNode?.(fromSortKey(step[0]), first);
     return first;
   }
 
@@ -137,7 +142,7 @@ export class SortedSteps implements NodeSteps {
     const step = this.#joined.get(path);
     if (step === undefined) return;
     this.#joined.delete(path);
-    this.#waiting.push([toKey(path), 'children', step]);
+    this.#waiting.push([toSortKey(path), 'children', step]);
   }
 }
 
@@ -146,7 +151,7 @@ function toStep(logged: LoggedOp, order: number, scratch: Scratch): OpStep {
   const { zxid, session, wallMs, type } = txn;
   const fields = [zxid.hi, zxid.lo, session.hi, session.lo, owner.hi, owner.lo];
   fields.push(wallMs, type, value, version, Number(isHelper));
-  return [toKey(path), op, scratch.keep(data), scratch.keyOf(acl), order, fields];
+  return [toSortKey(path), op, scratch.keep(data), scratch.keyOf(acl), order, fields];
 }
 
 /** Returns the operation of a step, with this form of its data. */
@@ -160,7 +165,7 @@ export function fromStep<Data>(
   return {
     txn: { zxid: long(0), wallMs: fields[6]!, session: long(2), type: int(7) },
     op,
-    path: fromKey(key),
+    path: fromSortKey(key),
     data,
     acl: scratch.aclOf(acl),
     owner: long(4),
@@ -168,12 +173,4 @@ export function fromStep<Data>(
     version: int(9),
     isHelper: int(10) === 1,
   };
-}
-
-function toKey(path: string): string {
-  return path.replaceAll('/', SEPARATOR);
-}
-
-function fromKey(key: string): string {
-  return key.replaceAll(SEPARATOR, '/');
 }

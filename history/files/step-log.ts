@@ -162,18 +162,20 @@ async function visitKeys(
 ): Promise<number[]> {
   const positions = await reader.load(block, { after: INT64_MINUS_ONE, upTo: block.last });
   let [number, isBatch, session] = [0, false, INT64_MINUS_ONE];
-  // The operations of a multi have mostly the same ancestors.
-  const recent = new Float64Array(256).fill(-1);
+  // The operations of a multi have mostly the same ancestors. These are the last ones, by level.
+  const recentOfKind: number[][] = [];
   const visitPath = (kind: number, view: DataView, at: number, length: number): void => {
-    let [hash, parent] = [HASH_START, HASH_START];
+    const recent = recentOfKind[kind] ?? [];
+    recentOfKind[kind] = recent;
+    let [hash, parent, level] = [HASH_START, HASH_START, 0];
     for (let i = 0; i < length && length > 1; i++) {
       const byte = view.getUint8(at + i);
       if (byte === SLASH) {
         parent = hash;
         const key = keyOf(kind + BELOW, session, hash);
         const entry = key * ENTRY_STEPS + number;
-        if (recent[key % recent.length] !== entry) visit(key, number);
-        recent[key % recent.length] = entry;
+        if (recent[level] !== entry) visit(key, number);
+        recent[level++] = entry;
       }
       hash = mix(hash, byte);
     }

@@ -5,6 +5,7 @@ import { isBelow } from '../../lib/text/znode-path.ts';
 import { QUOTA_PATH } from '../../protocol/path.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../../subtree/api/api-types.ts';
 import { countersOf } from '../../subtree/tree/counters.ts';
+import { toSortKey } from '../files/path-filter.ts';
 import { pathHash } from '../files/step-log.ts';
 import type { GoalPorts } from './goals.ts';
 
@@ -50,7 +51,7 @@ export class Deletions {
   readonly #keepsValues: boolean;
 
   constructor({ keepsValues }: { readonly keepsValues: boolean }, { openFile, weigh }: GoalPorts) {
-    this.#facts = new Spool({ openFile, keyOf: ([path]) => path.replaceAll('/', '\0') });
+    this.#facts = new Spool({ openFile, keyOf: ([path]) => toSortKey(path) });
     this.#weigh = weigh;
     this.#keepsValues = keepsValues;
   }

@@ -23,6 +23,7 @@ import {
   shortfall,
 } from '../../subtree/tree/counters.ts';
 import type { Walked } from '../../subtree/tree/tree-port.ts';
+import { toSortKey } from '../files/path-filter.ts';
 
 export type GoalValue = Pick<NodeValue, 'data' | 'acl' | 'lifetime'> & {
   /** Each is absent if it is unknown. */
@@ -101,7 +102,7 @@ export class Goals {
   #pathCharacters = 0;
 
   constructor({ openFile, weigh }: GoalPorts) {
-    this.#facts = new Spool({ openFile, keyOf: ([path]) => path.replaceAll('/', '\0') });
+    this.#facts = new Spool({ openFile, keyOf: ([path]) => toSortKey(path) });
     this.#weigh = weigh;
   }
 

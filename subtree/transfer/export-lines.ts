@@ -36,15 +36,16 @@ export function lineError(
 export async function* readLines(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   name: string,
+  maxLength: number = MAX_LINE_LENGTH,
 ): AsyncGenerator<Line> {
-  for await (const { number, text, isValid } of decodeLines(chunks, MAX_LINE_LENGTH)) {
+  for await (const { number, text, isValid } of decodeLines(chunks, maxLength)) {
     // The second byte of gzip's magic number is invalid in UTF-8.
     if (number === 1 && text.startsWith('\x1f\ufffd')) {
       const remedy = 'run gunzip -c FILE | okapi import -';
       throw new ExportError(`${name}: the file is compressed`, remedy);
     }
-    if (text.length > MAX_LINE_LENGTH) {
-      const reason = 'the line exceeds 8 MiB, which no znode needs';
+    if (text.length > maxLength) {
+      const reason = `the line exceeds ${maxLength >> 20} MiB, which no znode of up to 1 MiB needs`;
       throw lineError(name, number, reason, 'name a file written by okapi export');
     }
     if (!isValid) {

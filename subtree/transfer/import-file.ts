@@ -34,7 +34,8 @@ export class ImportFile {
     const pace = new Pace(clock);
     try {
       return await checkExport(
-        () => readExport(readLines(this.#read(pace), 'file'), 'file'),
+        // A server with a raised `jute.maxbuffer` exports longer lines than a command imports.
+        () => readExport(readLines(this.#read(pace), 'file', MAX_CONSOLE_FILE.bytes), 'file'),
         (count) => {
           signal.throwIfAborted();
           if (count > MAX_CONSOLE_FILE.znodes) throw fileTooLarge();

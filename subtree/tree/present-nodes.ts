@@ -1,6 +1,6 @@
 /** Reads what a tree has at the places that are about to be written. */
 
-import { type TextMap } from '../../lib/text-map.ts';
+import type { TextMap } from '../../lib/text-map.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';

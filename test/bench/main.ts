@@ -27,6 +27,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['backup', 'backup', 'lag, memory and cost of a backup to S3, and the time of a restore'],
   ['recipes', 'recipes', 'locks and caches, beside Curator and kazoo'],
   ['commands', 'commands', 'whole processes of okapi and of zkCli'],
+  ['tenfold', 'tenfold', 'undo, copy and import of unusual trees, at two sizes'],
   ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],
   ['balancer', 'virtual-servers', 'many virtual servers, beside keepalived; needs root'],
   ['tree', 'tree-bench', 'memory and time for each znode, without a server'],

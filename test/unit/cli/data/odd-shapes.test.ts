@@ -1,8 +1,11 @@
 /** The work of the commands on long names and deep trees, counted at the keys of maps and sets. */
+
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
 import { zxidToString } from '../../../../protocol/zxid.ts';
 import { startCli } from '../../../support/in-process-cli.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 
 /** V8 hashes a longer string by its length alone. */
 const MAX_HASHED_LENGTH = 16_383;
@@ -57,6 +60,15 @@ test('no long name becomes a key that would be compared with all others', async 
     if (key.length > MAX_HASHED_LENGTH) places.push(new Error().stack!.split('\n')[3]!);
   });
   assert.deepEqual([...new Set(places)], []);
+});
+
+test('the sort keys of deep paths take no more memory than the paths', () => {
+  // The paths have 16 MB together.
+  const script = `
+    import { toSortKey } from ${JSON.stringify(moduleUrl('history/files/path-filter'))};
+    console.log(Array.from({ length: 4000 }, (_, i) => toSortKey('/d'.repeat(i))).length);`;
+  const flags = ['--max-old-space-size=64', '--input-type=module', '--eval', script];
+  assert.equal(String(execFileSync(process.execPath, flags, { stdio: 'pipe' })), '4000\n');
 });
 
 test('no change in a deep tree looks up each of its ancestors', async (t) => {

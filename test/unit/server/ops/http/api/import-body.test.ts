@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { ApiRoute } from '../../../../../../server/ops/http/access-table.ts';
 import { ImportBodyReader } from '../../../../../../server/ops/http/api/import-body.ts';
 import { JsonBodies } from '../../../../../../server/ops/http/api/json-body.ts';
+import { ImportFile } from '../../../../../../subtree/transfer/import-file.ts';
 import type { TreeRequest } from '../../../../../../subtree/tree/tree-walk.ts';
 import { SimClock } from '../../../../../sim/clock.ts';
 import { request } from '../http-request.ts';
@@ -17,6 +18,11 @@ const FILE = [
 ]
   .map((it) => JSON.stringify(it))
   .join('\n');
+
+const ASKED = {
+  clock: new SimClock(),
+  signal: new AbortController().signal,
+} as unknown as TreeRequest;
 
 function receiver(isMemoryLow = false) {
   const bodies = new JsonBodies(1000, new SimClock(), () => isMemoryLow);
@@ -48,7 +54,6 @@ test('the file is taken out of the body, wherever its chunks end', async () => {
   const escaped = (json: string): string =>
     json.replace(/[^ -~]/g, (it) => `\\u${it.charCodeAt(0).toString(16).padStart(4, '0')}`);
   const base64 = Buffer.from(FILE).toString('base64');
-  const asked = { clock: new SimClock(), signal: new AbortController().signal };
   for (const [name, text, encode] of [
     ['text', FILE, String],
     ['text', FILE, escaped],
@@ -59,7 +64,7 @@ test('the file is taken out of the body, wherever its chunks end', async () => {
       const { json, file } = await receiver()(split(body, length));
       assert.deepEqual(json, { path, file: { [name]: '' }, dryRun: true });
       const values: string[] = [];
-      const checked = await file!.check(asked as unknown as TreeRequest);
+      const checked = await file!.check(ASKED);
       for await (const node of checked.read()) values.push(String(node.data));
       assert.deepEqual(values, [VALUE]);
     }
@@ -87,6 +92,14 @@ test('files have 64 MiB, each and together, and a larger one names the command',
   for (const it of [first, second]) it.abort();
   await assert.rejects(receive(bodyOf(65)), /64 MiB; use okapi import/);
   await assert.rejects(receive([], { 'content-length': `${200 * MIB}` }), /use okapi import/);
+});
+
+test('a file can have the long line of a large znode, but not more than 250,000 znodes', async () => {
+  const check = (text: string) => new ImportFile().add(Buffer.from(text)).check(ASKED);
+  assert.equal((await check(FILE.replace('é', 'x'.repeat(9 * MIB)))).path, '/a');
+  const line = (i: number) => `{"path":"/a/${i}","value":null,"acl":${JSON.stringify(ACL)}}\n`;
+  const children = Array.from({ length: 250_000 }, (_, i) => line(i)).join('');
+  await assert.rejects(check(FILE.replace('{"end"', `${children}{"end"`)), /use okapi import/);
 });
 
 test('a server that is short of memory takes no large file', async () => {

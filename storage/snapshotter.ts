@@ -320,14 +320,19 @@ export class Snapshotter {
     });
   }
 
+  /**
+   * Runs work after that in progress. Two snapshots of one zxid have the same temporary name, so
+   * the first would give the final name to the incomplete file of the second.
+   */
   #begin(work: () => Promise<void>): void {
-    this.#work = work()
+    const own: Promise<void> = (this.#work?.then(work) ?? work())
       .catch((error: unknown) => this.#onFailed(error))
       .then(() => {
-        this.#work = null;
+        if (this.#work === own) this.#work = null;
         this.snapshotIfDue();
         for (const resolve of this.#whenWorked.splice(0)) resolve();
       });
+    this.#work = own;
   }
 
   async #look(): Promise<void> {

@@ -409,3 +409,25 @@ test('Snapshotter gives the logs of earlier starts a snapshot before the next tx
   await scene.settle();
   deepEqual(scene.takeNotes(), ['snapshot 2']);
 });
+
+test('the retry after a failure waits for a snapshot that was requested meanwhile', async () => {
+  const scene = new Scene();
+  scene.logged = Promise.reject(diskError('ENOSPC', 'log'));
+  scene.logged.catch(() => {});
+  scene.snapshotter.start();
+  await scene.settle();
+  deepEqual(scene.takeNotes(), ['cut', 'failed ENOSPC']);
+  let onLogged = (): void => {};
+  scene.logged = new Promise((resolve) => {
+    onLogged = resolve;
+  });
+  const requested = scene.snapshotter.snapshotNow();
+  await scene.settle();
+  scene.clock.advance(30_000);
+  await scene.settle();
+  deepEqual(scene.takeNotes(), ['cut']);
+  onLogged();
+  await scene.settle();
+  deepEqual(scene.disk.paths, [(await requested).path]);
+  deepEqual(scene.takeNotes(), ['snapshot 0']);
+});

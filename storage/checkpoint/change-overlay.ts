@@ -1,7 +1,8 @@
+import { copyWords, WORD_COPY_BYTES } from '../../lib/copy-bytes.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import type { CheckpointTable } from '../ports.ts';
 import {
   BLOCK_KEYS,
-  BLOCK_SHIFT,
   type BlockRecords,
   deferredSpan,
   MAX_HELD_BYTES,
@@ -9,187 +10,234 @@ import {
   readChanges,
 } from './checkpoint-block.ts';
 
-/** What lists of changes say of some blocks of a table, by name: the last word on each record. */
-export type ChangedBlocks = Map<string, BlockRecords>;
+/** A key in two signed halves, which are compared as unsigned. */
+export type Key = { readonly hi: number; readonly lo: number };
 
-/** The changes of all blocks after the last window and before `end`; null: of all that are left. */
-export type ChangeWindow = { readonly blocks: ChangedBlocks; readonly end: string | null };
+/** The first key of a block, and the last change of each of its records. */
+export type ChangedBlock = Key & { readonly records: BlockRecords };
+
+/** What a list changes in one table. */
+export type ListSummary = {
+  first: Key;
+  last: Key;
+  /** Memory that these changes take in a window. */
+  bytes: number;
+};
 
 /** A list of changes that is read when it is needed. */
 export type ChangeList = {
+  readonly summary: ListSummary;
+  /** Returns the list, which is valid until any list or record is read again. */
   read(): Buffer;
-  /** The blocks of the table that it changes. */
-  readonly range: BlockRange;
 };
 
-/** From the first block to the last one. */
-export type BlockRange = { readonly first: string; readonly last: string };
+/** A change in a window: hi:int lo:int length:int, then its content. A removal has length −1. */
+const HEAD_BYTES = 12;
+/** Content of a record above MAX_HELD_BYTES: the index of its list, and its offset there. */
+const REFERENCE_BYTES = 8;
+/** Offsets in a window are int32s. */
+const MAX_WINDOW_BYTES = 1 << 30;
 
-/** About what the objects for a record and for a block take, in bytes. */
-const RECORD_BYTES = 64;
-const BLOCK_BYTES = 256;
-
-/** The key of a block as four code units, which sort as the key does. */
-export function blockName(hi: number, lo: number): string {
-  const first = ((lo >>> BLOCK_SHIFT) << BLOCK_SHIFT) >>> 0;
-  return String.fromCharCode(hi >>> 16, hi & 0xffff, first >>> 16, first & 0xffff);
+export function isBelow(hi: number, lo: number, key: Key): boolean {
+  return hi >>> 0 < key.hi >>> 0 || (hi === key.hi && lo >>> 0 < key.lo >>> 0);
 }
 
-/** What lists say of a table. The records stay in the lists. */
-export function changedBlocks(lists: Iterable<Buffer>, table: CheckpointTable): ChangedBlocks {
-  const blocks: ChangedBlocks = new Map();
-  for (const list of lists) {
-    readChanges(list, (own, hi, lo, start, end) => {
-      if (own !== table) return;
-      const place = start < 0 ? null : { bytes: list, start, end };
-      recordsOf(blocks, blockName(hi, lo))[lo & (BLOCK_KEYS - 1)] = place;
-    });
-  }
-  return blocks;
-}
-
-/** Which blocks of a table a list changes; null: none. */
-export function changedRange(list: Buffer, table: CheckpointTable): BlockRange | null {
-  let first: Key | null = null;
-  let last: Key | null = null;
-  readChanges(list, (own, hi, lo) => {
-    if (own !== table) return;
-    if (first === null || isBelow(hi, lo, first)) first = { hi, lo };
-    if (last === null || isBelow(last.hi, last.lo, { hi, lo })) last = { hi, lo };
+/** Returns a summary for each table that a list changes, by table. @throws DamagedPackError */
+export function summarize(list: Buffer): readonly (ListSummary | undefined)[] {
+  const summaries: ListSummary[] = [];
+  readChanges(list, (table, hi, lo, start, end) => {
+    summaries[table] ??= { first: { hi, lo }, last: { hi, lo }, bytes: 0 };
+    const summary = summaries[table];
+    if (isBelow(hi, lo, summary.first)) summary.first = { hi, lo };
+    else if (!isBelow(hi, lo, summary.last)) summary.last = { hi, lo };
+    summary.bytes += entryBytes(start < 0 ? -1 : end - start);
   });
-  const [from, to] = [first as Key | null, last as Key | null];
-  if (from === null || to === null) return null;
-  return { first: blockName(from.hi, from.lo), last: blockName(to.hi, to.lo) };
+  return summaries;
 }
 
 /**
- * Reads what lists say of a table in windows, in the order of the keys: there are about
- * `limitBytes` in memory at a time, however many changes there are. A list is read again for each
- * window that it has changes of; most lists are in order.
+ * Returns the changes of a table in the order of their keys, in windows of at most `limitBytes`,
+ * unless one block has more. A window is valid until the next one is requested. A list is read once for each
+ * window that it may change.
+ *
+ * @param lists the oldest first
  */
 export function* changeWindows(
   lists: readonly ChangeList[],
   table: CheckpointTable,
   limitBytes: number,
-): Generator<ChangeWindow> {
-  for (let from: string | null = ''; from !== null;) {
-    const window = readWindow(lists, { table, from, limitBytes });
-    yield window;
-    from = window.end;
+): Generator<Iterable<ChangedBlock>> {
+  const bytes = lists.reduce((sum, { summary }) => sum + summary.bytes, 0);
+  const window = new ChangeWindow(lists, Math.floor(Math.min(bytes, limitBytes, MAX_WINDOW_BYTES)));
+  for (let from: Key | null = { hi: 0, lo: 0 }; from !== null;) {
+    from = window.fill(table, from);
+    yield window.blocks();
   }
 }
 
-function readWindow(
-  lists: readonly ChangeList[],
-  {
-    table,
-    from,
-    limitBytes,
-  }: { readonly table: CheckpointTable; readonly from: string; readonly limitBytes: number },
-): ChangeWindow {
-  let blocks: ChangedBlocks = new Map();
-  let end: string | null = null;
-  let bytes = 0;
-  for (const { range, read } of lists) {
-    if (range.last < from || (end !== null && range.first >= end)) continue;
-    bytes += takeOver(read, table, isBetween(from, end), blocks);
-    while (bytes > limitBytes && blocks.size > 1) {
-      // The second half has to wait for the next window.
-      const names = [...blocks.keys()].sort();
-      const kept = names.slice(0, names.length >>> 1);
-      end = names[kept.length] ?? end;
-      blocks = new Map(kept.map((name) => [name, recordsOf(blocks, name)]));
-      bytes = sizeOf(blocks);
+/** The changes of a range of keys, in one buffer: an object for each would overload the heap. */
+class ChangeWindow {
+  readonly #lists: readonly ChangeList[];
+  #bytes: Buffer;
+  #view: DataView;
+  #usedBytes = 0;
+  #count = 0;
+  /** First key after the range; null if it has no end. */
+  #end: Key | null = null;
+
+  constructor(lists: readonly ChangeList[], bytes: number) {
+    this.#lists = lists;
+    this.#bytes = Buffer.allocUnsafeSlow(bytes);
+    this.#view = viewOf(this.#bytes);
+  }
+
+  /** Reads as many blocks as fit, from this key on. Returns the key of the next window, if any. */
+  fill(table: CheckpointTable, from: Key): Key | null {
+    this.#usedBytes = 0;
+    this.#count = 0;
+    this.#end = null;
+    for (const [index, { summary }] of this.#lists.entries()) {
+      const { first, last } = summary;
+      if (isBelow(last.hi, last.lo, from) || this.#isBeyond(first.hi, first.lo)) continue;
+      this.#take(index, table, from);
     }
+    return this.#end;
   }
-  return { blocks, end };
-}
 
-/** A key in two signed halves, which are compared as unsigned. */
-export type Key = { readonly hi: number; readonly lo: number };
-
-function isBelow(hi: number, lo: number, key: Key): boolean {
-  return hi >>> 0 < key.hi >>> 0 || (hi === key.hi && lo >>> 0 < key.lo >>> 0);
-}
-
-/**
- * Whether a key is in the block `from` or behind it, and before the block `end`; null: there is no
- * end.
- */
-function isBetween(from: string, end: string | null): (hi: number, lo: number) => boolean {
-  const first = from === '' ? null : firstKeyOf(from);
-  const after = end === null ? null : firstKeyOf(end);
-  return (hi, lo) =>
-    (first === null || !isBelow(hi, lo, first)) && (after === null || isBelow(hi, lo, after));
-}
-
-/** Returns the first key of the block with this name. */
-export function firstKeyOf(name: string): Key {
-  const half = (start: number): number =>
-    (name.charCodeAt(start) << 16) | name.charCodeAt(start + 1);
-  return { hi: half(0), lo: half(2) };
-}
-
-/**
- * Adds the changes of a list to `blocks`. Small records are copied, because the whole list would
- * stay in memory for them. Large ones are read again with `read`, so that a block fits any window.
- * Returns about how much memory was added.
- */
-function takeOver(
-  read: () => Buffer,
-  table: CheckpointTable,
-  isWanted: (hi: number, lo: number) => boolean,
-  blocks: ChangedBlocks,
-): number {
-  const list = read();
-  let heldBytes = 0;
-  readChanges(list, (own, hi, lo, start, end) => {
-    if (own !== table || start < 0 || !isWanted(hi, lo)) return;
-    if (end - start <= MAX_HELD_BYTES) heldBytes += end - start;
-  });
-  const copy = Buffer.allocUnsafeSlow(heldBytes);
-  const blockCount = blocks.size;
-  let [at, recordCount] = [0, 0];
-  const placeOf = (start: number, end: number): RecordSpan => {
-    if (end - start > MAX_HELD_BYTES) return deferredSpan(read, start, end);
-    const from = at;
-    at += list.copy(copy, at, start, end);
-    return { bytes: copy, start: from, end: at };
-  };
-  readChanges(list, (own, hi, lo, start, end) => {
-    if (own !== table || !isWanted(hi, lo)) return;
-    recordCount++;
-    const records = recordsOf(blocks, blockName(hi, lo));
-    records[lo & (BLOCK_KEYS - 1)] = start < 0 ? null : placeOf(start, end);
-  });
-  return heldBytes + recordCount * RECORD_BYTES + (blocks.size - blockCount) * BLOCK_BYTES;
-}
-
-function recordsOf(blocks: ChangedBlocks, name: string): BlockRecords {
-  let records = blocks.get(name);
-  if (records === undefined) {
-    records = new Array<undefined>(BLOCK_KEYS).fill(undefined);
-    blocks.set(name, records);
-  }
-  return records;
-}
-
-/** Bytes of the records that a window keeps in memory. */
-function recordBytesOf(blocks: ChangedBlocks): number {
-  let bytes = 0;
-  for (const records of blocks.values()) {
-    for (const place of records) {
-      if (place && place.end - place.start <= MAX_HELD_BYTES) bytes += place.end - place.start;
+  *blocks(): Generator<ChangedBlock> {
+    const view = this.#view;
+    let block: ChangedBlock | null = null;
+    for (const at of this.#sorted()) {
+      const hi = view.getInt32(at);
+      const lo = view.getInt32(at + 4);
+      if (block === null || block.hi !== hi || block.lo !== (lo & -BLOCK_KEYS)) {
+        if (block !== null) yield block;
+        block = { hi, lo: lo & -BLOCK_KEYS, records: new Array<undefined>(BLOCK_KEYS) };
+      }
+      block.records[lo & (BLOCK_KEYS - 1)] = this.#recordAt(at);
     }
+    if (block !== null) yield block;
   }
-  return bytes;
+
+  #recordAt(at: number): RecordSpan | null {
+    const length = this.#view.getInt32(at + 8);
+    const start = at + HEAD_BYTES;
+    if (length < 0) return null;
+    if (length <= MAX_HELD_BYTES) return { bytes: this.#bytes, start, end: start + length };
+    const offset = this.#view.getInt32(start + 4);
+    return deferredSpan(this.#lists[this.#view.getInt32(start)]!.read, offset, offset + length);
+  }
+
+  #isBeyond(hi: number, lo: number): boolean {
+    return this.#end !== null && !isBelow(hi, lo, this.#end);
+  }
+
+  #take(index: number, table: CheckpointTable, from: Key): void {
+    const list = this.#lists[index]!.read();
+    const listView = viewOf(list);
+    readChanges(list, (own, hi, lo, start, end) => {
+      if (own !== table || isBelow(hi, lo, from)) return;
+      const length = start < 0 ? -1 : end - start;
+      const bytes = entryBytes(length);
+      for (; !this.#isBeyond(hi, lo); this.#makeSpace(hi, lo, bytes)) {
+        const at = this.#usedBytes;
+        if (at + bytes > this.#bytes.length) continue;
+        const view = this.#view;
+        view.setInt32(at, hi);
+        view.setInt32(at + 4, lo);
+        view.setInt32(at + 8, length);
+        if (length > MAX_HELD_BYTES) {
+          view.setInt32(at + HEAD_BYTES, index);
+          view.setInt32(at + HEAD_BYTES + 4, start);
+        } else if (length > WORD_COPY_BYTES) {
+          list.copy(this.#bytes, at + HEAD_BYTES, start, end);
+        } else {
+          copyWords(listView, start, view, at + HEAD_BYTES, length);
+        }
+        this.#usedBytes += bytes;
+        this.#count++;
+        return;
+      }
+    });
+  }
+
+  /**
+   * Leaves about half of the changes to the next window. Grows instead if all of them, and the new
+   * one with this key and size, are in one block.
+   */
+  #makeSpace(hi: number, lo: number, bytes: number): void {
+    const order = this.#sorted();
+    const added = { hi, lo: lo & -BLOCK_KEYS };
+    const keyAt = (index: number): Key => {
+      const at = order[index];
+      if (at === undefined) return added;
+      return { hi: this.#view.getInt32(at), lo: this.#view.getInt32(at + 4) & -BLOCK_KEYS };
+    };
+    const first = isBelow(added.hi, added.lo, keyAt(0)) ? added : keyAt(0);
+    const ends = [keyAt(order.length >>> 1), keyAt(order.length - 1), added];
+    const end = ends.find((key) => isBelow(first.hi, first.lo, key));
+    if (end === undefined) {
+      this.#bytes = Buffer.concat([this.#bytes], 2 * this.#usedBytes + bytes);
+      this.#view = viewOf(this.#bytes);
+      return;
+    }
+    this.#end = end;
+    this.#dropBeyond();
+  }
+
+  #dropBeyond(): void {
+    const view = this.#view;
+    let to = 0;
+    for (let at = 0; at < this.#usedBytes;) {
+      const bytes = entryBytes(view.getInt32(at + 8));
+      if (this.#isBeyond(view.getInt32(at), view.getInt32(at + 4))) {
+        this.#count--;
+      } else {
+        if (to < at) this.#bytes.copyWithin(to, at, at + bytes);
+        to += bytes;
+      }
+      at += bytes;
+    }
+    this.#usedBytes = to;
+  }
+
+  /** Returns the offsets of the changes by key, and for one key in the order of the lists. */
+  #sorted(): Int32Array {
+    const view = this.#view;
+    const offsets = new Int32Array(this.#count);
+    let hiDifferences = 0;
+    for (let i = 0, at = 0; i < offsets.length; i++, at += entryBytes(view.getInt32(at + 8))) {
+      offsets[i] = at;
+      hiDifferences |= view.getInt32(at) ^ view.getInt32(0);
+    }
+    const byLo = sortedBy(offsets, view, 4);
+    return hiDifferences === 0 ? byLo : sortedBy(byLo, view, 0);
+  }
 }
 
-/** About what the changes take in memory. */
-function sizeOf(blocks: ChangedBlocks): number {
-  let recordCount = 0;
-  for (const records of blocks.values()) {
-    for (const place of records) if (place !== undefined) recordCount++;
+/** Returns the size of a change in a window. */
+function entryBytes(length: number): number {
+  return HEAD_BYTES + (length > MAX_HELD_BYTES ? REFERENCE_BYTES : Math.max(length, 0));
+}
+
+/** A stable radix sort of offsets by the uint32 at `field` behind each. Overwrites `unsorted`. */
+function sortedBy(unsorted: Int32Array, view: DataView, field: number): Int32Array {
+  const { length } = unsorted;
+  let offsets = unsorted;
+  let keys = new Int32Array(length);
+  for (let i = 0; i < length; i++) keys[i] = view.getInt32(offsets[i]! + field);
+  let [nextOffsets, nextKeys]: [Int32Array, typeof keys] = [new Int32Array(length), keys.slice()];
+  for (let shift = 0; shift < 32; shift += 8) {
+    const starts = new Int32Array(257);
+    for (let i = 0; i < length; i++) starts[((keys[i]! >>> shift) & 0xff) + 1]!++;
+    if (starts.includes(length)) continue;
+    for (let digit = 1; digit < 256; digit++) starts[digit]! += starts[digit - 1]!;
+    for (let i = 0; i < length; i++) {
+      const place = starts[(keys[i]! >>> shift) & 0xff]!++;
+      nextOffsets[place] = offsets[i]!;
+      nextKeys[place] = keys[i]!;
+    }
+    [offsets, nextOffsets, keys, nextKeys] = [nextOffsets, offsets, nextKeys, keys];
   }
-  return recordBytesOf(blocks) + recordCount * RECORD_BYTES + blocks.size * BLOCK_BYTES;
+  return offsets;
 }

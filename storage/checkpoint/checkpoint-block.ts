@@ -7,12 +7,12 @@
  *     block = entry*                               small records whose keys differ in the last four bits only
  *     entry = key:byte length:int bytes            key: those four bits; ascending
  */
-import { copyToShared } from '../../lib/copy-bytes.ts';
+import { copyLong } from '../../lib/copy-bytes.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import type { CheckpointTable, VisitRecord } from '../ports.ts';
 
-/** Number of keys in a block: 2^4. With records of about 200 bytes a block fills a page. */
-export const BLOCK_SHIFT = 4;
-export const BLOCK_KEYS: number = 1 << BLOCK_SHIFT;
+/** Number of keys in a block. With records of about 200 bytes a block fills a page. */
+export const BLOCK_KEYS = 16;
 
 const REMOVAL = 0x80;
 const BLOCK = 0x40;
@@ -59,7 +59,7 @@ export function writeBlock(
   block: Buffer,
 ): number {
   writeHead(list, at, table | BLOCK, hi, lo, block.length);
-  copyToShared(block, list, at + PUT_HEAD_BYTES);
+  copyLong(block, list, at + PUT_HEAD_BYTES);
   return at + PUT_HEAD_BYTES + block.length;
 }
 
@@ -114,15 +114,18 @@ export function readChanges(list: Buffer, visit: VisitChange): void {
  * @throws DamagedPackError
  */
 export function readPuts(list: Buffer, visit: VisitRecord, isIntact = false): void {
+  const view = viewOf(list);
   scan(list, (what, hi, lo, start, end) => {
     if (start < 0) throw new DamagedPackError('a list of records contains a removal');
     if ((what & BLOCK) === 0) {
       visit(hi, lo, list, start, end, isIntact);
       return;
     }
-    scanBlock(list, start, end, (key, entryStart, entryEnd) => {
-      visit(hi, lo | key, list, entryStart, entryEnd, isIntact);
-    });
+    for (let at = start; at < end;) {
+      const next = entryEnd(view, at, end);
+      visit(hi, lo | view.getUint8(at), list, at + ENTRY_HEAD_BYTES, next, isIntact);
+      at = next;
+    }
   });
 }
 
@@ -130,19 +133,18 @@ function scan(
   list: Buffer,
   visit: (what: number, hi: number, lo: number, start: number, end: number) => void,
 ): void {
-  let at = 0;
-  while (at < list.length) {
-    const what = list[at]!;
+  const view = viewOf(list);
+  const { length } = list;
+  for (let at = 0; at < length;) {
+    const what = view.getUint8(at);
     const isRemoval = (what & REMOVAL) !== 0;
-    const head = isRemoval ? REMOVAL_BYTES : PUT_HEAD_BYTES;
-    if (at + head > list.length) throw new DamagedPackError('a list of changes is truncated');
-    const hi = list.readInt32BE(at + 1);
-    const lo = list.readInt32BE(at + 5);
-    const bytes = isRemoval ? 0 : list.readInt32BE(at + 9);
-    const start = at + head;
-    at = start + bytes;
-    if (bytes < 0 || at > list.length) throw new DamagedPackError('a list of changes is truncated');
-    visit(what, hi, lo, isRemoval ? -1 : start, at);
+    const start = at + (isRemoval ? REMOVAL_BYTES : PUT_HEAD_BYTES);
+    if (start > length) throw new DamagedPackError('a list of changes is truncated');
+    const bytes = isRemoval ? 0 : view.getInt32(at + 9);
+    const end = start + bytes;
+    if (bytes < 0 || end > length) throw new DamagedPackError('a list of changes is truncated');
+    visit(what, view.getInt32(at + 1), view.getInt32(at + 5), isRemoval ? -1 : start, end);
+    at = end;
   }
 }
 
@@ -170,27 +172,22 @@ export type BlockRecords = (RecordSpan | null | undefined)[];
  * Adds the records of a packed block that `records` does not contain yet. @throws DamagedPackError
  */
 export function readBlock(block: Buffer, records: BlockRecords): void {
-  scanBlock(block, 0, block.length, (key, start, end) => {
-    if (records[key] === undefined) records[key] = { bytes: block, start, end };
-  });
+  const view = viewOf(block);
+  for (let at = 0; at < block.length;) {
+    const end = entryEnd(view, at, block.length);
+    const key = view.getUint8(at);
+    if (records[key] === undefined)
+      records[key] = { bytes: block, start: at + ENTRY_HEAD_BYTES, end };
+    at = end;
+  }
 }
 
-function scanBlock(
-  bytes: Buffer,
-  blockStart: number,
-  blockEnd: number,
-  visit: (key: number, start: number, end: number) => void,
-): void {
-  let at = blockStart;
-  while (at < blockEnd) {
-    const key = bytes[at]!;
-    const start = at + ENTRY_HEAD_BYTES;
-    if (key >= BLOCK_KEYS || start > blockEnd) throw new DamagedPackError('a block is truncated');
-    const length = bytes.readInt32BE(at + 1);
-    at = start + length;
-    if (length < 0 || at > blockEnd) throw new DamagedPackError('a block is truncated');
-    visit(key, start, at);
-  }
+/** Checks the entry of a block that begins at `at`, and returns its end. */
+function entryEnd(view: DataView, at: number, blockEnd: number): number {
+  const start = at + ENTRY_HEAD_BYTES;
+  const length = start <= blockEnd && view.getUint8(at) < BLOCK_KEYS ? view.getInt32(at + 1) : -1;
+  if (length < 0 || start + length > blockEnd) throw new DamagedPackError('a block is truncated');
+  return start + length;
 }
 
 /** Packs the records of at most `limitBytes` into a block; null if there are none. */

@@ -1,8 +1,10 @@
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
+import { copyWords } from '../../lib/copy-bytes.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import { type ACL, readACL, sizeACL, writeACL } from '../../protocol/generated/data.ts';
 import { CheckpointTable } from '../ports.ts';
 import type { NodeImage } from '../tree/node-image.ts';
-import { STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
+import { copyContent, STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
 import type { CheckpointNode } from '../tree/tree-loader.ts';
 import { CRC_BYTES, isRecordIntact, sealRecord } from './record-checksum.ts';
 
@@ -65,7 +67,7 @@ export function encodeMeta(meta: CheckpointMeta): Buffer {
   writer.writeInt((meta.digest === null ? 0 : HAS_DIGEST) | (time === undefined ? 0 : HAS_TIME));
   writer.writeLong(meta.digest ?? { hi: 0, lo: 0 });
   if (time !== undefined) writer.writeLong(time);
-  sealRecord(META_TABLE, 0, 0, record, record.length);
+  sealRecord(META_TABLE, 0, 0, viewOf(record), record.length);
   return record;
 }
 
@@ -98,7 +100,7 @@ export function encodeAcl(id: number, acl: readonly ACL[]): Buffer {
   const writer = new JuteWriter().reset(record, CRC_BYTES);
   writer.writeCount(acl.length);
   for (const entry of acl) writeACL(writer, entry);
-  sealRecord(CheckpointTable.ACLS, 0, id, record, record.length);
+  sealRecord(CheckpointTable.ACLS, 0, id, viewOf(record), record.length);
   return record;
 }
 
@@ -113,7 +115,7 @@ export function decodeAcl(id: number, record: Buffer): readonly ACL[] {
 export function encodeSession(id: Int64, timeoutMs: number): Buffer {
   const record = Buffer.alloc(CRC_BYTES + 4);
   record.writeInt32BE(timeoutMs, CRC_BYTES);
-  sealRecord(CheckpointTable.SESSIONS, id.hi, id.lo, record, record.length);
+  sealRecord(CheckpointTable.SESSIONS, id.hi, id.lo, viewOf(record), record.length);
   return record;
 }
 
@@ -129,6 +131,7 @@ export function decodeSession(id: Int64, record: Buffer): number {
 export class NodeRecordWriter {
   /** Buffer that starts with the record; valid until the next `encode`. */
   buffer: Buffer = Buffer.allocUnsafe(KEPT_BYTES);
+  #view: DataView = viewOf(this.buffer);
 
   /** Encodes a node and returns the size of its record. */
   encode(image: NodeImage): number {
@@ -138,27 +141,21 @@ export class NodeRecordWriter {
     // An unusually large node must not keep the buffer large.
     if (bytes > this.buffer.length || (this.buffer.length > KEPT_BYTES && bytes <= KEPT_BYTES)) {
       this.buffer = Buffer.allocUnsafe(Math.max(bytes, KEPT_BYTES));
+      this.#view = viewOf(this.buffer);
     }
-    const { buffer } = this;
-    let at = buffer.writeInt32BE(image.contentCrc, CRC_BYTES);
-    at = buffer.writeInt32BE(image.digest, at);
-    at = buffer.writeInt32BE(image.aclKey, at);
-    at = buffer.writeInt32BE(pathBytes, at);
-    image.bytes.copy(buffer, at, image.pathAt, image.pathAt + pathBytes);
-    at = image.copyData(buffer, at + pathBytes);
-    image.copyStat(buffer, at);
-    sealRecord(
-      CheckpointTable.NODES,
-      Math.floor(nodeId / 0x1_0000_0000),
-      nodeId | 0,
-      buffer,
-      bytes,
-    );
+    const view = this.#view;
+    view.setInt32(CRC_BYTES, image.contentCrc);
+    view.setInt32(CRC_BYTES + 4, image.digest);
+    view.setInt32(CRC_BYTES + 8, image.aclKey);
+    view.setInt32(CRC_BYTES + 12, pathBytes);
+    const statAt = copyContent(image, this.buffer, view, NODE_HEAD_BYTES);
+    copyWords(image.stat, image.statAt, view, statAt, STAT_PERSISTED_BYTES);
+    sealRecord(CheckpointTable.NODES, Math.floor(nodeId / 0x1_0000_0000), nodeId | 0, view, bytes);
     return bytes;
   }
 }
 
-/** GrowthLimit for a node with the largest data that servers usually accept. */
+/** Room for a node with the largest data that servers usually accept. */
 const KEPT_BYTES = 1 << 21;
 
 /** Decodes a node's record in place: one object serves for all records. */
@@ -186,7 +183,7 @@ export class NodeRecord implements CheckpointNode {
     if (!isIntact) checkRecord(CheckpointTable.NODES, hi, lo, bytes, start, end);
     if (bytes !== this.bytes) {
       this.bytes = bytes;
-      this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+      this.view = viewOf(bytes);
       this.stat = this.view;
     }
     const { view } = this;
@@ -223,7 +220,7 @@ function checkRecord(
   start: number,
   end: number,
 ): void {
-  if (isRecordIntact(table, hi, lo, bytes, start, end)) return;
+  if (isRecordIntact(table, hi, lo, viewOf(bytes), start, end)) return;
   const name =
     table === META_TABLE ? 'the metadata record' : `${TABLE_NAMES[table]} ${key(hi, lo)}`;
   throw new DamagedRecordError(`${name} does not match its checksum`);

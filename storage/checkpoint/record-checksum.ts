@@ -1,5 +1,6 @@
+import { viewOf } from '../../lib/view-of.ts';
 import type { CheckpointTable } from '../ports.ts';
-import { crc32Bytes, crc32Int } from '../tree/crc32.ts';
+import { crc32Int, crc32Long, crc32View } from '../tree/crc32.ts';
 import { readPuts } from './checkpoint-block.ts';
 
 /** Size of the CRC-32 at the beginning of a record; see checkpoint-codec.ts. */
@@ -10,10 +11,10 @@ export function sealRecord(
   table: number,
   hi: number,
   lo: number,
-  record: Buffer,
+  record: DataView,
   bytes: number,
 ): void {
-  record.writeInt32BE(crcOf(table, hi, lo, record, 0, bytes), 0);
+  record.setInt32(0, crcOf(table, hi, lo, record, 0, bytes));
 }
 
 /** Returns whether the record in bytes [start, end) matches its CRC. */
@@ -21,20 +22,21 @@ export function isRecordIntact(
   table: number,
   hi: number,
   lo: number,
-  bytes: Buffer,
+  view: DataView,
   start: number,
   end: number,
 ): boolean {
   if (end - start <= CRC_BYTES) return false;
-  return bytes.readInt32BE(start) === crcOf(table, hi, lo, bytes, start, end);
+  return view.getInt32(start) === crcOf(table, hi, lo, view, start, end);
 }
 
 /** Returns whether a list for `readPuts` is well-formed and all of its records match their CRC. */
 export function isListIntact(table: CheckpointTable, list: Buffer): boolean {
+  const view = viewOf(list);
   let isIntact = true;
   try {
-    readPuts(list, (hi, lo, bytes, start, end) => {
-      isIntact &&= isRecordIntact(table, hi, lo, bytes, start, end);
+    readPuts(list, (hi, lo, _bytes, start, end) => {
+      isIntact &&= isRecordIntact(table, hi, lo, view, start, end);
     });
   } catch {
     return false;
@@ -46,10 +48,9 @@ function crcOf(
   table: number,
   hi: number,
   lo: number,
-  bytes: Buffer,
+  view: DataView,
   start: number,
   end: number,
 ): number {
-  const key = crc32Int(crc32Int(crc32Int(0, table), hi), lo);
-  return crc32Bytes(key, bytes, start + CRC_BYTES, end);
+  return crc32View(crc32Long(crc32Int(0, table), hi, lo), view, start + CRC_BYTES, end);
 }

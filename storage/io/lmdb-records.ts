@@ -1,20 +1,18 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import type { Transaction } from 'lmdb';
 import {
-  blockName,
-  type ChangedBlocks,
+  type ChangedBlock,
   type ChangeList,
-  type ChangeWindow,
-  changedBlocks,
-  changedRange,
   changeWindows,
-  firstKeyOf,
+  isBelow,
+  type Key,
+  type ListSummary,
+  summarize,
 } from '../checkpoint/change-overlay.ts';
 import {
   BLOCK_KEYS,
   type BlockRecords,
   deferredSpan,
-  MAX_HELD_BYTES,
   packBlock,
   putBytes,
   type RecordSpan,
@@ -69,8 +67,6 @@ export type LmdbRecordsOptions = {
    * of the file, because reading takes longer. Default: no limit.
    */
   readonly maxListBytes?: number;
-  /** Called after values of `bytes` bytes were read and are no longer needed. */
-  readonly onRead?: (bytes: number) => void;
   /**
    * Whether the file is only read. All reads then show the state at the time of opening, whatever
    * another process commits meanwhile. The files must exist, and only `meta`, `read` and `close`
@@ -99,7 +95,6 @@ export class LmdbRecords {
   readonly #file: string;
   readonly #minFoldBytes: number;
   readonly #maxListBytes: number;
-  readonly #onRead: (bytes: number) => void;
   readonly #environment: LmdbEnvironment;
   /**
    * Transaction for all reads with `readOnly`. LMDB does not reuse the pages that it sees before it
@@ -107,14 +102,17 @@ export class LmdbRecords {
    */
   readonly #view: Transaction | null;
   readonly #key: Buffer = Buffer.alloc(LARGE_KEY_BYTES);
+  /** The block that is being read; no entry takes twice its limit. */
+  readonly #block: Buffer = Buffer.alloc(2 * BLOCK_KEYS * PACKED_BYTES);
+  /** The committed lists by number, ascending. A list is summarized when it is first needed. */
+  readonly #lists = new Map<number, StoredList>();
+  /** The lists that belong to the next commit. */
+  readonly #newLists = new Map<number, StoredList>();
   #meta: Buffer | null = null;
   /** Number of the last committed list. */
   #lastList = 0;
   /** Number of the last written list. */
   #writtenList = 0;
-  /** Size of the committed lists, and of those that belong to the next commit, in bytes. */
-  #listBytes = 0;
-  #newListBytes = 0;
   /**
    * Whether this is the first checkpoint. Its blocks are written directly, because they are not
    * read before there is a meta record.
@@ -125,7 +123,6 @@ export class LmdbRecords {
     this.#file = `${directory}/data.mdb`;
     this.#minFoldBytes = options.minFoldBytes ?? MIN_FOLD_BYTES;
     this.#maxListBytes = options.maxListBytes ?? Infinity;
-    this.#onRead = options.onRead ?? (() => {});
     const readOnly = options.readOnly ?? false;
     if (!readOnly) checkSize(this.#file);
     // LMDB creates and maps the lock file. If the disk is full, the first access to a page of it
@@ -139,10 +136,13 @@ export class LmdbRecords {
       this.#lastList = record.lastList;
       this.#meta = record.meta;
     }
-    for (const { key, value } of this.#lists()) {
-      this.#writtenList = numberOf(key);
-      if (this.#writtenList <= this.#lastList) this.#listBytes += value.length;
-      this.#onRead(value.length);
+    // A new list with the number of a folded one would count as committed.
+    this.#writtenList = this.#lastList;
+    const range = { start: Buffer.from([LIST_KEY]), end: Buffer.from([LIST_KEY + 1]) };
+    for (const key of this.#db.getKeys({ ...range, ...this.#inView() })) {
+      const number = numberOf(key);
+      if (number > this.#lastList) this.#writtenList = number;
+      else this.#lists.set(number, { bytes: this.#read(key).length });
     }
   }
 
@@ -153,15 +153,15 @@ export class LmdbRecords {
 
   /** Whether the lists should be folded. */
   get shouldFold(): boolean {
-    if (this.#listBytes > this.#maxListBytes) return true;
-    if (this.#listBytes <= this.#minFoldBytes) return false;
-    return this.#listBytes > statSync(this.#file).size / 4;
+    const bytes = [...this.#lists.values()].reduce((sum, list) => sum + list.bytes, 0);
+    if (bytes > this.#maxListBytes) return true;
+    return bytes > this.#minFoldBytes && bytes > statSync(this.#file).size / 4;
   }
 
   /** Prepares for the changes of one commit. */
   begin(): void {
     this.#isFirst = this.#meta === null;
-    this.#newListBytes = 0;
+    this.#newLists.clear();
     this.#write(0, () => {
       if (this.#isFirst) this.#removeAll();
       else this.#removeLists(this.#lastList + 1, this.#writtenList);
@@ -181,8 +181,8 @@ export class LmdbRecords {
       if (!this.#isFirst) this.#putLists(lists);
       this.#putMeta(meta, this.#writtenList);
     });
-    this.#listBytes += this.#newListBytes;
-    this.#newListBytes = 0;
+    for (const [number, list] of this.#newLists) this.#lists.set(number, list);
+    this.#newLists.clear();
     this.#lastList = this.#writtenList;
     this.#meta = meta;
     this.#isFirst = false;
@@ -190,24 +190,24 @@ export class LmdbRecords {
 
   /**
    * Moves the lists into the blocks, one LMDB transaction per step. Each block is written once,
-   * however many lists change it. The caller may stop after any step: the lists are removed last.
-   *
-   * @param onWindow called after the changes in memory have become garbage
+   * however many lists change it. The caller may stop after any step, because the lists are removed
+   * last. It may also commit between steps; the new lists stay.
    */
-  *fold(onWindow: () => void = () => {}): Generator<void> {
+  *fold(): Generator<void> {
+    const numbers = [...this.#lists.keys()];
+    const limitBytes = Math.min(FOLDED_BYTES, this.#maxListBytes);
     for (const table of TABLES) {
-      for (const { blocks } of this.#changes(table, Math.min(FOLDED_BYTES, this.#maxListBytes))) {
+      for (const blocks of changeWindows(this.#changes(table, numbers), table, limitBytes)) {
         yield* this.#changeBlocks(table, blocks);
-        onWindow();
       }
     }
-    const [first] = this.#db.getKeys({ start: Buffer.from([LIST_KEY]), limit: 1 });
     // The oldest first: applying the newer ones again changes nothing.
-    const last = this.#lastList;
-    for (let from = first ? numberOf(first) : Infinity; from <= last; from += REMOVED_LISTS) {
-      this.#write(0, () => this.#removeLists(from, Math.min(from + REMOVED_LISTS - 1, last)));
+    while (numbers.length > 0) {
+      const some = numbers.splice(0, REMOVED_LISTS);
+      this.#write(0, () => this.#removeLists(some[0]!, some.at(-1)!));
+      for (const number of some) this.#lists.delete(number);
+      yield;
     }
-    this.#listBytes = 0;
   }
 
   /**
@@ -248,91 +248,68 @@ export class LmdbRecords {
     return this.#view === null ? undefined : { transaction: this.#view };
   }
 
-  /** Returns the stored blocks, merged with the committed lists, in ascending order. */
+  /** Returns the stored blocks, merged with the committed lists, in ascending order. Each is valid until the next. */
   *#merged(table: CheckpointTable): Generator<MergedBlock> {
     const blocks = this.#stored(table);
     let next = blocks.next();
-    for (const { blocks: changes, end } of this.#changes(table, this.#maxListBytes)) {
-      const changed = [...changes.keys()].sort();
-      const onlyChanged = (name: string): MergedBlock => ({
-        ...firstKeyOf(name),
-        content: changes.get(name) ?? [],
-      });
-      let nextChanged = 0;
-      for (; next.done !== true && (end === null || next.value.name < end); next = blocks.next()) {
-        const stored = next.value;
-        const { name, hi, lo, block, large } = stored;
-        while (nextChanged < changed.length && changed[nextChanged]! < name) {
-          yield onlyChanged(changed[nextChanged++]!);
+    const lists = this.#changes(table, [...this.#lists.keys()]);
+    for (const window of changeWindows(lists, table, this.#maxListBytes)) {
+      for (const { hi, lo, records } of window) {
+        for (
+          ;
+          !next.done && isBelow(next.value.hi, next.value.lo, { hi, lo });
+          next = blocks.next()
+        ) {
+          yield unchanged(next.value);
         }
-        const isChanged = changed[nextChanged] === name;
-        const over = isChanged ? changes.get(changed[nextChanged++]!) : undefined;
-        // Most blocks are passed on unchanged. If this thread unpacked every record, it would be
-        // the slower one of the two.
-        const isPacked = over === undefined && large.length === 0 && block !== null;
-        yield { hi, lo, content: isPacked ? block : recordsOf(stored, over) };
+        const stored = !next.done && next.value.hi === hi && next.value.lo === lo && next.value;
+        yield { hi, lo, content: stored ? addStored(stored, records) : records };
+        if (stored) next = blocks.next();
       }
-      for (const name of changed.slice(nextChanged)) yield onlyChanged(name);
     }
+    for (; !next.done; next = blocks.next()) yield unchanged(next.value);
   }
 
   /** Returns the blocks with their large records, in ascending order. */
   *#stored(table: CheckpointTable): Generator<StoredBlock> {
     let stored: StoredBlock | null = null;
-    const start = Buffer.from([table]);
-    const end = Buffer.from([table + 1]);
-    for (const { key, value } of this.#db.getRange({ start, end, ...this.#inView() })) {
+    const range = { start: Buffer.of(table), end: Buffer.of(table + 1) };
+    for (const key of this.#db.getKeys({ ...range, ...this.#inView() })) {
       const hi = key.readInt32BE(1);
-      const lo = key.readInt32BE(5) & ~(BLOCK_KEYS - 1);
+      const lo = key.readInt32BE(5) & -BLOCK_KEYS;
       if (stored === null || stored.hi !== hi || stored.lo !== lo) {
         if (stored !== null) yield stored;
-        stored = { name: blockName(hi, lo), hi, lo, block: null, large: [] };
+        stored = { hi, lo, block: null, large: [] };
       }
       if (key.length === LARGE_KEY_BYTES) {
-        stored.large[key[KEY_BYTES - 1]! & (BLOCK_KEYS - 1)] =
-          value.length > MAX_HELD_BYTES
-            ? deferredSpan(this.#reader(key), 0, value.length)
-            : { bytes: value, start: 0, end: value.length };
-        this.#onRead(value.length);
+        const { length } = this.#read(key);
+        const place = deferredSpan(() => this.#read(key), 0, length);
+        stored.large[key[KEY_BYTES - 1]! & (BLOCK_KEYS - 1)] = place;
       } else {
-        stored.block = value;
+        const block = this.#read(key);
+        if (block.length > this.#block.length) throw new DamagedFileError('a block is too long');
+        stored.block = this.#block.subarray(0, block.copy(this.#block));
       }
     }
     if (stored !== null) yield stored;
   }
 
-  /** Returns the changes of a table in the committed lists, about `limitBytes` at a time. */
-  #changes(table: CheckpointTable, limitBytes: number): Iterable<ChangeWindow> {
-    const lists: ChangeList[] = [];
-    const fitsIntoMemory = this.#listBytes <= limitBytes;
-    for (const { key, value } of this.#lists()) {
-      if (numberOf(key) > this.#lastList) break;
-      const range = changedRange(value, table);
-      if (!fitsIntoMemory) this.#onRead(value.length);
-      if (range === null) continue;
-      lists.push({ range, read: fitsIntoMemory ? always(value) : this.#reader(key) });
-    }
-    return changeWindows(lists, table, limitBytes);
+  /** Returns those of some committed lists that change a table. */
+  #changes(table: CheckpointTable, numbers: readonly number[]): ChangeList[] {
+    return numbers.flatMap((number) => {
+      const list = this.#lists.get(number)!;
+      const read = (): Buffer => this.#read(this.#numberKey(number));
+      list.summaries ??= summarize(read());
+      const summary = list.summaries[table];
+      return summary === undefined ? [] : [{ summary, read }];
+    });
   }
 
-  /**
-   * Returns a function that reads the value of a key again. A separate method, so that the closure
-   * does not keep the caller's value in memory.
-   */
-  #reader(key: Buffer): () => Buffer {
-    const own = Buffer.from(key);
-    return () => {
-      const value = this.#db.get(own, this.#inView() ?? {});
-      if (value === undefined) throw new DamagedFileError(`key ${own.toString('hex')} is missing`);
-      this.#onRead(value.length);
-      return value;
-    };
-  }
-
-  #lists(): Iterable<{ key: Buffer; value: Buffer }> {
-    const start = Buffer.from([LIST_KEY]);
-    const end = Buffer.from([LIST_KEY + 1]);
-    return this.#db.getRange({ start, end, snapshot: false, ...this.#inView() });
+  /** Returns a value in memory that LMDB reuses for the next one, so that it leaves no garbage. */
+  #read(key: Buffer): Buffer {
+    const value = (this.#db as FastReads).getBinaryFast(key, this.#inView());
+    if (value === undefined) throw new DamagedFileError(`key ${key.toString('hex')} is missing`);
+    return Buffer.from(value.buffer, value.byteOffset, value.length);
   }
 
   // --- changes ---
@@ -351,7 +328,7 @@ export class LmdbRecords {
   #putLists(lists: readonly Buffer[]): void {
     for (const list of lists) {
       this.#writtenList++;
-      this.#newListBytes += list.length;
+      this.#newLists.set(this.#writtenList, { bytes: list.length });
       void this.#db.put(this.#numberKey(this.#writtenList), list);
     }
   }
@@ -368,46 +345,61 @@ export class LmdbRecords {
     this.#db.clearSync();
     this.#writtenList = 0;
     this.#lastList = 0;
-    this.#listBytes = 0;
+    this.#lists.clear();
   }
 
   *#applyDirectly(lists: readonly Buffer[]): Generator<void> {
-    for (const table of TABLES) yield* this.#changeBlocks(table, changedBlocks(lists, table));
+    const summarized = lists.map((list) => ({ summaries: summarize(list), read: () => list }));
+    for (const table of TABLES) {
+      const changes = summarized.flatMap(({ summaries: { [table]: summary }, read }) =>
+        summary === undefined ? [] : [{ summary, read }],
+      );
+      for (const blocks of changeWindows(changes, table, Infinity)) {
+        yield* this.#changeBlocks(table, blocks);
+      }
+    }
   }
 
-  /** Writes changes into the blocks, in as many transactions as needed. Empties `changes`. */
-  *#changeBlocks(table: CheckpointTable, changes: ChangedBlocks): Generator<void> {
-    const names = [...changes.keys()].sort();
-    for (let next = 0; next < names.length;) {
-      const from = next;
+  /** Writes changes into the blocks, in as many transactions as needed. */
+  *#changeBlocks(table: CheckpointTable, changes: Iterable<ChangedBlock>): Generator<void> {
+    const blocks = changes[Symbol.iterator]();
+    for (let next = blocks.next(); !next.done;) {
+      const batch: ChangedBlock[] = [];
       let bytes = 0;
-      while (next < names.length && bytes < TRANSACTION_BYTES) {
-        bytes += BLOCK_BYTES + changedBytes(changes.get(names[next++]!)!);
+      for (; !next.done && bytes < TRANSACTION_BYTES; next = blocks.next()) {
+        batch.push(next.value);
+        bytes += BLOCK_BYTES + changedBytes(next.value.records);
       }
+      const { hi, lo } = batch[0]!;
+      const rest = { start: Buffer.from(this.#keyOf(table, hi, lo)), end: Buffer.of(table + 1) };
+      const isAppended = [...this.#db.getKeys({ ...rest, limit: 1 })].length === 0;
       this.#write(bytes, () => {
-        for (const name of names.slice(from, next)) {
-          this.#changeBlock(table, name, changes.get(name)!);
-          // Its records now refer to the old block, which would stay in memory.
-          changes.delete(name);
-        }
+        for (const block of batch) this.#changeBlock(table, block, { isAppended });
       });
       yield;
     }
   }
 
-  #changeBlock(table: CheckpointTable, name: string, records: BlockRecords): void {
-    const { hi, lo } = firstKeyOf(name);
-    records.forEach((place, key) => {
-      if (place === undefined) return;
-      const large = this.#largeKeyOf(table, hi, lo | key);
-      if (place !== null && place.end - place.start > PACKED_BYTES) {
-        void this.#db.put(large, place.bytes.subarray(place.start, place.end));
-      } else {
-        this.#db.removeSync(large);
+  /** @param isAppended whether the store is known to have no record of this block */
+  #changeBlock(
+    table: CheckpointTable,
+    { hi, lo, records }: ChangedBlock,
+    { isAppended }: { readonly isAppended: boolean },
+  ): void {
+    const old = isAppended ? undefined : this.#db.getBinary(this.#keyOf(table, hi, lo));
+    const packed: BlockRecords = [];
+    if (old !== undefined) readBlock(old, packed);
+    for (let key = 0; key < BLOCK_KEYS; key++) {
+      const place = records[key];
+      if (place === undefined) {
+        records[key] = packed[key];
+      } else if (place !== null && place.end - place.start > PACKED_BYTES) {
+        const record = place.bytes.subarray(place.start, place.end);
+        void this.#db.put(this.#largeKeyOf(table, hi, lo | key), record);
+      } else if (!isAppended && packed[key] === undefined) {
+        this.#db.removeSync(this.#largeKeyOf(table, hi, lo | key));
       }
-    });
-    const old = this.#db.getBinary(this.#keyOf(table, hi, lo));
-    if (old !== undefined) readBlock(old, records);
+    }
     const block = packBlock(records, PACKED_BYTES);
     if (block !== null) void this.#db.put(this.#keyOf(table, hi, lo), block);
     else if (old !== undefined) this.#db.removeSync(this.#keyOf(table, hi, lo));
@@ -435,12 +427,14 @@ export class LmdbRecords {
 
 const TABLES: readonly CheckpointTable[] = [1, 2, 3];
 
-/** The stored records for the keys of one block. */
-type StoredBlock = {
-  readonly name: string;
-  readonly hi: number;
-  /** Lower half of the first key. */
-  readonly lo: number;
+/** The types of the package lack the options. */
+type FastReads = { getBinaryFast(key: Buffer, options?: object): Uint8Array | undefined };
+
+/** A list of changes in the store. */
+type StoredList = { readonly bytes: number; summaries?: readonly (ListSummary | undefined)[] };
+
+/** The stored records for the keys of one block, which begins with this key. */
+type StoredBlock = Key & {
   /** The small records, packed. */
   block: Buffer | null;
   /** The large records, by the last bits of their keys. */
@@ -448,25 +442,22 @@ type StoredBlock = {
 };
 
 /** The current records for the keys of one block: packed, or one by one. */
-type MergedBlock = {
-  readonly hi: number;
-  /** Lower half of the first key. */
-  readonly lo: number;
-  readonly content: Buffer | BlockRecords;
-};
+type MergedBlock = Key & { readonly content: Buffer | BlockRecords };
 
-/** Returns the records of a block, merged with later changes. */
-function recordsOf({ block, large }: StoredBlock, over: BlockRecords | undefined): BlockRecords {
-  const records = [...large];
-  over?.forEach((place, key) => {
-    if (place !== undefined) records[key] = place;
+/** Most blocks are passed on packed, which is faster than record by record. */
+function unchanged(stored: StoredBlock): MergedBlock {
+  const { hi, lo, block, large } = stored;
+  if (large.length === 0 && block !== null) return { hi, lo, content: block };
+  return { hi, lo, content: addStored(stored, []) };
+}
+
+/** Adds the stored records that have no change in `records`, and returns `records`. */
+function addStored({ block, large }: StoredBlock, records: BlockRecords): BlockRecords {
+  large.forEach((place, key) => {
+    if (records[key] === undefined) records[key] = place;
   });
   if (block !== null) readBlock(block, records);
   return records;
-}
-
-function always<T>(value: T): () => T {
-  return () => value;
 }
 
 /** Runs all steps. */

@@ -76,9 +76,12 @@ class LmdbWorker {
   #failure: Error | null = null;
   /** The remaining steps of folding after the last commit. */
   #folding: Iterator<void> | null = null;
+  /** Whether a transaction has begun and not ended. */
+  #isWriting = false;
+  /** Folding reads the whole file, which then stays mapped until it is closed. */
+  #hasFolded = false;
   readonly #listOptions: LmdbRecordsOptions = {
     maxListBytes: memoryBytes() * LIST_MEMORY_PART,
-    onRead: (bytes) => this.#addGarbage(bytes),
   };
   readonly #garbage = createGarbagePolicy();
   /**
@@ -100,9 +103,6 @@ class LmdbWorker {
 
   async #handle(request: LmdbRequest): Promise<void> {
     try {
-      // Closing the store does not wait for folding; the next commit starts it again.
-      if (request.kind === 'release') this.#folding = null;
-      else await this.#fold('whole');
       switch (request.kind) {
         case 'open':
           this.#done(this.#toRead()?.meta ?? null);
@@ -217,6 +217,8 @@ class LmdbWorker {
   }
 
   #startReading(table: CheckpointTable): void {
+    // A write would invalidate the cursor. The next commit starts folding again.
+    this.#folding = null;
     const memory = new ListMemory();
     this.#reading = { table, memory, lists: this.#read(table, memory) };
   }
@@ -244,11 +246,14 @@ class LmdbWorker {
   async #closeRecords(): Promise<void> {
     const records = this.#records;
     this.#records = null;
+    this.#folding = null;
+    this.#hasFolded = false;
     await records?.close();
   }
 
   async #begin(base: Uint8Array | null): Promise<void> {
     this.#forget();
+    this.#isWriting = true;
     try {
       if (base === null) await this.#removeUnfinished();
       const { meta } = this.#open;
@@ -286,7 +291,6 @@ class LmdbWorker {
   }
 
   #addGarbage(bytes: number): void {
-    // While folding, a full collection would visit all changes in memory.
     this.#garbage.onProcessed(bytes, GARBAGE_BYTES, this.#folding === null ? 'always' : 'young');
   }
 
@@ -295,6 +299,7 @@ class LmdbWorker {
     this.#post({ kind: 'written', bytes });
     const failure = this.#failure;
     this.#failure = null;
+    this.#isWriting = false;
     try {
       if (failure !== null) throw failure;
       this.#guarded(() => this.#open.commit(lists, meta));
@@ -306,41 +311,45 @@ class LmdbWorker {
       throw error;
     }
     this.#done(null);
-    if (!this.#open.shouldFold) return;
-    this.#folding = this.#open.fold(() => this.#garbage.collect('always'));
-    this.#continueFolding();
+    if (this.#folding !== null) return;
+    if (this.#open.shouldFold) {
+      this.#folding = this.#open.fold();
+      this.#continueFolding(this.#folding);
+    } else if (this.#hasFolded) {
+      await this.#unmap();
+    }
   }
 
-  /** Continues folding after the requests that have arrived meanwhile. */
-  #continueFolding(): void {
+  /**
+   * Folds one step after the requests that have arrived meanwhile. A checkpoint must not wait for
+   * all steps, because the log that a start replays would grow meanwhile.
+   */
+  #continueFolding(folding: Iterator<void>): void {
     setImmediate(() => {
-      this.#handled = this.#handled.then(async () => {
-        await this.#fold('one step');
-        if (this.#folding !== null) this.#continueFolding();
-      });
+      this.#handled = this.#handled.then(() => this.#fold(folding));
     });
   }
 
-  async #fold(how: 'one step' | 'whole'): Promise<void> {
-    const folding = this.#folding;
-    if (folding === null) return;
+  async #fold(folding: Iterator<void>): Promise<void> {
+    if (this.#folding !== folding) return;
     try {
-      do {
-        if (this.#guarded(() => folding.next()).done !== true) {
-          this.#addGarbage(FOLD_STEP_BYTES);
-          continue;
-        }
-        this.#folding = null;
-        // Folding has read the whole file, which stays mapped. Close it until it is needed again.
-        await this.#closeRecords();
-        this.#garbage.collect('always');
+      if (this.#guarded(() => folding.next()).done !== true) {
+        this.#addGarbage(FOLD_STEP_BYTES);
+        this.#continueFolding(folding);
         return;
-      } while (how === 'whole');
+      }
+      this.#folding = null;
+      this.#hasFolded = true;
+      if (!this.#isWriting) await this.#unmap();
     } catch {
-      // The committed lists are unchanged. They are folded later, when the disk has free space
-      // again.
+      // The committed lists are unchanged. They are folded after a later commit.
       this.#folding = null;
     }
+  }
+
+  async #unmap(): Promise<void> {
+    await this.#closeRecords();
+    this.#garbage.collect('always');
   }
 
   #takeLists(): [Buffer[], number] {
@@ -353,6 +362,7 @@ class LmdbWorker {
   #forget(): void {
     const [, bytes] = this.#takeLists();
     this.#failure = null;
+    this.#isWriting = false;
     if (bytes > 0) this.#post({ kind: 'written', bytes });
   }
 

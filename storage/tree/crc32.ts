@@ -34,6 +34,10 @@ export function crc32View(crc: number, view: DataView, start: number, end: numbe
   for (const last = end - 7; i < last; i += 8) {
     state = afterWords(state, view.getInt32(i, true), view.getInt32(i + 4, true));
   }
+  if (i < end - 3) {
+    state = ~crc32Int(~state, view.getInt32(i));
+    i += 4;
+  }
   for (; i < end; i++) state = (state >>> 8) ^ TABLES[(state ^ view.getUint8(i)) & 0xff]!;
   return ~state;
 }
@@ -84,6 +88,11 @@ export function crc32Long(crc: number, hi: number, lo: number): number {
     t[256 + ((lo >>> 8) & 0xff)]! ^
     t[lo & 0xff]!
   );
+}
+
+/** Like `crc32Long`, for the long at `at`. */
+export function crc32At(crc: number, view: DataView, at: number): number {
+  return ~afterWords(~crc, view.getInt32(at, true), view.getInt32(at + 4, true));
 }
 
 function buildTables(): Int32Array {

@@ -1,13 +1,9 @@
-import { copyFromShared, copyWords } from '../../lib/copy-bytes.ts';
 import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
-import { setLong } from '../txn/long-view.ts';
 import type { AclCache } from './acl.ts';
-import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
+import { StatOffset } from './memory/stat-layout.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
-import { PersistedOffset, type SnapshotNode, STAT_PERSISTED_BYTES } from './node-record.ts';
-
-const LENGTH_BYTES = 4;
+import { type SnapshotNode, STAT_PERSISTED_BYTES } from './node-record.ts';
 
 /**
  * A znode as it is stored on disk, which a cut passes to its sink. The same object is used for all
@@ -32,9 +28,6 @@ export class NodeImage implements SnapshotNode {
   dataBytes: number = 0;
   readonly stat: DataView = new DataView(new ArrayBuffer(STAT_PERSISTED_BYTES));
   readonly statAt: number = 0;
-  /** The Stat that clients see. */
-  readonly #shown: DataView = new DataView(new ArrayBuffer(STAT_BYTES));
-  readonly #statBytes: Buffer = Buffer.from(this.stat.buffer);
 
   constructor(store: ZnodeStore, acls: AclCache) {
     this.#store = store;
@@ -46,14 +39,7 @@ export class NodeImage implements SnapshotNode {
     const store = this.#store;
     this.#slot = slot;
     this.nodeId = store.nodeId(slot);
-    this.aclKey = store.get(slot, ZnodeField.ACL);
-    this.bytes = store.blocks.buffer(slot);
-    this.view = store.blocks.view(slot);
-    this.pathAt = store.blocks.pathAt(slot);
-    this.pathBytes = store.get(slot, ZnodeField.PATH_BYTES);
-    this.dataAt = this.pathAt + this.pathBytes + LENGTH_BYTES;
-    this.dataBytes = this.view.getInt32(this.dataAt - LENGTH_BYTES);
-    this.#showStat();
+    store.blocks.showPersisted(slot, this);
   }
 
   get acl(): readonly ACL[] {
@@ -68,32 +54,6 @@ export class NodeImage implements SnapshotNode {
   /** The node digest as an int32; 0 if `contentCrc` is 0. */
   get digest(): number {
     return this.#store.get(this.#slot, ZnodeField.DIGEST);
-  }
-
-  /** Writes data:buffer, which is 4 bytes and the data. Returns its end. */
-  copyData(target: Buffer, at: number): number {
-    const end = this.dataAt + Math.max(this.dataBytes, 0);
-    copyFromShared(this.bytes.subarray(this.dataAt - LENGTH_BYTES, end), target, at);
-    return at + LENGTH_BYTES + end - this.dataAt;
-  }
-
-  /** Writes the StatPersisted, 60 bytes. Returns its end. */
-  copyStat(target: Buffer, at: number): number {
-    this.#statBytes.copy(target, at);
-    return at + STAT_PERSISTED_BYTES;
-  }
-
-  #showStat(): void {
-    const { stat } = this;
-    const shown = this.#shown;
-    const { blocks } = this.#store;
-    blocks.copyStat(this.#slot, shown);
-    // The fields from czxid to version have the same layout in Stat and StatPersisted.
-    copyWords(shown, 0, stat, 0, StatOffset.CVERSION);
-    stat.setInt32(PersistedOffset.CVERSION, this.#store.get(this.#slot, ZnodeField.CVERSION));
-    stat.setInt32(PersistedOffset.AVERSION, shown.getInt32(StatOffset.AVERSION));
-    setLong(stat, PersistedOffset.EPHEMERAL_OWNER, blocks.owner(this.#slot));
-    copyWords(shown, StatOffset.PZXID, stat, PersistedOffset.PZXID, 8);
   }
 }
 

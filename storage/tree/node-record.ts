@@ -1,3 +1,4 @@
+import { copyFromShared, copyWords, WORD_COPY_BYTES } from '../../lib/copy-bytes.ts';
 import type { StatPersisted } from '../../protocol/generated/data.ts';
 import { longAt, setLong } from '../txn/long-view.ts';
 
@@ -53,6 +54,15 @@ export const STAT_PERSISTED_BYTES = 60;
 
 /** ACL key for `world:anyone` with all permissions, which is not in the table. */
 export const OPEN_ACL_KEY = -1;
+
+/** Copies path bytes and data:buffer to `at` of a buffer and its view. Returns their end. */
+export function copyContent(node: SnapshotNode, to: Buffer, view: DataView, at: number): number {
+  const { pathAt } = node;
+  const bytes = node.dataAt + Math.max(node.dataBytes, 0) - pathAt;
+  if (bytes <= WORD_COPY_BYTES) copyWords(node.view, pathAt, view, at, bytes);
+  else copyFromShared(node.bytes.subarray(pathAt, pathAt + bytes), to, at);
+  return at + bytes;
+}
 
 /** Returns the path as a string; '' for the root. For messages and code that need not be fast. */
 export function pathOf(node: SnapshotNode): string {

@@ -195,6 +195,40 @@ export class ZnodeBlocks {
     else copyWords(this.view(slot), this.#dataEnd(slot), to, 0, STAT_BYTES);
   }
 
+  /** Sets all fields of `node` to those of a znode, and writes its StatPersisted to the start of `node.stat`. */
+  showPersisted(slot: number, node: SnapshotNode): void {
+    const chunk = this.#table.chunk(slot);
+    const record = this.#table.recordAt(slot);
+    const address = chunk[record + ZnodeField.ADDRESS]!;
+    const view = this.#arena.view(address);
+    node.bytes = this.#arena.buffer(address);
+    node.view = view;
+    node.aclKey = chunk[record + ZnodeField.ACL]!;
+    node.pathAt = this.#arena.offset(address);
+    node.pathBytes = chunk[record + ZnodeField.PATH_BYTES]!;
+    node.dataAt = node.pathAt + node.pathBytes + LENGTH_BYTES;
+    node.dataBytes = view.getInt32(node.dataAt - LENGTH_BYTES);
+    const at = node.dataAt + Math.max(node.dataBytes, 0);
+    const { stat } = node;
+    const form = this.#table.form(slot);
+    if (form === BlockForm.SHORT) {
+      copyInt64(view, at, stat, StatOffset.CZXID);
+      copyInt64(view, at, stat, PersistedOffset.MZXID);
+      copyInt64(view, at, stat, PersistedOffset.PZXID);
+      copyInt64(view, at + 8, stat, StatOffset.CTIME);
+      copyInt64(view, at + 8, stat, PersistedOffset.MTIME);
+      stat.setInt32(StatOffset.VERSION, 0);
+      stat.setInt32(PersistedOffset.AVERSION, 0);
+    } else {
+      // The fields from czxid to aversion have the same offsets in Stat and StatPersisted.
+      copyWords(view, at, stat, 0, PersistedOffset.EPHEMERAL_OWNER);
+      copyInt64(view, at + StatOffset.PZXID, stat, PersistedOffset.PZXID);
+    }
+    stat.setInt32(PersistedOffset.CVERSION, chunk[record + ZnodeField.CVERSION]!);
+    const owner = form === BlockForm.OWNED ? longAt(view, at + STAT_BYTES) : INT64_ZERO;
+    setLong(stat, PersistedOffset.EPHEMERAL_OWNER, owner);
+  }
+
   writeStat(slot: number, writer: JuteWriter): void {
     if (this.#isShort(slot)) this.#writeShortStat(slot, writer);
     else this.#copyTo(writer, slot, this.#dataEnd(slot), STAT_BYTES);
@@ -312,8 +346,8 @@ export class ZnodeBlocks {
     }
     const toStat = at + contentBytes;
     if (form === BlockForm.SHORT) {
-      copyWords(stat, statAt + StatOffset.CZXID, to, toStat, 8);
-      copyWords(stat, statAt + StatOffset.CTIME, to, toStat + 8, 8);
+      copyInt64(stat, statAt + StatOffset.CZXID, to, toStat);
+      copyInt64(stat, statAt + StatOffset.CTIME, to, toStat + 8);
       return;
     }
     copyWords(stat, statAt, to, toStat, StatOffset.EPHEMERAL_OWNER);
@@ -404,6 +438,11 @@ export class ZnodeBlocks {
     }
     writer.offset += bytes;
   }
+}
+
+function copyInt64(from: DataView, start: number, to: DataView, at: number): void {
+  to.setInt32(at, from.getInt32(start, true), true);
+  to.setInt32(at + 4, from.getInt32(start + 4, true), true);
 }
 
 function statBytesOf(form: number): number {

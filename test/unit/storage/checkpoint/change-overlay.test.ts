@@ -1,12 +1,8 @@
-import { deepEqual, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { changeWindows, summarize } from '../../../../storage/checkpoint/change-overlay.ts';
 import {
-  type ChangedBlocks,
-  type ChangeList,
-  changedRange,
-  changeWindows,
-} from '../../../../storage/checkpoint/change-overlay.ts';
-import {
+  MAX_HELD_BYTES,
   putBytes,
   writePut,
   writeRemoval,
@@ -14,68 +10,87 @@ import {
 import { CheckpointTable } from '../../../../storage/ports.ts';
 import { Random } from '../../../support/random.ts';
 
-const LIST_COUNT = 20;
-const CHANGES_PER_LIST = 200;
-const RECORD_BYTES = 100;
+const { ACLS, NODES } = CheckpointTable;
 
 /**
- * Returns lists of changes with keys on both sides of the sign bit. Later lists change many of the
- * same keys.
+ * Returns lists of changes with keys on both sides of the sign bits, and the last change of each
+ * node by its key. Later lists change many of the same keys.
  */
-function makeLists(random: Random): Buffer[] {
-  return Array.from({ length: LIST_COUNT }, () => {
-    const list = Buffer.alloc(CHANGES_PER_LIST * putBytes(RECORD_BYTES));
-    let at = 0;
-    for (let change = 0; change < CHANGES_PER_LIST; change++) {
-      const hi = random.below(2) === 0 ? 0 : -1;
-      const lo = (random.below(1000) - 500) | 0;
-      const table = random.below(5) === 0 ? CheckpointTable.ACLS : CheckpointTable.NODES;
-      if (random.below(4) === 0) {
-        at = writeRemoval(list, at, table, hi, lo);
-      } else {
-        const record = Buffer.alloc(RECORD_BYTES, random.below(256));
-        at = writePut(list, at, table, hi, lo, record, 0, record.length);
-      }
-    }
-    return list.subarray(0, at);
+function makeLists(random: Random, keyCount: number) {
+  const last = new Map<string, string>();
+  const lists = Array.from({ length: 20 }, () => {
+    const changes = Array.from({ length: 100 }, () => {
+      const [hi, lo] = [random.pick([0, 0, 1, -1]), (random.below(keyCount) - keyCount / 2) | 0];
+      const table = random.chance(20) ? ACLS : NODES;
+      const bytes = random.chance(1) ? random.pick([2000, MAX_HELD_BYTES + 1]) : random.below(200);
+      const record = random.chance(25) ? null : Buffer.alloc(bytes, `${random.below(1e6)}`);
+      if (table === NODES) last.set(nameOf(hi, lo), record?.toString() ?? 'removed');
+      const list = Buffer.alloc(putBytes(bytes));
+      const end = record
+        ? writePut(list, 0, table, hi, lo, record, 0, bytes)
+        : writeRemoval(list, 0, table, hi, lo);
+      return list.subarray(0, end);
+    });
+    return Buffer.concat(changes);
   });
+  return { lists, expected: [...last].sort(([a], [b]) => (a < b ? -1 : 1)) };
 }
 
-function listsOf(buffers: readonly Buffer[]): ChangeList[] {
-  return buffers.flatMap((list) => {
-    const range = changedRange(list, CheckpointTable.NODES);
-    return range === null ? [] : [{ read: () => list, range }];
-  });
+function nameOf(hi: number, lo: number): string {
+  return [hi, lo].map((half) => (half >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
-/** Returns the records as text, by key. */
-function textOf(blocks: ChangedBlocks): [name: string, records: (string | undefined)[]][] {
-  return [...blocks]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, records]) => [
-      name,
-      records.map((place) =>
-        place === null ? 'removed' : place?.bytes.toString('hex', place.start, place.end),
-      ),
-    ]);
+/** Returns the changes of each window, and how often a list was read. All share one memory. */
+function read(buffers: readonly Buffer[], limitBytes: number) {
+  const memory = Buffer.alloc(Math.max(...buffers.map((list) => list.length)));
+  let readCount = 0;
+  const lists = buffers.map((list) => ({
+    summary: summarize(list)[NODES]!,
+    read: () => {
+      readCount++;
+      return memory.subarray(0, list.copy(memory));
+    },
+  }));
+  const windows = Array.from(changeWindows(lists, NODES, limitBytes), (blocks) =>
+    [...blocks].flatMap(({ hi, lo, records }) =>
+      records.flatMap((place, key) => [
+        [nameOf(hi, lo | key), place?.bytes.toString('utf8', place.start, place.end) ?? 'removed'],
+      ]),
+    ),
+  );
+  return { windows, readCount };
 }
 
-test('changeWindows returns the same changes in several small windows as in one', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+test('changeWindows returns the last change of each key in order, in one window or in many', () => {
+  for (let seed = 1; seed <= 12; seed++) {
     const random = new Random(seed);
-    const lists = listsOf(makeLists(random));
-    const read = (limitBytes: number): ChangedBlocks[] =>
-      [...changeWindows(lists, CheckpointTable.NODES, limitBytes)].map(({ blocks }) => blocks);
-    const [whole, ...others] = read(Infinity);
-    deepEqual(others, []);
-    const windows = read(20_000 + random.below(100_000));
+    const { lists, expected } = makeLists(random, random.pick([100, 1000, 2 ** 31]));
+    deepEqual(read(lists, Infinity).windows, [expected]);
+    const { windows } = read(lists, 5000 + random.below(40_000));
     ok(windows.length > 2, `${windows.length} windows`);
-    deepEqual(windows.flatMap(textOf), textOf(whole!));
+    deepEqual(windows.flat(), expected);
   }
 });
 
-test('a window has at least one block when the limit is smaller than a block', () => {
-  const lists = listsOf(makeLists(new Random(7)));
-  const windows = [...changeWindows(lists, CheckpointTable.NODES, 1)];
-  deepEqual(new Set(windows.map(({ blocks }) => blocks.size)), new Set([1]));
+test('no block is split between windows when the limit is smaller than a block', () => {
+  const { lists, expected } = makeLists(new Random(7), 100);
+  const { windows } = read(lists, 1);
+  deepEqual(windows.flat(), expected);
+  const blocks = windows.map((window) => new Set(window.map(([name]) => name!.slice(0, -1))));
+  const names = blocks.flatMap((ofWindow) => [...ofWindow]);
+  ok(windows.length > 2);
+  equal(new Set(names).size, names.length);
+});
+
+test('the lists of a bulk load are read a few times each, however many windows they need', () => {
+  const lists = Array.from({ length: 400 }, (_, index) => {
+    const list = Buffer.alloc(32 * putBytes(8));
+    for (let key = 0, at = 0; key < 32; key++) {
+      at = writePut(list, at, NODES, 0, 32 * index + key, Buffer.alloc(8), 0, 8);
+    }
+    return list;
+  });
+  const { windows, readCount } = read(lists, 5000);
+  ok(windows.length >= 50, `${windows.length} windows`);
+  ok(readCount <= 3 * lists.length, `${readCount} reads`);
 });

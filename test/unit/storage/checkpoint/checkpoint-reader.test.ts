@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { viewOf } from '../../../../lib/view-of.ts';
 import { type CheckpointMeta, nodeIdOf } from '../../../../storage/checkpoint/checkpoint-codec.ts';
 import { loadCheckpoint, readMeta } from '../../../../storage/checkpoint/checkpoint-reader.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
@@ -32,7 +33,7 @@ async function written() {
     nodes.get(database.tree.nodeId(database.tree.find(path)))!;
   /** Stores a record with a valid checksum under the id of the last node. */
   const put = async (table: CheckpointTable, record: Buffer): Promise<void> => {
-    sealRecord(table, 0, meta.lastNodeId, record, record.length);
+    sealRecord(table, 0, meta.lastNodeId, viewOf(record), record.length);
     const transaction = store.begin(metaRecord);
     transaction.put(table, 0, meta.lastNodeId, record, 0, record.length);
     const commit = transaction.commit(metaRecord);

@@ -1,4 +1,4 @@
-import assert from 'node:assert/strict';
+import assert, { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   putBytes,
@@ -14,6 +14,7 @@ import { NEEDS_LMDB } from '../../../support/platform.ts';
 import { Random } from '../../../support/random.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
+const { NODES } = CheckpointTable;
 const SIZES = [10, 2000, 120_000, 140_000, 500_000, LIST_BYTES - 13, LIST_BYTES + 100];
 
 for (const maxListBytes of [Infinity, 300_000]) {
@@ -100,4 +101,80 @@ test('folding in several windows leaves the same records after each step, and af
     check();
     assert.equal(records.shouldFold, maxSteps !== Infinity);
   }
+});
+
+/** Returns a list that stores a text under each key. */
+function listOf(keys: readonly number[], text: string): Buffer {
+  const record = Buffer.from(text);
+  const list = Buffer.alloc(keys.length * putBytes(record.length));
+  keys.reduce((at, key) => writePut(list, at, NODES, 0, key, record, 0, record.length), 0);
+  return list;
+}
+
+function textsOf(records: LmdbRecords): string[] {
+  const texts: string[] = [];
+  for (const list of records.read(NODES)) {
+    readPuts(list, (_hi, _key, bytes, start, end) =>
+      texts.push(bytes.toString('utf8', start, end)),
+    );
+  }
+  return texts;
+}
+
+test('an uncommitted list has no effect after all earlier lists were folded', {
+  skip: NEEDS_LMDB,
+}, async (t) => {
+  const temp = await makeTempDir('fold');
+  let records = new LmdbRecords(temp.path);
+  t.after(() => records.close().then(temp.remove));
+  const reopen = async (): Promise<void> => {
+    await records.close();
+    records = new LmdbRecords(temp.path);
+  };
+  for (const text of ['first', 'second']) {
+    records.begin();
+    records.commit([listOf([1], text)], Buffer.from(text));
+  }
+  for (const _ of records.fold());
+  await reopen();
+  records.begin();
+  records.write([listOf([1, 2], 'uncommitted')]);
+  await reopen();
+  deepEqual(textsOf(records), ['second']);
+});
+
+test('commits and open transactions between the steps of folding keep their records', {
+  skip: NEEDS_LMDB,
+}, async (t) => {
+  const temp = await makeTempDir('fold');
+  const options = { maxListBytes: 2000 };
+  let records = new LmdbRecords(temp.path, options);
+  t.after(() => records.close().then(temp.remove));
+  const random = new Random(3);
+  const expected = Array.from({ length: 300 }, () => 'first');
+  records.begin();
+  records.commit([listOf([...expected.keys()], 'first')], Buffer.from('meta'));
+  let [folding, foldCount] = [records.fold(), 0];
+  const step = (): void => {
+    if (folding.next().done === true) [folding, foldCount] = [records.fold(), foldCount + 1];
+  };
+  for (let round = 0; round < 60; round++) {
+    const keys = Array.from({ length: 30 }, () => random.below(expected.length));
+    // Records move between the blocks and keys of their own.
+    const text = `${round}`.padEnd(random.chance(15) ? 1100 : 10);
+    records.begin();
+    step();
+    records.write([listOf(keys, text)]);
+    step();
+    if (random.chance(85)) {
+      records.commit([], Buffer.from('meta'));
+      for (const key of keys) expected[key] = text;
+    } else if (random.chance(30)) {
+      await records.close();
+      records = new LmdbRecords(temp.path, options);
+      folding = records.fold();
+    }
+    deepEqual(textsOf(records), expected, `round ${round}`);
+  }
+  assert(foldCount >= 2, `${foldCount} folds`);
 });

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { viewOf } from '../../../../lib/view-of.ts';
 import type { ACL, StatPersisted } from '../../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import type { NodeImage } from '../../../../storage/tree/node-image.ts';
-import { dataOf, pathOf, statOf } from '../../../../storage/tree/node-record.ts';
+import { copyContent, dataOf, pathOf, statOf } from '../../../../storage/tree/node-record.ts';
 import { limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
 import type { CutKind, CutSink, TreeCut } from '../../../../storage/tree/tree-cut.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
@@ -56,10 +57,10 @@ class Collector implements CutSink {
     const data = dataOf(image);
     const stat = statOf(image);
     const bytes = Buffer.alloc(1000 + (data?.length ?? 0));
-    const dataEnd = image.copyData(bytes, 0);
-    assert.equal(bytes.readInt32BE(0), data?.length ?? -1);
-    assert.deepEqual(bytes.subarray(4, dataEnd), data ?? Buffer.alloc(0));
-    assert.equal(image.copyStat(bytes, dataEnd), dataEnd + 60);
+    const dataEnd = copyContent(image, bytes, viewOf(bytes), 0);
+    assert.equal(bytes.toString('utf8', 0, image.pathBytes), pathOf(image));
+    assert.equal(bytes.readInt32BE(image.pathBytes), data?.length ?? -1);
+    assert.deepEqual(bytes.subarray(image.pathBytes + 4, dataEnd), data ?? Buffer.alloc(0));
     const path = pathOf(image) || '/';
     this.nodes.set(image.nodeId, {
       path,

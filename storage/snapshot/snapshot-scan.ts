@@ -3,9 +3,8 @@ import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Disk, Progress } from '../ports.ts';
-import { crc32Bytes, crc32Int } from '../tree/crc32.ts';
-import { DigestSum, isExcluded } from '../tree/digest.ts';
-import { PersistedOffset, type SnapshotNode } from '../tree/node-record.ts';
+import { contentCrcOf, DigestSum, isExcluded, persistedDigestOf } from '../tree/digest.ts';
+import type { SnapshotNode } from '../tree/node-record.ts';
 import { DIGEST_VERSION } from '../txn/txn-codec.ts';
 import type { SnapshotCompression, SnapshotDigest } from './snapshot-format.ts';
 import { withProgress } from './snapshot-loader.ts';
@@ -141,31 +140,7 @@ export class SummingSink implements SnapshotSink {
   }
 
   node(node: SnapshotNode, offset: number): void {
-    if (!isExcluded(node)) this.#sum.add(digestOf(node));
+    if (!isExcluded(node)) this.#sum.add(persistedDigestOf(contentCrcOf(node), node));
     this.#sink.node(node, offset);
   }
-}
-
-/** As `nodeDigestOf` of digest.ts, for bytes. */
-function digestOf({
-  bytes,
-  pathAt,
-  pathBytes,
-  dataAt,
-  dataBytes,
-  stat,
-  statAt,
-}: SnapshotNode): number {
-  let crc = crc32Bytes(0, bytes, pathAt, pathAt + pathBytes);
-  if (dataBytes > 0) crc = crc32Bytes(crc, bytes, dataAt, dataAt + dataBytes);
-  crc = crc32Ints(crc, stat, statAt, 16);
-  crc = crc32Ints(crc, stat, statAt + PersistedOffset.PZXID, 8);
-  // The fields from ctime to ephemeralOwner have the same order as in the digest.
-  return crc32Ints(crc, stat, statAt + 16, PersistedOffset.PZXID - 16) >>> 0;
-}
-
-function crc32Ints(start: number, view: DataView, at: number, bytes: number): number {
-  let crc = start;
-  for (let i = 0; i < bytes; i += 4) crc = crc32Int(crc, view.getInt32(at + i));
-  return crc;
 }

@@ -1,7 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import { encodePath, type PathBytes, startsWith } from '../../protocol/path-bytes.ts';
 import type { EncodedOp } from '../txn/encoded-txn.ts';
-import { crc32Int, crc32Long, crc32View } from './crc32.ts';
+import { crc32At, crc32Int, crc32Long, crc32View } from './crc32.ts';
+import { StatOffset } from './memory/stat-layout.ts';
+import { PersistedOffset, type SnapshotNode } from './node-record.ts';
 
 /**
  * The tree digest that ZooKeeper's servers compare (DigestCalculator, AdHash): the sum, modulo
@@ -67,6 +69,25 @@ export function nodeDigestOf(crc: number, stat: StatHalves): number {
   state = crc32Long(state, stat.version, stat.cversion);
   state = crc32Int(state, stat.aversion);
   return crc32Long(state, stat.ephemeralOwnerHi, stat.ephemeralOwnerLo);
+}
+
+/** Returns the CRC-32 state after the path and the data of a persisted node. */
+export function contentCrcOf({ view, pathAt, pathBytes, dataAt, dataBytes }: SnapshotNode): number {
+  const crc = crc32View(0, view, pathAt, pathAt + pathBytes);
+  return crc32View(crc, view, dataAt, dataAt + Math.max(dataBytes, 0));
+}
+
+/** Like `nodeDigestOf`, for a persisted node. */
+export function persistedDigestOf(crc: number, { stat, statAt }: SnapshotNode): number {
+  let state = crc32At(crc, stat, statAt + StatOffset.CZXID);
+  state = crc32At(state, stat, statAt + PersistedOffset.MZXID);
+  state = crc32At(state, stat, statAt + PersistedOffset.PZXID);
+  state = crc32At(state, stat, statAt + StatOffset.CTIME);
+  state = crc32At(state, stat, statAt + PersistedOffset.MTIME);
+  // version and cversion
+  state = crc32At(state, stat, statAt + StatOffset.VERSION);
+  state = crc32Int(state, stat.getInt32(statAt + PersistedOffset.AVERSION));
+  return crc32At(state, stat, statAt + PersistedOffset.EPHEMERAL_OWNER);
 }
 
 /** A sum of node digests modulo 2^64. */

@@ -1,10 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import type { EncodedOp } from '../txn/encoded-txn.ts';
-import { crc32Int, crc32Long, crc32View } from './crc32.ts';
-import { DigestSum, isExcluded } from './digest.ts';
+import { crc32At, crc32Int, crc32Long, crc32View } from './crc32.ts';
+import { contentCrcOf, DigestSum, isExcluded, persistedDigestOf } from './digest.ts';
 import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
+import type { SnapshotNode } from './node-record.ts';
 
 /**
  * Maintains every node's digest and their sum as the tree changes; costs nothing when it is
@@ -54,6 +55,13 @@ export class TreeDigest {
     const crc = crc32View(path, view, dataAt, dataAt + blocks.dataLength(slot));
     store.set(slot, ZnodeField.CONTENT_CRC, crc);
     this.#refresh(slot);
+  }
+
+  /** Like `compute`, and faster, for a node that was just loaded from these bytes. */
+  computeLoaded(slot: number, node: SnapshotNode): void {
+    if (!this.isEnabled || isExcluded(node)) return;
+    const crc = contentCrcOf(node);
+    this.onLoaded(slot, crc, persistedDigestOf(crc, node));
   }
 
   /** Counts a loaded node whose content CRC and digest are known. */
@@ -108,9 +116,4 @@ export class TreeDigest {
   #counts(slot: number): boolean {
     return this.isEnabled && !isExcluded(this.#store.blocks.pathBytes(slot));
   }
-}
-
-/** Continues a CRC-32 state with the long at `at`. */
-function crc32At(crc: number, view: DataView, at: number): number {
-  return crc32Long(crc, view.getInt32(at), view.getInt32(at + 4));
 }

@@ -1,8 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { isAscii } from '../../protocol/path-bytes.ts';
+import { isAscii, type PathBytes } from '../../protocol/path-bytes.ts';
 import { longAt, setLong } from '../txn/long-view.ts';
 import { OPEN_ACL_ID } from './acl.ts';
+import { ParentIndex } from './memory/parent-index.ts';
 import { StatOffset } from './memory/stat-layout.ts';
 import { ROOT_SLOT, type ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
@@ -54,6 +55,8 @@ export class TreeLoader {
   readonly #aclCounts: (number | undefined)[] = [];
   /** Last added node: it, or an ancestor of it, is usually the parent of the next one. */
   #last: number = ROOT_SLOT;
+  /** Nodes that have had children. */
+  readonly #parentIndex: ParentIndex;
   /** Nodes with children. Their Stats do not count them before the end. */
   readonly #parents: number[] = [];
   /** Slot of a node whose path occurs a second time. */
@@ -64,6 +67,7 @@ export class TreeLoader {
     this.#parts = parts;
     this.#store = parts.store;
     this.#writer = writer;
+    this.#parentIndex = new ParentIndex(parts.store.blocks);
   }
 
   // --- from a snapshot ---
@@ -78,7 +82,7 @@ export class TreeLoader {
   /** Returns the slot of the node, or a LoadRefusal. */
   add(node: SnapshotNode, aclId: number): number {
     const slot = this.#insert(node, aclId);
-    if (slot >= 0) this.#parts.digest.compute(slot);
+    if (slot >= 0) this.#parts.digest.computeLoaded(slot, node);
     return slot;
   }
 
@@ -127,7 +131,7 @@ export class TreeLoader {
     const slot = this.#insert(node, aclKey);
     if (slot < 0) return slot;
     if (hasDigests) this.#parts.digest.onLoaded(slot, node.contentCrc, node.digest);
-    else this.#parts.digest.compute(slot);
+    else this.#parts.digest.computeLoaded(slot, node);
     return slot;
   }
 
@@ -163,6 +167,9 @@ export class TreeLoader {
     store.set(slot, ZnodeField.ACL, aclId);
     if (aclId >= 0) this.#aclCounts[aclId]!++;
     this.#last = slot;
+    if (parent >= 0 && stat.getInt32(node.statAt + PersistedOffset.CVERSION) !== 0) {
+      this.#parentIndex.add(slot, store.get(slot, ZnodeField.HASH));
+    }
     if (parent >= 0 && store.get(parent, ZnodeField.CHILD_COUNT) === 1) this.#parents.push(parent);
     const ownerAt = node.statAt + PersistedOffset.EPHEMERAL_OWNER;
     if (stat.getInt32(ownerAt) !== 0 || stat.getInt32(ownerAt + 4) !== 0) this.#own(slot, node);
@@ -179,22 +186,35 @@ export class TreeLoader {
     owners.add(slot, owner);
   }
 
-  #parentOf({ bytes, pathAt, pathBytes }: SnapshotNode): number {
-    if (bytes[pathAt] !== SLASH) return LoadRefusal.NOT_A_PATH;
+  #parentOf({ bytes, view, pathAt, pathBytes }: SnapshotNode): number {
+    const store = this.#store;
+    if (view.getUint8(pathAt) !== SLASH) return LoadRefusal.NOT_A_PATH;
     let length = pathBytes - 1;
-    if (bytes[pathAt + length] === SLASH) return LoadRefusal.NOT_A_PATH;
-    if (this.#store.count === 0) return LoadRefusal.NO_PARENT;
-    while (bytes[pathAt + length] !== SLASH) length--;
-    for (let slot = this.#last; slot >= 0; slot = this.#store.get(slot, ZnodeField.PARENT)) {
-      if (this.#store.blocks.isPath(slot, bytes, pathAt, length)) return slot;
-    }
+    if (view.getUint8(pathAt + length) === SLASH) return LoadRefusal.NOT_A_PATH;
+    if (store.count === 0) return LoadRefusal.NO_PARENT;
+    while (view.getUint8(pathAt + length) !== SLASH) length--;
+    if (length === 0) return ROOT_SLOT;
     // As a parent the root has no slash: `//x` is no path.
     if (length === 1) return LoadRefusal.NOT_A_PATH;
-    // Many parents are older than most nodes; the index need not contain later nodes to find them.
-    const known = this.#store.find(bytes, pathAt, length);
+    const path = { bytes, view, pathAt, pathBytes: length };
+    const hash = store.hash(path);
+    const known = this.#parentIndex.find(path, hash);
     if (known >= 0) return known;
+    const parent = this.#search(path, hash);
+    if (parent >= 0) this.#parentIndex.add(parent, hash);
+    return parent;
+  }
+
+  /** Finds a parent whose cversion denies its children: a built-in, or one in a fuzzy snapshot. */
+  #search(path: PathBytes, hash: number): number {
+    const store = this.#store;
+    for (let slot = this.#last; slot >= 0; slot = store.get(slot, ZnodeField.PARENT)) {
+      if (store.blocks.hasPath(slot, path)) return slot;
+    }
+    const indexed = store.findAt(path, hash);
+    if (indexed >= 0) return indexed;
     this.#index();
-    return this.#store.find(bytes, pathAt, length);
+    return store.findAt(path, hash);
   }
 
   #index(): void {
@@ -203,6 +223,7 @@ export class TreeLoader {
   }
 
   #finishNodes(): string | null {
+    this.#parentIndex.free();
     for (const parent of this.#parents) this.#store.showChildren(parent);
     this.#index();
     if (this.#doubled >= 0) return this.#store.blocks.path(this.#doubled);

@@ -14,9 +14,11 @@ export class ChildLinks {
   /** Adds a node, whose record has the length of its path, as the youngest child of `parent`. */
   append(parent: number, child: number): void {
     const table = this.#table;
-    const first = table.get(parent, ZnodeField.FIRST_CHILD);
+    const chunk = table.chunk(parent);
+    const record = table.recordAt(parent);
+    const first = chunk[record + ZnodeField.FIRST_CHILD]!;
     if (first < 0) {
-      table.set(parent, ZnodeField.FIRST_CHILD, child);
+      chunk[record + ZnodeField.FIRST_CHILD] = child;
       table.set(child, ZnodeField.PREVIOUS_SIBLING, child);
     } else {
       const last = table.get(first, ZnodeField.PREVIOUS_SIBLING);
@@ -24,8 +26,8 @@ export class ChildLinks {
       table.set(child, ZnodeField.PREVIOUS_SIBLING, last);
       table.set(first, ZnodeField.PREVIOUS_SIBLING, child);
     }
-    table.add(parent, ZnodeField.CHILD_COUNT, 1);
-    table.add(parent, ZnodeField.CHILDREN_BYTES, LENGTH_BYTES + this.#nameBytes(parent, child));
+    chunk[record + ZnodeField.CHILD_COUNT]!++;
+    chunk[record + ZnodeField.CHILDREN_BYTES]! += LENGTH_BYTES + this.#nameBytes(parent, child);
   }
 
   /** Removes a child from its parent's list; the child's own links stay unchanged. */

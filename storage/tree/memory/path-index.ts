@@ -1,3 +1,4 @@
+import { ScratchMemory } from './scratch-memory.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 import { ZnodeField, type ZnodeTable } from './znode-table.ts';
 
@@ -11,6 +12,9 @@ const MIN_SORTED = 1 << 16;
 
 /** Whether a bucket has more than one slot; see PathIndex. */
 const MORE = 1;
+
+/** Slots and their hashes. */
+type Sorted = { readonly slots: Int32Array; readonly hashes: Int32Array };
 
 /**
  * A hash index of slots. The slots of a bucket form a chain through the records of the znode table.
@@ -96,23 +100,29 @@ export class PathIndex {
   insertAll(from: number, to: number, isSame: (slot: number, other: number) => boolean): number {
     if (to - from > this.#count) this.#rebuild(to - from + this.#count);
     if (to - from > MIN_SORTED && this.#count <= from) return this.#insertSorted(from, to, isSame);
-    const table = this.#table;
     let doubled = -1;
     for (let slot = from; slot < to; slot++) {
-      const hash = table.get(slot, ZnodeField.HASH);
-      let other = this.first(hash);
-      for (; other >= 0; other = table.get(other, ZnodeField.CHAIN)) {
-        if (table.get(other, ZnodeField.HASH) === hash && isSame(slot, other)) doubled = slot;
-      }
+      const first = this.first(this.#table.get(slot, ZnodeField.HASH));
+      if (this.#isIn(first, slot, isSame)) doubled = slot;
       this.insert(slot);
     }
     return doubled;
   }
 
+  /** Returns whether the chain from `first` on has the same path as `slot`. */
+  #isIn(first: number, slot: number, isSame: (slot: number, other: number) => boolean): boolean {
+    const table = this.#table;
+    const hash = table.get(slot, ZnodeField.HASH);
+    for (let other = first; other >= 0; other = table.get(other, ZnodeField.CHAIN)) {
+      if (table.get(other, ZnodeField.HASH) === hash && isSame(slot, other)) return true;
+    }
+    return false;
+  }
+
   /**
    * Like `insertAll`, for many slots that are above all existing ones and in no chain. Handles one
    * segment after the other, so that buckets and hashes stay in the processor's caches. The records
-   * do not fit there, so after one pass in order, only those in chains are used.
+   * do not fit there, so they are read and written in order.
    */
   #insertSorted(
     from: number,
@@ -120,66 +130,81 @@ export class PathIndex {
     isSame: (slot: number, other: number) => boolean,
   ): number {
     const table = this.#table;
-    const starts = new Int32Array(this.#segments.length + 1);
     const scratch = new ScratchMemory(3, to - from);
-    const unsorted = scratch.array(0);
-    for (let slot = from; slot < to; slot++) {
-      const hash = table.get(slot, ZnodeField.HASH);
-      unsorted[slot - from] = hash;
-      starts[(this.#bucketOf(hash) >>> SEGMENT_SHIFT) + 1]!++;
-    }
-    for (let i = 1; i < starts.length; i++) starts[i]! += starts[i - 1]!;
-    const slots = scratch.array(1);
-    const hashes = scratch.array(2);
-    for (let i = 0; i < unsorted.length; i++) {
-      const hash = unsorted[i]!;
-      const place = starts[this.#bucketOf(hash) >>> SEGMENT_SHIFT]!++;
-      slots[place] = from + i;
-      hashes[place] = hash;
-    }
-    let doubled = -1;
-    let start = 0;
-    // `starts` now contains the end of each segment. A call for each segment runs optimized code
-    // sooner than one long loop.
+    const [places, slots, hashes] = [scratch.array(0), scratch.array(1), scratch.array(2)];
+    const ends = this.#sortBySegment(from, { places, slots, hashes });
+    const suspects: number[] = [];
+    const seen = new Int32Array(SEGMENT_BUCKETS);
+    // A call for each segment runs optimized code sooner than one long loop.
     for (const [i, segment] of this.#segments.entries()) {
-      const end = starts[i]!;
+      const [start, end] = [ends[i - 1] ?? 0, ends[i]!];
       const some = { slots: slots.subarray(start, end), hashes: hashes.subarray(start, end) };
-      doubled = Math.max(doubled, this.#fillSegment(segment, some, isSame));
-      start = end;
+      this.#fillSegment(segment, some, seen.fill(0), suspects);
     }
+    for (let i = 0; i < places.length; i++)
+      table.set(from + i, ZnodeField.CHAIN, hashes[places[i]!]!);
     scratch.free();
+    const isDoubled = (slot: number): boolean =>
+      this.#isIn(table.get(slot, ZnodeField.CHAIN), slot, isSame);
+    const doubled = suspects.filter(isDoubled).reduce((a, b) => Math.max(a, b), -1);
     this.#count += to - from;
     while (this.#count > this.#buckets) this.#split();
     return doubled;
   }
 
-  /** Adds slots to buckets of one segment. Returns the same as `insertAll`. */
+  /**
+   * Fills `slots` and `hashes` in the order of the segments, and `places` with the index there of
+   * each slot from `from` on. Returns the end of each segment.
+   */
+  #sortBySegment(
+    from: number,
+    { places, slots, hashes }: Sorted & { readonly places: Int32Array },
+  ): Int32Array {
+    const starts = new Int32Array(this.#segments.length + 1);
+    for (let i = 0; i < places.length; i++) {
+      const hash = this.#table.get(from + i, ZnodeField.HASH);
+      places[i] = hash;
+      starts[(this.#bucketOf(hash) >>> SEGMENT_SHIFT) + 1]!++;
+    }
+    for (let i = 1; i < starts.length; i++) starts[i]! += starts[i - 1]!;
+    for (let i = 0; i < places.length; i++) {
+      const hash = places[i]!;
+      const place = starts[this.#bucketOf(hash) >>> SEGMENT_SHIFT]!++;
+      places[i] = place;
+      slots[place] = from + i;
+      hashes[place] = hash;
+    }
+    return starts;
+  }
+
+  /**
+   * Adds slots to buckets of one segment, and replaces each hash by the next slot of its chain.
+   *
+   * @param seen zeros; gets a Bloom filter of the hashes in each bucket
+   * @param suspects gets the slots whose hash may occur in their chain
+   */
   #fillSegment(
     segment: Int32Array,
-    { slots, hashes }: { readonly slots: Int32Array; readonly hashes: Int32Array },
-    isSame: (slot: number, other: number) => boolean,
-  ): number {
-    const table = this.#table;
-    let doubled = -1;
+    { slots, hashes }: Sorted,
+    seen: Int32Array,
+    suspects: number[],
+  ): void {
     for (let i = 0; i < slots.length; i++) {
-      const slot = slots[i]!;
       const hash = hashes[i]!;
-      const at = (this.#bucketOf(hash) & SEGMENT_MASK) << 1;
-      const first = segment[at]!;
-      if (first >= 0) {
-        const tag = segment[at + 1]!;
-        // Most chains have one slot, whose hash is in the bucket.
-        if ((tag & MORE) !== 0 || ((tag ^ hash) & ~MORE) === 0) {
-          for (let other = first; other >= 0; other = table.get(other, ZnodeField.CHAIN)) {
-            if (table.get(other, ZnodeField.HASH) === hash && isSame(slot, other)) doubled = slot;
-          }
-        }
-        table.set(slot, ZnodeField.CHAIN, first);
+      const bucket = this.#bucketOf(hash) & SEGMENT_MASK;
+      const first = segment[2 * bucket]!;
+      let filter = seen[bucket]!;
+      if (filter === 0 && first >= 0) {
+        const tag = segment[2 * bucket + 1]!;
+        filter = (tag & MORE) === 0 ? 1 << (tag >>> 27) : -1;
       }
-      segment[at] = slot;
-      segment[at + 1] = tagOf(hash, first);
+      const bit = 1 << (hash >>> 27);
+      if ((filter & bit) !== 0) suspects.push(slots[i]!);
+      seen[bucket] = filter | bit;
+      hashes[i] = first;
+      segment[2 * bucket] = slots[i]!;
+      segment[2 * bucket + 1] = tagOf(hash, first);
     }
-    return doubled;
   }
 
   /** Removes a slot. */
@@ -318,32 +343,6 @@ export class PathIndex {
 
 /** Returns the second number of a bucket whose first slot has `hash`, and `next` after it. */
 function tagOf(hash: number, next: number): number {
-  return next < 0 ? hash & ~MORE : hash | MORE;
-}
-
-/// <reference lib="es2024.arraybuffer" />
-
-/**
- * Large arrays for a short time. The memory of usual ones stays in the process after they were
- * collected, because the C library keeps it. That of a resizable buffer has pages of its own.
- */
-class ScratchMemory {
-  readonly #memory: ArrayBuffer;
-  readonly #length: number;
-
-  /** Allocates `count` arrays of `length` int32s. */
-  constructor(count: number, length: number) {
-    const bytes = 4 * count * length;
-    this.#memory = new ArrayBuffer(bytes, { maxByteLength: bytes });
-    this.#length = length;
-  }
-
-  array(index: number): Int32Array {
-    return new Int32Array(this.#memory, 4 * index * this.#length, this.#length);
-  }
-
-  /** Returns the memory to the system. The arrays are empty afterwards. */
-  free(): void {
-    this.#memory.resize(0);
-  }
+  // Without a branch, which the processor could not predict.
+  return (hash & ~MORE) | (~next >>> 31);
 }

@@ -76,8 +76,8 @@ const MIN_CROWDING_BYTES = 64 << 20;
 /**
  * Maintains the files on disk besides the log while the server is running. It makes checkpoints for
  * the next start, writes snapshot files for Apache's servers, for backups and in case the
- * checkpoint is damaged, and removes older files that are no longer needed. Checkpoints and
- * snapshots do not run at the same time.
+ * checkpoint is damaged, and removes older files that are no longer needed. Only an overdue
+ * checkpoint runs beside a snapshot.
  */
 export class StorageMaintenance {
   readonly checkpointer: Checkpointer | null;
@@ -248,7 +248,8 @@ export class StorageMaintenance {
         ...this.#ports,
         store,
         events: {
-          mustWait: () => this.#snapshotter.isRunning || events.isUncertain(),
+          mustWait: ({ isUrgent }) =>
+            (this.#snapshotter.isRunning && !isUrgent) || events.isUncertain(),
           crowdsDisk: (bytes) => this.#crowdsDisk(bytes, LOG_SHARE.checkpoint),
           onCut: () => events.onCut(),
           logged: (zxid) => events.logged(zxid),

@@ -9,7 +9,7 @@ const SLICE_MS = 0.5;
 export const PAUSE_MS = 8;
 const SLICE_NODES = 2048;
 /** Number of nodes between two checks of the clock. */
-const STEP_NODES = 32;
+export const STEP_NODES = 32;
 
 /**
  * Divides long work on the main thread into short slices, so that it does not block the event loop.

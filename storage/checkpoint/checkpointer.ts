@@ -7,7 +7,7 @@ import type { Database } from '../database.ts';
 import { withJitter } from '../jitter.ts';
 import type { CheckpointStore, LogClock } from '../ports.ts';
 import { expectedSnapshotBytes } from '../snapshot/snapshot-file.ts';
-import { PAUSE_MS, TimeSlices } from '../time-slices.ts';
+import { PAUSE_MS, STEP_NODES, TimeSlices } from '../time-slices.ts';
 import { NodeRecordWriter } from './checkpoint-codec.ts';
 import { CheckpointWriter, NOTHING_STORED, type StoredCheckpoint } from './checkpoint-writer.ts';
 import { StoreAvailability } from './store-availability.ts';
@@ -43,7 +43,7 @@ export interface CheckpointerEvents {
    * Returns whether a checkpoint must wait because other heavy work is in progress; `cutIfDue`
    * reports the end of it.
    */
-  mustWait(): boolean;
+  mustWait(checkpoint: { readonly isUrgent: boolean }): boolean;
   /** Returns whether so many bytes of logs take too much of the disk to wait for other limits. */
   crowdsDisk(logBytes: number): boolean;
   /** Called when later transactions belong in a new log file. */
@@ -92,6 +92,16 @@ const MAX_AGE_MS = 10 * 60_000;
  * lists much longer than the tree, within a few transactions.
  */
 const MAX_EXCESS_CHANGES = 500_000;
+/**
+ * The work of a replay is counted in changes of nodes, and one more for each KiB. A checkpoint is
+ * overdue at this multiple of the limit for transactions, which says little about large ones.
+ */
+const WORK = { bytes: 1024, perTxn: 5 } as const;
+/**
+ * Slices alone are too slow for a bulk load. After this part of the limit has been logged during a
+ * checkpoint, each further unit of work makes it advance by `ratio` units.
+ */
+const CATCH_UP = { fromPart: 1 / 4, ratio: 4 } as const;
 /** Delay after a failure; a full disk needs time. It doubles after each further failure. */
 const FIRST_RETRY_MS = 30_000;
 const MAX_RETRY_MS = MAX_AGE_MS;
@@ -115,6 +125,10 @@ type Run = {
   /** Approximate size of the nodes at the cut. */
   readonly dataBytes: number;
   readonly slices: TimeSlices;
+  /** `#work` at the cut. */
+  readonly startWork: number;
+  /** False after the commit or the abort has begun. */
+  isEmitting: boolean;
   readonly done: () => void;
 };
 
@@ -139,6 +153,10 @@ export class Checkpointer {
   #byteCount = 0;
   #txnLimit = 0;
   #byteLimit = 0;
+  /** The work that was logged since the load, at that cut and now; see WORK. */
+  #cutWork = 0;
+  #work: number;
+  #changeCount: number;
   /** Whether the next checkpoint is due by time, however little has changed. */
   #isOld = false;
   readonly #availability: StoreAvailability;
@@ -164,6 +182,8 @@ export class Checkpointer {
     this.#stored = start.stored;
     this.#zxid = start.zxid;
     this.#txnCount = start.txnCount;
+    this.#changeCount = ports.database.tree.totalChangeCount;
+    this.#work = this.#changeCount;
     this.#availability = new StoreAvailability({
       ...ports,
       isEmpty: () => this.#stored.meta === null,
@@ -187,6 +207,11 @@ export class Checkpointer {
   onLogged(txnCount: number, byteCount: number): void {
     this.#txnCount += txnCount;
     this.#byteCount += byteCount;
+    const { totalChangeCount } = this.#ports.database.tree;
+    const work = totalChangeCount - this.#changeCount + byteCount / WORK.bytes;
+    this.#changeCount = totalChangeCount;
+    this.#work += work;
+    if (this.#run !== null) this.#catchUp(this.#run, work);
     this.cutIfDue();
   }
 
@@ -194,12 +219,17 @@ export class Checkpointer {
   cutIfDue(): void {
     if (this.#run !== null || this.#timer === null || this.#isRetryPending) return;
     if (!this.#mayCut) return;
+    const isOverdue = this.#work - this.#cutWork > WORK.perTxn * this.#txnLimit;
     const isFull =
+      isOverdue ||
       this.#txnCount > this.#txnLimit ||
       this.#byteCount > this.#byteLimit ||
       this.#ports.events.crowdsDisk(this.#byteCount);
     const isDue = isFull || this.#isOld || this.#hasExcessChanges;
-    if (isDue && !this.#ports.events.mustWait()) void this.#cut(isFull ? 'new log' : 'same log');
+    // The snapshot of a large tree takes minutes. Only an oversized store needs it to end first.
+    if (!isDue || this.#ports.events.mustWait({ isUrgent: isOverdue && !this.#isOversized }))
+      return;
+    void this.#cut(isFull ? 'new log' : 'same log');
   }
 
   /**
@@ -335,6 +365,7 @@ export class Checkpointer {
     if (log === 'new log') {
       this.#txnCount = 0;
       this.#byteCount = 0;
+      this.#cutWork = this.#work;
       this.#drawLimits();
       events.onCut();
     }
@@ -345,7 +376,9 @@ export class Checkpointer {
     const slices = new TimeSlices(clock, sliceNodes);
     slices.count(clock.monotonicMs() - startMs);
     this.#ended = new Promise((done) => {
-      this.#run = { writer, startMs, dataBytes: expectedSnapshotBytes(database), slices, done };
+      const dataBytes = expectedSnapshotBytes(database);
+      const startWork = this.#work;
+      this.#run = { writer, startMs, dataBytes, slices, startWork, isEmitting: true, done };
     });
     this.#slice();
     return this.#ended;
@@ -355,6 +388,7 @@ export class Checkpointer {
     const run = this.#run;
     if (run === null) return;
     const { writer, slices } = run;
+    run.isEmitting = false;
     if (this.#isDiscarded) {
       // Its memory may be needed for the next database, which is already arriving.
       const end = (): void => this.#end(run);
@@ -366,10 +400,24 @@ export class Checkpointer {
       return;
     }
     const hasSpace = writer.queuedBytes < MAX_QUEUED_BYTES;
-    if (hasSpace && slices.run((count) => writer.step(count))) void this.#commit(run);
+    if (hasSpace && slices.run((count) => writer.step(count))) {
+      void this.#commit(run);
+      return;
+    }
+    run.isEmitting = true;
     // During a stop no client waits for a reply.
-    else this.#ports.clock.setTimer(this.#stopping && hasSpace ? 0 : PAUSE_MS, this.#slice);
+    this.#ports.clock.setTimer(this.#stopping && hasSpace ? 0 : PAUSE_MS, this.#slice);
   };
+
+  /** Makes the writers pay for `work`. They never wait for the disk of the checkpoint. */
+  #catchUp({ writer, startWork, isEmitting }: Run, work: number): void {
+    const freeWork = CATCH_UP.fromPart * WORK.perTxn * this.#txnLimit;
+    if (!isEmitting || this.#work - startWork <= freeWork) return;
+    const goal = workOf(writer) + CATCH_UP.ratio * work;
+    while (workOf(writer) < goal && writer.queuedBytes < MAX_QUEUED_BYTES) {
+      if (writer.step(STEP_NODES)) return;
+    }
+  }
 
   /** A follower applies transactions that a quorum has, possibly before its own log has them. */
   async #commit(run: Run): Promise<void> {
@@ -463,4 +511,9 @@ export class Checkpointer {
     this.#run = null;
     run.done();
   }
+}
+
+/** Returns how much a checkpoint has written, in the unit of WORK. */
+function workOf({ nodeCount, removedCount, byteCount }: CheckpointWriter): number {
+  return nodeCount + removedCount + byteCount / WORK.bytes;
 }

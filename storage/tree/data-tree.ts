@@ -471,6 +471,11 @@ export class DataTree {
     return this.#changes.changedCount;
   }
 
+  /** How often nodes have changed since the load. A create or delete also changes the parent. */
+  get totalChangeCount(): number {
+    return this.#changes.totalCount;
+  }
+
   // --- changes ---
 
   /**

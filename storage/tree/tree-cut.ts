@@ -64,6 +64,8 @@ const STEP_BYTES = 128 * 1024;
  */
 export class TreeChanges {
   readonly earlier: VersionStore;
+  /** Number of changes that were ever announced. */
+  totalCount = 0;
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   /** Running cuts of all nodes; each advances separately. */
@@ -144,11 +146,13 @@ export class TreeChanges {
 
   /** Records a new node. */
   created(slot: number): void {
+    this.totalCount++;
     this.#dirty.add(slot);
   }
 
   /** Called before a persisted part of the node changes. */
   beforeChange(slot: number): void {
+    this.totalCount++;
     this.earlier.beforeChange(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);
@@ -157,6 +161,7 @@ export class TreeChanges {
 
   /** Called before the node is removed. */
   beforeRemove(slot: number): void {
+    this.totalCount++;
     this.earlier.beforeRemove(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);

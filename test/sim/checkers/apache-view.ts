@@ -93,7 +93,9 @@ async function snapshotDatabase(
   { path }: NamedFile,
   tree: DataTreeOptions,
 ): Promise<Database> {
-  const bytes = await uncompressed(disk, path);
+  const bytes = await uncompressed(disk, path).catch((error: unknown) => {
+    throw new Violation(PROPERTY, `${path} can't be decompressed`, error);
+  });
   for (const settings of settingsFor(tree)) {
     const why = whyApacheRefuses(bytes, settings);
     if (why === null) continue;

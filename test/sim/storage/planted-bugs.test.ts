@@ -108,7 +108,7 @@ const BUGS: readonly PlantedBug[] = [
           ),
       })),
     }),
-    found: /acknowledged is recovered|log\.[0-9a-f]+ at offset/,
+    found: /acknowledged is recovered|the logs are without gaps|log\.[0-9a-f]+ at offset/,
   },
   {
     name: 'a checkpoint misses a node now and then',

@@ -112,19 +112,31 @@ test('a due checkpoint waits for the snapshot in progress, and a due snapshot fo
   const scene = new Scene();
   scene.maintenance.start();
   await new Promise(setImmediate);
-  scene.write(20);
+  scene.write(8);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'checkpoint 20']);
+  deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'checkpoint 8']);
   // The sixth txn makes the log large enough for a checkpoint, and the last one also for a
   // snapshot.
   scene.write(30, 150);
   await scene.settle();
   const notes = scene.takeNotes();
-  deepEqual(notes.slice(0, 4), ['cut', 'checkpoint 26', 'cut', 'snapshot 50']);
+  deepEqual(notes.slice(0, 4), ['cut', 'checkpoint 14', 'cut', 'snapshot 38']);
   scene.store.failure = new Error('ENOSPC');
   scene.write(60, 200);
   await scene.settle();
-  deepEqual(scene.takeNotes().slice(0, 4), ['cut', 'checkpoint failed', 'cut', 'snapshot 110']);
+  deepEqual(scene.takeNotes().slice(0, 4), ['cut', 'checkpoint failed', 'cut', 'snapshot 98']);
+});
+
+test('an overdue checkpoint does not wait for the snapshot in progress', async () => {
+  const scene = new Scene();
+  scene.maintenance.start();
+  await new Promise(setImmediate);
+  scene.write(20);
+  equal(scene.maintenance.checkpointer?.isRunning, true);
+  deepEqual(scene.takeNotes(), ['cut', 'cut']);
+  await scene.settle();
+  ok(scene.files.includes('snapshot.0'));
+  equal(scene.store.commitCount, 2);
 });
 
 test('old files are removed after each snapshot and checkpoint', async () => {
@@ -279,7 +291,8 @@ test('logs that crowd the disk cause a checkpoint, unless purging is disabled', 
     [0, 60, HOUR_MS, 0],
     [500, 100, null, 0],
   ] as const) {
-    const scene = new Scene({ purgeIntervalMs });
+    const checkpoints = { snapCount: 100_000, snapSizeLimitBytes: null, digestEnabled: true };
+    const scene = new Scene({ purgeIntervalMs, checkpoints });
     scene.spareBytes = spareMib << 20;
     scene.maintenance.start();
     scene.write(1, logMib << 20);

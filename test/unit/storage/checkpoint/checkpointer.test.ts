@@ -70,6 +70,14 @@ class Scene {
     }
   }
 
+  /** Applies a multi of creates that is in the log. */
+  writeMulti(count: number): void {
+    const zxid = ++this.#zxid;
+    const creates = Array.from({ length: count }, (_, i) => make.create(`/m${zxid}-${i}`));
+    this.database.apply(encoded(make.txn(zxid, make.multi(...creates))));
+    this.checkpointer.onLogged(1, 100 * count);
+  }
+
   #apply(): void {
     this.#zxid++;
     this.database.apply(encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`))));
@@ -115,6 +123,33 @@ test('Checkpointer writes a checkpoint when the log has grown by the size limit'
   scene.write(1, 1000);
   await scene.settle();
   deepEqual(scene.takeNotes(), ['cut', 'checkpoint 8']);
+});
+
+test('Checkpointer counts the changes in multis, and large values, towards snapCount', async () => {
+  // The limit is 5 × 75, of which a create takes 2, and a KiB 1.
+  const multis = new Scene();
+  for (let i = 0; i < 4; i++) multis.writeMulti(50);
+  await multis.settle();
+  deepEqual(multis.takeNotes(), ['cut', 'checkpoint 4']);
+  const large = new Scene();
+  large.write(4, 100 << 10);
+  await large.settle();
+  deepEqual(large.takeNotes(), ['cut', 'checkpoint 4']);
+});
+
+test('the log after the checkpoint stays short in a bulk load that leaves no time for slices', async () => {
+  const scene = new Scene({ snapCount: 1000, sliceNodes: 1 });
+  let longest = 0;
+  for (let txn = 1; txn <= 400; txn++) {
+    scene.writeMulti(50);
+    scene.clock.advance(PAUSE_MS);
+    while (scene.store.step());
+    await new Promise(setImmediate);
+    const { zxid: saved } = scene.checkpointer;
+    longest = Math.max(longest, txn - (saved === null ? 0 : int64ToNumber(saved)));
+  }
+  // A checkpoint is overdue after 36 of these multis.
+  ok(longest <= 60, `${longest} multis`);
 });
 
 test('Checkpointer writes a checkpoint after ten minutes when anything has changed', async () => {

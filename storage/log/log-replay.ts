@@ -108,7 +108,7 @@ export class LogReplay {
   hasPassedLast: boolean = false;
   readonly #options: LogReplayOptions;
   readonly #disk: Disk;
-  readonly #log: Log;
+  readonly #log: Pick<Log, 'warn'>;
   readonly #progress: Progress;
   readonly #apply: ApplyLogged;
   /** End of the last file that contains a transaction, and of the files after it. */
@@ -119,7 +119,7 @@ export class LogReplay {
 
   constructor(
     options: LogReplayOptions,
-    ports: { readonly disk: Disk; readonly log: Log; readonly progress: Progress },
+    ports: { readonly disk: Disk; readonly log: Pick<Log, 'warn'>; readonly progress: Progress },
     apply: ApplyLogged,
   ) {
     this.#options = options;

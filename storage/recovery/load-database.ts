@@ -38,6 +38,8 @@ import {
 } from './starting-point.ts';
 
 const STEP_NODES = 4096;
+/** From this size on, loading a checkpoint takes longer than reading the logs after it twice. */
+const LARGE_TREE_NODES = 100_000;
 
 /** Memory that the replay may free before it is collected, in bytes. */
 const GARBAGE_BYTES = 16 << 20;
@@ -125,6 +127,7 @@ async function loadBest(options: Attempt, ports: LoadPorts): Promise<LoadedDatab
   const candidates = found.candidates.filter(
     ({ zxid }) => upTo === null || compareInt64(zxid, upTo) <= 0,
   );
+  if (upTo === null && skipped.length === 0) await checkLogsFirst(candidates, files, ports);
   for (const start of candidates) {
     // An earlier attempt may have left most of a tree.
     if (skipped.length > 0) ports.memory?.collectGarbage('always');
@@ -150,6 +153,25 @@ async function loadBest(options: Attempt, ports: LoadPorts): Promise<LoadedDatab
     }
   }
   throw refusal(skipped, null, null);
+}
+
+/**
+ * Refuses a damaged log that every candidate needs, before a large checkpoint is loaded for
+ * nothing. A member can then begin its repair at once.
+ */
+async function checkLogsFirst(
+  candidates: readonly StartCandidate[],
+  { logs }: DataFiles,
+  ports: LoadPorts,
+): Promise<void> {
+  const [best, next] = candidates;
+  if (best?.kind !== 'checkpoint' || best.meta.nodeCount < LARGE_TREE_NODES) return;
+  const afterZxid = next && compareInt64(next.zxid, best.zxid) > 0 ? next.zxid : best.zxid;
+  const options = { logs, afterZxid, mayBeginWith: 'anything' } as const;
+  await new LogReplay(options, { ...ports, log: { warn() {} } }, () => {}).run().catch((error) => {
+    // Other errors depend on the candidate.
+    if (error instanceof RecoveryError && error.code === 'DAMAGED_LOG') throw error;
+  });
 }
 
 type LoadContext = Attempt & {

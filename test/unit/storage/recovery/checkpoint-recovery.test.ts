@@ -2,6 +2,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { decodeMeta, encodeMeta } from '../../../../storage/checkpoint/checkpoint-codec.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
 import {
@@ -316,4 +317,17 @@ test('recovery releases the directory when the checkpoint cannot be opened', asy
   match((await refusal(disk, store)).message, /it is truncated/);
   store.damage = null;
   equal((await recoverFrom(disk, store)).txnCount, 15);
+});
+
+test('recovery refuses a damaged log before it reads a large checkpoint', async () => {
+  // This checkpoint lacks nearly all of its nodes, which reading it would show.
+  const store = await storeAt(15);
+  const meta = (await store.open())!;
+  const committed = store.begin(meta).commit(encodeMeta({ ...decodeMeta(meta), nodeCount: 1e6 }));
+  store.step();
+  await committed;
+  equal((await refusal(diskWith(TAIL), store)).code, 'DAMAGED_CHECKPOINT');
+  const damaged = Buffer.from(TAIL['log.b']);
+  damaged[damaged.indexOf('/n20')]! ^= 1;
+  equal((await refusal(diskWith({ 'log.b': damaged }), store)).code, 'DAMAGED_LOG');
 });

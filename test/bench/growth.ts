@@ -3,9 +3,10 @@
  *
  *   npm run bench -- growth --nodes 1000000,10000000 --rounds 2 --dir /var/tmp
  *
- * An ensemble of one server is filled. In each round, it is changed until it saves its tree, it is
- * stopped and started, and an empty member joins it. CPU times are printed beside the times,
- * because they also count on a busy machine.
+ * An ensemble of one server is filled, killed and started. In each round, it is changed until it
+ * saves its tree, stopped and started; an empty member joins it; and it is killed and started after
+ * a quarter of its znodes have changed. CPU times are printed beside the times, because they also
+ * count on a busy machine.
  *
  * --servers okapi    measures one kind only
  * --save-seconds N   how long Okapi is watched at most while it saves its tree
@@ -20,7 +21,7 @@ import { parseArgs } from 'node:util';
 import { median } from '../../cli/bench/figures.ts';
 import { connect } from '../../client/io/connect.ts';
 import { until } from '../support/until.ts';
-import { changeNodes, fillTree } from './at-size/fill.ts';
+import { changeInBulk, changeNodes, fillTree } from './at-size/fill.ts';
 import { type Joiner, layOutIn, startAt } from './at-size/joining.ts';
 import { cpuMs, processMemory } from './at-size/process-facts.ts';
 import { type Row, table } from './at-size/report.ts';
@@ -42,8 +43,6 @@ const SAVE_TIMEOUT_MS = 600_000;
 /** After a start, until memory is read. */
 const SETTLE_MS = 1000;
 const PROBE_NODE = '/probe';
-/** The checkpoint of a stop may have to write the whole tree. */
-const OKAPI_SETTINGS = { stopTimeoutMs: '280000' };
 
 const { values } = parseArgs({
   options: {
@@ -104,7 +103,7 @@ async function save(server: BenchServer, nodes: number, note: Note): Promise<voi
     const savedAs = kind === OKAPI ? 'checkpoint' : 'snapshot';
     const isSaved = (): boolean =>
       snapshotSpans(server.log).some((it) => it.kind === savedAs && it.startMs >= fromMs);
-    // Okapi spreads this work over minutes if the tree is large and new. Its stop does the rest.
+    // Okapi may first have to complete a snapshot, which it spreads over minutes.
     const endMs = kind === OKAPI ? fromMs + 1000 * Number(values['save-seconds']) : Infinity;
     await wait(() => isSaved() || Date.now() > endMs);
   });
@@ -134,22 +133,27 @@ async function catchUp(leader: BenchServer, joiner: Joiner, note: Note): Promise
 async function measureServer(kind: ServerKind, nodes: number, note: Note): Promise<void> {
   const home = mkdtempSync(path.join(directory, 'ensemble-'));
   const [layout, probe] = [await layOutIn(home, 1), lastNodeOf(nodes)];
-  const settings = kind === OKAPI ? OKAPI_SETTINGS : {};
-  let leader = await startAt(kind, { layout, others: [], probe: '/zookeeper', settings });
+  let leader = await startAt(kind, { layout, others: [], probe: '/zookeeper' });
+  const restart = async (what: string, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> => {
+    const stopMs = performance.now();
+    await leader.kill(signal);
+    if (signal === 'SIGTERM') note('stop', 's', (performance.now() - stopMs) / 1000);
+    keepLog(leader);
+    leader = await startAt(kind, { layout, others: [], probe });
+    note(what, 's', leader.firstReadMs / 1000);
+    note(`${what}, CPU`, 's', cpuMs(leader.pid) / 1000);
+  };
   await fill(leader, nodes, note);
+  await restart('start after the fill', 'SIGKILL');
   for (let round = 1; round <= Number(values.rounds); round++) {
     const beginSeconds = process.uptime();
     await save(leader, nodes, note);
-    const stopMs = performance.now();
-    await leader.stop();
-    note('stop', 's', (performance.now() - stopMs) / 1000);
-    keepLog(leader);
-    leader = await startAt(kind, { layout, others: [], probe, settings });
-    note('start', 's', leader.firstReadMs / 1000);
-    note('start, CPU', 's', cpuMs(leader.pid) / 1000);
+    await restart('start', 'SIGTERM');
     await delay(SETTLE_MS);
     note('memory', 'MB', processMemory(leader.pid).anonBytes / 1e6);
     await catchUp(leader, { layout: await layOutIn(home, 2), others: [layout], probe }, note);
+    await changeInBulk(leader.port, { nodes, count: nodes / 4, generation: round });
+    await restart('start after updates', 'SIGKILL');
     if (2 * process.uptime() - beginSeconds > Number(values['max-seconds'])) break;
   }
   await leader.kill('SIGKILL');

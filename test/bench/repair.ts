@@ -4,7 +4,7 @@
  *   npm run bench -- repair --nodes 1000000 --rate 2000 --rounds 3 --dir /tmp
  *
  * Both are timed from the start of the process until it answers a read of the last znode. The
- * damage is a flipped byte near the end of the log, which the start finds last.
+ * damage is a flipped byte near the end of the log, which the start reads last.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ const RUN_MS = 3000;
 const CLIENTS_PER_MEMBER = 5;
 /** Distance of the flipped byte from the last write: some dozens of entries. */
 const FROM_END_BYTES = 10_000;
-const TARGET_RATIO = 1.5;
+const TARGET_RATIO = 1.2;
 
 type Case = 'empty' | 'repair';
 

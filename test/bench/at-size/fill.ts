@@ -2,7 +2,7 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { WireSession } from '../../support/wire-client.ts';
 import { type Acl, dataOf, nodePath, RequestEncoder, scatteredNode, upperPaths } from './tree.ts';
 
-const CREATES_PER_MULTI = 100;
+const STEPS_PER_MULTI = 100;
 const OUTSTANDING_MULTIS = 64;
 const OUTSTANDING_CHANGES = 500;
 
@@ -15,10 +15,10 @@ export async function fillTree(
   const encoder = new RequestEncoder();
   const upper = upperPaths();
   const all = upper.length + nodes;
-  const multis = Math.ceil(all / CREATES_PER_MULTI);
+  const multis = Math.ceil(all / STEPS_PER_MULTI);
   await pipeline(port, { count: multis, outstanding: OUTSTANDING_MULTIS }, (multi) => {
-    const first = multi * CREATES_PER_MULTI;
-    const count = Math.min(CREATES_PER_MULTI, all - first);
+    const first = multi * STEPS_PER_MULTI;
+    const count = Math.min(STEPS_PER_MULTI, all - first);
     const steps = Array.from({ length: count }, (_, i) => {
       const node = first + i - upper.length;
       const path = upper[first + i] ?? nodePath(node);
@@ -39,6 +39,22 @@ export async function changeNodes(
   await pipeline(port, { count, outstanding: OUTSTANDING_CHANGES }, (step) => {
     const node = scatteredNode(step + generation * count, nodes);
     return encoder.setData(step + 1, nodePath(node), dataOf(node, generation));
+  });
+}
+
+/** Like `changeNodes`, but in multis, which change a large part of a tree in little time. */
+export async function changeInBulk(
+  port: number,
+  { nodes, count, generation }: Parameters<typeof changeNodes>[1],
+): Promise<void> {
+  const encoder = new RequestEncoder();
+  const multis = Math.ceil(count / STEPS_PER_MULTI);
+  await pipeline(port, { count: multis, outstanding: OUTSTANDING_MULTIS }, (multi) => {
+    const steps = Array.from({ length: STEPS_PER_MULTI }, (_, i) => {
+      const node = scatteredNode(multi * STEPS_PER_MULTI + i + generation * count, nodes);
+      return { type: OpCode.setData, path: nodePath(node), data: dataOf(node, generation) };
+    });
+    return encoder.multi(multi + 1, steps);
   });
 }
 

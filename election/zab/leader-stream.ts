@@ -12,6 +12,8 @@ import type { QuorumLink } from './quorum-link.ts';
 export interface SnapshotReceiver {
   /** Whether the body of the snapshot is complete. */
   readonly isDone: boolean;
+  /** Whether too much waits for the disk. The driver calls `proceed` when that ends. */
+  readonly isBehind?: boolean;
   /**
    * Takes received bytes, which may be changed after the call. Returns the number of bytes taken:
    * all of them, except those after the end of the body.
@@ -78,7 +80,7 @@ export class LeaderStream {
     } finally {
       this.#isReading = false;
     }
-    const isLogBehind = this.#isLogBehind();
+    const isLogBehind = this.#isLogBehind() || this.#receiver?.isBehind === true;
     this.#learner.setLogBehind(isLogBehind);
     this.#setPaused(this.#learner.wants === 'nothing' || isLogBehind);
   }

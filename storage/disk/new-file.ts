@@ -50,16 +50,23 @@ async function writeAll(
 ): Promise<number> {
   let bytes = 0;
   let unsynced = 0;
+  /** Runs beside the next writes, so that the disk and the producer do not wait for each other. */
+  let syncing = Promise.resolve();
   try {
     for await (const chunk of chunks) {
       await writeBytes(file, chunk, bytes);
       bytes += chunk.length;
       unsynced += chunk.length;
       if (unsynced < SYNC_BYTES) continue;
-      await disk.syncFile(path);
+      await syncing;
+      syncing = disk.syncFile(path);
+      // It is awaited later.
+      syncing.catch(() => {});
       unsynced = 0;
     }
+    await syncing;
   } catch (error) {
+    await syncing.catch(() => {});
     await closeFile(file).catch(() => {});
     throw error;
   }

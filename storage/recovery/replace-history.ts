@@ -18,11 +18,13 @@ import {
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
+import type { SnapshotCopy } from '../snapshot/snapshot-copy.ts';
 import {
   type SnapshotFileOptions,
   type SnapshotFilePorts,
   writeSnapshotFile,
 } from '../snapshot/snapshot-file.ts';
+import { snapshotFileName } from '../snapshot/snapshot-format.ts';
 import type { KeptAs } from './keep-history.ts';
 
 export type ReplaceHistoryOptions = Omit<SnapshotFileOptions, 'dir'> & {
@@ -33,6 +35,8 @@ export type ReplaceHistoryOptions = Omit<SnapshotFileOptions, 'dir'> & {
    * all their transactions.
    */
   readonly keep: KeptAs | null;
+  /** A file of the database that is already being written. */
+  readonly copy?: SnapshotCopy | undefined;
 };
 
 type CompletionPorts = {
@@ -103,7 +107,7 @@ const PLAN = objectOf<Plan>({
 export async function replaceHistory(
   database: Database,
   directories: DataDirectories,
-  { keep, lastZxid, ...options }: ReplaceHistoryOptions,
+  { keep, lastZxid, copy, ...options }: ReplaceHistoryOptions,
   ports: ReplaceHistoryPorts,
 ): Promise<void> {
   const { disk } = ports;
@@ -118,12 +122,16 @@ export async function replaceHistory(
   }
   const stage = `${snapDir}/${STAGE}`;
   await disk.makeDirectory(stage);
-  const { path, zxid } = await writeSnapshotFile(database, { ...options, dir: stage }, ports);
+  const zxid = database.lastTxnZxid;
+  const snapshot = snapshotFileName({ zxid, compression: options.compression });
+  if ((await copy?.moveTo(`${stage}/${snapshot}`)) !== true) {
+    await writeSnapshotFile(database, { ...options, dir: stage }, ports);
+  }
   if (keep !== null) await makeReplacedFolder(keep.folder, keep.facts, disk);
   const { logs, snapshots } = await findDataFiles(directories, disk);
   const plan: Plan = {
     order: lastZxid !== null && compareInt64(zxid, lastZxid) >= 0 ? 'snapshot first' : 'logs first',
-    snapshot: path.slice(stage.length + 1),
+    snapshot,
     folder: keep?.folder.name ?? null,
     files: [...logs, ...snapshots].map(({ name }) => name),
   };

@@ -70,7 +70,7 @@ export class SnapshotCut implements CutSink {
   step(count: number): boolean {
     if (this.#early !== null) {
       if (!this.#stepHead(count)) return false;
-      for (const chunk of this.#early.take()) this.#writer.encodedNodes(chunk);
+      for (const chunk of this.#early.take()) this.#writer.encoded(chunk);
       this.#early = null;
       return false;
     }
@@ -78,6 +78,11 @@ export class SnapshotCut implements CutSink {
     this.#cut.tree.keep();
     this.#writer.end(this.#trailer);
     return true;
+  }
+
+  /** As in SnapshotWriter. */
+  recycle(chunk: Buffer): void {
+    this.#writer.recycle(chunk);
   }
 
   /** Ends the snapshot before it is complete. */
@@ -137,9 +142,9 @@ class EarlyNodes {
  * digest before it. A file without both sections can be read by every server, whatever its
  * settings.
  */
-function trailerOf(
+export function trailerOf(
   { tree, isConsistent }: Database,
-  { zxid, digest }: CutFacts,
+  { zxid, digest }: Pick<CutFacts, 'zxid' | 'digest'>,
   namesLastZxid: boolean,
 ): SnapshotTrailer {
   if (!tree.digestEnabled) return { digest: null, lastProcessedZxid: null };

@@ -159,14 +159,15 @@ async function* unpaced(cut: CutChunks, progress: Progress): Chunks {
   }
 }
 
-/** Removes incomplete snapshot files that a crash has left. No snapshot may be in progress. */
+/** Removes the incomplete snapshot files whose names begin with `prefix`, as a crash leaves them. */
 export async function removeUnfinishedSnapshots(
   dir: string,
   disk: Disk,
+  prefix: string = 'snapshot.',
 ): Promise<readonly string[]> {
   const removed: string[] = [];
   for (const { name, kind } of (await disk.listDirectory(dir)) ?? []) {
-    if (kind !== 'file' || !name.startsWith(`${TEMPORARY_PREFIX}snapshot.`)) continue;
+    if (kind !== 'file' || !name.startsWith(`${TEMPORARY_PREFIX}${prefix}`)) continue;
     if (await removeIfThere(disk, `${dir}/${name}`)) removed.push(name);
   }
   return removed;
@@ -255,6 +256,7 @@ class CutChunks {
       const chunk = this.#waiting.shift()!;
       this.#waitingBytes -= chunk.length;
       yield chunk;
+      this.#cut.recycle(chunk);
     }
     if (this.#failure !== null) throw this.#failure;
   }

@@ -1,15 +1,14 @@
 import assert from 'node:assert';
 import { type Int64, JuteWriter, stringBytes } from 'jute-ts';
-import { copyFromShared, copyShort } from '../../lib/copy-bytes.ts';
+import { copyLong, copyWords } from '../../lib/copy-bytes.ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { writeACL } from '../../protocol/generated/data.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { adler32Of } from '../adler32.ts';
-import { type SnapshotNode, STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
+import { copyContent, type SnapshotNode, STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
 import {
   NODE_TAIL_BYTES,
   SEAL_BYTES,
-  SNAPSHOT_HEADER_BYTES,
   SNAPSHOT_MAGIC,
   SNAPSHOT_MARK,
   SNAPSHOT_VERSION,
@@ -28,15 +27,14 @@ export type SnapshotWriterOptions = {
 
 /**
  * Receives the next bytes of the snapshot. The sink owns the chunk; the writer does not use its
- * memory again.
+ * memory again before `recycle`.
  */
 export type ChunkSink = (chunk: Buffer) => void;
 
 const DEFAULT_CHUNK_BYTES = 256 << 10;
 /** Minimum size of a chunk. Values that are never split between two chunks must fit into it. */
 const MIN_CHUNK_BYTES = 256;
-/** Length up to which a loop copies faster than a call (measured on Node 20). */
-const LOOP_COPY_BYTES = 32;
+const SPARE_CHUNKS = 16;
 const DBID = -1;
 
 /**
@@ -54,6 +52,7 @@ export class SnapshotWriter {
   readonly #sink: ChunkSink;
   readonly #isFile: boolean;
   readonly #chunkBytes: number;
+  readonly #spare: Buffer[] = [];
   #chunk: Buffer;
   #view: DataView;
   #at = 0;
@@ -69,6 +68,10 @@ export class SnapshotWriter {
     this.#chunkBytes = Math.max(options.chunkBytes ?? DEFAULT_CHUNK_BYTES, MIN_CHUNK_BYTES);
     this.#chunk = Buffer.allocUnsafeSlow(this.#chunkBytes);
     this.#view = viewOf(this.#chunk);
+    if (!this.#isFile) return;
+    this.#int(SNAPSHOT_MAGIC);
+    this.#int(SNAPSHOT_VERSION);
+    this.#long(DBID, DBID);
   }
 
   /** Size of the snapshot so far in bytes, including the chunk that was not emitted yet. */
@@ -87,14 +90,8 @@ export class SnapshotWriter {
     for (const acl of start.acls) this.acl(acl);
   }
 
-  /** Must be called first; `count` sessions must follow. */
+  /** Must be called first, unless the body is `encoded`; `count` sessions must follow. */
   beginSessions(count: number): void {
-    if (this.#isFile) {
-      this.#reserve(SNAPSHOT_HEADER_BYTES);
-      this.#int(SNAPSHOT_MAGIC);
-      this.#int(SNAPSHOT_VERSION);
-      this.#long(DBID, DBID);
-    }
     this.#reserve(4);
     this.#int(count);
   }
@@ -127,27 +124,22 @@ export class SnapshotWriter {
 
   /** Writes one node. Keeps no reference to it. */
   node(node: SnapshotNode): void {
-    const { bytes, pathBytes, dataBytes, aclKey, stat, statAt } = node;
+    const { pathAt, pathBytes } = node;
+    const contentBytes = node.dataAt + Math.max(node.dataBytes, 0) - pathAt;
+    const bytes = 4 + contentBytes + NODE_TAIL_BYTES;
     // Avoid splitting the node between chunks, because a reader can then use it without copying.
-    this.#prefer(8 + pathBytes + Math.max(dataBytes, 0) + NODE_TAIL_BYTES);
-    this.#reserve(4);
+    this.#reserve(bytes <= this.#chunkBytes ? bytes : 4);
     this.#int(pathBytes);
-    this.#copy(bytes, node.pathAt, pathBytes);
-    this.#reserve(4);
-    this.#int(dataBytes);
-    if (dataBytes > 0) this.#copy(bytes, node.dataAt, dataBytes);
+    if (bytes <= this.#chunkBytes) this.#at = copyContent(node, this.#chunk, this.#view, this.#at);
+    else this.#copy(node.bytes, pathAt, contentBytes);
     this.#reserve(NODE_TAIL_BYTES);
-    this.#key(aclKey);
-    const view = this.#view;
-    const at = this.#at;
-    for (let i = 0; i < STAT_PERSISTED_BYTES; i += 4) {
-      view.setInt32(at + i, stat.getInt32(statAt + i));
-    }
-    this.#at = at + STAT_PERSISTED_BYTES;
+    this.#key(node.aclKey);
+    copyWords(node.stat, node.statAt, this.#view, this.#at, STAT_PERSISTED_BYTES);
+    this.#at += STAT_PERSISTED_BYTES;
   }
 
-  /** Writes nodes that another writer with form 'body' has encoded; see `flush`. */
-  encodedNodes(chunk: Buffer): void {
+  /** Writes a part of a body that another writer has encoded; see `flush`. */
+  encoded(chunk: Buffer): void {
     this.#copy(chunk, 0, chunk.length);
   }
 
@@ -156,10 +148,20 @@ export class SnapshotWriter {
     if (this.#at > 0) this.#emit();
   }
 
+  /** Takes back the memory of a chunk that the sink no longer needs. New memory is slow. */
+  recycle(chunk: Buffer): void {
+    if (this.#spare.length < SPARE_CHUNKS) this.#spare.push(Buffer.from(chunk.buffer));
+  }
+
   /** Writes everything after the nodes, and emits the last chunk. A body has no trailer. */
   end(trailer: SnapshotTrailer): void {
     this.#reserve(SNAPSHOT_MARK.length);
     this.#copy(SNAPSHOT_MARK, 0, SNAPSHOT_MARK.length);
+    this.endEncoded(trailer);
+  }
+
+  /** Like `end`, after a whole body was `encoded`. */
+  endEncoded(trailer: SnapshotTrailer): void {
     if (this.#isFile) {
       this.#seal();
       this.#trailer(trailer);
@@ -224,23 +226,16 @@ export class SnapshotWriter {
     while (left > 0) {
       if (this.#at === this.#chunkBytes) this.#emit();
       const piece = Math.min(left, this.#chunkBytes - this.#at);
-      copyBytes(from, at, this.#chunk, this.#at, piece);
+      copyLong(from.subarray(at, at + piece), this.#chunk, this.#at);
       this.#at += piece;
       at += piece;
       left -= piece;
     }
   }
 
-  /**
-   * Makes sure that the current chunk has space for `bytes`, which must not exceed MIN_CHUNK_BYTES.
-   */
+  /** Makes sure that the current chunk has space for `bytes`, which must fit into one chunk. */
   #reserve(bytes: number): void {
     if (this.#at + bytes > this.#chunkBytes) this.#emit();
-  }
-
-  /** Makes sure that the current chunk has space for `bytes`, if they fit into one chunk. */
-  #prefer(bytes: number): void {
-    if (this.#at + bytes > this.#chunkBytes && bytes <= this.#chunkBytes) this.#emit();
   }
 
   #sum(): void {
@@ -253,15 +248,10 @@ export class SnapshotWriter {
     if (this.#isFile) this.#sum();
     const full = this.#chunk.subarray(0, this.#at);
     this.#emittedBytes += this.#at;
-    this.#chunk = Buffer.allocUnsafeSlow(this.#chunkBytes);
+    this.#chunk = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes);
     this.#view = viewOf(this.#chunk);
     this.#at = 0;
     this.#summedAt = 0;
     this.#sink(full);
   }
-}
-
-function copyBytes(from: Buffer, start: number, to: Buffer, at: number, bytes: number): void {
-  if (bytes > LOOP_COPY_BYTES) copyFromShared(from.subarray(start, start + bytes), to, at);
-  else copyShort(from, start, to, at, bytes);
 }

@@ -30,6 +30,8 @@ import {
   truncateUncommitted,
 } from '../../../storage/recovery/truncate-history.ts';
 import { ReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
+import { SnapshotCopy } from '../../../storage/snapshot/snapshot-copy.ts';
+import type { SnapshotFileOptions } from '../../../storage/snapshot/snapshot-file.ts';
 import type { GzipCodec } from '../../../storage/snapshot/snapshot-stream.ts';
 import type { Clock } from '../../ports.ts';
 
@@ -50,6 +52,8 @@ export type SyncChange = {
   /** Whether the new history is known to have all committed writes of the previous one. */
   readonly isRedundant: boolean;
   readonly progress: Progress;
+  /** For a replacement: the file that `copySnapshot` has begun. */
+  readonly copy?: SnapshotCopy | undefined;
 };
 
 /** What a replacement of the files tells others. */
@@ -71,6 +75,7 @@ export class ReplicaFiles {
   readonly #loadOptions: Omit<LoadOptions, 'upTo'>;
   readonly #ports: ReplicaFilesPorts;
   readonly #replaced: ReplacedFolders;
+  #copyCount = 0;
 
   constructor(config: Config, loadOptions: Omit<LoadOptions, 'upTo'>, ports: ReplicaFilesPorts) {
     this.#config = config;
@@ -170,7 +175,7 @@ export class ReplicaFiles {
     database: Database,
     own: OwnHistory | HistoryTrace | null,
     leaderEpoch: number,
-    { reason, progress, isRedundant }: ReplacementReport,
+    { reason, progress, isRedundant, copy }: ReplacementReport,
   ): Promise<void> {
     const lastZxid = own?.lastZxid ?? null;
     // If the quorum that has outvoted the files is wrong, they have the only right tree.
@@ -180,8 +185,8 @@ export class ReplicaFiles {
     const facts = { reason, lastZxid, isRedundant: isRedundant && !isOutvoted };
     const isKnown = own !== null && continuesFrom(database, own, leaderEpoch);
     const options = {
-      compression: this.#config.snapshotCompression,
-      namesLastZxid: this.#config.serializeLastProcessedZxid,
+      ...this.#format,
+      copy,
       keep: isKnown ? null : await this.#keepAs(facts),
       lastZxid,
     };
@@ -195,6 +200,18 @@ export class ReplicaFiles {
       this.#ports.onDiskFull,
     );
     this.#replaced.filled();
+  }
+
+  /** Begins a file of the snapshot that a leader is sending; see SnapshotCopy. */
+  copySnapshot(onProgress: () => void): SnapshotCopy {
+    const dir = this.#loadOptions.directories.snapDir;
+    const options = { ...this.#format, dir, id: this.#copyCount++ };
+    return new SnapshotCopy(options, { ...this.#ports, onProgress });
+  }
+
+  get #format(): Omit<SnapshotFileOptions, 'dir'> {
+    const { snapshotCompression, serializeLastProcessedZxid } = this.#config;
+    return { compression: snapshotCompression, namesLastZxid: serializeLastProcessedZxid };
   }
 
   async #keepAs(facts: KeptAs['facts']): Promise<KeptAs> {

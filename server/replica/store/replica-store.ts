@@ -18,6 +18,7 @@ import {
   dataDirectories,
   findDataFiles,
 } from '../../../storage/files/data-directories.ts';
+import type { GarbagePolicy } from '../../../storage/garbage-policy.ts';
 import { type LoggedNeighbours, lastLogged } from '../../../storage/log/log-search.ts';
 import { type Disk, type Progress, SILENT_PROGRESS } from '../../../storage/ports.ts';
 import { type HistoryTrace, keepTrace } from '../../../storage/recovery/continues-from.ts';
@@ -26,6 +27,7 @@ import { recoveredCheckpoint } from '../../../storage/recovery/recovery.ts';
 import { listFileSizes } from '../../../storage/retention/file-listing.ts';
 import { historyReachMs } from '../../../storage/retention/history-retention.ts';
 import { retryOnPurge } from '../../../storage/retention/retry-on-purge.ts';
+import type { SnapshotCopy } from '../../../storage/snapshot/snapshot-copy.ts';
 import {
   expectedSnapshotBytes,
   type SnapshotFile,
@@ -183,6 +185,11 @@ export class ReplicaStore {
   /** Whether transactions are logged; an observer can run without a log. */
   get isLogging(): boolean {
     return this.#isLogging;
+  }
+
+  /** Is told of the buffers of a snapshot transfer, for which V8 would collect the whole heap. */
+  get garbage(): GarbagePolicy | undefined {
+    return this.#ports.memory?.garbage;
   }
 
   /** Monitors the free disk space. */
@@ -526,6 +533,11 @@ export class ReplicaStore {
   /** Returns an empty database with the same options, for the snapshot of a leader. */
   emptyDatabase(): Database {
     return new Database(this.#tree, 'none');
+  }
+
+  /** As in ReplicaFiles; undefined if this server keeps its database in memory only. */
+  copySnapshot(onProgress: () => void): SnapshotCopy | undefined {
+    return this.#isLogging ? this.#files.copySnapshot(onProgress) : undefined;
   }
 
   #begin(start: ReplicaStart): void {

@@ -30,7 +30,7 @@ const MAX_SNAPSHOT_BYTES = 256 << 20;
 
 export type LearnerConnectionsParts = {
   readonly host: LearnerHost;
-  readonly replica: Pick<ReplicaStore, 'database' | 'findLogged' | 'readLogged'>;
+  readonly replica: Pick<ReplicaStore, 'database' | 'findLogged' | 'readLogged' | 'garbage'>;
   readonly epochs: Pick<Epochs, 'ids'>;
   readonly progress: Pick<ProgressWatchdog, 'unlessStalled'>;
   readonly clock: Clock;
@@ -180,7 +180,7 @@ export class LearnerConnections {
     const connection = this.#connections.get(learner);
     if (connection === undefined) return;
     const { replica, clock } = this.#parts;
-    connection.snapshot = new SnapshotSource(replica.database, clock);
+    connection.snapshot = new SnapshotSource(replica.database, clock, replica.garbage);
   }
 
   /** Stops or resumes reading from a learner. */

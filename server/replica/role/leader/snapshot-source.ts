@@ -1,5 +1,6 @@
 import type { ByteSource } from '../../../../election/zab/learner-sender.ts';
 import type { Database } from '../../../../storage/database.ts';
+import type { GarbagePolicy } from '../../../../storage/garbage-policy.ts';
 import { SnapshotCut } from '../../../../storage/snapshot/snapshot-cut.ts';
 import type { Clock } from '../../../ports.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
@@ -14,6 +15,7 @@ const STEP_NODES = 256;
 export class SnapshotSource implements ByteSource {
   readonly #cut: SnapshotCut;
   readonly #clock: Clock;
+  readonly #garbage: GarbagePolicy | undefined;
   #chunks: Buffer[] = [];
   #takenBytes = 0;
   /** Size of the snapshot after the last step. */
@@ -24,8 +26,9 @@ export class SnapshotSource implements ByteSource {
   #isPaused = false;
   #wake: () => void = () => {};
 
-  constructor(database: Database, clock: Clock) {
+  constructor(database: Database, clock: Clock, garbage?: GarbagePolicy) {
     this.#clock = clock;
+    this.#garbage = garbage;
     const options = { form: 'body', namesLastZxid: false, chunkBytes: CHUNK_BYTES } as const;
     this.#cut = new SnapshotCut(database, this.#add, options);
   }
@@ -62,6 +65,7 @@ export class SnapshotSource implements ByteSource {
     if (chunk === undefined) return 'end';
     this.#takenBytes += chunk.length;
     this.#turnBytes += chunk.length;
+    this.#garbage?.onSent(chunk.length);
     return chunk;
   }
 

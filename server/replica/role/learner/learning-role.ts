@@ -204,6 +204,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
           epochs: { leader: this.#learner.epoch, current: epochs.current },
           progress: this.#learner.progress,
           isRedundant: this.#learner.leaderHasCommittedWrites,
+          copy: replica.copySnapshot(() => this.#connection.complete(() => {})),
         };
         if (memory !== null && !memory.hasSpaceForSecondTree) {
           replica.release(snapshot.epochs, () => memory.collectGarbage());
@@ -353,6 +354,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#connection.close();
+    this.#snapshot?.abandon();
     this.#observers?.stop();
     this.#learner.end(why ?? 'stopped');
     this.#parts.replica.unsubscribe(this);
@@ -409,6 +411,7 @@ class DatabaseReceiver implements SnapshotReceiver {
   readonly #epochs: LeaderEpochs;
   readonly #change: SyncChange;
   readonly #onStored: (error: Error | null) => void;
+  #isStoring = false;
 
   constructor(
     replica: ReplicaStore,
@@ -433,12 +436,28 @@ class DatabaseReceiver implements SnapshotReceiver {
     return this.#loader.isDone;
   }
 
+  get isBehind(): boolean {
+    return this.#change.copy?.isBehind === true;
+  }
+
   push(chunk: Buffer): number {
-    return this.#loader.push(chunk);
+    const usedBytes = this.#loader.push(chunk);
+    this.#change.copy?.push(chunk.subarray(0, usedBytes));
+    this.#replica.garbage?.onInput(usedBytes);
+    return usedBytes;
+  }
+
+  /** Removes the file of a snapshot that will not be stored. */
+  abandon(): void {
+    if (!this.#isStoring) void this.#change.copy?.discard();
   }
 
   store(): void {
-    this.#loader.end();
+    const { copy } = this.#change;
+    // The database has a substitute for a lost ACL, but the bytes of the leader do not.
+    if (this.#loader.end().lacksAcls) void copy?.discard();
+    else copy?.end(this.#database);
+    this.#isStoring = true;
     this.#replica.replace(this.#database, this.#epochs, this.#change).then(
       () => this.#onStored(null),
       (error: Error) => this.#onStored(error),

@@ -67,7 +67,7 @@ class Scene implements LearnerHost, QuorumLink {
       host: this,
       epochs: { ids: new Map() },
       progress: { unlessStalled: (work) => work() },
-      replica,
+      replica: { ...replica, garbage: undefined },
       clock,
       log: new NotedLog(),
       metrics: this.metrics,

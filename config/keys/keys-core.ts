@@ -117,7 +117,7 @@ export const CORE_KEYS = [
     shared: 'access',
   }),
   used('snapCount', integer(100_000, { floor: 2 }), {
-    meaning: 'maximum number of transactions between checkpoints',
+    meaning: 'maximum number of transactions between checkpoints; large ones count as several',
     field: 'snapCount',
   }),
   used('snapSizeLimitInKb', kib(limit(integer(4_194_304, { max: MAX_KIB }))), {

@@ -97,8 +97,8 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   churn: { command: 'churn', quick: '--scale 0.01 --settle-seconds 1', seconds: 480 },
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
-  'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 220),
-  'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 350),
+  'growth-small': growth(GROWTH_NODES[0], '--rounds 2', 200),
+  'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 250),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
   'slow-disk': {
     command: 'failover --fault slow-disk --rounds 2',
@@ -133,7 +133,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     seconds: 75,
   },
   'growth-apache': {
-    ...growth(GROWTH_NODES[1], '--servers apache --rounds 2', 420),
+    ...growth(GROWTH_NODES[1], '--servers apache --rounds 2', 650),
     isElastic: true,
   },
 };

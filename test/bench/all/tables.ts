@@ -282,9 +282,12 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     ],
   },
   growth: growth([
-    ['Process start to first read', 'start', 's'],
+    ['Start after a graceful stop', 'start', 's'],
     ['Memory after that start', 'memory', 'MB'],
+    ['Start after the fill and SIGKILL', 'start after the fill', 's'],
+    ['Start after scattered updates and SIGKILL', 'start after updates', 's'],
     ['Catch-up of an empty member', 'catch-up', 's'],
+    ['Time to fill the tree', 'fill', 's'],
     ['Longest read while the tree is filled', 'fill, longest read', 'ms'],
     ['Longest write while the tree is filled', 'fill, longest write', 'ms'],
     ['Longest read while the tree is saved', 'save, longest read', 'ms'],

@@ -5,9 +5,10 @@ import { healthOf, notifiedPriority } from './checks/health.ts';
 import type { Observer } from './checks/observer.ts';
 import { StartupDelay } from './checks/startup-delay.ts';
 import type { VipConfig, VrrpInstance } from './config/model.ts';
+import { definitionKey } from './config/values/read-trackers.ts';
 import type { KernelFault } from './kernel/kernel-health.ts';
 import type { Health, LeaseState } from './lease/lease-events.ts';
-import type { Ensemble } from './lease/ports.ts';
+import type { ListedEnsemble } from './lease/ports.ts';
 import { type LeaseUnit, leaseUnitsOf, trackersIn } from './lease-unit.ts';
 import type { FifoPorts } from './notify/fifo-channel.ts';
 import { type Mailer, MailQueue } from './notify/mail-queue.ts';
@@ -23,7 +24,7 @@ export type ServicePorts = Omit<BalancerPorts, 'mails' | 'fifos'> &
     readonly observer: Observer;
     readonly openMailer: (config: VipConfig) => Mailer;
     /** Returns the ensemble for machines with this password. */
-    readonly openEnsemble: (config: VipConfig, password: string | null) => Ensemble;
+    readonly openEnsemble: (config: VipConfig, password: string | null) => ListedEnsemble;
   };
 
 type ServedUnit = {
@@ -46,9 +47,15 @@ type ServedUnit = {
 /** Time that programs, mails and reports have at the end. */
 const STOP_LIMIT_MS = 10_000;
 
+/** Number of reports of each password that are repeated, to show that the agent is alive. */
+const REPEATED_REPORTS = 16;
+
+/** Number of mistakes of the configuration that are in the report and the mails of each unit. */
+const REPORTED_MISTAKES = 10;
+
 /** Runs the health checks, notify scripts, mails and status reports of one machine. */
 export class AgentServices {
-  readonly #machine: string;
+  readonly #self: { readonly machine: string; readonly run: string };
   readonly #ports: ServicePorts;
   readonly #onHealth: (unit: string, health: Health) => void;
   readonly #checks: Checks;
@@ -58,20 +65,25 @@ export class AgentServices {
   readonly #balancer: Balancer;
   readonly #units = new Map<string, ServedUnit>();
   #settings: { readonly config: VipConfig; readonly diagnostics: readonly string[] } | null = null;
+  /** Names of the units of the configuration. */
+  #configured: ReadonlySet<string> = new Set();
+  /** By `definitionKey`, the names of the units that track a check. */
+  #tracking = new Map<string, Set<string>>();
+  #isHeldDue = false;
   #mailer: Mailer | null = null;
   /** What is wrong with the ensemble; null if nothing is. */
   #ensembleProblem: string | null = null;
 
   /**
-   * @param machine host name
+   * @param self see `MachineReport`
    * @param onHealth called when the checks say something else about a unit
    */
   constructor(
-    machine: string,
+    self: { readonly machine: string; readonly run: string },
     ports: ServicePorts,
     onHealth: (unit: string, health: Health) => void,
   ) {
-    this.#machine = machine;
+    this.#self = self;
     this.#ports = ports;
     this.#onHealth = onHealth;
     this.#checks = new Checks(ports, (change) => this.#onCheck(change));
@@ -90,15 +102,26 @@ export class AgentServices {
 
   /** Serves a configuration from now on. @param diagnostics texts of its mistakes */
   apply(config: VipConfig, diagnostics: readonly string[]): void {
-    this.#settings = { config, diagnostics };
+    const moreCount = diagnostics.length - REPORTED_MISTAKES;
+    const more = moreCount > 0 ? [`${moreCount} more mistakes: see okapi vip lint`] : [];
+    this.#settings = { config, diagnostics: [...diagnostics.slice(0, REPORTED_MISTAKES), ...more] };
     this.#mailer = this.#ports.openMailer(config);
     this.#fifos.apply(config.global);
     this.#delay.apply(config.global);
     const units = leaseUnitsOf(config);
-    for (const unit of units) this.#serve(unit, config);
-    const trackers = units.flatMap((unit) =>
-      unit.instances.flatMap((instance) => trackersIn(unit, instance)),
-    );
+    this.#configured = new Set(units.map(({ name }) => name));
+    this.#tracking = new Map();
+    const counts = new Map<string | null, number>();
+    const trackers = units.flatMap((unit) => {
+      const { password } = unit.instances[0]!;
+      counts.set(password, (counts.get(password) ?? 0) + 1);
+      this.#serve(unit, config).setRepeated(counts.get(password)! <= REPEATED_REPORTS);
+      const own = unit.instances.flatMap((instance) => trackersIn(unit, instance));
+      for (const key of own.map(definitionKey)) {
+        this.#tracking.set(key, (this.#tracking.get(key) ?? new Set<string>()).add(unit.name));
+      }
+      return own;
+    });
     const interfaces = trackers.filter(({ kind }) => kind === 'interface').map(({ name }) => name);
     this.#checks.replace(config.checks, interfaces);
     for (const served of this.#units.values()) this.#update(served);
@@ -147,13 +170,12 @@ export class AgentServices {
     if (served === undefined || this.#settings === null) return;
     served.reporter.addChange(change);
     served.isHolder = change.state === 'master';
-    const holders = [...this.#units.values()].filter(({ isHolder }) => isHolder);
-    this.#balancer.setHeld(new Set(holders.flatMap((it) => it.unit.nodes)));
+    this.#updateHeld();
     served.changeCounts.set(change.state, (served.changeCounts.get(change.state) ?? 0) + 1);
     const priority = served.health?.priority ?? 0;
     const priorityOf = (instance: VrrpInstance): number =>
       notifiedPriority(unit, instance, (tracker) => this.#checks.readingOf(tracker));
-    const isConfigured = leaseUnitsOf(this.#settings.config).some(({ name }) => name === unit.name);
+    const isConfigured = this.#configured.has(unit.name);
     const fate = restarts ? 'restarted' : isConfigured ? 'kept' : 'removed';
     served.notices.tell(change, { unit, fate, priorityOf, ...this.#settings });
     const standing = { unit, state: change.state, priority, priorityOf };
@@ -204,7 +226,18 @@ export class AgentServices {
     void settledInTime(done, STOP_LIMIT_MS, this.#ports.clock).then(() => onStopped());
   }
 
-  #serve(unit: LeaseUnit, config: VipConfig): void {
+  /** Tells the balancer which addresses are held, once for all changes of a turn. */
+  #updateHeld(): void {
+    if (this.#isHeldDue) return;
+    this.#isHeldDue = true;
+    queueMicrotask(() => {
+      this.#isHeldDue = false;
+      const holders = [...this.#units.values()].filter(({ isHolder }) => isHolder);
+      this.#balancer.setHeld(new Set(holders.flatMap((it) => it.unit.nodes)));
+    });
+  }
+
+  #serve(unit: LeaseUnit, config: VipConfig): Reporter {
     const { clock, wallMs, openEnsemble } = this.#ports;
     const before = this.#units.get(unit.name);
     const addresses = unit.nodes;
@@ -215,7 +248,7 @@ export class AgentServices {
       reporter?.close(() => {});
       reporter = new Reporter(
         config.okapi.site,
-        { machine: this.#machine, unit: unit.name, addresses },
+        { ...this.#self, unit: unit.name, addresses },
         { clock, wallMs, ensemble: openEnsemble(config, password) },
       );
     }
@@ -228,6 +261,7 @@ export class AgentServices {
     const initial = { problem: null, health: null, kernelFault: null, isHolder: false };
     const state = before ?? { ...initial, changeCounts: new Map() };
     this.#units.set(unit.name, { ...state, unit, notices, reporter, reporterKey });
+    return reporter;
   }
 
   #onCheck({ kind, name, reading, detail }: CheckChange): void {
@@ -235,7 +269,10 @@ export class AgentServices {
     const result = reading === true ? 'succeeded' : `failed (${detail})`;
     const script = `VRRP_Script(${name}) ${result}`;
     this.#ports.log(kind === 'script' ? script : `${kind} ${name}: ${detail}`);
-    for (const served of this.#units.values()) this.#update(served);
+    for (const unit of this.#tracking.get(definitionKey({ kind, name })) ?? []) {
+      const served = this.#units.get(unit);
+      if (served !== undefined) this.#update(served);
+    }
   }
 
   #update(served: ServedUnit): void {

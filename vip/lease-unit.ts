@@ -28,9 +28,19 @@ export function leaseUnitsOf({ instances, syncGroups }: VipConfig): readonly Lea
   const alone = [...free].map((instance) => {
     return { name: instance.name, group: null, instances: [instance] };
   });
+  const linkLocal = new Map<string, VrrpInstance[]>();
+  for (const instance of instances) {
+    for (const ip of new Set(ipsOf(instance).filter(isLinkLocal))) {
+      if (!linkLocal.get(ip)?.push(instance)) linkLocal.set(ip, [instance]);
+    }
+  }
   return [...groups.filter((unit) => unit.instances.length > 0), ...alone].map((unit) => {
-    return { ...unit, nodes: nodesOf(unit, instances) };
+    return { ...unit, nodes: nodesOf(unit, linkLocal) };
   });
+}
+
+export function leaseMsOf({ instances }: LeaseUnit): number {
+  return Math.max(...instances.map(({ leaseMs }) => leaseMs));
 }
 
 /** Returns all trackers that decide about an instance of a unit. */
@@ -56,9 +66,13 @@ export function routerIdOf({ instances }: LeaseUnit): number | null {
  *
  * Where there is no other address, the first instance also leases the bare one, as agents of 0.5.0
  * do: the agents of a pair must agree on their nodes during an upgrade.
+ *
+ * @param linkLocal the instances that have each link-local address
  */
-function nodesOf(unit: Omit<LeaseUnit, 'nodes'>, all: readonly VrrpInstance[]): readonly string[] {
-  const ipsOf = ({ addresses }: VrrpInstance): readonly string[] => addresses.map(({ ip }) => ip);
+function nodesOf(
+  unit: Omit<LeaseUnit, 'nodes'>,
+  linkLocal: ReadonlyMap<string, readonly VrrpInstance[]>,
+): readonly string[] {
   const [lowest] = unit.instances
     .flatMap(ipsOf)
     .filter((ip) => !isLinkLocal(ip))
@@ -67,7 +81,7 @@ function nodesOf(unit: Omit<LeaseUnit, 'nodes'>, all: readonly VrrpInstance[]): 
     ipsOf(instance).flatMap((ip) => {
       if (!isLinkLocal(ip)) return [ip];
       if (lowest !== undefined) return [`${ip}%${lowest}`];
-      const users = all.filter((it) => ipsOf(it).includes(ip));
+      const users = linkLocal.get(ip) ?? [];
       const { virtualRouterId: id, name } = instance;
       const isUnique = id !== null && users.filter((it) => it.virtualRouterId === id).length === 1;
       const node = `${ip}%${isUnique ? id : encodeURIComponent(name)}`;
@@ -75,4 +89,8 @@ function nodesOf(unit: Omit<LeaseUnit, 'nodes'>, all: readonly VrrpInstance[]): 
     }),
   );
   return nodes.length > 0 ? [...new Set(nodes)] : [encodeURIComponent(unit.name)];
+}
+
+function ipsOf({ addresses }: VrrpInstance): readonly string[] {
+  return addresses.map(({ ip }) => ip);
 }

@@ -1,19 +1,18 @@
-import type { MonotonicClock, Timer } from '../lib/clock.ts';
-import type { VipConfig, VirtualAddress, VirtualServer } from './config/model.ts';
+import type { MonotonicClock } from '../lib/clock.ts';
+import type { VipConfig, VirtualAddress } from './config/model.ts';
 import { AddressConflictProbe } from './kernel/address-conflict-probe.ts';
 import { AddressFence } from './kernel/address-fence.ts';
+import type { UnitFence } from './kernel/agent-fence.ts';
 import { Announcer } from './kernel/announcer.ts';
-import type { CommandShell } from './kernel/command-shell.ts';
 import { type AddressConflict, conflictText } from './kernel/conflict-policy.ts';
-import { RIVAL_INTERVAL_MS } from './kernel/fence-commands.ts';
+import { type FencedAddress, fenceKey } from './kernel/fence-commands.ts';
 import { KernelAddresses } from './kernel/kernel-addresses.ts';
-import { KernelFence, type WatchRules } from './kernel/kernel-fence.ts';
 import { type KernelFault, KernelHealth } from './kernel/kernel-health.ts';
 import type { Network } from './kernel/network.ts';
 import { RivalDamper } from './kernel/rival-damper.ts';
+import type { KernelPorts, SharedKernel } from './kernel/shared-kernel.ts';
 import { avoidedAsSource } from './kernel/source-selection.ts';
-import { unitFence } from './kernel/unit-fence.ts';
-import { LeaseDriver } from './lease/lease-driver.ts';
+import { LeaseDriver, type LeasePorts } from './lease/lease-driver.ts';
 import type { Health, LeaseProblem, LeaseState } from './lease/lease-events.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import type { Ensemble, GrantRequest, Peers } from './lease/ports.ts';
@@ -31,21 +30,14 @@ export type UnitPlan = {
   readonly unit: LeaseUnit;
   readonly settings: LeaseSettings;
   readonly config: VipConfig;
-  /** See `ownServices`. */
-  readonly served: readonly VirtualServer[];
+  readonly fenced: readonly FencedAddress[];
 };
 
-export type UnitPorts = {
-  readonly clock: MonotonicClock;
-  readonly random: () => number;
+export type UnitPorts = KernelPorts & {
+  readonly machine: SharedKernel;
   readonly ensemble: Ensemble;
-  /** `nft -i`, see `FenceCommands`. */
-  readonly nft: CommandShell;
-  readonly watchRules: WatchRules;
-  /** `ip -batch -`, see `AddressCommands`. */
-  readonly ip: CommandShell;
+  readonly shared: Pick<NonNullable<LeasePorts['shared']>, 'heartbeat' | 'terms'>;
   readonly routing: KernelRouting;
-  readonly network: Network;
   readonly openPeers: (events: PeerEvents) => Peers;
 };
 
@@ -80,7 +72,11 @@ const SILENCE_SERVER =
 /** Joins the lease of a unit with the kernel of this machine. */
 export class UnitAgent {
   readonly #driver: LeaseDriver;
-  readonly #fence: KernelFence | AddressFence;
+  readonly #name: string;
+  readonly #machine: SharedKernel;
+  /** Null with `@okapi fence none`. */
+  readonly #fence: UnitFence | null;
+  readonly #virtual: readonly VirtualAddress[];
   readonly #addresses: KernelAddresses;
   readonly #routed: RoutedAddresses;
   readonly #kernel: KernelHealth;
@@ -89,8 +85,8 @@ export class UnitAgent {
   readonly #listener: UnitListener;
   readonly #clock: MonotonicClock;
   readonly #network: Network;
-  /** Timer of the next check for rivals; null while this machine has no lease. */
-  #rivalTimer: Timer | null = null;
+  /** Ends the checks of a holder; null while this machine has no lease. */
+  #endChecks: (() => void) | null = null;
   /** What to do about a machine that answers without a lease. */
   readonly #remedy: string;
   readonly #rivalDamper = new RivalDamper();
@@ -102,34 +98,35 @@ export class UnitAgent {
   readonly #problems = new Map<string, string>();
 
   constructor(
-    { unit, settings, config, served }: UnitPlan,
+    { unit, settings, config, fenced }: UnitPlan,
     ports: UnitPorts,
     listener: UnitListener,
   ) {
-    const { clock, random, ensemble, ip, network } = ports;
+    const { clock, random, ensemble, ip, network, machine } = ports;
     const addresses = unit.instances.flatMap((instance) => instance.addresses);
+    this.#name = unit.name;
+    this.#machine = machine;
+    this.#virtual = addresses;
     this.#listener = listener;
     this.#clock = clock;
     this.#network = network;
     this.#announcer = new Announcer(
       announcedAddresses(unit, config),
-      { clock, network, random },
+      { clock, network, random, machine },
       (problem) => this.#setProblem('announcement', problem),
     );
     this.#ipv4Devices = new Set(addresses.filter((it) => it.family === 4).map((it) => it.device));
-    const virtual = new Set(config.instances.flatMap((it) => it.addresses.map(({ ip }) => ip)));
-    const ownNetworks = ({ device }: VirtualAddress): readonly string[] =>
-      network.networksOf(device).filter((it) => !virtual.has(it.split('/')[0]!));
     this.#addresses = new KernelAddresses(
       addresses,
-      ip,
+      { ip, list: machine.addresses },
       {
         onAdded: () => {
           this.#promoteSecondaries();
           this.#announcer.start();
         },
+        onPlacement: (state) => this.#fence?.setPlaced(state),
       },
-      (address) => avoidedAsSource(address, ownNetworks(address)),
+      (address) => avoidedAsSource(address, machine.ownNetworksOf(address.device)),
     );
     this.#routed = new RoutedAddresses(
       { owner: unit.name, entries: unit.instances.flatMap(({ routing }) => routing) },
@@ -138,16 +135,17 @@ export class UnitAgent {
     );
     this.#fence =
       config.okapi.fence === 'none'
-        ? new AddressFence(this.#addresses)
-        : new KernelFence(unitFence(unit, config, served), ports, {
+        ? null
+        : machine.fence.add(unit.name, fenced, {
             onRepaired: () => {
               this.#driver.onFenceRepaired();
               listener.onFenceRepaired();
             },
             onRefused: () => this.#kernel.probe(),
           });
+    if (this.#fence === null) machine.fence.remove(unit.name, () => {});
     this.#kernel = new KernelHealth(
-      { clock, fence: this.#fence, addresses: this.#routed },
+      { clock, fence: this.#fence ?? new AddressFence(this.#addresses), addresses: this.#routed },
       {
         onHealth: (health) => this.#driver.setHealth(health),
         onFault: (fault) => {
@@ -180,6 +178,7 @@ export class UnitAgent {
         fence: this.#kernel.fence,
         addresses: this.#kernel.addresses,
         peers,
+        shared: { ...ports.shared, addresses: fenced.map(fenceKey), random },
       },
       {
         onState: (state) => this.#onState(state),
@@ -220,6 +219,16 @@ export class UnitAgent {
     this.#driver.setToldLate();
   }
 
+  /** See `LeaseDriver.allowHeartbeat`. */
+  allowHeartbeat(isAllowed: boolean): void {
+    this.#driver.allowHeartbeat(isAllowed);
+  }
+
+  /** See `LeaseDriver.renew`. */
+  renew(): void {
+    this.#driver.renew();
+  }
+
   /** Hands over and stops. The state `stopped` follows within one lease time. */
   leave(): void {
     this.#driver.leave();
@@ -236,16 +245,17 @@ export class UnitAgent {
   }
 
   /** Ends, and removes the addresses that another agent will not continue. */
-  keepOnly(ips: readonly string[], onDone: () => void): void {
+  keepOnly(addresses: readonly VirtualAddress[], onDone: () => void): void {
     this.abandon();
-    this.#addresses.remove(onDone, ips);
+    if (this.#addresses.areAmong(addresses)) onDone();
+    else this.#addresses.remove(onDone, addresses);
   }
 
   /** Removes all traces from the kernel, after the state `stopped`. */
   cleanUp(onDone: () => void): void {
     const onRemoved = (isDone: boolean): void => {
       // Without the fence, an address that is still there would answer.
-      if (isDone && this.#fence instanceof KernelFence) this.#fence.remove(onDone);
+      if (isDone) this.#machine.fence.remove(this.#name, onDone);
       else onDone();
     };
     this.#routed.removeEntries(() => this.#addresses.remove(onRemoved));
@@ -256,7 +266,7 @@ export class UnitAgent {
     else {
       this.#promoteSecondaries();
       if (!this.#announcer.isRunning) this.#announcer.start();
-      this.#watchRivals();
+      this.#startChecks();
     }
     if (state.state === 'stopped') this.#stopWatching();
     this.#listener.onState(state);
@@ -265,7 +275,6 @@ export class UnitAgent {
   #stopWatching(): void {
     this.#conflictProbe.stop();
     this.#kernel.stop();
-    if (this.#fence instanceof KernelFence) this.#fence.stop();
   }
 
   #onAddressConflict(conflict: AddressConflict | null): void {
@@ -302,29 +311,28 @@ export class UnitAgent {
   /** Ends what only a holder does. */
   #retire(): void {
     this.#announcer.stop();
-    this.#rivalTimer?.cancel();
-    this.#rivalTimer = null;
+    this.#endChecks?.();
+    this.#endChecks = null;
     this.#setProblem('rival', null);
   }
 
-  /** Announces the addresses again whenever another machine claims one of them. */
-  #watchRivals(): void {
-    const fence = this.#fence;
-    if (!(fence instanceof KernelFence)) return;
-    this.#rivalTimer = this.#clock.setTimer(RIVAL_INTERVAL_MS, () => {
-      this.#watchRivals();
-      fence.findRivals((claims) => {
-        if (this.#rivalTimer === null) return;
-        // A second interface in the same network receives the announcements of this machine.
-        const own = this.#network.hardwareAddresses();
-        const claimant = claims.find((address) => !own.includes(address)) ?? null;
-        if (claimant !== null) this.#announcer.start();
-        const rival = this.#rivalDamper.report(this.#clock.monotonicMs(), claimant);
-        const problem = `${rival} claims an address that this machine holds; ${this.#remedy}`;
-        if (rival === null && this.#problems.has('rival')) this.#listener.onConflict();
-        this.#setProblem('rival', rival === null ? null : problem);
-      });
+  #startChecks(): void {
+    if (this.#fence === null) return;
+    this.#endChecks ??= this.#machine.addHolder({
+      addresses: this.#virtual,
+      onClaim: (claimant) => this.#onClaim(claimant),
+      onMissing: () => this.#driver.keepAddresses(),
     });
+  }
+
+  /** Announces the addresses again whenever another machine claims one of them. */
+  #onClaim(claimant: string | null): void {
+    if (claimant === null && !this.#problems.has('rival')) return;
+    if (claimant !== null) this.#announcer.start();
+    const rival = this.#rivalDamper.report(this.#clock.monotonicMs(), claimant);
+    const problem = `${rival} claims an address that this machine holds; ${this.#remedy}`;
+    if (rival === null) this.#listener.onConflict();
+    this.#setProblem('rival', rival === null ? null : problem);
   }
 
   #setProblem(source: string, problem: string | null): void {

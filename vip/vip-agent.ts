@@ -3,20 +3,24 @@ import type { VipConfig } from './config/model.ts';
 import { canAskPeers } from './config/okapi-settings.ts';
 import { ownServices } from './config/own-services.ts';
 import { settingsKey } from './config/settings-key.ts';
-import { unitFence } from './kernel/unit-fence.ts';
+import { fenceTable } from './kernel/fence-commands.ts';
+import { fencedAddressesOf } from './kernel/fenced-addresses.ts';
+import type { FoundFence } from './kernel/left-fences.ts';
+import { SharedKernel } from './kernel/shared-kernel.ts';
 import { freeRecords } from './lease/free-records.ts';
 import type { LeaseState } from './lease/lease-events.ts';
 import { leasePath, requestPath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import { NamedLease } from './lease/named-lease.ts';
-import { type LeaseUnit, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
+import { LeaseGroups } from './lease-groups.ts';
+import { type LeaseUnit, leaseMsOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
 import { reportPath } from './report/machine-report.ts';
 import { StaticNetwork } from './routing/static-network.ts';
 import type { UnitStart } from './start-report.ts';
 import { UnitAgent, type UnitPlan, type UnitPorts } from './unit-agent.ts';
 import type { VipFacts } from './vip-facts.ts';
 
-export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers'> &
+export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers' | 'machine' | 'shared'> &
   ServicePorts & {
     readonly openPeers: (
       unit: LeaseUnit,
@@ -33,6 +37,7 @@ export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers'> &
 
 type RunningUnit = {
   readonly unit: LeaseUnit;
+  readonly config: VipConfig;
   /** Everything that its agent depends on, to compare it after a reload. */
   readonly key: string;
   /** Nodes of its addresses. */
@@ -59,6 +64,10 @@ export class VipAgent {
   readonly #ports: VipAgentPorts;
   readonly #services: AgentServices;
   readonly #static: StaticNetwork;
+  readonly #groups: LeaseGroups;
+  readonly #predecessors: readonly FoundFence[];
+  /** Null until a configuration has an instance. */
+  #kernel: SharedKernel | null = null;
   readonly #running = new Map<string, RunningUnit>();
   /** Units that start when a predecessor with other addresses has stopped. */
   readonly #next = new Map<string, () => void>();
@@ -68,11 +77,27 @@ export class VipAgent {
   /** Upper limit in ms of the startup delay. */
   #delayMs = 0;
 
-  constructor(self: Pick<LeaseSettings, 'machine' | 'name'>, ports: VipAgentPorts) {
+  /** @param predecessors see `removeLeftFences` */
+  constructor(
+    self: Pick<LeaseSettings, 'machine' | 'name'>,
+    ports: VipAgentPorts,
+    predecessors: readonly FoundFence[] = [],
+  ) {
+    const run = Math.floor(ports.random() * 2 ** 48).toString(16);
+    this.#predecessors = predecessors;
+    this.#groups = new LeaseGroups(
+      { name: self.name, owner: `${self.machine} ${run}` },
+      {
+        clock: ports.clock,
+        openEnsemble: ports.openEnsemble,
+        addGate: () => this.#kernel!.fence.addGate(),
+        onEarlierAgents: () => this.#allowHeartbeats(),
+      },
+    );
     this.#self = self;
     this.#ports = ports;
     this.#static = new StaticNetwork(ports);
-    this.#services = new AgentServices(self.name, ports, (unit, health) =>
+    this.#services = new AgentServices({ machine: self.name, run }, ports, (unit, health) =>
       this.#running.get(unit)?.agent.setHealth(health),
     );
   }
@@ -89,20 +114,29 @@ export class VipAgent {
     this.#services.apply(config, diagnostics);
     const units = leaseUnitsOf(config);
     const own = ownServices(config, this.#ports.localAddresses());
-    this.#next.clear();
-    for (const [name, { agent }] of this.#running) {
-      if (!units.some((unit) => unit.name === name)) agent.leave();
+    const table = fenceTableOf(units);
+    if (table !== null) {
+      const tables = { name: table, predecessors: this.#predecessors };
+      this.#kernel ??= new SharedKernel(tables, this.#ports);
     }
+    this.#kernel?.apply(config);
+    this.#groups.apply(config, units);
+    this.#next.clear();
+    const names = new Set(units.map(({ name }) => name));
+    for (const [name, { agent }] of this.#running) if (!names.has(name)) agent.leave();
     for (const unit of units) {
       const settings = unitSettings(unit, config, this.#self);
       const ips = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
       const served = own.filter(({ ip }) => ips.includes(ip));
       const { global, okapi } = config;
-      const fence = unitFence(unit, config, served).install();
-      const key = settingsKey({ unit, settings, global, okapi, fence });
+      const fenced = fencedAddressesOf(unit, config, served);
+      const ports = fenced.map(({ served, accepted }) =>
+        [served, accepted].map((all) => all?.map((it) => [it.protocol, it.port, it.fwmark])),
+      );
+      const key = settingsKey({ unit, settings, global, okapi, ports });
       const before = this.#running.get(unit.name);
       if (before?.key === key) continue;
-      const plan = { unit, settings, config, served };
+      const plan = { unit, settings, config, fenced };
       const start = (): void => this.#start(plan, key);
       if (before === undefined) start();
       else if (before.paths.join() === settings.paths.join()) {
@@ -114,6 +148,12 @@ export class VipAgent {
         before.agent.leave();
       }
     }
+    this.#allowHeartbeats();
+  }
+
+  /** Name of the tables of the fence; null before there is one. */
+  get fenceTable(): string | null {
+    return this.#kernel?.fence.name ?? null;
   }
 
   /** The units that run, also those that are stopping. */
@@ -127,13 +167,13 @@ export class VipAgent {
 
   /** What decides for each unit whether it has started. */
   get starts(): readonly UnitStart[] {
-    const { units } = this.facts;
+    const units = new Map(this.facts.units.map((it) => [it.instances[0], it]));
     return [...this.#running.values()].map(({ unit, agent }) => {
-      const facts = units.find((it) => it.instances.includes(unit.instances[0]!.name));
+      const facts = units.get(unit.instances[0]!.name);
       return {
         name: unit.name,
         nodes: this.#services.reporterOf(unit.name)?.report.addresses ?? unit.nodes,
-        leaseMs: Math.max(...unit.instances.map(({ leaseMs }) => leaseMs)),
+        leaseMs: leaseMsOf(unit),
         delayMs: this.#delayMs,
         state: facts?.state ?? null,
         hasKernelFault: (facts?.kernelFault ?? null) !== null,
@@ -153,9 +193,19 @@ export class VipAgent {
   /** Hands everything over. Calls `onStopped` when nothing is left on this machine. */
   stop(onStopped: () => void): void {
     this.#next.clear();
-    this.#onStopped = () => this.#services.stop(() => this.#static.stop(onStopped));
+    this.#onStopped = () => {
+      this.#groups.stop();
+      this.#kernel?.fence.stop();
+      this.#services.stop(() => this.#static.stop(onStopped));
+    };
     for (const { agent } of this.#running.values()) agent.leave();
     if (this.#running.size === 0) this.#onStopped();
+  }
+
+  #allowHeartbeats(): void {
+    for (const { unit, config, agent } of this.#running.values()) {
+      agent.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
+    }
   }
 
   /**
@@ -163,10 +213,14 @@ export class VipAgent {
    * lease continues; the other machines are admitted again when they have that password, too.
    */
   #replace(before: RunningUnit, { unit, settings, config, start }: NextUnit): void {
-    const replace = (): void => {
-      before.agent.abandon();
-      start();
-    };
+    const count = this.#configCount;
+    const kept = unit.instances.flatMap(({ addresses }) => addresses);
+    const replace = (): void =>
+      before.agent.keepOnly(kept, () => {
+        // Another reload may have replaced it in the meantime.
+        if (this.#running.get(unit.name) === before) start();
+        if (this.#onStopped !== null) this.#running.get(unit.name)?.agent.leave();
+      });
     const from = before.unit.instances[0]!.password;
     const to = unit.instances[0]!.password;
     if (from === to) {
@@ -176,7 +230,6 @@ export class VipAgent {
     const report = reportPath(config.okapi.site, { machine: this.#self.name, unit: unit.name });
     const leases = before.isHolder ? (before.named?.ownedPaths ?? settings.paths) : [];
     const nodes = [report, ...leases.flatMap((path) => [path, requestPath(path)])];
-    const count = this.#configCount;
     void this.#ports.changePassword(config, { from, to }, nodes).then(() => {
       // A later configuration, or a stop, has taken care of it.
       if (count === this.#configCount && this.#onStopped === null) replace();
@@ -193,11 +246,10 @@ export class VipAgent {
     await freeRecords(added, settings.leaseMs, { ensemble, clock });
     // A later configuration, or a stop, has taken care of it.
     if (count !== this.#configCount || this.#onStopped !== null) return;
-    const kept = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-    before.agent.keepOnly(kept, () => this.#replace(before, next));
+    this.#replace(before, next);
   }
 
-  #start({ unit, settings, config, served }: UnitPlan, key: string): void {
+  #start({ unit, settings, config, fenced }: UnitPlan, key: string): void {
     const { openEnsemble, openPeers, log, ...ports } = this.#ports;
     const [first] = unit.instances;
     const ensemble = openEnsemble(config, first!.password);
@@ -212,11 +264,17 @@ export class VipAgent {
     const named =
       routerId === null
         ? null
-        : new NamedLease({ path: paths[0]!, routerId, leaseMs, machine }, ensemble, onPlace);
-    const agent = new UnitAgent(
-      { unit, settings, config, served },
+        : new NamedLease(
+            { path: paths[0]!, routerId, leaseMs, machine, onWriteDue: () => agent.renew() },
+            ensemble,
+            onPlace,
+          );
+    const agent: UnitAgent = new UnitAgent(
+      { unit, settings, config, fenced },
       {
         ...ports,
+        machine: this.#kernel!,
+        shared: this.#groups.sharedBy(unit, config),
         ensemble: named ?? ensemble,
         openPeers: (events) => openPeers(unit, settings, events),
       },
@@ -237,7 +295,8 @@ export class VipAgent {
         },
       },
     );
-    this.#running.set(unit.name, { unit, key, paths, named, agent, isHolder: false });
+    this.#running.set(unit.name, { unit, config, key, paths, named, agent, isHolder: false });
+    agent.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
     agent.start();
     const health = this.#services.healthOf(unit.name);
     if (health !== null) agent.setHealth(health);
@@ -269,6 +328,11 @@ export class VipAgent {
   }
 }
 
+/** Returns the name of the tables of an agent that starts with these units; null without one. */
+export function fenceTableOf([first]: readonly LeaseUnit[]): string | null {
+  return first === undefined ? null : fenceTable(first.instances[0]!.name);
+}
+
 /** Returns the settings of a unit's lease for the machine `self`. */
 function unitSettings(
   unit: LeaseUnit,
@@ -280,7 +344,7 @@ function unitSettings(
   return {
     ...self,
     paths: unit.nodes.map((node) => leasePath(okapi.site, node)),
-    leaseMs: Math.max(...instances.map(({ leaseMs }) => leaseMs)),
+    leaseMs: leaseMsOf(unit),
     startsAsMaster: instances.some(({ startsAsMaster }) => startsAsMaster),
     nopreempt: instances.some(({ nopreempt }) => nopreempt),
     preemptDelayMs: Math.max(...instances.map(({ preemptDelayMs }) => preemptDelayMs)),

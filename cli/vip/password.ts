@@ -1,6 +1,7 @@
 import { type ACL, ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
 import { loadConfig } from '../../vip/config/load-config.ts';
 import { requestPath } from '../../vip/lease/lease-paths.ts';
+import { decodeRecord } from '../../vip/lease/lease-record.ts';
 import { ownerOf } from '../../vip/lease/node-owner.ts';
 import { leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
 import { ownedLeases } from '../../vip/owned-leases.ts';
@@ -49,6 +50,10 @@ export const vipPassword = defineCommand(TEXT, async (args, context) => {
       if (routerIdOf(unit) === null || (await reportsOn(client, path, leases))) paths.push(path);
     }
     for (const path of paths) if (await admit(client, path, ownerOf(password))) count++;
+    // A machine that has failed may have left a heartbeat, which the others must revoke.
+    const record = await client.getData(leases[0]!).catch(() => null);
+    const { heartbeat } = decodeRecord(record?.data ?? new Uint8Array(), 0);
+    if (heartbeat !== undefined) await admit(client, heartbeat.path, ownerOf(password));
   }
   if (count === 0) throw new CommandError('there are no nodes of these instances in the ensemble');
   ports.out.line(`${count} nodes now have the auth_pass of the configuration`);

@@ -30,6 +30,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['tenfold', 'tenfold', 'undo, copy and import of unusual trees, at two sizes'],
   ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],
   ['balancer', 'virtual-servers', 'many virtual servers, beside keepalived; needs root'],
+  ['vip-instances', 'vip-instances', 'start, CPU time and failover of many instances; needs root'],
   ['tree', 'tree-bench', 'memory and time for each znode, without a server'],
   ['watches', 'watch-memory', 'memory of a watch'],
 ];

@@ -56,6 +56,7 @@ const SIMULATIONS: ReadonlyMap<string, RunSeed> = new Map([
   ['repair', (seed) => new RepairRun({ seed }).run()],
   ['vip', (seed) => new VipRun({ seed }).run()],
   ['named-lease', (seed) => new VipRun({ seed, isNamed: true }).run()],
+  ['many-instances', (seed) => new VipRun({ seed, isMany: true }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],
   ...ELECTION_FAULTS.map((faults): [string, RunSeed] => [
     `election-${faults}`,

@@ -49,6 +49,8 @@ const MAX_NAME_LENGTH = 15;
 
 /** Polling interval for files and interfaces, which are cheap to read. */
 const LOOK_MS = 200;
+/** Number of interfaces that are looked at in that time, on average. */
+const POLLED_INTERFACES = 4;
 /** Polling interval for the process list. */
 const PROCESSES_MS = 1000;
 
@@ -57,6 +59,7 @@ export class Checks {
   readonly #ports: CheckPorts;
   readonly #onChange: (change: CheckChange) => void;
   #active: ReadonlyMap<string, ActiveCheck> = new Map();
+  #endWatch: (() => void) | undefined;
 
   /** @param onChange called after `readingOf` has changed */
   constructor(ports: CheckPorts, onChange: (change: CheckChange) => void) {
@@ -96,8 +99,9 @@ export class Checks {
       else if (check.kind === 'file') add(check, LOOK_MS, () => this.#fileRound(check));
       else add(check, PROCESSES_MS, () => this.#processRound(check));
     }
+    const lookMs = this.#watchInterfaces(new Set(interfaces).size);
     for (const name of interfaces) {
-      add({ kind: 'interface', name }, LOOK_MS, () => this.#interfaceRound(name));
+      add({ kind: 'interface', name }, lookMs, () => this.#interfaceRound(name));
     }
     this.#active = active;
     const kept = new Set(active.values());
@@ -130,6 +134,20 @@ export class Checks {
   stop(): void {
     for (const { repeater } of this.#active.values()) repeater.stop();
     this.#active = new Map();
+    this.#endWatch?.();
+  }
+
+  /** Watches many interfaces instead of polling each so often. Returns the interval of the polls. */
+  #watchInterfaces(count: number): number {
+    if (count <= POLLED_INTERFACES) return LOOK_MS;
+    this.#endWatch ??= this.#ports.observer.watchInterfaces?.((names) => {
+      const keys = names?.map((name) => definitionKey({ kind: 'interface', name }));
+      for (const key of new Set(keys ?? this.#active.keys())) {
+        const check = this.#active.get(key);
+        if (check?.kind === 'interface') check.repeater.hurry();
+      }
+    });
+    return this.#endWatch === undefined ? LOOK_MS : (LOOK_MS * count) / POLLED_INTERFACES;
   }
 
   #create(
@@ -268,6 +286,7 @@ class Repeater {
   readonly #act: (onDone: () => void) => void;
   #timer: Timer | null = null;
   #isStopped = false;
+  #isHurried = false;
 
   /** @param act begins the action, and calls `onDone` when it has ended */
   constructor(clock: MonotonicClock, intervalMs: number, act: (onDone: () => void) => void) {
@@ -278,13 +297,23 @@ class Repeater {
 
   start(): void {
     const startMs = this.#clock.monotonicMs();
+    this.#timer = null;
+    this.#isHurried = false;
     this.#act(() => {
       if (this.#isStopped) return;
       const takenMs = this.#clock.monotonicMs() - startMs;
       const turnCount = Math.max(1, Math.ceil(takenMs / this.#intervalMs));
       const delayMs = Math.max(0, turnCount * this.#intervalMs - takenMs);
-      this.#timer = this.#clock.setTimer(delayMs, () => this.start());
+      this.#timer = this.#clock.setTimer(this.#isHurried ? 0 : delayMs, () => this.start());
     });
+  }
+
+  /** Begins the action now, or as soon as it has ended. */
+  hurry(): void {
+    this.#isHurried = true;
+    if (this.#timer === null) return;
+    this.#timer.cancel();
+    this.start();
   }
 
   /** Does not begin the action again. One that runs is not interrupted. */

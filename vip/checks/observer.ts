@@ -2,6 +2,11 @@
 export interface Observer {
   /** Returns whether an interface exists, is switched on and has a link. */
   isInterfaceUp(name: string): Promise<boolean>;
+  /**
+   * Calls `onChange` with the interfaces that may have changed; with null for any. It may miss a
+   * change. Returns the function that ends this.
+   */
+  watchInterfaces?(onChange: (names: readonly string[] | null) => void): () => void;
   processes(): Promise<readonly ProcessFacts[]>;
   /** Returns the text of a small file; null if there is none. */
   readFile(path: string): Promise<string | null>;

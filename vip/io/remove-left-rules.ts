@@ -11,7 +11,7 @@ export async function removeLeftRules(): Promise<void> {
     locks: new InstanceLocks(),
   };
   try {
-    await removeLeftFences(() => [], 'all', ports);
+    await removeLeftFences(() => ({ table: null, units: [] }), 'at the start', ports);
     await removeLeftServers(ports);
   } finally {
     ports.nft.close();

@@ -1,6 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import type { Observer, ProcessFacts } from '../checks/observer.ts';
+import { KernelMonitor, LINKS } from '../kernel/io/kernel-monitor.ts';
 
 const INTERFACES = '/sys/class/net';
 /** Flag of an interface that is switched on (IFF_UP). */
@@ -17,6 +18,16 @@ export class SystemObserver implements Observer {
     // Some virtual interfaces never know whether they have a link.
     const state = (await readText(`${INTERFACES}/${name}/operstate`))?.trim();
     return state === 'up' || state === 'unknown';
+  }
+
+  watchInterfaces(onChange: (names: readonly string[] | null) => void): () => void {
+    const monitor = new KernelMonitor(LINKS);
+    monitor.watch((lines) => {
+      const names = lines.flatMap((line) => /^(?:Deleted )?\d+: ([^\s:@]+)/.exec(line)?.[1] ?? []);
+      // Any other line says that events were lost.
+      onChange(names.length === lines.length ? names : null);
+    });
+    return () => monitor.close();
   }
 
   processes(): Promise<readonly ProcessFacts[]> {

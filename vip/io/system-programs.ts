@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Command } from '../config/model.ts';
+import { SpawnTurns } from '../kernel/io/spawn-turns.ts';
 import type { ProgramEnd, ProgramOptions, Programs } from '../programs.ts';
 import { type ProcessIdentity, SystemUsers } from './system-users.ts';
 
@@ -18,6 +19,7 @@ const UNEXECUTABLE: ReadonlyMap<string, string> = new Map([
 /** Runs programs on this machine, as the user that their command names. */
 export class SystemPrograms implements Programs {
   readonly #users = new SystemUsers();
+  readonly #turns = { checks: new SpawnTurns(), others: new SpawnTurns() };
 
   run(command: Command, options: ProgramOptions, onEnd: (end: ProgramEnd) => void): void {
     void this.#run(command, options).then(onEnd);
@@ -26,6 +28,8 @@ export class SystemPrograms implements Programs {
   async #run(command: Command, options: ProgramOptions): Promise<ProgramEnd> {
     try {
       const identity = await this.#users.identityOf(command.user);
+      // A check does not wait behind the notify scripts, which have arguments.
+      await this.#turns[options.args === undefined ? 'checks' : 'others'].next();
       return await runAs(identity, command.argv, options).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT' && error.code !== 'EACCES') throw error;
         // As a service, keepalived runs in /, where `#!bin/bash` and `etc/check.sh` are found.

@@ -7,8 +7,6 @@ export type AddressCommands = {
   /** Limits the lifetime of an address that the interface has. */
   change(seconds: number): string;
   readonly remove: string;
-  /** Lists the address, if the interface has it. */
-  readonly list: string;
 };
 
 const ONLY_IPV6: ReadonlySet<string> = new Set(['home', 'mngtmpaddr', 'nodad']);
@@ -40,7 +38,6 @@ export function addressCommands(address: VirtualAddress): AddressCommands {
     add: (seconds) => set('add', seconds),
     change: (seconds) => set('change', seconds),
     remove: `address del ${place}`,
-    list: `address show dev ${device} to ${ip}/${family === 4 ? 32 : 128}`,
   };
 }
 
@@ -54,9 +51,4 @@ export function ipError(reply: string): string | null {
 /** Returns whether `add` was rejected because the interface has the address. */
 export function isAssigned(error: string): boolean {
   return /already assigned|File exists/i.test(error);
-}
-
-/** Returns whether the reply to `list` has the address. */
-export function hasAddress(reply: string): boolean {
-  return / inet6? /.test(reply);
 }

@@ -1,21 +1,13 @@
 import assert from 'node:assert/strict';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
-import { withZone } from '../config/ip-address.ts';
 import type { VirtualAddress, VrrpInstance } from '../config/model.ts';
 import { decodeRecord } from '../lease/lease-record.ts';
 import type { Ensemble } from '../lease/ports.ts';
-import { addressCommands, hasAddress } from './address-commands.ts';
-import { type CommandShell, runLine } from './command-shell.ts';
 import { type AddressConflict, ConflictPolicy, type Responder } from './conflict-policy.ts';
-import type { Network } from './network.ts';
-import { masterDownMs, VrrpWatch } from './vrrp-watch.ts';
+import type { SharedKernel } from './shared-kernel.ts';
+import { type MasterWatch, masterDownMs } from './vrrp-watch.ts';
 
-export type ConflictProbePorts = {
-  readonly clock: MonotonicClock;
-  readonly network: Network;
-  readonly ip: CommandShell;
-  readonly nft: CommandShell;
-};
+export type ConflictProbePorts = { readonly clock: MonotonicClock; readonly machine: SharedKernel };
 
 export type ConflictProbeOptions = {
   readonly instances: readonly VrrpInstance[];
@@ -25,13 +17,12 @@ export type ConflictProbeOptions = {
   readonly waitMs: number | 'forever' | null;
 };
 
-/** Time within which a neighbour answers. */
-const ANSWER_MS = 200;
-
 /** Time between two probes. */
 const INTERVAL_MS = 250;
 /** The same for each address, because many addresses would keep a CPU busy. */
 const ADDRESS_MS = 10;
+/** The same for each address of the whole agent. */
+const AGENT_ADDRESS_MS = 3;
 
 /**
  * Probes, while the lease is free, whether another machine serves the addresses without it.
@@ -43,7 +34,7 @@ export class AddressConflictProbe {
   readonly #addresses: readonly VirtualAddress[];
   readonly #ports: ConflictProbePorts;
   readonly #onResult: (conflict: AddressConflict | null) => void;
-  readonly #watch: VrrpWatch;
+  readonly #watch: MasterWatch;
   /** Whether the record of a path names a holder. */
   readonly #isHeld = new Map<string, boolean>();
   /** Judges the probes since the lease became free; null while it is held or unknown. */
@@ -64,7 +55,7 @@ export class AddressConflictProbe {
     this.#addresses = options.instances.flatMap(({ addresses }) => addresses);
     this.#ports = ports;
     this.#onResult = onResult;
-    this.#watch = new VrrpWatch(options.instances, ports);
+    this.#watch = ports.machine.watchMasters(options.instances);
   }
 
   /** Returns the ensemble for the agent, whose requests tell whether the lease is held. */
@@ -135,19 +126,24 @@ export class AddressConflictProbe {
   /** After each `await`, a machine may have taken the lease, and then answers by right. */
   async #probe(policy: ConflictPolicy): Promise<void> {
     assert(!this.#isStopped, 'a stopped probe sends nothing');
-    const { clock } = this.#ports;
+    const { clock, machine } = this.#ports;
     const distrustCount = this.#distrustCount;
-    const responders = await this.#findResponders();
+    const responders = await this.#findResponders(policy);
     if (policy !== this.#policy) return;
-    const masters = policy.isWatching ? await this.#watch.masters() : null;
+    const masters = policy.isWatching ? await this.#watch.masters(responders ?? []) : null;
     if (policy !== this.#policy) return;
     // Opened only after the first probe: by then most hand-overs are complete, and their commands
     // for the fence have not waited behind these rules.
-    if (masters === null && policy.mayOpenWatch(clock.monotonicMs())) {
+    const isNeeded = !this.#watch.needsResponder || (responders ?? []).length > 0;
+    if (masters === null && isNeeded && policy.mayOpenWatch(clock.monotonicMs())) {
       policy.onWatchOpened(await this.#watch.open(), clock.monotonicMs());
     }
     if (policy !== this.#policy) return;
-    const pauseMs = Math.max(INTERVAL_MS, ADDRESS_MS * this.#addresses.length);
+    const pauseMs = Math.max(
+      INTERVAL_MS,
+      ADDRESS_MS * this.#addresses.length,
+      AGENT_ADDRESS_MS * machine.addressCount,
+    );
     this.#timer = clock.setTimer(pauseMs, () => void this.#probe(policy));
     const conflict = policy.judge(clock.monotonicMs(), responders, masters);
     if (distrustCount === this.#distrustCount) this.#onResult(conflict);
@@ -157,36 +153,16 @@ export class AddressConflictProbe {
    * Resolves with null if silence proves nothing. A holder removes its addresses, all at once, only
    * after it has freed the lease, and the kernel asks no neighbour for an address that it has.
    */
-  async #findResponders(): Promise<readonly Responder[] | null> {
-    const { list } = addressCommands(this.#addresses[0]!);
-    const own = runLine(this.#ports.ip, list);
-    const found = await Promise.all(this.#addresses.map((it) => this.#find(it)));
-    const responders = found.filter((it) => it !== null);
-    return responders.length === 0 && hasAddress((await own) ?? '') ? null : responders;
+  async #findResponders(policy: ConflictPolicy): Promise<readonly Responder[] | null> {
+    const { addresses, neighbours } = this.#ports.machine;
+    const own = addresses.read();
+    const found = await Promise.all(
+      this.#addresses.map(async (address) => {
+        const hardwareAddress = await neighbours.find(address, () => policy === this.#policy);
+        return hardwareAddress === null ? [] : [{ ip: address.ip, hardwareAddress }];
+      }),
+    );
+    const responders = found.flat();
+    return responders.length === 0 && (await own)?.find(this.#addresses[0]!) ? null : responders;
   }
-
-  async #find(address: VirtualAddress): Promise<Responder | null> {
-    const hardwareAddress = await findNeighbour(address, this.#ports);
-    return hardwareAddress === null ? null : { ip: address.ip, hardwareAddress };
-  }
-}
-
-/**
- * Returns the hardware address of another machine that answers for a virtual address; null if there
- * is none. The kernel asks, with ARP or neighbour discovery.
- */
-export async function findNeighbour(
-  { ip, device }: VirtualAddress,
-  ports: {
-    readonly clock: MonotonicClock;
-    readonly network: Pick<Network, 'sendDatagram'>;
-    readonly ip: CommandShell;
-  },
-): Promise<string | null> {
-  // What the kernel knows can be old. `neighbour del` would end the program if it knows nothing.
-  await runLine(ports.ip, `neighbour replace ${ip} dev ${device} nud failed`);
-  await ports.network.sendDatagram(null, withZone({ ip, device }));
-  await new Promise<void>((resolve) => ports.clock.setTimer(ANSWER_MS, resolve));
-  const found = (await runLine(ports.ip, `neighbour show to ${ip} dev ${device}`)) ?? '';
-  return / lladdr (\S+)/.exec(found)?.[1] ?? null;
 }

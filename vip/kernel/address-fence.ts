@@ -22,11 +22,7 @@ export class AddressFence implements ProbedFence {
     queueMicrotask(() => onDone(null));
   }
 
-  permit(_permit: number, onDone: (isDone: boolean) => void): void {
-    queueMicrotask(() => onDone(true));
-  }
-
-  refresh(_permit: number, _timeoutMs: number, onDone: (isDone: boolean) => void): void {
+  open(_endMs: number, onDone: (isDone: boolean) => void): void {
     queueMicrotask(() => onDone(true));
   }
 

@@ -2,6 +2,7 @@ import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import { withZone } from '../config/ip-address.ts';
 import type { Announcements, VirtualAddress } from '../config/model.ts';
 import { advertisementTarget } from './neighbour-advertisement.ts';
+import type { NeighbourTable } from './neighbour-table.ts';
 import type { Network } from './network.ts';
 
 export type AnnouncedAddress = {
@@ -13,6 +14,8 @@ export type AnnouncedAddress = {
 
 /** Time between later announcements if the configuration does not say. */
 const REFRESH_MS = 60_000;
+/** The same for each address of the agent, so that many addresses cost no more. */
+const ADDRESS_REFRESH_MS = 600;
 /** Neighbours accept a datagram's sender as new only a second after the last change. */
 const INTERVAL_MS = 1000;
 
@@ -20,6 +23,13 @@ export type AnnouncerPorts = {
   readonly clock: MonotonicClock;
   readonly network: Pick<Network, 'arping' | 'sendDatagram' | 'isRouter' | 'networksOf'>;
   readonly random: () => number;
+  readonly machine?: {
+    /** Number of addresses of all instances. */
+    readonly addressCount: number;
+    readonly neighbours: NeighbourTable;
+    /** Resolves with whether the addresses of a family are announced through `neighbours`. */
+    announcesInBulk(family: 4 | 6): Promise<boolean>;
+  };
 };
 
 /**
@@ -82,7 +92,8 @@ export class Announcer {
     await this.#pause(delayMs);
     await this.#announce(addresses, repeat, signal);
     while (!signal.aborted) {
-      await this.#pause(refreshMs === 0 ? REFRESH_MS : refreshMs);
+      const allMs = ADDRESS_REFRESH_MS * (this.#ports.machine?.addressCount ?? 0);
+      await this.#pause(refreshMs === 0 ? Math.max(REFRESH_MS, allMs) : refreshMs);
       await this.#announce(addresses, refreshRepeat, signal);
     }
   }
@@ -101,32 +112,42 @@ export class Announcer {
   }
 
   async #send(address: VirtualAddress, count: number, signal: AbortSignal): Promise<void> {
-    if (address.family === 4 && (await this.#ports.network.arping(address, count, signal))) {
+    const { network, machine } = this.#ports;
+    const table =
+      machine && (await machine.announcesInBulk(address.family)) ? machine.neighbours : null;
+    if (address.family === 4 && table === null && (await network.arping(address, count, signal))) {
       if (!signal.aborted) this.#report(address, null);
       return;
     }
     for (let sent = 0; sent < count && !signal.aborted; sent++) {
       if (sent > 0) await this.#pause(INTERVAL_MS);
-      let error = await this.#solicit(address);
+      let error = await this.#solicit(address, table);
       if (error !== null && !signal.aborted) {
         // The first announcement can precede the address on the interface.
         await this.#pause(INTERVAL_MS);
-        error = await this.#solicit(address);
+        error = await this.#solicit(address, table);
       }
       if (!signal.aborted) this.#report(address, error);
     }
   }
 
   /** Makes the kernel resolve an unused neighbour. Resolves with an error and remedy, or null. */
-  async #solicit(address: VirtualAddress): Promise<string | null> {
+  async #solicit(address: VirtualAddress, table: NeighbourTable | null): Promise<string | null> {
     const { network, random } = this.#ports;
     const { ip, family, device } = address;
+    if (family === 4 && table !== null) {
+      const error = await table.ask(address);
+      return error === null
+        ? null
+        : `${error}; check the link, and net.ipv4.neigh.default.gc_thresh3`;
+    }
     const to =
       family === 6
-        ? `${advertisementTarget(ip, network.isRouter(device) ? 'router' : 'host')}%${device}`
+        ? advertisementTarget(ip, network.isRouter(device) ? 'router' : 'host')
         : unusedNeighbour(address, network.networksOf(device), random);
     if (to === null) return 'arping is missing or fails; install arping';
-    const error = await network.sendDatagram(withZone(address), to);
+    const error = await (table?.solicit(address, to) ??
+      network.sendDatagram(withZone(address), family === 6 ? `${to}%${device}` : to));
     return error === null
       ? null
       : `${error}; check the link, and that no firewall drops outgoing UDP to port 9`;

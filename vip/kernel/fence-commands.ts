@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { isLinkLocal } from '../config/ip-address.ts';
 import { PERMIT_MS } from '../lease/lease-timing.ts';
-import { advertisementRules } from './neighbour-advertisement.ts';
+import type { FenceChange } from '../lease/ports.ts';
+import { ADVERTISEMENT_RULES } from './neighbour-advertisement.ts';
 
 export type FencedAddress = {
   /** Canonical text without the prefix length. */
@@ -9,6 +10,8 @@ export type FencedAddress = {
   readonly family: 4 | 6;
   /** Interface that the address belongs to. */
   readonly device: string;
+  /** The `interface` of its instance, if it has one. */
+  readonly link?: string | null;
   /** Ports at which this machine answers also without the lease; none if absent. */
   readonly served?: readonly ServedPort[];
   /** With `no_accept`: the only ports at which the address takes packets. All if absent. */
@@ -23,19 +26,25 @@ export type ServedPort = {
   readonly fwmark?: number;
 };
 
-/** A set with the addresses that pass. Each table needs one of its own. */
-type OpenSet = { readonly table: string; readonly set: string; readonly family: 4 | 6 };
+/** Ends the names of the sets for a kind of address: IPv4, IPv6, or link-local with its link. */
+export type Kind = '4' | '6' | 'l';
 
-/** A table: the commands that create its sets and chains, and its rules, each after its chain. */
-type Table = { readonly parts: readonly string[]; readonly rules: readonly string[] };
+export type TableFamily = 'inet' | 'arp' | 'netdev';
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  d: 86_400_000,
-  h: 3_600_000,
-  m: 60_000,
-  s: 1000,
-  ms: 1,
+/** What the tables of an agent are for. */
+export type FenceLayout = {
+  readonly addresses: readonly FencedAddress[];
+  /** Those of `addresses`, and perhaps more. */
+  readonly kinds: readonly Kind[];
+  readonly gates: readonly string[];
+  /** Whether rules turn the kernel's questions into announcements, for each family. */
+  readonly announces: Readonly<Record<4 | 6, boolean>>;
 };
+
+const TYPES = { 4: 'ipv4_addr', 6: 'ipv6_addr', l: 'ifname . ipv6_addr' } as const;
+
+/** The one element of an open gate, as `nft` lists it. */
+export const GATE_ELEMENT = '0x00000000';
 
 /** Interval at which `listRivals` is to be asked. */
 export const RIVAL_INTERVAL_MS = 1000;
@@ -44,260 +53,325 @@ export const RIVAL_INTERVAL_MS = 1000;
 const FIRST = -500;
 const LAST = 500;
 
-/** Keeps the sender's hardware address until it was seen by `listRivals`. */
-const RECORD_RIVAL = `update @rivals { arp saddr ether timeout ${2 * RIVAL_INTERVAL_MS}ms }`;
+const MAX_NAME_BYTES = 15;
+
+/** Kinds of interfaces behind which the containers and virtual machines of this machine are. */
+const LOCAL_KINDS = ['veth', 'bridge', 'netkit'];
 
 /**
- * Commands for `nft` that fence the addresses of one instance. Each is one line, and one
- * transaction of the kernel.
+ * Commands for `nft` that fence the addresses of an agent. Each is one line, and one transaction of
+ * the kernel. The number of rules does not depend on the number of addresses, which are in sets:
  *
- * Packets to an address are dropped in `prerouting`, packets from it in `postrouting`, both only if
- * this machine has the address: a router forwards those of the present holder. ARP is dropped in
- * `output`; requests and foreign announcements may arrive. Neighbour discovery answers from the
- * address itself, so that `postrouting` covers it.
+ * - `fenced4`: all addresses;
+ * - `open4`: those that pass, each with its timeout;
+ * - `g1-4`: those that pass as long as the one element of the set `g1`, a gate, has not timed out;
+ * - `placed4`: those that the agent may have put on an interface.
  *
- * Packet sockets, with which `arping` sends, bypass these hooks. Therefore the hook `egress` of the
- * interfaces drops ARP, too. It needs Linux 5.16, and is a separate table.
+ * Packets to a closed address are dropped in `prerouting`, packets from it in `postrouting`, both
+ * only if this machine has the address: a router forwards those of the present holder. If another
+ * program has added it, such as kube-proxy, local programs and containers still reach it.
+ *
+ * ARP is dropped in `output`; requests and foreign announcements may arrive. Neighbour discovery
+ * answers from the address itself, so that `postrouting` covers it. Packet sockets, with which
+ * `arping` sends, bypass these hooks. Therefore the hook `egress` of the interfaces drops ARP, too.
+ * It needs Linux 5.16, and is in a separate table.
  */
 export class FenceCommands {
   readonly #name: string;
-  readonly #addresses: readonly FencedAddress[];
-  /** By family and name, as in `inet okapi-vip-VI_1`. */
-  readonly #tables = new Map<string, Table>();
-  /** Ends each rule. It differs for other addresses, and so reveals a restored ruleset. */
-  readonly #comment: string;
+  readonly #layout: FenceLayout;
+  readonly #rules: Readonly<Record<TableFamily, readonly string[]>>;
+  /** Ends each rule. It differs for other rules, and so reveals a restored ruleset. */
+  readonly comment: string;
 
-  constructor(instance: string, addresses: readonly FencedAddress[]) {
-    this.#name = fenceTable(instance);
-    this.#addresses = addresses;
-    this.#tables.set(`inet ${this.#name}`, this.#inetTable());
-    if (this.#ips(4).length > 0) {
-      this.#tables.set(`arp ${this.#name}`, this.#arpTable());
-      this.#tables.set(`netdev ${this.#name}`, this.#egressTable());
-    }
-    const hash = createHash('sha256').update(JSON.stringify([...this.#tables]));
-    this.#comment = `comment "okapi ${hash.digest('hex').slice(0, 8)}"`;
+  /** @param name of the tables, see `fenceTable` */
+  constructor(name: string, layout: FenceLayout) {
+    this.#name = name;
+    this.#layout = layout;
+    this.#rules = { inet: this.#inetRules(), arp: this.#arpRules(), netdev: this.#arpFence() };
+    const hash = createHash('sha256').update(JSON.stringify(this.#rules));
+    this.comment = `comment "okapi ${hash.digest('hex').slice(0, 8)}"`;
   }
 
-  /**
-   * Creates the tables, or replaces all their rules, whichever agent has left them.
-   *
-   * @param elements whether addresses that pass at the moment go on to
-   */
-  install(elements: 'keep' | 'close' = 'keep'): string {
-    const lines = this.tables(false).flatMap((table) => this.#install(table));
-    return [...lines, ...(elements === 'close' ? [this.silence(false)] : [])].join('; ');
+  /** Returns the families of the tables that it needs. */
+  families(hasEgress: boolean): readonly TableFamily[] {
+    if (!this.#layout.kinds.includes('4')) return ['inet'];
+    return hasEgress ? ['inet', 'arp', 'netdev'] : ['inet', 'arp'];
   }
 
-  /** Creates the table for packet sockets; null if no address needs it. */
-  installEgress(elements: 'keep' | 'close' = 'keep'): string | null {
-    const table = `netdev ${this.#name}`;
-    if (!this.#tables.has(table)) return null;
-    const closing = elements === 'close' ? [`flush set ${table} open4`] : [];
-    return [...this.#install(table), ...closing].join('; ');
+  /** Returns the number of rules of a table, without those of `hook`. */
+  ruleCount(family: TableFamily): number {
+    return this.#rules[family].length;
   }
 
-  /** Returns the family and name of each table. */
-  tables(hasEgress: boolean): readonly string[] {
-    return [...this.#tables.keys()].filter((table) => hasEgress || !table.startsWith('netdev '));
+  /** Returns the sets of a table that belong to gates. */
+  gateSets(family: TableFamily, gates: readonly string[]): readonly string[] {
+    return gates.flatMap((gate) => [gate, ...this.#kindsOf(family).map((it) => `${gate}-${it}`)]);
   }
 
-  /**
-   * Judges the reply to `list table`. Returns null unless the table has exactly its rules.
-   * Otherwise returns whether all its addresses pass, and the longest time for which one does.
-   */
-  inspect(
-    table: string,
-    reply: string,
-  ): { readonly isOpen: boolean; readonly openMs: number } | null {
-    const { isDormant, rules, open } = parseTableListing(reply);
-    const isComplete = rules.length === this.#tables.get(table)?.rules.length;
-    if (isDormant || !isComplete || !rules.every((it) => it.endsWith(this.#comment))) return null;
-    const count = this.#ips(4).length + (table.startsWith('inet ') ? this.#ips(6).length : 0);
-    const openMs = Math.max(0, ...open.map(({ remainingMs }) => remainingMs));
-    return { isOpen: open.length >= count, openMs };
+  /** Returns the sets of a table that let addresses pass. */
+  openingSets(family: TableFamily): readonly string[] {
+    const own = this.#kindsOf(family).map((kind) => `open${kind}`);
+    return [...own, ...this.gateSets(family, this.#layout.gates)];
   }
 
-  /** Does what `permit` and `refresh` do, with a set that no rule reads. */
-  probe(): string {
-    const set = `inet ${this.#name} probes`;
-    return `flush set ${set}; add element ${set} { 0 timeout ${PERMIT_MS}ms }`;
-  }
-
-  removeEgress(): string {
-    return `delete table netdev ${this.#name}`;
-  }
-
-  permit(permit: number): string {
-    return `add element inet ${this.#name} permits { ${permit} timeout ${PERMIT_MS}ms }`;
-  }
-
-  /** Fails as a whole if the permit has ended. */
-  refresh(permit: number, timeoutMs: number, hasEgress: boolean): string {
-    const open = this.#openSets(hasEgress).flatMap(({ table, set, family }) => {
-      const elements = this.#ips(family).map((ip) => `${ip} timeout ${timeoutMs}ms`);
-      return [
-        `flush set ${table} ${set}`,
-        `add element ${table} ${set} { ${elements.join(', ')} }`,
-      ];
-    });
-    return [`delete element inet ${this.#name} permits { ${permit} }`, ...open].join('; ');
-  }
-
-  silence(hasEgress: boolean): string {
-    const sets = this.#openSets(hasEgress).map(({ table, set }) => `flush set ${table} ${set}`);
-    return [`flush set inet ${this.#name} permits`, ...sets].join('; ');
-  }
-
-  /** Lists the addresses that pass, for `isOpen`. */
-  list(): string {
-    return `list table inet ${this.#name}`;
-  }
-
-  /** Returns whether all addresses pass, by the reply to `list`. */
-  isOpen(reply: string): boolean {
-    const open = [...reply.matchAll(/(\S+) timeout \S+ expires/g)].map(([, ip]) => ip);
-    return open.length > 0 && this.#addresses.every(({ ip }) => open.includes(ip));
-  }
-
-  /**
-   * Lists the machines that have claimed an IPv4 address lately while this one had it, for
-   * `rivals`; null if there is no such address.
-   */
-  listRivals(): string | null {
-    return this.#ips(4).length === 0 ? null : `list set arp ${this.#name} rivals`;
-  }
-
-  /** Returns the hardware addresses in the reply to `listRivals`. */
-  rivals(reply: string): readonly string[] {
-    return [...reply.matchAll(/(\S+) timeout \S+ expires/g)].map(([, address = '']) => address);
-  }
-
-  /** Returns a line for each family that removes its table, if there is one. Everything passes. */
-  remove(): readonly string[] {
-    return ['inet', 'arp', 'netdev'].map((family) => `delete table ${family} ${this.#name}`);
-  }
-
-  #install(table: string): readonly string[] {
-    const { parts, rules } = this.#tables.get(table)!;
+  /** Creates a table with its sets. It changes no rule and no element. */
+  createSets(family: TableFamily): string {
+    const table = this.#table(family);
+    const set = (name: string, type: string, flags = ''): string =>
+      `add set ${table} ${name} { type ${type};${flags} }`;
+    const timed = ' flags timeout;';
+    const { gates } = this.#layout;
     return [
       `add table ${table}`,
-      ...parts,
+      ...(family === 'inet' ? [set('permits', 'mark', timed)] : []),
+      ...(family === 'arp'
+        ? [set('claims', 'ipv4_addr . ether_addr', ' size 8192; flags dynamic, timeout;')]
+        : []),
+      ...gates.map((gate) => set(gate, 'mark', timed)),
+      ...this.#kindsOf(family).flatMap((kind) => [
+        set(`open${kind}`, TYPES[kind], timed),
+        set(`fenced${kind}`, TYPES[kind]),
+        ...(family === 'netdev' ? [] : [set(`placed${kind}`, TYPES[kind])]),
+        ...gates.map((gate) => set(`${gate}-${kind}`, TYPES[kind])),
+      ]),
+    ].join('; ');
+  }
+
+  /**
+   * Creates a table, or replaces all its rules, whichever agent has left them.
+   *
+   * @param emptied the `openingSets` that lose their elements
+   */
+  install(
+    family: TableFamily,
+    { emptied, placed }: { readonly emptied: readonly string[]; readonly placed: Iterable<string> },
+  ): string {
+    const table = this.#table(family);
+    const kinds = this.#kindsOf(family);
+    const fill = (prefix: string, keys: Iterable<string>): readonly string[] => [
+      ...kinds.map((kind) => `flush set ${table} ${prefix}${kind}`),
+      ...this.#elements('add', family, prefix, keys),
+    ];
+    return [
+      this.createSets(family),
+      ...CHAINS[family].map((chain) => `add chain ${table} ${chain}`),
       // Deletes all rules, and no elements.
       `flush table ${table}`,
-      ...rules.map((rule) => `add rule ${table} ${rule} ${this.#comment}`),
-    ];
+      ...this.#rules[family].map((rule) => `add rule ${table} ${rule} ${this.comment}`),
+      ...fill('fenced', new Set(this.#layout.addresses.map(fenceKey))),
+      ...(family === 'netdev' ? [] : fill('placed', placed)),
+      ...emptied.map((set) => `flush set ${table} ${set}`),
+    ].join('; ');
   }
 
-  #inetTable(): Table {
-    const table = `inet ${this.#name}`;
-    const families = ([4, 6] as const).filter((family) => this.#ips(family).length > 0);
-    const closed = (direction: 'daddr' | 'saddr', family: 4 | 6): readonly string[] => {
-      const field = `${ipWord(family)} ${direction}`;
-      const isClosed = `${field} != @open${family}`;
-      const routed = this.#ips(family).filter((ip) => !isLinkLocal(ip));
-      const isManaged = `${field} { ${routed.join(', ')} }`;
-      // A link-local address is never forwarded, and on another interface it is another address.
-      const link = direction === 'daddr' ? 'iifname' : 'oifname';
-      const linkLocal = this.#addresses.filter((it) => it.family === family && isLinkLocal(it.ip));
-      return [
-        ...(routed.length === 0
-          ? []
-          : [`${isManaged} ${isClosed} fib ${direction} type local drop`]),
-        ...linkLocal.map(({ ip, device }) => `${link} "${device}" ${field} ${ip} ${isClosed} drop`),
-      ];
-    };
-    const noAccept = this.#addresses.flatMap(noAcceptRules);
-    const chain = (name: string, hook: string, priority: number): string =>
-      `add chain ${table} ${name} { type filter hook ${hook} priority ${priority}; }`;
-    return {
-      parts: [
-        `add set ${table} permits { type mark; flags timeout; }`,
-        `add set ${table} probes { type mark; flags timeout; }`,
-        ...families.map((family) => addOpenSet(table, `open${family}`, family)),
-        // nftables 0.9.8 takes `in` and `out` for keywords.
-        chain('inbound', 'prerouting', FIRST),
-        chain('outbound', 'postrouting', LAST),
-        ...(noAccept.length === 0 ? [] : [chain('no-accept', 'input', -1)]),
-      ],
-      rules: [
-        ...this.#addresses.flatMap(({ ip, family, served = [] }) =>
-          served.flatMap((port) => [
-            `inbound ${ipWord(family)} daddr ${ip} ${portMatch(port, 'dport')} accept`,
-            `outbound ${ipWord(family)} saddr ${ip} ${portMatch(port, 'sport')} accept`,
-          ]),
-        ),
-        ...families.flatMap((family) => [
-          ...closed('daddr', family).map((rule) => `inbound ${rule}`),
-          ...closed('saddr', family).map((rule) => `outbound ${rule}`),
+  /** Makes the table `netdev` see the packets of an interface. Fails if that is missing. */
+  hook(device: string): string {
+    const chain = `${this.#table('netdev')} ${hookChain(device)}`;
+    return [
+      `add chain ${chain} { type filter hook egress device "${device}" priority 0; }`,
+      `flush chain ${chain}`,
+      `add rule ${chain} arp saddr ip @fenced4 goto from-vip`,
+    ].join('; ');
+  }
+
+  change({ permit, gates, close, open, nextPermit }: FenceChange, hasEgress: boolean): string {
+    const permits = `${this.#table('inet')} permits`;
+    const closed = close.map(({ address }) => address);
+    const timed = [...open].map(([key, timeoutMs]) => `${key} timeout ${timeoutMs}ms`);
+    const left = [...new Set(close.flatMap(({ gate }) => gate ?? []))].map((gate) => {
+      return { gate, keys: close.filter((it) => it.gate === gate).map(({ address }) => address) };
+    });
+    return [
+      permit === null ? `flush set ${permits}` : `delete element ${permits} { ${permit} }`,
+      ...this.families(hasEgress).flatMap((family) => [
+        ...gates.flatMap(({ gate, timeoutMs, join }) => [
+          `flush set ${this.#table(family)} ${gate}`,
+          `add element ${this.#table(family)} ${gate} { 0 timeout ${timeoutMs}ms }`,
+          ...this.#elements('add', family, `${gate}-`, join),
         ]),
-        ...this.#ips(6)
-          .flatMap(advertisementRules)
-          .map((rule) => `outbound ${rule}`),
-        ...noAccept.map((rule) => `no-accept ${rule}`),
-      ],
-    };
+        ...left.flatMap(({ gate, keys }) => this.#delete(family, `${gate}-`, keys)),
+        ...this.#delete(family, 'open', closed),
+        ...this.#elements('add', family, 'open', timed),
+        ...(family === 'netdev' ? [] : this.#elements('add', family, 'placed', open.keys())),
+      ]),
+      ...(nextPermit === null
+        ? []
+        : [`add element ${permits} { ${nextPermit} timeout ${PERMIT_MS}ms }`]),
+    ].join('; ');
   }
 
-  #arpTable(): Table {
-    const table = `arp ${this.#name}`;
-    return {
-      parts: [
-        addOpenSet(table, 'open4', 4),
-        `add set ${table} rivals { type ether_addr; size 16; flags dynamic, timeout; }`,
-        `add chain ${table} outbound { type filter hook output priority 0; }`,
-        `add chain ${table} inbound { type filter hook input priority 0; }`,
-      ],
-      rules: [
-        `outbound ${this.#arpRule}`,
-        // Proxy ARP replies to each announcement, to this machine alone. That misleads no client.
-        `inbound meta pkttype broadcast ${this.#isManagedSender} arp saddr ip @open4 ${RECORD_RIVAL}`,
-      ],
-    };
+  /** Adds addresses to the set `placed`, and deletes others. */
+  place(placed: readonly string[], removed: readonly string[]): string {
+    return this.families(false)
+      .flatMap((family) => [
+        ...this.#elements('add', family, 'placed', placed),
+        ...this.#delete(family, 'placed', removed),
+      ])
+      .join('; ');
   }
 
-  #egressTable(): Table {
-    const table = `netdev ${this.#name}`;
-    const all = this.#addresses.filter(({ family }) => family === 4).map(({ device }) => device);
-    const chains = [...new Set(all)].map((device) => ({ device, name: `out-${nftName(device)}` }));
-    return {
-      parts: [
-        addOpenSet(table, 'open4', 4),
-        ...chains.map(
-          ({ device, name }) =>
-            `add chain ${table} ${name} { type filter hook egress device "${device}" priority 0; }`,
-        ),
-      ],
-      rules: chains.map(({ name }) => `${name} ${this.#arpRule}`),
-    };
+  /** Lists who has claimed an IPv4 address lately while this machine had it; null if none can. */
+  listRivals(): string | null {
+    return this.#layout.kinds.includes('4') ? `list set ${this.#table('arp')} claims` : null;
   }
 
-  #openSets(hasEgress: boolean): readonly OpenSet[] {
-    const all: OpenSet[] = [
-      { table: `inet ${this.#name}`, set: 'open4', family: 4 },
-      { table: `inet ${this.#name}`, set: 'open6', family: 6 },
-      { table: `arp ${this.#name}`, set: 'open4', family: 4 },
+  #table(family: TableFamily): string {
+    return `${family} ${this.#name}`;
+  }
+
+  #kindsOf(family: TableFamily): readonly Kind[] {
+    return this.#layout.kinds.filter((kind) => family === 'inet' || kind === '4');
+  }
+
+  #elements(
+    verb: 'add' | 'delete',
+    family: TableFamily,
+    prefix: string,
+    elements: Iterable<string>,
+  ): readonly string[] {
+    const all = [...elements];
+    return this.#kindsOf(family).flatMap((kind) => {
+      const list = all.filter((it) => kindOf(it) === kind).join(', ');
+      return list === ''
+        ? []
+        : `${verb} element ${this.#table(family)} ${prefix}${kind} { ${list} }`;
+    });
+  }
+
+  /** The deletion of a missing element would fail, so each is added first. */
+  #delete(family: TableFamily, prefix: string, keys: readonly string[]): readonly string[] {
+    return (['add', 'delete'] as const).flatMap((it) => this.#elements(it, family, prefix, keys));
+  }
+
+  /** Returns the conditions of which one holds if the address in `field` is open. */
+  #isOpen(field: string, kind: Kind): readonly string[] {
+    return [
+      `${field} @open${kind}`,
+      ...this.#layout.gates.map((gate) => `${field} @${gate}-${kind} meta mark & 0 @${gate}`),
     ];
-    if (hasEgress) all.push({ table: `netdev ${this.#name}`, set: 'open4', family: 4 });
-    return all.filter(({ family }) => this.#ips(family).length > 0);
   }
 
-  #ips(family: 4 | 6): readonly string[] {
-    return [...new Set(this.#addresses.filter((it) => it.family === family).map(({ ip }) => ip))];
+  #inetRules(): readonly string[] {
+    const { addresses, kinds, announces } = this.#layout;
+    const links = [...new Set(addresses.flatMap(({ device, link }) => [device, link ?? device]))]
+      // No interface has another name, and nft would refuse the rules of all instances for it.
+      .filter((name) => /^[^"*\\]+$/.test(name) && Buffer.byteLength(name) <= MAX_NAME_BYTES);
+    const rules = DIRECTIONS.flatMap(({ hook, chain, address, port, link }) => {
+      const field = (kind: Kind): string =>
+        kind === 'l' ? `${link}name . ip6 ${address}` : `${kind === '4' ? 'ip' : 'ip6'} ${address}`;
+      const fence = [
+        ...byPorts(addresses, 'served').flatMap(({ kind, keys, ports }) =>
+          ports.map((it) => `${field(kind)} { ${keys} } ${portMatch(it, port)} accept`),
+        ),
+        ...kinds.flatMap((kind) => this.#isOpen(field(kind), kind)).map((it) => `${it} accept`),
+        // A link-local address is never forwarded, and on another interface it is another address.
+        ...(kinds.includes('l') ? [`${field('l')} @fencedl drop`] : []),
+        `fib ${address} type != local accept`,
+        // What local programs reach at an address of the agent would be a second holder to them.
+        ...kinds.map((kind) => `${field(kind)} @placed${kind} drop`),
+        `${link}name "lo" accept`,
+        ...(links.length === 0 ? [] : [`${link}name { "${links.sort().join('", "')}" } drop`]),
+        ...LOCAL_KINDS.map((kind) => `meta ${link}kind "${kind}" accept`),
+        'drop',
+      ];
+      return [
+        ...kinds.map((kind) => `${hook} ${field(kind)} @fenced${kind} goto ${chain}`),
+        ...fence.map((rule) => `${chain} ${rule}`),
+      ];
+    });
+    const senders = kinds.flatMap((kind) =>
+      kind === '4' ? [] : `${kind === 'l' ? 'oifname . ' : ''}ip6 saddr @fenced${kind}`,
+    );
+    const announcements = (announces[6] ? senders : []).flatMap((sender) =>
+      ADVERTISEMENT_RULES.map((rule) => `announce ${sender} ${rule}`),
+    );
+    const noAccept = byPorts(addresses, 'accepted').flatMap(noAcceptRules);
+    return [...rules, ...announcements, ...noAccept.map((rule) => `no-accept ${rule}`)];
   }
 
-  get #arpRule(): string {
-    return `${this.#isManagedSender} arp saddr ip != @open4 drop`;
+  #arpRules(): readonly string[] {
+    // The kernel never asks for an address that it has, unless `NeighbourTable` makes it.
+    const announcements = (this.#layout.announces[4] ? this.#isOpen('arp daddr ip', '4') : []).map(
+      (isOpen) =>
+        `outbound arp operation request ${isOpen} arp saddr ip set arp daddr ip ` +
+        'arp daddr ether set ff:ff:ff:ff:ff:ff',
+    );
+    const claim = `arp saddr ip . arp saddr ether timeout ${2 * RIVAL_INTERVAL_MS}ms`;
+    return [
+      ...announcements,
+      'outbound arp saddr ip @fenced4 goto from-vip',
+      ...this.#arpFence(),
+      // Proxy ARP replies to each announcement, to this machine alone. That misleads no client.
+      `inbound meta pkttype broadcast arp saddr ip @placed4 update @claims { ${claim} }`,
+    ];
   }
 
-  get #isManagedSender(): string {
-    return `arp saddr ip { ${this.#ips(4).join(', ')} }`;
+  #arpFence(): readonly string[] {
+    const rules = [...this.#isOpen('arp saddr ip', '4').map((it) => `${it} accept`), 'drop'];
+    return rules.map((rule) => `from-vip ${rule}`);
   }
 }
 
-/** Returns the name of the tables of an instance. */
+// nftables 0.9.8 takes `in` and `out` for keywords.
+const DIRECTIONS = [
+  { hook: 'inbound', chain: 'to-vip', address: 'daddr', port: 'dport', link: 'iif' },
+  { hook: 'outbound', chain: 'from-vip', address: 'saddr', port: 'sport', link: 'oif' },
+] as const;
+
+const CHAINS: Readonly<Record<TableFamily, readonly string[]>> = {
+  inet: [
+    baseChain('inbound', 'prerouting', FIRST),
+    baseChain('outbound', 'postrouting', LAST),
+    baseChain('announce', 'postrouting', LAST + 1),
+    baseChain('no-accept', 'input', -1),
+    'to-vip',
+    'from-vip',
+  ],
+  arp: [baseChain('outbound', 'output', 0), baseChain('inbound', 'input', 0), 'from-vip'],
+  netdev: ['from-vip'],
+};
+
+function baseChain(name: string, hook: string, priority: number): string {
+  return `${name} { type filter hook ${hook} priority ${priority}; }`;
+}
+
+/** Returns the name of the tables of an agent whose first instance is this one. */
 export function fenceTable(instance: string): string {
   return `okapi-vip-${nftName(instance)}`;
+}
+
+/** Returns the chain of `FenceCommands.hook`. */
+export function hookChain(device: string): string {
+  return `out-${nftName(device)}`;
+}
+
+/** Returns the element that stands for an address in the sets. */
+export function fenceKey({ ip, device }: Pick<FencedAddress, 'ip' | 'device'>): string {
+  return isLinkLocal(ip) ? `"${device}" . ${ip}` : ip;
+}
+
+export function kindOf(key: string): Kind {
+  if (key.startsWith('"')) return 'l';
+  return key.includes(':') ? '6' : '4';
+}
+
+type PortGroup = { readonly kind: Kind; keys: string; readonly ports: readonly ServedPort[] };
+
+/** Groups the addresses that have the same ports, so that they share their rules. */
+function byPorts(
+  addresses: readonly FencedAddress[],
+  field: 'served' | 'accepted',
+): readonly PortGroup[] {
+  const groups = new Map<string, PortGroup>();
+  for (const [key, { [field]: ports }] of new Map(addresses.map((it) => [fenceKey(it), it]))) {
+    if (ports === undefined) continue;
+    const kind = kindOf(key);
+    const id = [kind, ...ports.map((it) => portMatch(it, 'dport'))].join();
+    const group = groups.get(id);
+    if (group === undefined) groups.set(id, { kind, keys: key, ports });
+    else group.keys += `, ${key}`;
+  }
+  return [...groups.values()];
 }
 
 /**
@@ -305,24 +379,18 @@ export function fenceTable(instance: string): string {
  * keepalived, neighbour discovery goes on. deviates: so do virtual servers, with the errors that
  * concern their packets and the connections that they have translated to another port.
  */
-function noAcceptRules({ ip, family, device, accepted }: FencedAddress): readonly string[] {
-  if (accepted === undefined) return [];
+function noAcceptRules({ kind, keys, ports }: PortGroup): readonly string[] {
   const errors =
-    family === 4
+    kind === '4'
       ? 'icmp type destination-unreachable'
       : 'icmpv6 type { destination-unreachable, packet-too-big }';
   const exceptions = [
-    ...(family === 6 ? ['icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }'] : []),
-    ...accepted.map((port) => portMatch(port, 'dport')),
-    ...(accepted.length === 0 ? [] : [errors, 'ct status dnat']),
+    ...(kind === '4' ? [] : ['icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }']),
+    ...ports.map((port) => portMatch(port, 'dport')),
+    ...(ports.length === 0 ? [] : [errors, 'ct status dnat']),
   ];
-  const link = isLinkLocal(ip) ? `iifname "${device}" ` : '';
-  const match = `${link}${ipWord(family)} daddr ${ip}`;
+  const match = `${kind === 'l' ? 'iifname . ' : ''}${kind === '4' ? 'ip' : 'ip6'} daddr { ${keys} }`;
   return [...exceptions.map((exception) => `${match} ${exception} accept`), `${match} drop`];
-}
-
-function ipWord(family: 4 | 6): string {
-  return family === 4 ? 'ip' : 'ip6';
 }
 
 function portMatch({ protocol, port, fwmark }: ServedPort, field: 'dport' | 'sport'): string {
@@ -331,45 +399,7 @@ function portMatch({ protocol, port, fwmark }: ServedPort, field: 'dport' | 'spo
   return port === 0 ? `meta l4proto ${name}` : `${name} ${field} ${port}`;
 }
 
-function addOpenSet(table: string, set: string, family: 4 | 6): string {
-  return `add set ${table} ${set} { type ipv${family}_addr; flags timeout; }`;
-}
-
 /** Returns a name that nft accepts: other characters become `.` and their code. */
 function nftName(text: string): string {
   return text.replace(/[^\w-]/gu, (character) => `.${character.codePointAt(0)!.toString(16)}`);
-}
-
-/** What `nft list table` shows of a fence's table. */
-type TableListing = {
-  /** Whether the table is switched off. */
-  readonly isDormant: boolean;
-  /** The text of each rule. */
-  readonly rules: readonly string[];
-  /** The elements of the sets `open4` and `open6`. */
-  readonly open: readonly { readonly ip: string; readonly remainingMs: number }[];
-};
-
-/** Reads the reply to `list table`. An error reads as a table without rules. */
-export function parseTableListing(text: string): TableListing {
-  const blocks = [...text.matchAll(/^\t(chain|set) (\S+) \{\n(.*?)^\t\}/gms)];
-  const rules = blocks
-    .filter(([, kind]) => kind === 'chain')
-    .flatMap(([, , , body = '']) => body.split('\n').map((line) => line.trim()))
-    .filter((line) => line !== '' && !line.startsWith('type '));
-  const open = blocks
-    .filter(([, kind, name]) => kind === 'set' && (name === 'open4' || name === 'open6'))
-    .flatMap(([, , , body = '']) => /elements = \{(.*?)\}/s.exec(body)?.[1]?.split(',') ?? [])
-    .map((element) => {
-      return { ip: element.trim().split(/\s/)[0]!, remainingMs: remainingMsOf(element) };
-    });
-  return { isDormant: /^\tflags .*dormant/m.test(text), rules, open };
-}
-
-function remainingMsOf(element: string): number {
-  if (!element.includes(' timeout ')) return Number.POSITIVE_INFINITY;
-  // In its last millisecond, an element is listed without `expires`.
-  const [, time = ''] = / expires (\S+)/.exec(element) ?? [];
-  const parts = [...time.matchAll(/(\d+)(ms|[dhms])/g)];
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!, 0);
 }

@@ -1,11 +1,6 @@
 import type { VirtualAddress } from '../config/model.ts';
-import {
-  type AddressCommands,
-  addressCommands,
-  hasAddress,
-  ipError,
-  isAssigned,
-} from './address-commands.ts';
+import { type AddressCommands, addressCommands, ipError, isAssigned } from './address-commands.ts';
+import type { AddressList } from './address-list.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
 import type { OnOutcome, ProbedAddresses } from './kernel-health.ts';
 
@@ -23,6 +18,8 @@ const PROBE_IP = { 4: '0.0.0.0', 6: '100::6f6b:6170' } as const;
 export type AddressListener = {
   /** Called when addresses were added that were missing. */
   onAdded(): void;
+  /** Called before addresses are added, and when all have been removed. */
+  onPlacement?(state: 'placed' | 'removed'): void;
 };
 
 type Entry = { readonly address: VirtualAddress; readonly commands: AddressCommands };
@@ -37,29 +34,34 @@ type Outcome =
 export class KernelAddresses implements ProbedAddresses {
   readonly #addresses: readonly Entry[];
   readonly #ip: CommandShell;
+  readonly #list: AddressList;
   readonly #listener: AddressListener;
   readonly #adjust: (address: VirtualAddress) => VirtualAddress;
   /** Number of removals so far. */
   #removalCount = 0;
+  #keepCount = 0;
   /** For the last calls of `keep` since a removal, newest first: whether an address was lost. */
   #losses: readonly boolean[] = [];
 
   /** @param adjust returns an address with the options that it needs at the moment */
   constructor(
     addresses: readonly VirtualAddress[],
-    ip: CommandShell,
+    { ip, list }: { readonly ip: CommandShell; readonly list: AddressList },
     listener: AddressListener,
     adjust: (address: VirtualAddress) => VirtualAddress = (address) => address,
   ) {
     this.#adjust = adjust;
     this.#addresses = addresses.map((address) => ({ address, commands: addressCommands(address) }));
     this.#ip = ip;
+    this.#list = list;
     this.#listener = listener;
   }
 
   keep(validMs: number, onDone: OnOutcome): void {
     const seconds = Math.max(1, Math.ceil(validMs / 1000));
     const removalCount = this.#removalCount;
+    this.#keepCount += 1;
+    this.#listener.onPlacement?.('placed');
     void Promise.all(this.#addresses.map((entry) => this.#keep(entry, seconds))).then((all) => {
       if (removalCount !== this.#removalCount) return onDone(null);
       const failed = all.find((outcome) => outcome.kind === 'failed');
@@ -88,20 +90,40 @@ export class KernelAddresses implements ProbedAddresses {
    * @param onDone true if the interfaces do not have the addresses any more
    * @param except addresses that stay
    */
-  remove(onDone: (isDone: boolean) => void = () => {}, except: readonly string[] = []): void {
+  remove(
+    onDone: (isDone: boolean) => void = () => {},
+    except: readonly VirtualAddress[] = [],
+  ): void {
     this.#removalCount += 1;
     this.#losses = [];
-    const leaving = this.#addresses.filter(({ address }) => !except.includes(address.ip));
-    const removals = leaving.map(({ commands }) => this.#remove(commands));
-    void Promise.all(removals).then((all) => onDone(!all.includes(false)));
+    const keepCount = this.#keepCount;
+    void Promise.all(this.#allBut(except).map((entry) => this.#remove(entry))).then((all) => {
+      const isDone = !all.includes(false);
+      if (isDone && except.length === 0 && keepCount === this.#keepCount) {
+        this.#listener.onPlacement?.('removed');
+      }
+      onDone(isDone);
+    });
+  }
+
+  /** Returns whether each address is among `others`, with the same interface and prefix. */
+  areAmong(others: readonly VirtualAddress[]): boolean {
+    return this.#allBut(others).length === 0;
   }
 
   /** Reports whether the interfaces have all addresses. */
   look(onDone: (isPresent: boolean) => void): void {
-    const found = this.#addresses.map(({ commands }) => runLine(this.#ip, commands.list));
-    void Promise.all(found).then((all) =>
-      onDone(all.length > 0 && all.every((reply) => hasAddress(reply ?? ''))),
-    );
+    if (this.#addresses.length === 0) queueMicrotask(() => onDone(false));
+    else {
+      void this.#list
+        .read()
+        .then((found) => onDone(this.#addresses.every(({ address }) => found?.find(address))));
+    }
+  }
+
+  #allBut(others: readonly VirtualAddress[]): readonly Entry[] {
+    const kept = new Set(others.map((it) => addressCommands(it).remove));
+    return this.#addresses.filter(({ commands }) => !kept.has(commands.remove));
   }
 
   async #keep({ address }: Entry, seconds: number): Promise<Outcome> {
@@ -117,10 +139,10 @@ export class KernelAddresses implements ProbedAddresses {
     if (!isWanted()) return { kind: 'present' };
     const [unchanged, listed] = await Promise.all([
       this.#execute(commands.change(seconds), isWanted),
-      address.family === 6 ? runLine(this.#ip, commands.list) : null,
+      address.family === 6 && this.#losses.length === 0 ? this.#list.read() : null,
     ]);
     // The agent adds with `nodad`, so another program has added such an address.
-    const reason = / dadfailed /.test(listed ?? '') ? DAD_FAILED : unchanged;
+    const reason = listed?.find(address)?.hasFailedDad ? DAD_FAILED : unchanged;
     if (reason === null) return { kind: 'present' };
     return { kind: 'failed', problem: additionProblem(address, reason) };
   }
@@ -151,12 +173,12 @@ export class KernelAddresses implements ProbedAddresses {
   }
 
   /** Resolves with whether the interface does not have the address any more. */
-  async #remove(commands: AddressCommands): Promise<boolean> {
+  async #remove({ address, commands }: Entry): Promise<boolean> {
     // If the program ends, so do the commands that it has not executed.
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {
       await runLine(this.#ip, commands.remove);
-      const found = await runLine(this.#ip, commands.list);
-      if (found !== null && !hasAddress(found)) return true;
+      const found = await this.#list.read();
+      if (found !== null && found.find(address) === undefined) return true;
     }
     return false;
   }

@@ -1,8 +1,20 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
+import type { FenceChange, PacketFilter } from '../lease/ports.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
-import type { FenceCommands } from './fence-commands.ts';
+import { ExpectedElements, type Period } from './expected-elements.ts';
+import {
+  FenceCommands,
+  type FencedAddress,
+  type FenceLayout,
+  fenceKey,
+  hookChain,
+  type Kind,
+  kindOf,
+  type TableFamily,
+} from './fence-commands.ts';
 import { refusalIn, refusalText } from './fence-refusal.ts';
-import type { OnOutcome, ProbedFence } from './kernel-health.ts';
+import type { FoundFence } from './left-fences.ts';
+import { fencedIn, parseTableListing, type TableListing } from './table-listing.ts';
 
 /** Calls `onChange` when rules of a fence may have changed. Returns the function that ends this. */
 export type WatchRules = (onChange: () => void) => () => void;
@@ -22,97 +34,155 @@ export type FenceListener = {
 
 /** Interval of the inspections. They find what `watchRules` misses, such as a changed set. */
 export const INSPECTION_INTERVAL_MS = 2000;
+/** The same for each address, so that the inspections of many addresses cost no more. */
+const INSPECTION_ADDRESS_MS = 30;
 
-/** Allowance for the ticks of the kernel's timers when the timeout of an element is judged. */
-const TOLERANCE_MS = 30;
+/** Number of interfaces that one transaction hooks. */
+const HOOK_COUNT = 100;
+
+type Chore = 'close' | 'install' | 'place' | 'hook' | 'inspect';
+/** In the order of their urgency. */
+const CHORES: readonly Chore[] = ['close', 'install', 'place', 'hook', 'inspect'];
 
 /**
- * The packet filter of the kernel, through `nft -i`. From `prepare` to `stop`, it compares the
- * kernel's tables with what it has ordered, and repairs them.
+ * The packet filter of the kernel, through `nft -i`. From `takeOver` to `remove`, it compares the
+ * kernel's tables with what it has ordered, and repairs them. It does one thing at a time, and no
+ * chore between a permit and its use.
  */
-export class KernelFence implements ProbedFence {
-  readonly #commands: FenceCommands;
+export class KernelFence implements PacketFilter {
+  readonly #name: string;
   readonly #ports: FencePorts;
   readonly #listener: FenceListener;
-  #hasEgress = false;
-  /** Whether the hooks of the interfaces must be installed again before the next lease. */
-  #isIdle = false;
+  /** Other tables of earlier agents with addresses of this one, until they are deleted. */
+  #predecessors: readonly FoundFence[];
+  #addresses: () => readonly FencedAddress[] = () => [];
+  #announcesIpv4 = false;
+  /** Kinds and gates are never dropped: a transaction may still name their sets. */
+  readonly #kinds = new Set<Kind>();
+  readonly #gates: string[] = [];
+  #installed: { readonly layout: FenceLayout; readonly commands: FenceCommands };
+  /** Number of gates whose sets have no elements of an earlier agent. */
+  #emptiedCount = 0;
+  /** Null until the table `netdev` was tried. */
+  #hasEgress: boolean | null = null;
+  readonly #expected = new ExpectedElements();
+  readonly #placed = new Set<string>();
+  /** Addresses that have entered or left `#placed` since the kernel was told. */
+  readonly #moved = new Set<string>();
+  /** Interfaces that the table `netdev` is known to see, and those to hook next. */
+  readonly #hooks = { done: new Set<string>(), due: new Set<string>() };
+  /** By IPv4 address, its interface. */
+  #devices = new Map<string, string>();
   /** Why the last installation has failed; null if it has succeeded. */
   #refusal: string | null = null;
+  #announcementRefusal: string | null = null;
   #failure = '';
-  /**
-   * Bounds of the time at which the fence closes, by the orders that have a result. An earlier
-   * agent may have opened it.
-   */
-  #closes = { earliestMs: Number.NEGATIVE_INFINITY, latestMs: Number.POSITIVE_INFINITY };
-  /** Null before `prepare` and after `stop`. */
+  readonly #chores = new Set<Chore>();
+  #onInstalled: (() => void)[] = [];
+  readonly #jobs: (() => Promise<void>)[] = [];
+  #isBusy = false;
+  /** Null before the first installation, and after `remove`. */
   #watch: { readonly end: () => void; timer: Timer } | null = null;
-  #inspection: 'none' | 'running' | 'running, and due again' = 'none';
+  #hasPermit = false;
 
-  constructor(commands: FenceCommands, ports: FencePorts, listener: FenceListener) {
-    this.#commands = commands;
+  /** @param tables `name` is that of the own ones, see `fenceTable` */
+  constructor(
+    tables: { readonly name: string; readonly predecessors: readonly FoundFence[] },
+    ports: FencePorts,
+    listener: FenceListener,
+  ) {
+    this.#name = tables.name;
+    this.#predecessors = tables.predecessors;
     this.#ports = ports;
     this.#listener = listener;
+    this.#installed = this.#plan({ 4: false, 6: false });
   }
 
+  /** Why the last failed transaction has failed. */
   get failure(): string {
     return this.#failure;
   }
 
-  prepare(onDone: (isOpen: boolean) => void): void {
-    const { nft, watchRules } = this.#ports;
-    this.#watch = { end: watchRules(() => this.#inspect()), timer: this.#scheduleInspection() };
-    this.#install('keep');
-    nft.run(this.#commands.list(), (reply) =>
-      onDone(reply !== null && this.#commands.isOpen(reply)),
-    );
+  /** Why the kernel refuses the rules that announce IPv6 addresses; null if it takes them. */
+  get announcementRefusal(): string | null {
+    return this.#announcementRefusal;
   }
 
-  probe(onDone: OnOutcome): void {
-    const attempt = (onFailed: () => void): void =>
-      this.#order(this.#commands.probe(), 'install', (isDone) =>
-        isDone ? onDone(null) : onFailed(),
-      );
-    // A failed order installs the tables again, so only the second failure is a fault.
-    attempt(() => attempt(() => onDone(this.#failure)));
+  /** Whether a rule turns a question for an open IPv4 address into its announcement. */
+  get announcesIpv4(): boolean {
+    return this.#installed.layout.announces[4];
   }
 
-  permit(permit: number, onDone: (isDone: boolean) => void): void {
-    // The hook of an interface is gone if that was removed in the meantime.
-    if (this.#isIdle) this.#installEgress('keep');
-    this.#isIdle = false;
-    this.#order(this.#commands.permit(permit), 'install', onDone);
+  /** Sets what the next `install` fences. */
+  configure(addresses: () => readonly FencedAddress[], { announcesIpv4 = false } = {}): void {
+    this.#addresses = addresses;
+    this.#announcesIpv4 = announcesIpv4;
   }
 
-  refresh(permit: number, timeoutMs: number, onDone: (isDone: boolean) => void): void {
-    const { clock } = this.#ports;
-    const earliestMs = clock.monotonicMs() + timeoutMs;
-    const line = this.#commands.refresh(permit, timeoutMs, this.#hasEgress);
-    // On a busy machine, the permit has usually expired. An installation would delay the next one.
-    this.#order(line, 'inspect', (isDone) => {
-      const latestMs = clock.monotonicMs() + timeoutMs;
-      // A refresh without a reply may have been executed.
-      if (isDone) this.#closes = { earliestMs, latestMs };
-      else this.#closes.latestMs = Math.max(this.#closes.latestMs, latestMs);
-      onDone(isDone);
+  /** Returns the name of a new gate, which exists after the next `install`. */
+  addGate(): string {
+    this.#gates.push(`g${this.#gates.length + 1}`);
+    return this.#gates.at(-1)!;
+  }
+
+  takeOver(onDone: Parameters<PacketFilter['takeOver']>[0]): void {
+    this.#enqueue(async () => onDone(await this.#takeOver()));
+  }
+
+  install(onDone: () => void): void {
+    this.#onInstalled.push(onDone);
+    this.#schedule('install');
+  }
+
+  passes(addresses: readonly string[]): boolean {
+    const nowMs = this.#ports.clock.monotonicMs();
+    return addresses.length > 0 && addresses.every((key) => this.#expected.passes(key, nowMs));
+  }
+
+  change(change: FenceChange, onDone: (isDone: boolean) => void): void {
+    this.#enqueue(async () => {
+      const line = this.#installed.commands.change(change, this.#hasEgress === true);
+      const { reply, period } = await this.#run(line);
+      const isExecuted = refusalIn(reply) === null;
+      if (isExecuted || reply === null) {
+        this.#expected.apply(change, period, isExecuted ? 'done' : 'unknown');
+        for (const key of change.open.keys()) this.#onOpened(key);
+      }
+      // Without the rules, the sets decide nothing.
+      const failure = this.#refusal ?? orderFailure(reply);
+      this.#hasPermit = failure === null && change.nextPermit !== null;
+      if (failure !== null) this.#failure = failure;
+      // Another program may have deleted the tables: `nft flush ruleset` deletes all. But on a busy
+      // machine a permit has usually expired, and an installation would delay the next one.
+      if (failure !== null && change.permit === null && this.#watch !== null) {
+        this.#chores.add(this.#refusal === null && reply !== null ? 'inspect' : 'install');
+      }
+      onDone(failure === null);
     });
   }
 
-  silence(onDone: (isDone: boolean) => void): void {
-    this.#isIdle = true;
-    this.#order(this.#commands.silence(this.#hasEgress), 'install', (isDone) => {
-      if (isDone) this.#setClosed();
-      onDone(isDone);
-    });
+  /** Notes that the agent puts addresses on an interface, or that it has removed them. */
+  setPlaced(keys: readonly string[], state: 'placed' | 'removed'): void {
+    for (const key of keys) {
+      if (this.#placed.has(key) === (state === 'placed')) continue;
+      if (!this.#placed.delete(key)) this.#placed.add(key);
+      this.#moved.add(key);
+      this.#schedule('place');
+    }
   }
 
-  /** Reports the hardware addresses of other machines that have recently claimed an address. */
-  findRivals(onDone: (rivals: readonly string[]) => void): void {
-    const line = this.#commands.listRivals();
-    if (line === null) return;
-    this.#ports.nft.run(line, (reply) =>
-      onDone(reply === null ? [] : this.#commands.rivals(reply)),
-    );
+  /** Resolves with the hardware addresses that have recently claimed each IPv4 address. */
+  async findRivals(): Promise<ReadonlyMap<string, readonly string[]>> {
+    const line = this.#installed.commands.listRivals();
+    const reply = line === null ? null : await runLine(this.#ports.nft, line);
+    const rivals = new Map<string, readonly string[]>();
+    for (const claim of parseTableListing(reply ?? '')
+      .sets.get('claims')
+      ?.keys() ?? []) {
+      const [ip = '', hardwareAddress = ''] = claim.split(' . ');
+      rivals.set(ip, [...(rivals.get(ip) ?? []), hardwareAddress]);
+    }
+    return rivals;
   }
 
   /** Stops looking after the tables, which stay. */
@@ -120,105 +190,253 @@ export class KernelFence implements ProbedFence {
     this.#watch?.end();
     this.#watch?.timer.cancel();
     this.#watch = null;
+    this.#chores.clear();
   }
 
   /** Removes the filter. The addresses must not be on the interfaces any more. */
   remove(onDone: () => void): void {
-    this.stop();
-    void Promise.all(this.#commands.remove().map((line) => runLine(this.#ports.nft, line))).then(
-      onDone,
-    );
+    this.#enqueue(async () => {
+      this.stop();
+      for (const family of ['inet', 'arp', 'netdev']) {
+        await this.#run(`delete table ${family} ${this.#name}`);
+      }
+      this.#expected.clear();
+      // A unit may have come in the meantime.
+      if (this.#addresses().length > 0) this.#chores.add('install');
+      else for (const done of this.#onInstalled.splice(0)) done();
+      onDone();
+    });
+  }
+
+  #enqueue(job: () => Promise<void>): void {
+    this.#jobs.push(job);
+    void this.#work();
+  }
+
+  #schedule(chore: Chore): void {
+    this.#chores.add(chore);
+    void this.#work();
+  }
+
+  /** Chores and jobs take turns, so that neither starves the other. */
+  async #work(): Promise<void> {
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    // Collects what the present turn asks for.
+    await Promise.resolve();
+    while (this.#jobs.length > 0 || (this.#chores.size > 0 && !this.#hasPermit)) {
+      const chore = this.#hasPermit ? undefined : CHORES.find((it) => this.#chores.delete(it));
+      if (chore === 'close' || chore === 'install') await this.#install(chore);
+      else if (chore === 'place') await this.#place();
+      else if (chore === 'hook') await this.#hook();
+      else if (chore === 'inspect') await this.#inspect();
+      if (!this.#chores.has('close')) await this.#jobs.shift()?.();
+    }
+    this.#isBusy = false;
+  }
+
+  async #run(line: string): Promise<{ readonly reply: string | null; readonly period: Period }> {
+    const { clock, nft } = this.#ports;
+    const earliestMs = clock.monotonicMs();
+    const reply = await runLine(nft, line);
+    return { reply, period: { earliestMs, latestMs: clock.monotonicMs() } };
+  }
+
+  #plan(announces: FenceLayout['announces']): { layout: FenceLayout; commands: FenceCommands } {
+    const addresses = this.#addresses();
+    for (const address of addresses) this.#kinds.add(kindOf(fenceKey(address)));
+    const layout = {
+      addresses,
+      kinds: [...this.#kinds].sort(),
+      gates: [...this.#gates],
+      announces,
+    };
+    return { layout, commands: new FenceCommands(this.#name, layout) };
+  }
+
+  async #takeOver(): Promise<readonly { readonly address: string; readonly endMs: number }[]> {
+    this.#installed = this.#plan({ 4: false, 6: false });
+    const { layout, commands } = this.#installed;
+    const sets = commands.families(false).map((family) => commands.createSets(family));
+    await this.#run([...sets, `flush set inet ${this.#name} permits`].join('; '));
+    await this.#tryEgress(commands);
+    const own = new Set(layout.addresses.map(fenceKey));
+    const ends = new Map<string, number>();
+    for (const name of [this.#name, ...this.#predecessors.map(({ name }) => name)]) {
+      const { reply, period } = await this.#run(`list table inet ${name}`);
+      const listing = parseTableListing(reply ?? '');
+      for (const kind of layout.kinds) {
+        for (const key of listing.sets.get(`placed${kind}`)?.keys() ?? []) this.#placed.add(key);
+        for (const [key, ms] of (name === this.#name && listing.sets.get(`open${kind}`)) || []) {
+          if (Number.isFinite(ms)) this.#expected.add(`open${kind}`, key, ms, period);
+        }
+      }
+      // Each table that fences an address can drop its packets.
+      for (const [key, ms] of fencedIn(listing)) {
+        if (ms > 0) this.#placed.add(key);
+        const endMs = Number.isFinite(ms) ? period.earliestMs + ms : 0;
+        if (own.has(key)) ends.set(key, Math.min(endMs, ends.get(key) ?? endMs));
+      }
+    }
+    const nowMs = this.#ports.clock.monotonicMs();
+    return [...ends]
+      .filter(([key, endMs]) => endMs > nowMs && !this.#expected.passes(key, endMs - 1))
+      .map(([address, endMs]) => ({ address, endMs }));
+  }
+
+  async #tryEgress(commands: FenceCommands): Promise<void> {
+    if (this.#hasEgress !== null || !commands.families(true).includes('netdev')) return;
+    const { reply } = await this.#run(commands.createSets('netdev'));
+    if (reply !== null) this.#hasEgress = refusalIn(reply) === null;
+  }
+
+  /** @param chore `close` also closes every address: the elements may be of a saved ruleset */
+  async #install(chore: 'close' | 'install'): Promise<void> {
+    this.#chores.delete('install');
+    const waiting = this.#onInstalled.splice(0);
+    const isFirst = this.#watch === null;
+    this.#watch ??= {
+      end: this.#ports.watchRules(() => this.#schedule('inspect')),
+      timer: this.#scheduleInspection(),
+    };
+    const wasRefused = this.#refusal !== null;
+    // In a user namespace, no rule may change packets. The fence works without those that do.
+    let refusal = await this.#tryInstall(chore, { 4: this.#announcesIpv4, 6: true });
+    if (refusal?.kind === 'rules' && this.#announcesIpv4) {
+      refusal = await this.#tryInstall(chore, { 4: false, 6: true });
+    }
+    const withAnnouncements = refusal;
+    if (refusal?.kind === 'rules') refusal = await this.#tryInstall(chore, { 4: false, 6: false });
+    this.#announcementRefusal = withAnnouncements === null ? null : refusalText(withAnnouncements);
+    this.#refusal = refusal === null ? null : refusalText(refusal);
+    if (refusal !== null) {
+      if (!wasRefused) this.#listener.onRefused();
+    } else if (chore === 'close') this.#listener.onRepaired();
+    // The tables may have been missing, with their elements.
+    else if (!isFirst && waiting.length === 0) this.#chores.add('inspect');
+    for (const onDone of waiting) onDone();
+  }
+
+  async #tryInstall(
+    chore: 'close' | 'install',
+    announces: FenceLayout['announces'],
+  ): Promise<ReturnType<typeof refusalIn>> {
+    const plan = this.#plan(announces);
+    const { layout, commands } = plan;
+    await this.#tryEgress(commands);
+    const newGates = layout.gates.slice(this.#emptiedCount);
+    const emptiedIn = (family: TableFamily): readonly string[] =>
+      chore === 'close' ? commands.openingSets(family) : commands.gateSets(family, newGates);
+    const keys = new Set(layout.addresses.map(fenceKey));
+    for (const key of this.#placed) if (!keys.has(key)) this.#placed.delete(key);
+    const lines = [
+      ...commands
+        .families(this.#hasEgress === true)
+        .map((it) => commands.install(it, { emptied: emptiedIn(it), placed: this.#placed })),
+      ...(chore === 'close' ? [`flush set inet ${this.#name} permits`] : []),
+      ...this.#predecessors.flatMap(({ name, families }) =>
+        families.map((it) => `add table ${it} ${name}; delete table ${it} ${name}`),
+      ),
+    ];
+    const refusal = refusalIn((await this.#run(lines.join('; '))).reply);
+    if (refusal !== null) return refusal;
+    this.#installed = plan;
+    this.#predecessors = [];
+    this.#emptiedCount = layout.gates.length;
+    for (const set of emptiedIn('inet')) this.#expected.empty(set);
+    const ipv4 = layout.addresses.filter(({ family }) => family === 4);
+    this.#devices = new Map(ipv4.map(({ ip, device }) => [ip, device]));
+    this.#hooks.done.clear();
+    for (const device of this.#devices.values()) this.#hooks.due.add(device);
+    this.#chores.add('hook');
+    return null;
+  }
+
+  #onOpened(key: string): void {
+    this.#placed.add(key);
+    const device = this.#devices.get(key);
+    // Its interface was missing, or has been removed and created again.
+    if (device === undefined || this.#hooks.done.has(device)) return;
+    this.#hooks.due.add(device);
+    this.#chores.add('hook');
+  }
+
+  async #place(): Promise<void> {
+    const moved = [...this.#moved];
+    this.#moved.clear();
+    const placed = moved.filter((key) => this.#placed.has(key));
+    const removed = moved.filter((key) => !this.#placed.has(key));
+    for (const key of removed) this.#hooks.done.delete(this.#devices.get(key) ?? '');
+    await this.#run(this.#installed.commands.place(placed, removed));
+  }
+
+  /** An interface that cannot be hooked is left to the table `arp`. */
+  async #hook(): Promise<void> {
+    const { done, due } = this.#hooks;
+    if (this.#hasEgress !== true) due.clear();
+    const devices = [...due].slice(0, HOOK_COUNT);
+    for (const device of devices) {
+      due.delete(device);
+      done.add(device);
+    }
+    if (due.size > 0) this.#chores.add('hook');
+    const hook = async (some: readonly string[]): Promise<void> => {
+      const line = some.map((device) => this.#installed.commands.hook(device)).join('; ');
+      const { reply } = await this.#run(line);
+      if (reply === null || refusalIn(reply) === null || some.length === 1) return;
+      await hook(some.slice(0, some.length >> 1));
+      await hook(some.slice(some.length >> 1));
+    };
+    if (devices.length > 0) await hook(devices);
   }
 
   #scheduleInspection(): Timer {
-    return this.#ports.clock.setTimer(INSPECTION_INTERVAL_MS, () => {
+    const count = this.#installed.layout.addresses.length;
+    const delayMs = Math.max(INSPECTION_INTERVAL_MS, INSPECTION_ADDRESS_MS * count);
+    return this.#ports.clock.setTimer(delayMs, () => {
       if (this.#watch !== null) this.#watch.timer = this.#scheduleInspection();
-      this.#inspect();
+      this.#schedule('inspect');
     });
   }
 
-  #inspect(): void {
+  async #inspect(): Promise<void> {
     // After a refusal, the probes try to install the rules.
     if (this.#watch === null || this.#refusal !== null) return;
-    if (this.#inspection !== 'none') {
-      this.#inspection = 'running, and due again';
+    for (const family of this.#installed.commands.families(this.#hasEgress === true)) {
+      const { reply, period } = await this.#run(`list table ${family} ${this.#name}`);
+      if (reply !== null && this.#isIntact(family, parseTableListing(reply), period)) continue;
+      if (this.#watch !== null) this.#chores.add(reply === null ? 'install' : 'close');
       return;
     }
-    this.#inspection = 'running';
-    const { clock, nft } = this.#ports;
-    const askedMs = clock.monotonicMs();
-    const tables = this.#commands.tables(this.#hasEgress);
-    let isIntact = true;
-    let hasReplied = true;
-    for (const table of tables) {
-      nft.run(`list table ${table}`, (reply) => {
-        if (reply === null) hasReplied = false;
-        else isIntact &&= this.#isIntact(table, reply, askedMs);
-        if (table !== tables.at(-1)) return;
-        const isDue = this.#inspection !== 'running';
-        this.#inspection = 'none';
-        if (this.#watch === null) return;
-        // The elements may be those of a saved ruleset, so they go. A holder refreshes at once.
-        if (!isIntact) this.#install('close');
-        else if (!hasReplied) this.#install('keep');
-        if (isDue) this.#inspect();
-      });
+  }
+
+  #isIntact(
+    family: TableFamily,
+    { isDormant, chains, sets }: TableListing,
+    period: Period,
+  ): boolean {
+    const { layout, commands } = this.#installed;
+    if (family === 'netdev') {
+      for (const device of this.#hooks.done) {
+        if (chains.get(hookChain(device))?.length !== 0) continue;
+        this.#hooks.due.add(device);
+        this.#chores.add('hook');
+      }
     }
-  }
-
-  #isIntact(table: string, listing: string, askedMs: number): boolean {
-    const found = this.#commands.inspect(table, listing);
-    if (found === null) return false;
-    const { earliestMs, latestMs } = this.#closes;
-    if (found.openMs > 0 && askedMs + found.openMs > latestMs + TOLERANCE_MS) return false;
-    return found.isOpen || this.#ports.clock.monotonicMs() > earliestMs - TOLERANCE_MS;
-  }
-
-  /** @param elements whether addresses that pass at the moment go on to */
-  #install(elements: 'keep' | 'close'): void {
-    this.#ports.nft.run(this.#commands.install(elements), (reply) => {
-      const refusal = refusalIn(reply);
-      this.#refusal = refusal === null ? null : refusalText(refusal);
-      if (this.#watch === null) return;
-      if (refusal !== null) this.#listener.onRefused();
-      else if (elements === 'close') {
-        this.#setClosed();
-        this.#listener.onRepaired();
-      }
-    });
-    this.#installEgress(elements);
-  }
-
-  #installEgress(elements: 'keep' | 'close'): void {
-    const { nft } = this.#ports;
-    const egress = this.#commands.installEgress(elements);
-    if (egress === null) return;
-    nft.run(egress, (reply) => {
-      // The table may exist or not.
-      if (reply === null) this.#isIdle = true;
-      else this.#hasEgress = refusalIn(reply) === null;
-      // A leftover table would drop the packets, because no agent opens it.
-      if (reply !== null && !this.#hasEgress) nft.run(this.#commands.removeEgress(), () => {});
-    });
-  }
-
-  #setClosed(): void {
-    this.#closes = { earliestMs: Number.NEGATIVE_INFINITY, latestMs: Number.NEGATIVE_INFINITY };
-  }
-
-  /** @param repair what follows a failure */
-  #order(line: string, repair: 'install' | 'inspect', onDone: (isDone: boolean) => void): void {
-    this.#ports.nft.run(line, (reply) => {
-      // Without the rules, the sets decide nothing.
-      const failure = this.#refusal ?? orderFailure(reply);
-      if (failure !== null) {
-        this.#failure = failure;
-        // Another program may have deleted the tables: `nft flush ruleset` deletes all.
-        if (repair === 'inspect' && this.#refusal === null) this.#inspect();
-        else if (this.#watch !== null) this.#install('keep');
-      }
-      onDone(failure === null);
-    });
+    const rules =
+      family === 'netdev' ? (chains.get('from-vip') ?? []) : [...chains.values()].flat();
+    const keys = layout.addresses
+      .filter((it) => family === 'inet' || it.family === 4)
+      .map(fenceKey);
+    return (
+      !isDormant &&
+      rules.length === commands.ruleCount(family) &&
+      rules.every((rule) => rule.endsWith(commands.comment)) &&
+      keys.every((key) => sets.get(`fenced${kindOf(key)}`)?.has(key)) &&
+      commands
+        .openingSets(family)
+        .every((set) => this.#expected.matches(set, sets.get(set) ?? new Map(), period))
+    );
   }
 }
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { Health } from '../lease/lease-events.ts';
-import type { Addresses, Fence } from '../lease/ports.ts';
+import { PERMIT_MS } from '../lease/lease-timing.ts';
+import type { Addresses, Fence, OnOrder } from '../lease/ports.ts';
 
 /** Receives a problem in the form `<what failed>: <why>; <what to do>`, or null for success. */
 export type OnOutcome = (problem: string | null) => void;
@@ -83,10 +84,10 @@ export class KernelHealth {
   #checks: Health | null = null;
   #isProbing = false;
   #probeTimer: Timer | null = null;
-  /** Failures since the last confirmed refresh or silence; null if there are none. */
+  /** Failures since the last confirmed order; null if there are none. */
   #failures: { count: number; timer: Timer } | null = null;
   #ordersInFlight = 0;
-  /** Time until which the last confirmed refresh lets the addresses pass. */
+  /** Time until which the last confirmed order lets the addresses pass. */
   #openUntilMs = 0;
   #probationTimer: Timer | null = null;
   #lastProbation: { readonly startMs: number; readonly durationMs: number } | null = null;
@@ -101,8 +102,7 @@ export class KernelHealth {
           onDone(isOpen);
           this.probe();
         }),
-      permit: (permit, onDone) => fence.permit(permit, this.#observe(null, onDone)),
-      refresh: (permit, ms, onDone) => fence.refresh(permit, ms, this.#observe(ms, onDone)),
+      open: (endMs, onDone) => fence.open(endMs, this.#observe(endMs - PERMIT_MS, onDone)),
       silence: (onDone) => fence.silence(this.#observe(0, onDone)),
     };
     this.addresses = {
@@ -144,19 +144,17 @@ export class KernelHealth {
     this.#forgetFailures();
   }
 
-  /** @param openMs time for which the order opens the fence; null if it leaves the fence alone */
-  #observe(openMs: number | null, onDone: (isDone: boolean) => void): (isDone: boolean) => void {
-    const sentMs = this.#ports.clock.monotonicMs();
+  /** @param openUntilMs time until which the order opens the fence */
+  #observe(openUntilMs: number, onDone: OnOrder): OnOrder {
     this.#ordersInFlight += 1;
-    return (isDone) => {
+    return (isDone, failure) => {
       assert(this.#ordersInFlight > 0, 'each order to the fence has one result');
       this.#ordersInFlight -= 1;
-      if (!isDone) this.#countFailure();
-      else if (openMs !== null) {
-        this.#openUntilMs = sentMs + openMs;
+      if (isDone) {
+        this.#openUntilMs = openUntilMs;
         this.#forgetFailures();
-      }
-      onDone(isDone);
+      } else if (!failure?.isObsolete) this.#countFailure();
+      onDone(isDone, failure);
     };
   }
 

@@ -1,9 +1,10 @@
-import { parseIp } from '../config/ip-address.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
-import { hasAddress, ipError } from './address-commands.ts';
+import { addressCommands } from './address-commands.ts';
+import { AddressList, type ListedAddress } from './address-list.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
-import { fenceTable } from './fence-commands.ts';
+import { fenceKey, fenceTable } from './fence-commands.ts';
 import { refusalIn } from './fence-refusal.ts';
+import { fencedIn, parseTableListing } from './table-listing.ts';
 
 /** Locks of the tables, which processes have as long as they run an instance. */
 export interface TableLocks {
@@ -23,44 +24,54 @@ export type LeftFencePorts = {
   readonly locks: TableLocks;
 };
 
-/** The tables of one instance in the kernel. */
+/** The tables of one agent in the kernel; up to release 0.5.0, of one instance. */
 export type FoundFence = { readonly name: string; readonly families: readonly string[] };
 
+/** What this process runs at the moment. */
+export type OwnFence = {
+  /** Name of its tables; null if it has none. */
+  readonly table: string | null;
+  readonly units: readonly LeaseUnit[];
+};
+
 /**
- * Removes the fences of instances that no process runs, which a killed agent or a restored ruleset
- * has left: otherwise their addresses stay silent on this machine. Resolves with the names of the
- * removed tables.
+ * Removes the fences that no process runs, which a killed agent or a restored ruleset has left:
+ * otherwise their addresses stay silent on this machine. Their addresses go first, unless this
+ * process runs them.
  *
- * @param units returns what this process runs at the moment
- * @param which all such fences, or those that silence an address of `units`
+ * @param when `at the start`, a fence with an address of this process is a predecessor, which the
+ *   own fence replaces; `running`, only such fences are removed
  */
 export async function removeLeftFences(
-  units: () => readonly LeaseUnit[],
-  which: 'all' | 'conflicting',
+  own: () => OwnFence,
+  when: 'at the start' | 'running',
   { nft, lister = nft, ip, locks }: LeftFencePorts,
-): Promise<readonly string[]> {
-  const isOwn = ({ name }: FoundFence): boolean =>
-    units().some(({ instances }) => fenceTable(instances[0]!.name) === name);
-  const removed: string[] = [];
+): Promise<Record<'removed' | 'predecessors', readonly FoundFence[]>> {
+  const result = { removed: [] as FoundFence[], predecessors: [] as FoundFence[] };
+  const instancesOf = () => own().units.flatMap(({ instances }) => instances);
   for (const fence of await findFences(lister)) {
-    if (isOwn(fence)) continue;
-    const addresses = await fencedAddresses(fence, nft);
-    if (addresses === null) continue;
-    const own = units().flatMap(({ nodes }) => nodes);
-    if (which === 'conflicting' && !addresses.some((address) => own.includes(address))) continue;
+    const isOwn = fence.name === own().table;
+    if (isOwn && when === 'running') continue;
+    const fenced = await fencedAddresses(fence, nft);
+    if (fenced === null) continue;
+    const addresses = own().table === null ? [] : instancesOf().flatMap((it) => it.addresses);
+    const keys = new Set(addresses.map(fenceKey));
+    const isShared = fenced.some((key) => keys.has(key));
+    if (when === 'running' && !isShared) continue;
     if ((await locks.take(fence.name)) !== null) continue;
-    // Without the tables, an address that is still there would answer. While units run, their own
-    // fences cover their addresses.
-    let isGone = true;
-    for (const address of addresses.filter((it) => which === 'all' || !own.includes(it))) {
-      isGone &&= (await removeLeasedAddress(address, ip)).isGone;
-    }
-    // A reload has added the instance in the meantime.
-    if (isOwn(fence)) continue;
-    if (isGone && (await removeFence(fence, nft))) removed.push(fence.name);
-    locks.release(fence.name);
+    // Without the tables, an address that is still there would answer.
+    const kept = new Set(addresses.map((it) => addressCommands(it).remove));
+    const left = new Set(fenced);
+    const isLeft = (it: ListedAddress): boolean =>
+      left.has(fenceKey(it)) && !kept.has(`address del ${it.place}`);
+    const isGone = left.size === 0 || (await removeLeasedAddresses(isLeft, ip)) !== null;
+    if (isOwn) continue;
+    if (isShared && when === 'at the start') result.predecessors.push(fence);
+    else if (isGone && (await removeFence(fence, nft))) result.removed.push(fence);
+    if (!instancesOf().some(({ name }) => fenceTable(name) === fence.name))
+      locks.release(fence.name);
   }
-  return removed;
+  return result;
 }
 
 /** Resolves with the fences in the kernel; with none if `nft` fails. */
@@ -73,16 +84,15 @@ export async function findFences(nft: CommandShell): Promise<readonly FoundFence
 
 const TABLE = /^table (\w+) (okapi-vip-\S+)$/gm;
 
-/** Resolves with the addresses that a fence silences; with null if `nft` fails. */
+/** Resolves with the addresses that a fence silences, see `fenceKey`; with null if `nft` fails. */
 export async function fencedAddresses(
   { name, families }: FoundFence,
   nft: CommandShell,
 ): Promise<readonly string[] | null> {
-  const tables = await Promise.all(families.map((it) => runLine(nft, `list table ${it} ${name}`)));
-  if (tables.some((it) => refusalIn(it) !== null)) return null;
-  const rules = tables.flatMap((it) => it?.split('\n') ?? []).filter((it) => it.includes('@open'));
-  const words = rules.flatMap((rule) => rule.split(/[\s,]+/));
-  return [...new Set(words.flatMap((word) => parseIp(word)?.text ?? []))];
+  if (!families.includes('inet')) return [];
+  const reply = await runLine(nft, `list table inet ${name}`);
+  if (reply === null || refusalIn(reply) !== null) return null;
+  return [...fencedIn(parseTableListing(reply)).keys()];
 }
 
 /** Deletes the tables of a fence in one transaction. Resolves with whether that has succeeded. */
@@ -95,29 +105,17 @@ export async function removeFence(
 }
 
 /**
- * Removes an address wherever it has a limited lifetime, as an agent sets it. A permanent one
- * belongs to another program, such as the address on `lo` of a real server.
+ * Removes the chosen addresses if they have a limited lifetime, as an agent sets it. A permanent
+ * one belongs to another program, such as the address on `lo` of a real server. Resolves with null
+ * if that has failed.
  */
-export async function removeLeasedAddress(
-  address: string,
+export async function removeLeasedAddresses(
+  isChosen: (address: ListedAddress) => boolean,
   ip: CommandShell,
-): Promise<{
-  /** Each as in `10.0.0.1/24 dev eth0`. */
-  readonly removed: readonly string[];
-  /** Whether no interface has the address with a limited lifetime any more. */
-  readonly isGone: boolean;
-  /** Whether an interface has the address permanently. */
-  readonly isPermanent: boolean;
-}> {
-  const list = `address show to ${address}`;
-  const removed = leasedIn((await runLine(ip, list)) ?? '');
-  for (const leased of removed) await runLine(ip, `address del ${leased}`);
-  const rest = await runLine(ip, list);
-  const isGone = rest !== null && ipError(rest) === null && leasedIn(rest).length === 0;
-  return { removed: isGone ? removed : [], isGone, isPermanent: isGone && hasAddress(rest) };
-}
-
-function leasedIn(listed: string): readonly string[] {
-  const lines = listed.matchAll(/^\d+: (\S+) +inet6? (\S+(?: peer \S+)?) .*valid_lft \d+sec/gm);
-  return [...lines].map(([, device, address]) => `${address} dev ${device}`);
+): Promise<Record<'removed' | 'permanent', readonly ListedAddress[]> | null> {
+  const list = new AddressList(ip);
+  const removed = (await list.read())?.all.filter((it) => it.isLeased && isChosen(it)) ?? [];
+  await Promise.all(removed.map(({ place }) => runLine(ip, `address del ${place}`)));
+  const rest = (await list.read())?.all.filter(isChosen);
+  return rest === undefined || rest.some((it) => it.isLeased) ? null : { removed, permanent: rest };
 }

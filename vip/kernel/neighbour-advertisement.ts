@@ -5,7 +5,7 @@
  * unsolicited neighbour advertisement (4.4) for all nodes.
  */
 
-import { addressBits, addressWords } from '../config/ip-address.ts';
+import { addressWords } from '../config/ip-address.ts';
 
 /** Last 32 bits of the neighbours that do not exist: "okap". */
 const SUFFIX = [0x6f6b, 0x6170];
@@ -26,25 +26,28 @@ export type NodeRole = 'host' | 'router';
  */
 export function advertisementTarget(ip: string, role: NodeRole): string {
   const changes = TYPE.to - TYPE.from + flagsOf(role) + OPTION.to - OPTION.from;
-  const words = [...addressWords(ip), changes, -0xfe80, ...SUFFIX.map((word) => -word)];
+  const words = [...addressWords(ip), changes, -0xfe80, ...suffixOf(role).map((it) => -it)];
   const rest = words.reduce((sum, word) => sum + word, 0) % 0xffff;
   const balance = (rest + 0xffff) % 0xffff;
-  return `fe80::${[balance, 0, ...SUFFIX].map((word) => word.toString(16)).join(':')}`;
+  return `fe80::${[balance, ...suffixOf(role)].map((word) => word.toString(16)).join(':')}`;
 }
 
-/** Returns the rules for a chain after routing: one for each role, which can change at any time. */
-export function advertisementRules(ip: string): readonly string[] {
-  return (['host', 'router'] as const).map((role) =>
-    [
-      `ip6 saddr ${ip} icmpv6 type nd-neighbor-solicit`,
-      `@th,64,128 ${addressBits(advertisementTarget(ip, role))}`,
-      'ip6 daddr set ff02::1',
-      `@th,0,16 set ${TYPE.to}`,
-      `@th,32,16 set ${flagsOf(role)}`,
-      `@th,64,128 set ${addressBits(ip)}`,
-      `@th,192,16 set ${OPTION.to}`,
-    ].join(' '),
-  );
+/** Rules for a chain after routing: one for each role, which can change at any time. */
+export const ADVERTISEMENT_RULES: readonly string[] = (['host', 'router'] as const).map((role) => {
+  const suffix = suffixOf(role).map((word) => word.toString(16).padStart(4, '0'));
+  return [
+    `icmpv6 type nd-neighbor-solicit @th,64,16 0xfe80 @th,144,48 0x${suffix.join('')}`,
+    'ip6 daddr set ff02::1',
+    `@th,0,16 set ${TYPE.to}`,
+    `@th,32,16 set ${flagsOf(role)}`,
+    // The sender's address. nft would list it in one piece as a line that it cannot read again.
+    '@th,64,64 set @nh,64,64 @th,128,64 set @nh,128,64',
+    `@th,192,16 set ${OPTION.to}`,
+  ].join(' ');
+});
+
+function suffixOf(role: NodeRole): readonly number[] {
+  return [role === 'router' ? 1 : 0, ...SUFFIX];
 }
 
 function flagsOf(role: NodeRole): number {

@@ -12,6 +12,19 @@ export type VrrpMasters = {
   readonly ofRouterId: readonly string[];
 };
 
+/** Finds the VRRP masters of some instances. */
+export interface MasterWatch {
+  /** Whether it finds a master only while a machine answers for an address. */
+  readonly needsResponder: boolean;
+  /** Starts to record advertisements. Resolves with the error; null if it records them. */
+  open(): Promise<string | null>;
+  /** Resolves with null if the rules are gone, as after `nft flush ruleset`. */
+  masters(responders: readonly unknown[]): Promise<VrrpMasters | null>;
+  close(): void;
+  /** Closes the watch, and also deletes the tables that a killed agent has left. */
+  remove(): void;
+}
+
 type Family = 4 | 6;
 
 const TABLE_FAMILY = { 4: 'ip', 6: 'ip6' } as const;
@@ -43,7 +56,8 @@ export function masterDownMs(instances: readonly VrrpInstance[]): number {
  * sockets, so rules of nftables record the senders, ahead of any firewall. The rules drop nothing.
  * Their tables have the name of the fence's tables, and are removed with those after a crash.
  */
-export class VrrpWatch {
+export class VrrpWatch implements MasterWatch {
+  readonly needsResponder = false;
   readonly #instances: readonly VrrpInstance[];
   readonly #nft: CommandShell;
   readonly #network: Network;
@@ -59,7 +73,6 @@ export class VrrpWatch {
     this.#network = ports.network;
   }
 
-  /** Starts to record advertisements. Resolves with the error; null if it records them. */
   async open(): Promise<string | null> {
     this.#membership?.abort();
     this.#membership = new AbortController();
@@ -79,7 +92,6 @@ export class VrrpWatch {
     return errors.find((error) => error !== null) ?? null;
   }
 
-  /** Resolves with null if the rules are gone, as after `nft flush ruleset`. */
   async masters(): Promise<VrrpMasters | null> {
     const list = async (set: string): Promise<readonly string[] | null> => {
       const lines = this.#families.map((family) => `list set ${this.#table(family)} ${set}`);
@@ -96,7 +108,6 @@ export class VrrpWatch {
     if (this.#membership !== null) this.remove();
   }
 
-  /** Closes the watch, and also deletes the tables that a killed agent has left. */
   remove(): void {
     this.#membership?.abort();
     this.#membership = null;
@@ -158,6 +169,6 @@ export class VrrpWatch {
   }
 }
 
-function errorIn(reply: string | null): string | null {
+export function errorIn(reply: string | null): string | null {
   return reply === null ? 'nft does not run' : (/Error: (.*)/.exec(reply)?.[1] ?? null);
 }

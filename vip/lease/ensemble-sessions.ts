@@ -1,9 +1,17 @@
 import { type ACL, OPEN_ACL_UNSAFE, Permission } from '../../client/index.ts';
+import type { Timer } from '../../lib/clock.ts';
 import { type HedgedOptions, HedgedRequest } from './hedged-request.ts';
 import { ownerOf } from './node-owner.ts';
-import type { Clock, Ensemble, NodeChange, ReadResult, WriteResult } from './ports.ts';
+import type {
+  Clock,
+  ListedEnsemble,
+  ListResult,
+  NodeChange,
+  ReadResult,
+  WriteResult,
+} from './ports.ts';
 import type { ChangeResult, OpenConnection, ServerConnection } from './server-connection.ts';
-import { ServerSession } from './server-session.ts';
+import { type ServerRequest, ServerSession } from './server-session.ts';
 
 /**
  * Multiple of the recent latency for which a write waits at a server that is alive. A write that
@@ -11,13 +19,28 @@ import { ServerSession } from './server-session.ts';
  */
 const PATIENCE_FACTOR = 2.25;
 
+/**
+ * Beyond `singleCount` requests in flight, further ones are collected for `delayMs`, and go to a
+ * server together: each would otherwise have its own probe, and be repeated at the next server only
+ * because it waits behind the others. A server gets `requestMs` more for each of them.
+ */
+const BATCH = { singleCount: 8, delayMs: 2, maxCount: 500, requestMs: 1 } as const;
+
+type Result = ReadResult | WriteResult | ChangeResult | ListResult;
+
+type Request<T> = {
+  /** @param parents those that a request of the same batch has created */
+  readonly request: (server: ServerSession, parents: Set<string>) => ServerRequest<T>;
+  readonly onResult: (result: T | { readonly kind: 'unknown' }) => void;
+};
+
 const ANYONE = { scheme: 'world', id: 'anyone' };
 
 /**
  * Reaches the ensemble through a session with each server, so that a silent server costs
  * NEXT_SERVER_MS, and a slow ensemble gets each write once.
  */
-export class EnsembleSessions implements Ensemble {
+export class EnsembleSessions implements ListedEnsemble {
   /** Number of entries in the connect string. A name can stand for more servers. */
   readonly serverCount: number;
   readonly #chroot: string;
@@ -30,6 +53,8 @@ export class EnsembleSessions implements Ensemble {
   readonly #requests = new Set<{ onConnected(server: ServerSession): void }>();
   /** Latencies of the last two writes. */
   #latenciesMs: readonly [number, number] = [0, 0];
+  readonly #batches: Record<'read' | 'write', Request<Result>[]> = { read: [], write: [] };
+  #batchTimer: Timer | null = null;
 
   /** @param servers open sessions without a chroot: the chroot is created if it is missing */
   constructor(
@@ -68,6 +93,23 @@ export class EnsembleSessions implements Ensemble {
   }
 
   read(path: string, onResult: (result: ReadResult) => void, onChanged: () => void): void {
+    this.#readWatched<ReadResult>(
+      (connection, ...rest) => connection.read(this.#chroot + path, ...rest),
+      { onResult, onChanged },
+    );
+  }
+
+  list(path: string, onResult: (result: ListResult) => void, onChanged: () => void): void {
+    this.#readWatched<ListResult>(
+      (connection, ...rest) => connection.list(this.#chroot + path, ...rest),
+      { onResult, onChanged },
+    );
+  }
+
+  #readWatched<T extends ReadResult | ListResult>(
+    read: (connection: ServerConnection, onReply: (result: T) => void, watch: () => void) => void,
+    { onResult, onChanged }: Pick<Request<T>, 'onResult'> & { readonly onChanged: () => void },
+  ): void {
     let hasResult = false;
     let isChanged = false;
     const report = (): void => {
@@ -79,14 +121,14 @@ export class EnsembleSessions implements Ensemble {
       isChanged = true;
       report();
     };
-    this.#send<ReadResult>('read', {
+    this.#send<T>('read', {
       request: (server) => (connection, onReply) => {
         const watch = server.watch(onEvent);
-        const onRead = (result: ReadResult): void => {
+        const onRead = (result: T): void => {
           if (result.kind !== 'node') watch.cancel();
           onReply(result);
         };
-        connection.read(this.#chroot + path, onRead, watch.fire);
+        read(connection, onRead, watch.fire);
       },
       onResult: (result) => {
         onResult(result);
@@ -109,8 +151,8 @@ export class EnsembleSessions implements Ensemble {
       access === 'public' ? [{ perms: Permission.READ | Permission.WRITE, id: ANYONE }] : [];
     const node = { path: this.#chroot + path, data, acl: [...open, ...this.#acl] };
     this.#send<ChangeResult>('write', {
-      request: () => (connection, onReply) => {
-        this.#createParents(connection, node.path);
+      request: (_, parents) => (connection, onReply) => {
+        this.#createParents(connection, node.path, parents);
         connection.create(node, onReply);
       },
       onResult: () => onDone(),
@@ -151,28 +193,78 @@ export class EnsembleSessions implements Ensemble {
   }
 
   /** Does not wait for the replies: the server executes the requests of a session in order. */
-  #createParents(connection: ServerConnection, path: string): void {
+  #createParents(connection: ServerConnection, path: string, created: Set<string>): void {
     // Machines with other passwords have nodes there, too.
     const acl = [{ perms: Permission.READ | Permission.CREATE, id: ANYONE }, ...this.#acl];
     for (let end = path.indexOf('/', 1); end !== -1; end = path.indexOf('/', end + 1)) {
-      connection.create({ path: path.slice(0, end), data: null, acl }, () => {});
+      const parent = path.slice(0, end);
+      if (!created.has(parent)) connection.create({ path: parent, data: null, acl }, () => {});
+      created.add(parent);
     }
   }
 
-  #send<T extends ReadResult | WriteResult | ChangeResult>(
+  #send<T extends Result>(kind: 'read' | 'write', { request, onResult }: Request<T>): void {
+    if (this.#requests.size < BATCH.singleCount && this.#batchTimer === null) {
+      this.#hedge(kind, { request: (server) => request(server, new Set()), onResult }, 1);
+      return;
+    }
+    this.#batches[kind].push({ request, onResult } as Request<Result>);
+    this.#batchTimer ??= this.#clock.setTimer(BATCH.delayMs, () => {
+      this.#batchTimer = null;
+      for (const each of ['write', 'read'] as const) {
+        const waiting = this.#batches[each];
+        while (waiting.length > 0) this.#sendBatch(each, waiting.splice(0, BATCH.maxCount));
+      }
+    });
+  }
+
+  #sendBatch(kind: 'read' | 'write', batch: readonly Request<Result>[]): void {
+    type Replies = { readonly kind: 'replies' | 'conflict' | 'unknown'; readonly all: Result[] };
+    // Two copies can overtake each other, so that each executes a part. A success of either counts.
+    const failures = ['unknown', 'conflict'] as const;
+    const all: Result[] = [];
+    const rankOf = (result?: Result): number => {
+      const at = (failures as readonly string[]).indexOf(result?.kind ?? 'unknown');
+      return at === -1 ? failures.length : at;
+    };
+    const request: HedgedOptions<Replies>['request'] = (server) => (connection, onReply) => {
+      const parents = new Set<string>();
+      let count = 0;
+      batch.forEach((each, at) => {
+        each.request(server, parents)(connection, (result) => {
+          if (rankOf(result) >= rankOf(all[at])) all[at] = result;
+          if (++count < batch.length) return;
+          const failure = failures.find((it) => all.some((reply) => reply.kind === it));
+          onReply({ kind: failure ?? 'replies', all });
+        });
+      });
+    };
+    const onResult: HedgedOptions<Replies>['onResult'] = (replies) => {
+      for (const [at, each] of batch.entries()) {
+        each.onResult('all' in replies ? replies.all[at]! : replies);
+      }
+    };
+    this.#hedge(kind, { request, onResult }, batch.length);
+  }
+
+  /** @param count number of requests that it consists of */
+  #hedge<T extends { readonly kind: string }>(
     kind: 'read' | 'write',
     { request, onResult }: Pick<HedgedOptions<T>, 'request' | 'onResult'>,
+    count: number,
   ): void {
+    const batchMs = (count - 1) * BATCH.requestMs;
     const hedged: HedgedRequest<T> = new HedgedRequest<T>(
       {
         servers: () => this.#servers,
         request,
         limitMs: this.#requestLimitMs,
         // Copies of a read cost no flush.
-        patienceMs: kind === 'write' ? PATIENCE_FACTOR * this.writeLatencyMs : 0,
+        patienceMs: batchMs + (kind === 'write' ? PATIENCE_FACTOR * this.writeLatencyMs : 0),
         onFirstReply: (server, latencyMs) => {
           this.#servers = [server, ...this.#servers.filter((other) => other !== server)];
-          if (kind === 'write') this.#latenciesMs = [this.#latenciesMs[1], latencyMs];
+          if (kind === 'write' && count <= BATCH.singleCount)
+            this.#latenciesMs = [this.#latenciesMs[1], latencyMs];
         },
         onResult: (result) => {
           this.#requests.delete(hedged);

@@ -1,8 +1,15 @@
 import assert from 'node:assert';
 import { FenceOrders } from './fence-orders.ts';
-import type { Health, LeaseInput, LeaseOutput, LeaseProblem, LeaseState } from './lease-events.ts';
+import type {
+  Beat,
+  Health,
+  LeaseInput,
+  LeaseOutput,
+  LeaseProblem,
+  LeaseState,
+} from './lease-events.ts';
 import { requestPath } from './lease-paths.ts';
-import { freedRecord, type LeaseRecord } from './lease-record.ts';
+import { freedRecord, type LeaseRecord, type Term, termKey } from './lease-record.ts';
 import { LeaseRecords } from './lease-records.ts';
 import type { LeaseSettings } from './lease-settings.ts';
 import { guardMs, priorityDelayMs, renewalIntervalMs } from './lease-timing.ts';
@@ -27,12 +34,20 @@ type Lease = {
   readonly sentMs: number;
   /** End of the lease. Grants of all peers extend it. */
   endMs: number;
+  /** The same without grants. */
+  confirmedEndMs: number;
+  /** Time beyond which no beat extends the lease; 0 unless the record certainly names a term. */
+  limitMs: number;
+  /** Time of the next renewal, unless the heartbeat carries the lease. */
   renewAtMs: number;
   /** Whether a renewal has failed: another machine may hold the addresses. */
   isInDoubt: boolean;
 };
 
 type HandOver = { readonly machine: string; readonly name: string; readonly isCommand: boolean };
+
+/** Part of the lease time that is left when a holder begins to ask its peers. */
+const ASK_LEAD = 0.4;
 
 /** Number of rounds whose grants still count. */
 const MAX_ROUNDS = 8;
@@ -47,14 +62,17 @@ const MAX_ROUNDS = 8;
  * - The lease begins when its write was sent, and the fence closes before the lease ends.
  * - A record is freed only after the fence has confirmed silence.
  * - A record that names another machine is replaced only after it has not changed for its lease
- *   time and a guard since this agent observed it, and never against a grant.
+ *   time and a guard since this agent observed it, and never against a grant. If it names a
+ *   heartbeat, the shorter lease time of that suffices once its term is over.
+ * - A beat extends the lease only while each record that this agent has sent since the last
+ *   confirmed one names the term of the beat, and not beyond the lease time in any of them.
  */
 export class LeaseAgent {
   readonly #settings: LeaseSettings;
   readonly #wakeUp: WakeUp = new WakeUp();
   readonly #records: LeaseRecords;
   readonly #requests: WatchedNodes<MoveRequest | null>;
-  readonly #fence: FenceOrders;
+  readonly #fence: FenceOrders = new FenceOrders();
   readonly #grants: PeerGrants;
   readonly #handOverRequests: HandOverRequests = new HandOverRequests(this.#wakeUp);
   readonly #reports: LeaseReports = new LeaseReports();
@@ -70,14 +88,20 @@ export class LeaseAgent {
   /** Reason of an attempt to take the addresses whose result is unknown. */
   #attempt: string | null = null;
   #isRefused = false;
+  #beat: Beat | null = null;
+  /** Whether the last step has left the fence to the heartbeat. */
+  #isCarried = false;
+  /** Time of the last `renew`. */
+  #renewFromMs = 0;
+  /** The terms that the records of other machines name, see `Candidate.termEnds`. */
+  #termEnds = new Map<string, number>();
 
   /**
-   * @param nonce a random integer of 32 bits: permits and questions of this agent are numbered from
-   *   it on, and must not repeat those of an earlier agent
+   * @param nonce a random integer of 32 bits: the questions of this agent are numbered from it on,
+   *   and must not repeat those of an earlier agent
    */
   constructor(settings: LeaseSettings, nonce: number) {
     this.#settings = settings;
-    this.#fence = new FenceOrders(nonce);
     this.#grants = new PeerGrants(settings.peers, nonce);
     this.#records = new LeaseRecords(settings, this.#wakeUp);
     this.#requests = new WatchedNodes(settings.paths.map(requestPath), {
@@ -89,6 +113,29 @@ export class LeaseAgent {
   /** Time at which `timeout` is due; undefined if there is none. */
   get deadline(): number | undefined {
     return this.#wakeUp.deadline;
+  }
+
+  /** Whether the agent neither keeps a lease nor has a write in flight. */
+  get isIdle(): boolean {
+    return (this.#lease === null || !this.#wantsAddresses) && !this.#records.isWriting;
+  }
+
+  /**
+   * Receives the state of the heartbeat, before a step.
+   *
+   * @param beat null if the lease is to be renewed by its record
+   * @param gateEndMs time until which the gate may have been opened for this instance
+   */
+  setHeartbeat(beat: Beat | null, gateEndMs: number): void {
+    this.#beat = beat;
+    const lease = this.#lease;
+    if (lease === null) return;
+    if (this.#isCarried) this.#fence.mayPassUntil(gateEndMs);
+    const isRenewed = this.#wantsAddresses && beat !== null && names(lease.record, beat.term);
+    const beatEndMs = isRenewed ? beat.endMs : 0;
+    const endMs = Math.max(Math.min(beatEndMs, lease.limitMs), this.#isCarried ? gateEndMs : 0);
+    lease.confirmedEndMs = Math.max(lease.confirmedEndMs, endMs);
+    lease.endMs = Math.max(lease.endMs, endMs);
   }
 
   step(nowMs: number, input: LeaseInput): LeaseOutput[] {
@@ -126,10 +173,18 @@ export class LeaseAgent {
         this.#onWritten(nowMs, input.result);
         break;
       case 'fence':
-        this.#onFence(nowMs, input.isDone, out);
+        this.#onFence(nowMs, input, out);
         break;
       case 'fenceRepaired':
-        this.#fence.onRepaired();
+        this.#fence.forgetOpening();
+        break;
+      case 'termOver': {
+        const key = termKey(input.term);
+        if (this.#termEnds.get(key) === Number.POSITIVE_INFINITY) this.#termEnds.set(key, nowMs);
+        break;
+      }
+      case 'renew':
+        this.#renewFromMs = nowMs;
         break;
       case 'health':
         this.#onHealth(nowMs, input.health);
@@ -204,7 +259,9 @@ export class LeaseAgent {
   #onWritten(nowMs: number, result: WriteResult): void {
     const write = this.#records.onResult(nowMs, result);
     if (write === null) {
-      if (result.kind !== 'unknown' && this.#lease !== null) this.#lease.isInDoubt = true;
+      if (result.kind === 'unknown' || this.#lease === null) return;
+      this.#lease.isInDoubt = true;
+      this.#lease.limitMs = 0;
       return;
     }
     const { record, sentMs, wallMs, why } = write;
@@ -222,16 +279,27 @@ export class LeaseAgent {
       record: { ...record, sinceMs: record.sinceMs ?? wallMs },
       sentMs,
       endMs: Math.max(sentMs + leaseMs, this.#lease?.endMs ?? 0),
+      confirmedEndMs: Math.max(sentMs + leaseMs, this.#lease?.confirmedEndMs ?? 0),
+      limitMs: record.heartbeat === undefined ? 0 : sentMs + record.leaseMs,
       renewAtMs: sentMs + renewalIntervalMs(leaseMs),
       isInDoubt: false,
     };
   }
 
-  #onFence(nowMs: number, isDone: boolean, out: LeaseOutput[]): void {
+  #onFence(
+    nowMs: number,
+    result: Extract<LeaseInput, { kind: 'fence' }>,
+    out: LeaseOutput[],
+  ): void {
     const lease = this.#wantsAddresses ? this.#lease : null;
-    const result = { isDone, endMs: lease?.endMs ?? null };
-    if (!this.#fence.onResult(nowMs, result, out) || lease === null) return;
-    out.push({ kind: 'keepAddresses', validMs: lease.endMs - nowMs });
+    if (!this.#fence.onResult(nowMs, result)) return;
+    // A gate keeps only those addresses open that are in place and reported.
+    if (lease === null) {
+      this.#fence.forgetOpening();
+      return;
+    }
+    const hasTerm = lease.record.heartbeat !== undefined;
+    out.push({ kind: 'keepAddresses', validMs: lease.endMs - nowMs, hasTerm });
     this.#report('master', out);
   }
 
@@ -266,9 +334,13 @@ export class LeaseAgent {
     if (this.#lease === null || this.#lease.isInDoubt) {
       this.#wakeUp.at(this.#records.read(nowMs, out));
     }
+    const wasCarried = this.#isCarried;
+    this.#isCarried = false;
+    this.#watchTerms(out);
     if (this.#lease === null) this.#seek(nowMs, out);
-    else if (this.#wantsAddresses) this.#keep(nowMs, this.#lease, out);
+    else if (this.#wantsAddresses) this.#keep(nowMs, { lease: this.#lease, wasCarried }, out);
     else this.#free(nowMs, this.#settings.paths, out);
+    if (this.#lease !== null && !this.#isCarried) this.#wakeUp.at(this.#lease.endMs);
     this.#settle(nowMs, out);
   }
 
@@ -280,13 +352,14 @@ export class LeaseAgent {
     const other = records?.find((it) => !this.#records.isMine(it));
     if (other !== undefined) {
       if (other.value.holder !== null) this.#reports.why = `${other.value.name} has taken over`;
-    } else if (this.#wakeUp.isDue(nowMs, lease.endMs)) {
+    } else if (nowMs >= lease.endMs) {
       this.#reports.why = 'the ensemble has not confirmed the lease in time';
     } else {
       if (records !== null) lease.isInDoubt = false;
       return;
     }
     this.#lease = null;
+    this.#fence.forgetOpening();
     this.#reports.isLate = true;
     // A hand-over goes on as long as the records name this machine, see `#seek`.
     if (other !== undefined) this.#handOver = null;
@@ -294,18 +367,74 @@ export class LeaseAgent {
   }
 
   /** Renews the lease, and lets the addresses pass the fence as long as it lasts. */
-  #keep(nowMs: number, lease: Lease, out: LeaseOutput[]): void {
+  #keep(
+    nowMs: number,
+    { lease, wasCarried }: { readonly lease: Lease; readonly wasCarried: boolean },
+    out: LeaseOutput[],
+  ): void {
     const { leaseMs, onEnsembleLoss } = this.#settings;
-    if (this.#wakeUp.isDue(nowMs, this.#fence.retryAtMs)) this.#fence.extend(lease.endMs, out);
-    if (!lease.isInDoubt && this.#wakeUp.isDue(nowMs, lease.renewAtMs)) {
-      const record = { ...lease.record, ...this.#standing };
-      this.#records.replace(nowMs, { paths: this.#settings.paths, record, why: null }, out);
+    const leadMs = onEnsembleLoss === 'askPeers' ? leaseMs * ASK_LEAD : 0;
+    const beat = this.#beat;
+    const isRenewedByBeat =
+      beat !== null &&
+      names(lease.record, beat.term) &&
+      nowMs < beat.endMs - leadMs &&
+      !this.#wakeUp.isDue(nowMs, lease.limitMs - leaseMs);
+    const { priority, hasLostPoints } = this.#standing;
+    const isOutdated =
+      lease.sentMs < this.#renewFromMs ||
+      lease.record.priority !== priority ||
+      lease.record.hasLostPoints !== hasLostPoints;
+    const renewAtMs =
+      isRenewedByBeat && !isOutdated ? lease.sentMs + lease.record.leaseMs / 2 : lease.renewAtMs;
+    if (!lease.isInDoubt && this.#wakeUp.isDue(nowMs, renewAtMs)) this.#renew(nowMs, lease, out);
+    if (isRenewedByBeat && this.#fence.isOpened) {
+      this.#isCarried = true;
+      const carriage = { term: beat.term.term, limitMs: lease.limitMs, leadMs };
+      out.push({ kind: 'carry', carriage, isAgain: wasCarried });
+      return;
     }
+    if (wasCarried) this.#fence.forgetOpening();
+    if (this.#wakeUp.isDue(nowMs, this.#fence.retryAtMs))
+      this.#fence.extend(nowMs, lease.endMs, out);
     if (onEnsembleLoss !== 'askPeers') return;
-    const askAtMs = Math.max(lease.sentMs + leaseMs * 0.6, this.#grants.askAtMs);
+    const askAtMs = Math.max(lease.confirmedEndMs - leadMs, this.#grants.askAtMs);
     if (!this.#wakeUp.isDue(nowMs, askAtMs)) return;
     this.#grants.ask(nowMs, leaseMs, out);
     this.#wakeUp.at(this.#grants.askAtMs);
+  }
+
+  #renew(nowMs: number, lease: Lease, out: LeaseOutput[]): void {
+    const { heartbeat, ...last } = lease.record;
+    const record = { ...last, ...this.#standing, ...this.#duration(nowMs) };
+    const { paths } = this.#settings;
+    if (!this.#records.replace(nowMs, { paths, record, why: null }, out)) return;
+    // From now on, other machines may judge by either record.
+    const hasSameTerm = heartbeat !== undefined && names(record, heartbeat);
+    lease.limitMs = hasSameTerm ? Math.min(lease.limitMs, nowMs + record.leaseMs) : 0;
+  }
+
+  /** Returns the fields of a record that say for how long it counts. */
+  #duration(nowMs: number): Pick<LeaseRecord, 'leaseMs' | 'heartbeat'> {
+    const beat = this.#beat;
+    if (beat === null || nowMs >= beat.endMs) return { leaseMs: this.#settings.leaseMs };
+    return { leaseMs: beat.recordLeaseMs, heartbeat: beat.term };
+  }
+
+  /** Asks for the end of the terms that the records of other machines name. */
+  #watchTerms(out: LeaseOutput[]): void {
+    const records = this.#lease === null ? (this.#records.latest ?? []) : [];
+    const terms = new Map<string, Term>();
+    for (const record of records) {
+      const { heartbeat } = record.value;
+      if (heartbeat === undefined || this.#records.isMine(record)) continue;
+      terms.set(termKey(heartbeat), heartbeat);
+    }
+    const ends = this.#termEnds;
+    const keys = [...terms.keys()];
+    if (keys.length === ends.size && keys.every((key) => ends.has(key))) return;
+    this.#termEnds = new Map(keys.map((key) => [key, ends.get(key) ?? Number.POSITIVE_INFINITY]));
+    out.push({ kind: 'watchTerms', terms: [...terms.values()] });
   }
 
   /** Frees records of this machine: silence comes first, then the record, then the address. */
@@ -348,7 +477,7 @@ export class LeaseAgent {
   }
 
   #take(nowMs: number, records: readonly Observed<LeaseRecord>[], out: LeaseOutput[]): void {
-    const { machine, name, leaseMs, onEnsembleLoss, self, peers } = this.#settings;
+    const { machine, name, onEnsembleLoss, self, peers } = this.#settings;
     const last = this.#records.latestOf(records);
     const continues = records.every((it) => this.#records.isMine(it));
     const isReserved = last.reservedFor === machine;
@@ -359,7 +488,7 @@ export class LeaseAgent {
       holder: machine,
       name,
       epoch: continues ? last.epoch : last.epoch + 1,
-      leaseMs,
+      ...this.#duration(nowMs),
       ...this.#standing,
       isMoved: last.isMoved && (continues || isReserved),
       reservedFor: null,
@@ -414,6 +543,7 @@ export class LeaseAgent {
       startedMs: this.#startedMs ?? 0,
       wasOpen: this.#wasOpen,
       grantedUntilMs: this.#grants.givenUntilMs,
+      termEnds: this.#termEnds,
     };
   }
 
@@ -447,6 +577,10 @@ export class LeaseAgent {
       this.#reports.reportProblem(isForeign ? 'not a member' : null, out);
     }
   }
+}
+
+function names({ heartbeat }: LeaseRecord, { path, term }: Term): boolean {
+  return heartbeat?.path === path && heartbeat.term === term;
 }
 
 function faultReason(health: Health | null): string {

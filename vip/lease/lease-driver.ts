@@ -1,8 +1,22 @@
 import type { Timer } from '../../lib/clock.ts';
+import type { Heartbeat, SharedLease } from './heartbeat.ts';
 import { LeaseAgent } from './lease-agent.ts';
 import type { Health, LeaseInput, LeaseOutput, LeaseProblem, LeaseState } from './lease-events.ts';
+import { type Term, termKey } from './lease-record.ts';
 import type { LeaseSettings } from './lease-settings.ts';
-import type { Addresses, Clock, Ensemble, Fence, GrantRequest, Peers } from './ports.ts';
+import { RETRY_MS } from './lease-timing.ts';
+import type {
+  Addresses,
+  Clock,
+  Ensemble,
+  Fence,
+  GrantRequest,
+  NodeChange,
+  OnOrder,
+  Peers,
+  ReadResult,
+} from './ports.ts';
+import type { TermWatch } from './term-watch.ts';
 
 export type LeasePorts = {
   readonly clock: Clock;
@@ -10,6 +24,14 @@ export type LeasePorts = {
   readonly fence: Fence;
   readonly addresses: Addresses;
   readonly peers: Peers;
+  /** What the instance shares with others. Without it, it only renews and watches its records. */
+  readonly shared?: {
+    readonly heartbeat: Heartbeat;
+    readonly terms: TermWatch;
+    /** The addresses of the instance in the fence. */
+    readonly addresses: readonly string[];
+    readonly random: () => number;
+  };
 };
 
 export type LeaseListener = {
@@ -34,6 +56,12 @@ export class LeaseDriver {
   readonly #reads = new Map<string, number>();
   /** Inputs that came while the outputs of another one were executed. */
   #waiting: LeaseInput[] | null = null;
+  readonly #leaseMs: number;
+  readonly #shared: SharedLease;
+  #mayUseHeartbeat = true;
+  /** By `termKey`, the functions that end the watches of terms. */
+  #termWatches = new Map<string, () => void>();
+  #writeCount = 0;
 
   /** @param nonce see LeaseAgent */
   constructor(
@@ -44,6 +72,16 @@ export class LeaseDriver {
     this.#agent = new LeaseAgent(options.settings, options.nonce);
     this.#ports = ports;
     this.#listener = listener;
+    this.#leaseMs = options.settings.leaseMs;
+    this.#shared = {
+      addresses: ports.shared?.addresses ?? [],
+      carriage: null,
+      gateEndMs: 0,
+      idleSinceMs: null,
+      keepAtMs: 0,
+      wake: () => this.#step({ kind: 'timeout' }),
+      keepAddresses: () => this.keepAddresses(),
+    };
   }
 
   start(): void {
@@ -63,6 +101,23 @@ export class LeaseDriver {
   /** Reports that the fence was installed again, and is closed. */
   onFenceRepaired(): void {
     this.#step({ kind: 'fenceRepaired' });
+  }
+
+  /** Sets whether the heartbeat may renew the lease. Agents of 0.5.0 do not watch it. */
+  allowHeartbeat(isAllowed: boolean): void {
+    if (isAllowed === this.#mayUseHeartbeat) return;
+    this.#mayUseHeartbeat = isAllowed;
+    this.#step({ kind: 'timeout' });
+  }
+
+  /** Renews the record now, if the heartbeat carries the lease. */
+  renew(): void {
+    this.#step({ kind: 'renew' });
+  }
+
+  /** Puts the addresses in place again, if the heartbeat carries the lease. */
+  keepAddresses(): void {
+    if (this.#shared.carriage !== null) this.#keepAddresses(this.#leaseMs, true);
   }
 
   /** Moves the addresses to the machine of this name; null for any but the holder. */
@@ -87,6 +142,9 @@ export class LeaseDriver {
   abandon(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#shared.carriage = null;
+    this.#shared.idleSinceMs ??= this.#ports.clock.monotonicMs();
+    this.#watchTerms([]);
   }
 
   /** Passes a question of a peer on, after its signature was checked. */
@@ -105,10 +163,18 @@ export class LeaseDriver {
       this.#waiting.push(first);
       return;
     }
-    const { clock } = this.#ports;
+    const { clock, shared } = this.#ports;
+    const lease = this.#shared;
     this.#waiting = [first];
     for (let input = this.#waiting.shift(); input !== undefined; input = this.#waiting.shift()) {
-      for (const output of this.#agent.step(clock.monotonicMs(), input)) this.#execute(output);
+      if (this.#isStopped) break;
+      lease.carriage = null;
+      const beat = this.#mayUseHeartbeat ? (shared?.heartbeat.beat ?? null) : null;
+      this.#agent.setHeartbeat(beat, lease.gateEndMs);
+      const nowMs = clock.monotonicMs();
+      const outputs = this.#agent.step(nowMs, input);
+      lease.idleSinceMs = this.#agent.isIdle ? (lease.idleSinceMs ?? nowMs) : null;
+      for (const output of outputs) this.#execute(output);
     }
     this.#waiting = null;
     this.#timer?.cancel();
@@ -121,7 +187,8 @@ export class LeaseDriver {
 
   #execute(output: LeaseOutput): void {
     const { ensemble, fence, addresses, peers } = this.#ports;
-    const onFence = (isDone: boolean): void => this.#step({ kind: 'fence', isDone });
+    const onFence: OnOrder = (isDone, failure) =>
+      this.#step({ kind: 'fence', isDone, isUnsent: failure?.isUnsent === true });
     switch (output.kind) {
       case 'read': {
         const { path } = output;
@@ -140,22 +207,26 @@ export class LeaseDriver {
         break;
       }
       case 'write':
-        ensemble.write(output.changes, (result) => this.#step({ kind: 'written', result }));
+        this.#write(output);
         break;
       case 'post':
         ensemble.write(output.changes, () => {});
         break;
-      case 'permit':
-        fence.permit(output.permit, onFence);
+      case 'watchTerms':
+        this.#watchTerms(output.terms);
         break;
-      case 'refresh':
-        fence.refresh(output.permit, output.timeoutMs, onFence);
+      case 'carry':
+        this.#shared.carriage = output.carriage;
+        this.#ports.shared?.heartbeat.carry(this.#shared, { isAgain: output.isAgain });
+        break;
+      case 'open':
+        fence.open(output.endMs, onFence);
         break;
       case 'silence':
         fence.silence(onFence);
         break;
       case 'keepAddresses':
-        addresses.keep(output.validMs, () => this.#onAddressesKept());
+        this.#keepAddresses(output.validMs, output.hasTerm);
         break;
       case 'removeAddresses':
         this.#onKept = null;
@@ -181,6 +252,63 @@ export class LeaseDriver {
         this.#listener.onProblem(output.problem);
         break;
     }
+  }
+
+  #write({ changes, hasTerm }: Extract<LeaseOutput, { kind: 'write' }>): void {
+    const { ensemble, shared } = this.#ports;
+    const paths = changes.map(({ path }) => path);
+    const count = ++this.#writeCount;
+    if (hasTerm) shared?.heartbeat.claim(paths, this.#shared);
+    ensemble.write(changes, (result) => {
+      if (result.kind === 'written' && hasTerm) {
+        for (const [at, path] of paths.entries()) {
+          this.#watchRecord({ path, version: result.versions[at]! }, count);
+        }
+      } else if (result.kind === 'written') shared?.heartbeat.release(paths, this.#shared);
+      this.#step({ kind: 'written', result });
+    });
+  }
+
+  /** No beat fails when a record is deleted by hand, so its holder watches it. */
+  #watchRecord(written: Omit<NodeChange, 'data'>, writeCount: number): void {
+    if (this.#isStopped || writeCount !== this.#writeCount) return;
+    const { ensemble, clock } = this.#ports;
+    const again = (): void => this.#watchRecord(written, writeCount);
+    const onRead = (result: ReadResult): void => {
+      if (writeCount !== this.#writeCount) return;
+      if (result.kind === 'unknown') clock.setTimer(RETRY_MS, again);
+      else if (result.kind !== 'node' || result.version !== written.version) this.renew();
+    };
+    ensemble.read(written.path, onRead, again);
+  }
+
+  #watchTerms(terms: readonly Term[]): void {
+    const before = this.#termWatches;
+    this.#termWatches = new Map();
+    for (const term of terms) {
+      const key = termKey(term);
+      const onOver = (): void => this.#step({ kind: 'termOver', term });
+      const end = before.get(key) ?? this.#ports.shared?.terms.watch(term, onOver);
+      before.delete(key);
+      if (end !== undefined) this.#termWatches.set(key, end);
+    }
+    for (const end of before.values()) end();
+  }
+
+  /** Behind a gate, the addresses take turns, and each lasts until a lease time after its turn. */
+  #keepAddresses(validMs: number, hasTerm: boolean): void {
+    const { addresses, clock, shared } = this.#ports;
+    let lifetimeMs = validMs;
+    this.#shared.keepAtMs = 0;
+    if (hasTerm && shared !== undefined) {
+      const { addressIntervalMs } = shared.heartbeat;
+      const nowMs = clock.monotonicMs();
+      // Addresses that have come together get different turns.
+      const isTurn = this.#shared.carriage !== null;
+      this.#shared.keepAtMs = nowMs + addressIntervalMs * (isTurn ? 1 : shared.random());
+      lifetimeMs = this.#leaseMs + addressIntervalMs;
+    }
+    addresses.keep(lifetimeMs, () => this.#onAddressesKept());
   }
 
   #onAddressesKept(): void {

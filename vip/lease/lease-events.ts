@@ -1,3 +1,4 @@
+import type { Term } from './lease-record.ts';
 import type { GrantRequest, NodeChange, ReadResult, WriteResult } from './ports.ts';
 
 /** What the checks say about this machine. */
@@ -16,10 +17,29 @@ export type Health = {
   readonly isDelayed?: boolean;
 };
 
+/** A confirmed beat of this machine's `Heartbeat`. */
+export type Beat = {
+  readonly term: Term;
+  /** End of the leases that it extends. */
+  readonly endMs: number;
+  /** The lease time to write into a record that names the term. */
+  readonly recordLeaseMs: number;
+};
+
+/** The conditions on which an agent leaves its lease and its fence to the heartbeat. */
+export type Carriage = {
+  /** The term that its record names. */
+  readonly term: number;
+  /** End of the record's own lease time, beyond which no beat extends the lease. */
+  readonly limitMs: number;
+  /** Time before the end of the last beat at which the agent must decide again. */
+  readonly leadMs: number;
+};
+
 export type LeaseInput =
   /** First input, after `Fence.prepare`. */
   | { readonly kind: 'start'; readonly isOpen: boolean }
-  /** `deadline` has been reached. */
+  /** `deadline` has been reached, or the heartbeat has changed. */
   | { readonly kind: 'timeout' }
   | { readonly kind: 'read'; readonly path: string; readonly result: ReadResult }
   | { readonly kind: 'changed'; readonly path: string }
@@ -27,9 +47,13 @@ export type LeaseInput =
   /** Result of the last `write`. */
   | { readonly kind: 'written'; readonly result: WriteResult }
   /** Result of the oldest order to the fence that has none yet. */
-  | { readonly kind: 'fence'; readonly isDone: boolean }
+  | { readonly kind: 'fence'; readonly isDone: boolean; readonly isUnsent: boolean }
   /** The fence was installed again, and is closed. */
   | { readonly kind: 'fenceRepaired' }
+  /** A term of `watchTerms` extends no lease any more. */
+  | { readonly kind: 'termOver'; readonly term: Term }
+  /** The record must be renewed now, also if the heartbeat carries the lease. */
+  | { readonly kind: 'renew' }
   /** Nothing is taken before the first one. */
   | { readonly kind: 'health'; readonly health: Health }
   /**
@@ -50,13 +74,16 @@ export type LeaseOutput =
   | { readonly kind: 'read'; readonly path: string }
   | { readonly kind: 'create'; readonly path: string; readonly data: Uint8Array }
   /** At most one at a time. */
-  | { readonly kind: 'write'; readonly changes: readonly NodeChange[] }
+  | { readonly kind: 'write'; readonly changes: readonly NodeChange[]; readonly hasTerm: boolean }
   /** A write whose result is not needed. */
   | { readonly kind: 'post'; readonly changes: readonly NodeChange[] }
-  | { readonly kind: 'permit'; readonly permit: number }
-  | { readonly kind: 'refresh'; readonly permit: number; readonly timeoutMs: number }
+  /** Replaces the terms of other machines whose end is to be reported. */
+  | { readonly kind: 'watchTerms'; readonly terms: readonly Term[] }
+  /** The heartbeat keeps the fence open, until the next step. */
+  | { readonly kind: 'carry'; readonly carriage: Carriage; readonly isAgain: boolean }
+  | { readonly kind: 'open'; readonly endMs: number }
   | { readonly kind: 'silence' }
-  | { readonly kind: 'keepAddresses'; readonly validMs: number }
+  | { readonly kind: 'keepAddresses'; readonly validMs: number; readonly hasTerm: boolean }
   | { readonly kind: 'removeAddresses' }
   | { readonly kind: 'ask'; readonly request: GrantRequest }
   | { readonly kind: 'grant'; readonly peer: string; readonly round: number }

@@ -36,3 +36,8 @@ export function routerNode(common: string, routerId: number): string {
 export function nameStatePath(common: string): string {
   return `${requestPath(common)}@`;
 }
+
+/** Returns the node of a `Heartbeat`. It is among the requests, which no release lists. */
+export function heartbeatPath(site: string, machine: string, unit: string): string {
+  return `${sitePath(site)}/requests/@${encodeURIComponent(machine)}:${encodeURIComponent(unit)}`;
+}

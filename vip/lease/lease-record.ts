@@ -29,7 +29,19 @@ export type LeaseRecord = {
   readonly members: readonly string[] | null;
   /** Time in ms since 1970 at which the holder took it; null if that is the node's last change. */
   readonly sinceMs: number | null;
+  /**
+   * The heartbeat that renews the lease, with the holder's lease time; absent if only changes of
+   * this record do. With it, `leaseMs` is much longer, and is what agents of 0.5.0 wait for.
+   */
+  readonly heartbeat?: Term;
 };
+
+/** A term of a `Heartbeat`. */
+export type Term = { readonly path: string; readonly term: number; readonly leaseMs: number };
+
+export function termKey({ path, term }: Term): string {
+  return `${path} ${term}`;
+}
 
 /**
  * Returns the record of a new node. That the node is new does not prove that no machine answers: it
@@ -90,7 +102,14 @@ export function decodeRecord(data: Uint8Array, leaseMs: number): LeaseRecord {
     isTextOrNull(record['reservedFor']) &&
     (record['members'] === null || Array.isArray(record['members'])) &&
     (record['sinceMs'] === null || isCount(record['sinceMs']));
+  // Without its heartbeat, a record only counts for longer.
+  if ('heartbeat' in record && !isTerm(record['heartbeat'])) delete record['heartbeat'];
   return isValid ? (record as LeaseRecord) : unknown;
+}
+
+function isTerm(value: unknown): boolean {
+  const { path, term, leaseMs } = (value ?? {}) as Record<string, unknown>;
+  return typeof path === 'string' && path.startsWith('/') && isCount(term) && isCount(leaseMs);
 }
 
 /** Returns the object that `data` contains as JSON; null if there is none. */

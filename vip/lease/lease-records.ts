@@ -75,6 +75,7 @@ export class LeaseRecords extends WatchedNodes<LeaseRecord> {
     out.push({
       kind: 'write',
       changes: observed.map(({ path, version }) => ({ path, version, data })),
+      hasTerm: what.record.heartbeat !== undefined,
     });
     return true;
   }

@@ -5,7 +5,7 @@
  *   renewal sent … fence closes … lease ends … lease time and guard are over for the others
  */
 
-/** Life of a permit in the kernel: the longest pause of an agent between permit and refresh. */
+/** Life of a permit in the kernel: the longest pause of an agent between a permit and its use. */
 export const PERMIT_MS = 150;
 
 /** Longest delay of the kernel's timers: one tick each for the permit and for the addresses. */
@@ -26,6 +26,27 @@ export function openForMs(nowMs: number, endMs: number): number {
 export function renewalIntervalMs(leaseMs: number): number {
   return leaseMs / 5;
 }
+
+/** Returns whether instances with one lease time and password are enough for a `Heartbeat`. */
+export function sharesHeartbeat(unitCount: number, nodeCount: number): boolean {
+  return unitCount > 2 || nodeCount > ADDRESSES_PER_BEAT;
+}
+
+/**
+ * Returns the lease time in a record that names a heartbeat. The record is renewed after half of
+ * it, so that all records together cost fewer than eight writes in a lease time.
+ */
+export function recordLeaseMs(leaseMs: number, nodeCount: number): number {
+  return Math.ceil(leaseMs * (3 + nodeCount / 4));
+}
+
+/** Returns the longest time between two extensions of the lifetime of an address behind a gate. */
+export function addressIntervalMs(leaseMs: number, nodeCount: number): number {
+  return (renewalIntervalMs(leaseMs) * nodeCount) / ADDRESSES_PER_BEAT;
+}
+
+/** Mean number of addresses whose lifetime is extended after a beat, at most. */
+const ADDRESSES_PER_BEAT = 8;
 
 /**
  * Returns the time that the other machines wait beyond the lease time. It allows for two clocks

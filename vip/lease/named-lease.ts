@@ -43,6 +43,7 @@ export class NamedLease implements Ensemble {
   readonly #routerId: number;
   readonly #leaseMs: number;
   readonly #onPlace: (path: string) => void;
+  readonly #onWriteDue: () => void;
   /** Null until the lease is found. */
   #place: 'common' | 'own' | null = null;
   /** `busy` while a request or the watch of `#prepare` is pending; `ready` to retire the node. */
@@ -63,6 +64,8 @@ export class NamedLease implements Ensemble {
       readonly routerId: number;
       readonly leaseMs: number;
       readonly machine: string;
+      /** Called when the holder's next step needs a renewal of its record. */
+      readonly onWriteDue?: () => void;
     },
     ensemble: Ensemble,
     onPlace: (path: string) => void,
@@ -74,6 +77,7 @@ export class NamedLease implements Ensemble {
     this.#leaseMs = leaseMs;
     this.#ensemble = ensemble;
     this.#onPlace = onPlace;
+    this.#onWriteDue = options.onWriteDue ?? (() => {});
   }
 
   /** The nodes that belong to the password of this unit. */
@@ -210,6 +214,7 @@ export class NamedLease implements Ensemble {
     const data = encodeNameState({ phase: 'used', routerId: this.#routerId, epoch: 0 });
     const again = (): void => {
       this.#preparation = 'due';
+      this.#onWriteDue();
     };
     const onFound = ({ version, data: found }: Found): void => {
       const state = decodeNameState(found);
@@ -232,7 +237,10 @@ export class NamedLease implements Ensemble {
     const { own } = this.#paths;
     const onRead = (result: ReadResult): void => {
       if (result.kind === 'unknown' || result.kind === 'missing') again();
-      else if (result.kind === 'node' && result.version === 0) this.#preparation = 'ready';
+      else if (result.kind === 'node' && result.version === 0) {
+        this.#preparation = 'ready';
+        this.#onWriteDue();
+      }
     };
     this.#isContested = true;
     this.#ensemble.create(own, EMPTY, () => this.#ensemble.read(own, onRead, () => {}));

@@ -15,6 +15,11 @@ export type ReadResult =
   /** No server replied. */
   | { readonly kind: 'unknown' };
 
+/** Result of listing the children of a node. */
+export type ListResult =
+  | { readonly kind: 'node'; readonly names: readonly string[] }
+  | Exclude<ReadResult, { kind: 'node' }>;
+
 /**
  * Result of a write. Only `written` is a proof. After any other result, the write may have been
  * executed, or may still be: an answer was lost, or another copy of the request is on its way.
@@ -66,55 +71,105 @@ export interface Ensemble {
   create(path: string, data: Uint8Array, onDone: () => void, access?: 'public'): void;
 }
 
+export interface ListedEnsemble extends Ensemble {
+  /** As `read`, for the names of a node's children. */
+  list(path: string, onResult: (result: ListResult) => void, onChanged: () => void): void;
+}
+
 /**
- * The kernel's packet filter in front of all addresses of one instance. It is what keeps two
- * machines from answering: the agent may be stopped or killed at any moment, also between two
- * orders, and then the kernel silences the addresses alone.
+ * Receives the result of an order: true if the kernel has confirmed it; false if it was rejected or
+ * its fate is unknown.
+ */
+export type OnOrder = (isDone: boolean, failure?: OrderFailure) => void;
+
+export type OrderFailure = {
+  /** Whether it was cancelled or came too late, without a fault of the kernel. */
+  readonly isObsolete?: boolean;
+  /** Whether no part of it has reached the kernel, or ever will. */
+  readonly isUnsent?: boolean;
+};
+
+/**
+ * The packet filter in front of all addresses of one instance. It is what keeps two machines from
+ * answering: the agent may be stopped or killed at any moment, also between two orders, and then
+ * the kernel silences the addresses alone.
  *
- * The filter drops everything to and from an address, ARP and neighbour discovery included, unless
- * the address is in a set with timeouts. Nothing but `refresh` puts it there.
- *
- * Orders are executed in the order in which they were given. `onDone` comes exactly once for each,
- * later, never from within the call: true if the kernel has confirmed it; false if it was rejected
- * or if its fate is unknown.
+ * Results come in the order of the calls: exactly once for each, never from within its own call.
  */
 export interface Fence {
   /**
-   * Prepares the filter: from then on it drops as described. It keeps the timeouts that an earlier
-   * agent of this machine has set, so that a restart interrupts nothing. Reports whether all
-   * addresses pass at this moment; false also if this is unknown.
+   * Prepares the filter. It keeps the timeouts that an earlier agent of this machine has set, so
+   * that a restart interrupts nothing. Reports whether all addresses pass at this moment; false
+   * also if this is unknown.
    */
   prepare(onDone: (isOpen: boolean) => void): void;
   /**
-   * Adds the permit to the kernel's set of permits, where it ends by itself after PERMIT_MS
-   * (lease-timing.ts). A permit admits only the `refresh` with the same number.
-   *
-   * @param permit number of 32 bits that no other permit has, of this agent or an earlier one
+   * Lets the addresses pass until shortly before `endMs`, whatever their timeouts were before.
+   * However late it is executed, it lets nothing pass from `endMs` on.
    */
-  permit(permit: number, onDone: (isDone: boolean) => void): void;
+  open(endMs: number, onDone: OnOrder): void;
   /**
-   * In one transaction of the kernel: deletes the permit, and lets all addresses pass for
-   * `timeoutMs` from the moment of the transaction, whatever their timeouts were before. If the
-   * permit has ended, the transaction fails as a whole and changes nothing.
-   *
-   * So an agent that was stopped after it had computed `timeoutMs` cannot open the addresses too
-   * late: `timeoutMs` is computed after the permit was confirmed, and allows for its whole life.
+   * After true, nothing passes, and no earlier order can open the addresses any more, not even one
+   * that waits in a child process of an agent that was killed. The record is freed only after true,
+   * or after the lease.
    */
-  refresh(permit: number, timeoutMs: number, onDone: (isDone: boolean) => void): void;
+  silence(onDone: OnOrder): void;
+}
+
+/** The addresses that a gate is to let pass, and the time until which all their leases last. */
+export type GatePlan = { readonly addresses: ReadonlySet<string>; readonly endMs: number };
+
+/** One timeout in the packet filter for any number of addresses. */
+export interface Gate {
+  /** As `Fence.open`. Calls `plan` at the last moment, once for each transaction. */
+  open(plan: () => GatePlan, onDone: OnOrder): void;
+}
+
+/** One transaction of the packet filter. Its parts take effect in this order. */
+export type FenceChange = {
   /**
-   * In one transaction of the kernel: removes all addresses of the instance from the set, and all
-   * permits (those of other instances may go, too: they ask again). After true, nothing passes,
-   * and no earlier `refresh` can open the addresses any more, not even one that waits in a child
-   * process of an agent that was killed. The record is freed only after true, or after the lease.
+   * The permit to use up: if it has ended, the transaction fails as a whole. Null deletes all
+   * permits instead, and is only for a transaction that opens nothing.
    */
-  silence(onDone: (isDone: boolean) => void): void;
+  readonly permit: number | null;
+  /** Gates that are open for `timeoutMs` from now on, with the addresses to put behind them. */
+  readonly gates: readonly {
+    readonly gate: string;
+    readonly timeoutMs: number;
+    readonly join: readonly string[];
+  }[];
+  /** Addresses that lose their own timeout, and their place behind a gate. */
+  readonly close: readonly { readonly address: string; readonly gate: string | null }[];
+  /** The new timeouts in ms of some of those addresses. */
+  readonly open: ReadonlyMap<string, number>;
+  /** A permit to add, which ends by itself after PERMIT_MS (lease-timing.ts); null for none. */
+  readonly nextPermit: number | null;
+};
+
+/**
+ * The kernel's packet filter in front of all addresses of an agent. An address passes while its own
+ * timeout runs, or that of a gate which it is behind. Each callback comes once, later.
+ */
+export interface PacketFilter {
+  /**
+   * Deletes the permits of earlier agents. Reports the addresses that pass and would stop with
+   * `install`, and until when they pass at least.
+   */
+  takeOver(
+    onDone: (inherited: readonly { readonly address: string; readonly endMs: number }[]) => void,
+  ): void;
+  /** Installs the rules, if they have changed. The first call empties the gates. */
+  install(onDone: () => void): void;
+  /** Returns whether addresses pass by their own timeouts; false also if this is unknown. */
+  passes(addresses: readonly string[]): boolean;
+  change(change: FenceChange, onDone: (isDone: boolean) => void): void;
 }
 
 /** The addresses of one instance on this machine's interfaces. The fence decides who answers. */
 export interface Addresses {
   /**
    * Adds the addresses where they are missing and limits their lifetime to `validMs`, rounded up.
-   * Called after every `refresh`. If they were missing, announces them. `onDone` comes once, later,
+   * Called after every `open`. If they were missing, announces them. `onDone` comes once, later,
    * when they are in place or that has failed: the next call tries again.
    */
   keep(validMs: number, onDone: () => void): void;

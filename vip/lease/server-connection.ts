@@ -1,5 +1,5 @@
 import type { ACL } from '../../client/index.ts';
-import type { NodeChange, ReadResult, WriteResult } from './ports.ts';
+import type { ListResult, NodeChange, ReadResult, WriteResult } from './ports.ts';
 
 /** Result of creating a node or of replacing its ACL. */
 export type ChangeResult = { readonly kind: 'done' | 'failed' | 'unknown' };
@@ -19,6 +19,7 @@ export interface ServerConnection {
   probe(onResult: (isAnswered: boolean) => void): void;
   /** Reads the present state of a node, and watches the node if it exists. */
   read(path: string, onResult: (result: ReadResult) => void, onChanged: () => void): void;
+  list(path: string, onResult: (result: ListResult) => void, onChanged: () => void): void;
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void;
   /** Creates a persistent node. The result is `done` also if the node exists. */
   create(node: NewNode, onResult: (result: ChangeResult) => void): void;

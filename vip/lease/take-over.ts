@@ -1,5 +1,5 @@
 import type { Health } from './lease-events.ts';
-import type { LeaseRecord } from './lease-record.ts';
+import { type LeaseRecord, termKey } from './lease-record.ts';
 import type { LeaseSettings } from './lease-settings.ts';
 import { guardMs, priorityDelayMs, reservationMs } from './lease-timing.ts';
 import type { Observed } from './watched-nodes.ts';
@@ -13,6 +13,8 @@ export type Candidate = {
   readonly wasOpen: boolean;
   /** End of the grants that this agent has given. */
   readonly grantedUntilMs: number;
+  /** By `termKey`, the time from which a term of another machine is known to be over. */
+  readonly termEnds: ReadonlyMap<string, number>;
 };
 
 /**
@@ -40,7 +42,13 @@ export function mayTakeAtMs(
     return Math.max(observedMs + reservedMs + delayMs, firstMs);
   }
   if (!isMember(record, settings)) return Number.POSITIVE_INFINITY;
-  const endMs = observedMs + record.leaseMs + guardMs(record.leaseMs);
+  let endMs = observedMs + record.leaseMs + guardMs(record.leaseMs);
+  if (record.heartbeat !== undefined) {
+    // The write of the record has begun a lease by itself, whatever has become of the term.
+    const writtenEndMs = observedMs + record.heartbeat.leaseMs + guardMs(record.heartbeat.leaseMs);
+    const termEndMs = me.termEnds.get(termKey(record.heartbeat)) ?? Number.POSITIVE_INFINITY;
+    endMs = Math.min(endMs, Math.max(writtenEndMs, termEndMs));
+  }
   // The addresses have never had a holder. The machines start at about the same time, and with
   // `nopreempt` the first holder stays.
   const firstDelayMs = record.epoch === 0 ? FIRST_DELAY_FACTOR * delayMs : delayMs;
@@ -63,7 +71,7 @@ export function takeReason(
  */
 export function boundUntilMs(record: LeaseRecord, me: Candidate): number {
   if (record.members === null || me.wasOpen) return me.grantedUntilMs;
-  const leaseMs = Math.max(record.leaseMs, me.settings.leaseMs);
+  const leaseMs = Math.max((record.heartbeat ?? record).leaseMs, me.settings.leaseMs);
   return Math.max(me.grantedUntilMs, me.startedMs + leaseMs + guardMs(leaseMs));
 }
 

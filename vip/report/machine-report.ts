@@ -7,6 +7,11 @@ import { sitePath } from '../lease/lease-paths.ts';
 export type MachineReport = {
   /** Host name. */
   readonly machine: string;
+  /**
+   * The same in all reports of one agent, which repeats only some of them. Absent in those of
+   * release 0.5.0.
+   */
+  readonly run?: string;
   /** Name of the instance or the group. */
   readonly unit: string;
   /** Addresses that move together; for an instance without addresses, its name. */
@@ -73,7 +78,7 @@ const REPORT = objectOf(
     changes: listOf(CHANGE),
   },
   // A stored report of release 0.1.0 lacks them.
-  { virtualServers: listOf(SERVICE) },
+  { virtualServers: listOf(SERVICE), run: TEXT },
 );
 
 /** Returns a report; null if it is unreadable. */
@@ -81,5 +86,7 @@ export function decodeReport(data: Uint8Array): MachineReport | null {
   const found = parseShaped(Buffer.from(data).toString(), REPORT);
   if (found === null) return null;
   const { machine, unit, addresses, priority, problems, virtualServers = [], changes } = found;
-  return { machine, unit, addresses, priority, problems, virtualServers, changes } as MachineReport;
+  const run = found.run === undefined ? {} : { run: found.run };
+  const report = { machine, ...run, unit, addresses, priority, problems, virtualServers, changes };
+  return report as MachineReport;
 }

@@ -1,6 +1,6 @@
 import type { VipConfig } from '../config/model.ts';
 import { leaseUnitsOf } from '../lease-unit.ts';
-import type { VipStatus } from './vip-status.ts';
+import type { MachineStatus, VipStatus } from './vip-status.ts';
 
 /**
  * Compares the addresses of this machine with the reports of the other machines. Returns a warning
@@ -12,12 +12,14 @@ export function missingAddresses(
   { config, self }: { readonly config: VipConfig; readonly self: string },
   status: readonly VipStatus[],
 ): readonly string[] {
-  const machines = status.flatMap((each) => each.machines);
+  const byAddress = new Map<string, readonly MachineStatus[]>();
+  for (const other of status.flatMap(({ machines }) => machines)) {
+    if (other.machine === self || other.isSilent) continue;
+    for (const it of other.addresses) byAddress.set(it, [...(byAddress.get(it) ?? []), other]);
+  }
   return leaseUnitsOf(config).flatMap((unit) => {
     const own = unit.nodes;
-    const others = machines.filter(({ machine, addresses, isSilent }) => {
-      return machine !== self && !isSilent && addresses.some((address) => own.includes(address));
-    });
+    const others = [...new Set(own.flatMap((node) => byAddress.get(node) ?? []))];
     return others.flatMap(({ machine, addresses }) => {
       const here = addresses.filter((address) => !own.includes(address));
       const there = own.filter((address) => !addresses.includes(address));

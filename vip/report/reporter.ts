@@ -38,6 +38,7 @@ export class Reporter {
   #hasHistory = false;
   #isSending = false;
   #isChanged = false;
+  #isRepeated = true;
   /** Time before which news is not sent. */
   #pausedUntilMs = 0;
   #timer: Timer | null = null;
@@ -45,7 +46,7 @@ export class Reporter {
 
   constructor(
     site: string,
-    facts: Pick<MachineReport, 'machine' | 'unit' | 'addresses'>,
+    facts: Pick<MachineReport, 'machine' | 'run' | 'unit' | 'addresses'>,
     ports: ReporterPorts,
   ) {
     this.#report = { ...facts, priority: 0, problems: [], virtualServers: [], changes: [] };
@@ -56,6 +57,13 @@ export class Reporter {
   /** The report as it is or will be in the ensemble. */
   get report(): MachineReport {
     return this.#report;
+  }
+
+  /** Sets whether it repeats the report without news, to show that the agent is alive. */
+  setRepeated(isRepeated: boolean): void {
+    const isResumed = isRepeated && !this.#isRepeated;
+    this.#isRepeated = isRepeated;
+    if (isResumed) this.#update({});
   }
 
   /** Reports a new state. */
@@ -145,9 +153,10 @@ export class Reporter {
   }
 
   #create(): void {
-    this.#ports.ensemble.create(this.#path, encodeReport(this.#report), () =>
-      this.#finish(REPORT_INTERVAL_MS),
-    );
+    this.#ports.ensemble.create(this.#path, encodeReport(this.#report), () => {
+      // Only a write tells whether the node exists now.
+      this.#finish(this.#isRepeated || this.#isChanged ? REPORT_INTERVAL_MS : RETRY_MS);
+    });
   }
 
   /** Ends an attempt. The next one follows after `delayMs`, or at once if there is news. */
@@ -155,6 +164,8 @@ export class Reporter {
     this.#isSending = false;
     if (this.#isChanged && delayMs === REPORT_INTERVAL_MS) this.#sendNews();
     else if (this.#onClosed !== null) this.#onClosed();
-    else this.#timer = this.#ports.clock.setTimer(delayMs, () => this.#send());
+    else if (this.#isRepeated || delayMs === RETRY_MS) {
+      this.#timer = this.#ports.clock.setTimer(delayMs, () => this.#send());
+    }
   }
 }

@@ -1,4 +1,5 @@
 import { ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
+import { decodeHeartbeat, NO_HEARTBEAT } from '../lease/heartbeat-node.ts';
 import { leasePath, sitePath } from '../lease/lease-paths.ts';
 import { decodeRecord, isRetired, type LeaseRecord } from '../lease/lease-record.ts';
 import {
@@ -43,25 +44,38 @@ export async function readVipStatus(
   const machines = await readMachines(client, site, nowMs);
   const children = await childrenOf(client, sitePath(site));
   const names = children.filter((name) => !RESERVED.has(name)).sort();
+  const nodes = await readNodes(
+    client,
+    names.map((name) => leasePath(site, name)),
+  );
+  const byAddress = new Map<string, MachineStatus[]>();
+  for (const machine of machines) {
+    for (const it of machine.addresses) byAddress.set(it, [...(byAddress.get(it) ?? []), machine]);
+  }
   const left = new Set(names);
+  const beats = new Map<string, Node | null>();
   const all: VipStatus[] = [];
-  for (const name of names) {
+  for (const [at, name] of names.entries()) {
     if (!left.has(name)) continue;
-    const concerned = machines.filter(({ addresses }) => addresses.includes(name));
+    const concerned = byAddress.get(name) ?? [];
     const running = concerned.filter(({ isSilent }) => !isSilent);
     const first = mostAddresses(running) ?? mostAddresses(concerned);
     const addresses = first?.addresses ?? [name];
     for (const address of addresses) left.delete(address);
-    const node = await readNode(client, leasePath(site, name));
+    const node = nodes[at] ?? null;
     if (node === null) continue;
     const record = decodeRecord(node.data, 0);
     // An empty node and a retired one are no leases, see `NamedLease`.
     if (node.data.length === 0 && concerned.length === 0) continue;
     if (isRetired(record) && running.length === 0) continue;
+    const { heartbeat } = record;
+    if (heartbeat !== undefined && !beats.has(heartbeat.path)) {
+      beats.set(heartbeat.path, await readNode(client, heartbeat.path));
+    }
     all.push({
       name: first?.unit ?? null,
       addresses,
-      ...leaseStatus(record, node.changedMs),
+      ...leaseStatus(record, node.changedMs, beats.get(heartbeat?.path ?? '') ?? null),
       machines: concerned.map((it) =>
         isRetired(record)
           ? { ...it, problems: [RETIRED, ...it.problems] }
@@ -101,38 +115,57 @@ async function readMachines(
   nowMs: number,
 ): Promise<readonly MachineStatus[]> {
   const parent = reportsPath(site);
-  const found: MachineStatus[] = [];
-  for (const name of (await childrenOf(client, parent)).sort()) {
-    const node = await readNode(client, `${parent}/${name}`);
+  const paths = (await childrenOf(client, parent)).sort().map((name) => `${parent}/${name}`);
+  const found = (await readNodes(client, paths)).flatMap((node) => {
     const report = node === null ? null : decodeReport(node.data);
-    if (node === null || report === null) continue;
-    const ageMs = nowMs - node.changedMs;
-    if (ageMs > FORGOTTEN_MS) continue;
-    const isSilent = ageMs > 2 * REPORT_INTERVAL_MS;
-    found.push({ ...report, reportedMs: node.changedMs, isSilent });
+    return node === null || report === null ? [] : { report, changedMs: node.changedMs };
+  });
+  const aliveMs = new Map<string | undefined, number>();
+  for (const { report, changedMs } of found) {
+    if (report.run) aliveMs.set(report.run, Math.max(changedMs, aliveMs.get(report.run) ?? 0));
   }
-  return found;
+  return found.flatMap(({ report: { run, ...report }, changedMs }) => {
+    const isStopped = report.changes[0]?.state === 'stopped';
+    const reportedMs = isStopped ? changedMs : (aliveMs.get(run) ?? changedMs);
+    const ageMs = nowMs - reportedMs;
+    if (ageMs > FORGOTTEN_MS) return [];
+    return { ...report, reportedMs, isSilent: ageMs > 2 * REPORT_INTERVAL_MS };
+  });
 }
 
 type LeaseStatus = Pick<VipStatus, 'holder' | 'lastHolder' | 'epoch' | 'sinceMs' | 'untilMs'>;
 
-function leaseStatus(record: LeaseRecord, changedMs: number): LeaseStatus {
-  const { holder, name, epoch, leaseMs } = record;
+/** @param beat node of the heartbeat that the record names */
+function leaseStatus(record: LeaseRecord, changedMs: number, beat: Node | null): LeaseStatus {
+  const { holder, name, epoch, heartbeat } = record;
+  const { term, isRevoked } = beat === null ? NO_HEARTBEAT : decodeHeartbeat(beat.data);
+  const beatMs = term === heartbeat?.term && !isRevoked ? (beat?.changedMs ?? 0) : 0;
   const isHeld = holder !== null;
   return {
     holder: isHeld ? name : null,
     lastHolder: name,
     epoch,
     sinceMs: isHeld ? (record.sinceMs ?? changedMs) : null,
-    untilMs: isHeld ? changedMs + leaseMs : null,
+    untilMs: isHeld ? Math.max(changedMs, beatMs) + (heartbeat ?? record).leaseMs : null,
   };
 }
 
+type Node = { readonly data: Uint8Array; readonly changedMs: number };
+
+/** Number of reads in flight. */
+const READ_COUNT = 200;
+
+async function readNodes(client: StatusClient, paths: readonly string[]): Promise<(Node | null)[]> {
+  const nodes: (Node | null)[] = [];
+  for (let at = 0; at < paths.length; at += READ_COUNT) {
+    const some = paths.slice(at, at + READ_COUNT);
+    nodes.push(...(await Promise.all(some.map((path) => readNode(client, path)))));
+  }
+  return nodes;
+}
+
 /** Returns a node; null if it is missing, or belongs to machines with another password. */
-async function readNode(
-  client: StatusClient,
-  path: string,
-): Promise<{ readonly data: Uint8Array; readonly changedMs: number } | null> {
+async function readNode(client: StatusClient, path: string): Promise<Node | null> {
   try {
     const { data, stat } = await client.getData(path);
     return { data: data ?? new Uint8Array(), changedMs: stat.mtimeMs };

@@ -1,6 +1,6 @@
-import type { VipConfig, VirtualAddress } from '../config/model.ts';
-import { addressCommands, hasAddress } from '../kernel/address-commands.ts';
-import { type CommandShell, runLine } from '../kernel/command-shell.ts';
+import type { VipConfig } from '../config/model.ts';
+import { AddressList } from '../kernel/address-list.ts';
+import type { CommandShell } from '../kernel/command-shell.ts';
 import type { KernelRouting } from './kernel-routing.ts';
 import { STATIC_OWNER } from './static-network.ts';
 
@@ -13,13 +13,11 @@ export async function removeLeftRouting(
   config: Pick<VipConfig, 'instances' | 'static'>,
   { routing, ip }: { readonly routing: KernelRouting; readonly ip: CommandShell },
 ): Promise<number> {
-  const isPresent = async (address: VirtualAddress): Promise<boolean> =>
-    hasAddress((await runLine(ip, addressCommands(address).list)) ?? '');
+  const listing = await new AddressList(ip).read();
   const kept = [...config.static.routing];
   for (const { addresses, routing: entries } of config.instances) {
     const [first] = addresses;
-    if (entries.length > 0 && first !== undefined && (await isPresent(first)))
-      kept.push(...entries);
+    if (first !== undefined && listing?.find(first)) kept.push(...entries);
   }
   const count = await routing.flush();
   if (count > 0) await routing.keep(STATIC_OWNER, kept);

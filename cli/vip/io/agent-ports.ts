@@ -12,7 +12,7 @@ import { openSystemFifo } from '../../../vip/io/system-fifo.ts';
 import { SystemObserver } from '../../../vip/io/system-observer.ts';
 import { SystemPrograms } from '../../../vip/io/system-programs.ts';
 import { CommandChild, IP, NFT, NFT_TERSE } from '../../../vip/kernel/io/command-child.ts';
-import { RuleMonitor } from '../../../vip/kernel/io/rule-monitor.ts';
+import { FENCE_RULES, KernelMonitor } from '../../../vip/kernel/io/kernel-monitor.ts';
 import { SystemNetwork } from '../../../vip/kernel/io/system-network.ts';
 import type { EnsembleSessions } from '../../../vip/lease/ensemble-sessions.ts';
 import { readEnsembleFacts } from '../../../vip/lease/io/ensemble-facts.ts';
@@ -42,14 +42,17 @@ export function openAgentPorts(
   const { clock, random } = nodePorts();
   const nft = new CommandChild(NFT);
   const nftTerse = new CommandChild(NFT_TERSE);
-  const rules = new RuleMonitor();
+  const rules = new KernelMonitor(FENCE_RULES);
   const ip = new CommandChild(IP);
+  const neighbours = new CommandChild(IP);
   const { routing, close: closeRouting } = openRouting();
   const ensembles = new Map<string, EnsembleSessions>();
   /** The ensemble of the present configuration. */
   let present: EnsembleSessions | undefined;
   /** The virtual addresses of the present configuration. */
   let virtualIps: readonly string[] = [];
+  /** What the last configuration says about the ensemble. Each instance asks for it. */
+  let last: { config: VipConfig; ensemble: ReturnType<typeof ensembleOf> } | undefined;
   const sockets = ownSourceSockets(access.sockets, () => virtualIps);
   const peers = new PeerSockets(log);
   return {
@@ -73,11 +76,15 @@ export function openAgentPorts(
     nft,
     watchRules: (onChange) => rules.watch(onChange),
     ip,
+    neighbours,
     routing,
     network: new SystemNetwork(),
     openEnsemble: (config, password) => {
-      virtualIps = config.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-      const options = { ...ensembleOf(config), password };
+      if (last?.config !== config) {
+        virtualIps = config.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+        last = { config, ensemble: ensembleOf(config) };
+      }
+      const options = { ...last.ensemble, password };
       const key = JSON.stringify(options);
       const ensemble = ensembles.get(key) ?? openEnsemble({ ...options, ...login }, sockets);
       ensembles.set(key, ensemble);
@@ -102,6 +109,7 @@ export function openAgentPorts(
       nftTerse.close();
       rules.close();
       ip.close();
+      neighbours.close();
       closeRouting();
       peers.close();
       await Promise.all([...ensembles.values()].map((ensemble) => ensemble.close()));

@@ -7,13 +7,14 @@ import { loadConfig } from '../../../vip/config/load-config.ts';
 import type { VipConfig } from '../../../vip/config/model.ts';
 import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
 import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
+import { fenceKey } from '../../../vip/kernel/fence-commands.ts';
 import { refusalIn } from '../../../vip/kernel/fence-refusal.ts';
 import { CommandChild, IP, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
 import {
   fencedAddresses,
   findFences,
   removeFence,
-  removeLeasedAddress,
+  removeLeasedAddresses,
 } from '../../../vip/kernel/left-fences.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import { type Arguments, defineCommand } from '../../command/command.ts';
@@ -53,7 +54,7 @@ async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise
     throw new CommandError(`${refusal.what}; run as root, or with the capability CAP_NET_ADMIN`);
   }
   const fences = await findFences(nft);
-  const addresses = new Set(config.instances.flatMap((it) => it.addresses.map(({ ip }) => ip)));
+  const addresses = new Set(config.instances.flatMap((it) => it.addresses.map(fenceKey)));
   for (const fence of fences) {
     const fenced = await fencedAddresses(fence, nft);
     if (fenced === null) {
@@ -78,17 +79,16 @@ async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise
         'stop okapi-vip, and it removes everything itself',
     );
   }
-  for (const address of addresses) {
-    const { removed, isGone, isPermanent } = await removeLeasedAddress(address, ip);
-    if (!isGone) {
-      throw new CommandError(
-        `cannot remove ${address}: ip fails, so the tables stay and keep it silent; check that ` +
-          'ip address works as this user, and run the command again',
-      );
-    }
-    for (const it of removed) print(`removed the address ${it}`);
-    if (isPermanent)
-      print(`${address} stays: another program has added it; no fence covers it now`);
+  const found = await removeLeasedAddresses((it) => addresses.has(fenceKey(it)), ip);
+  if (found === null && addresses.size > 0) {
+    throw new CommandError(
+      'cannot remove the addresses: ip fails, so the tables stay and keep them silent; check ' +
+        'that ip address works as this user, and run the command again',
+    );
+  }
+  for (const { place } of found?.removed ?? []) print(`removed the address ${place}`);
+  for (const { ip } of found?.permanent ?? []) {
+    print(`${ip} stays: another program has added it; no fence covers it now`);
   }
   const { routing, close } = openRouting();
   const routeCount = await routing.flush().finally(close);

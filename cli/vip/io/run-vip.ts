@@ -12,7 +12,7 @@ import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
 import { refusalText } from '../../../vip/kernel/fence-refusal.ts';
 import { CommandChild, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
 import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
-import { removeLeftFences } from '../../../vip/kernel/left-fences.ts';
+import { type FoundFence, removeLeftFences } from '../../../vip/kernel/left-fences.ts';
 import { leaseUnitsOf } from '../../../vip/lease-unit.ts';
 import { readSite } from '../../../vip/report/io/read-site.ts';
 import { missingAddresses } from '../../../vip/report/missing-addresses.ts';
@@ -20,7 +20,7 @@ import type { VipStatus } from '../../../vip/report/vip-status.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import { removeLeftRouting } from '../../../vip/routing/left-routing.ts';
 import { reportStart, type StartReport, type UnitStart } from '../../../vip/start-report.ts';
-import { VipAgent } from '../../../vip/vip-agent.ts';
+import { fenceTableOf, VipAgent } from '../../../vip/vip-agent.ts';
 import type { VipFacts } from '../../../vip/vip-facts.ts';
 import { type Arguments, defineCommand } from '../../command/command.ts';
 import { NO_TARGET } from '../../command/context.ts';
@@ -93,13 +93,13 @@ async function runAgent(
   const refusal = await tryFence(first.config);
   if (refusal !== null) {
     log.error(refusalText(refusal));
-    // An instance whose rules are refused is in FAULT until nft accepts them; the others run.
+    // The instances that need the refused rules are in FAULT until nft accepts them.
     if (refusal.kind !== 'rules') return EXIT.cannotStart;
   }
-  await cleanUp(first.config, locks, ports);
+  const predecessors = await cleanUp(first.config, locks, ports);
   // The configuration id, as in lines such as `@ka1 priority 100`.
   const name = args.i ?? hostname().split('.')[0]!;
-  const agent = new VipAgent({ machine: await identifyMachine(), name }, ports);
+  const agent = new VipAgent({ machine: await identifyMachine(), name }, ports, predecessors);
   const ensemble = new EnsembleWatch(ports, (problem) => agent.setEnsembleProblem(problem));
   const metrics = new MetricsPort(() => {
     const { serverCounts, spareCount } = ensemble;
@@ -138,6 +138,13 @@ async function runAgent(
     void access
       .reload()
       .then(load)
+      .then(async (loaded) => {
+        // All instances share the rules, so the running ones would fail with the new one.
+        const refusal = loaded && (await tryFence(loaded.config, 'without announcements'));
+        if (refusal?.kind !== 'rules') return loaded;
+        log.error(refusalText(refusal));
+        return null;
+      })
       .then((loaded) => {
         if (loaded === null) log.line('the configuration stays as it was');
         else {
@@ -170,12 +177,15 @@ async function runAgent(
   return EXIT.stopped;
 }
 
-/** Removes what an earlier process has left of instances that nobody runs any more. */
+/**
+ * Removes what an earlier process has left of instances that nobody runs any more. Resolves with
+ * the fences that the own one replaces.
+ */
 async function cleanUp(
   config: VipConfig,
   locks: InstanceLocks,
   { nft, ip, log }: AgentPorts,
-): Promise<void> {
+): Promise<readonly FoundFence[]> {
   const { instances, virtualServers } = config;
   const names = instances.map(({ name }) => name);
   if (names.length > 0 && (await locks.isAlone())) {
@@ -185,14 +195,17 @@ async function cleanUp(
     if (count > 0) log(`cleaned up ${count} routes and rules, which an earlier process has left`);
   }
   // Without instances, this is not the process that looks after them.
+  const units = leaseUnitsOf(config);
+  const own = { table: fenceTableOf(units), units };
   const fences =
     names.length === 0
-      ? []
-      : await removeLeftFences(() => leaseUnitsOf(config), 'all', { nft, ip, locks });
+      ? null
+      : await removeLeftFences(() => own, 'at the start', { nft, ip, locks });
   const servers = virtualServers.length === 0 ? await removeLeftServers({ nft, locks }) : [];
-  for (const table of [...fences, ...servers]) {
+  for (const table of [...(fences?.removed ?? []).map(({ name }) => name), ...servers]) {
     log(`removed the tables ${table}, which an earlier process has left`);
   }
+  return fences?.predecessors ?? [];
 }
 
 /** From now on, removes the fences of former instances that come back with a saved ruleset. */
@@ -206,9 +219,10 @@ function removeRestoredFences(agent: VipAgent, locks: InstanceLocks, ports: Agen
       isQueued = false;
       const lister = new CommandChild(NFT_PATIENT);
       const all = { ...ports, lister, locks };
-      const tables = await removeLeftFences(() => agent.units, 'conflicting', all);
+      const own = () => ({ table: agent.fenceTable, units: agent.units });
+      const { removed } = await removeLeftFences(own, 'running', all);
       lister.close();
-      for (const table of tables) ports.log(`removed the tables ${table} of a former instance`);
+      for (const { name } of removed) ports.log(`removed the tables ${name} of a former instance`);
     });
   });
 }

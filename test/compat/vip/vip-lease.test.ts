@@ -15,6 +15,7 @@ import { openEnsemble } from '../../../vip/lease/io/open-ensemble.ts';
 import { LeaseDriver } from '../../../vip/lease/lease-driver.ts';
 import type { LeaseProblem, LeaseState } from '../../../vip/lease/lease-events.ts';
 import { leasePath, requestPath } from '../../../vip/lease/lease-paths.ts';
+import { openForMs } from '../../../vip/lease/lease-timing.ts';
 import type { Fence, WriteResult } from '../../../vip/lease/ports.ts';
 import { skipWithoutApache } from '../../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../../support/certificates.ts';
@@ -45,12 +46,8 @@ class MemoryFence implements Fence {
     setImmediate(() => onDone(this.isOpen));
   }
 
-  permit(_permit: number, onDone: (isDone: boolean) => void): void {
-    setImmediate(() => onDone(true));
-  }
-
-  refresh(_permit: number, timeoutMs: number, onDone: (isDone: boolean) => void): void {
-    this.#openUntilMs = performance.now() + timeoutMs;
+  open(endMs: number, onDone: (isDone: boolean) => void): void {
+    this.#openUntilMs = performance.now() + openForMs(performance.now(), endMs);
     setImmediate(() => onDone(true));
   }
 

@@ -22,7 +22,7 @@ const SLOW_HOLDER: Partial<VipProfile> = {
 };
 
 /** Options that make the conditions for a mistake frequent. */
-const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile>>> = {
+const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile> & { readonly isMany?: true }>> = {
   'renew on the version seen last': {},
   'count from the answer': {
     ...SLOW_HOLDER,
@@ -47,18 +47,45 @@ const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile>>> = {
     new Random(1),
     [51, 52],
   ),
+  'open a gate without a permit': {
+    isMany: true,
+    faults: ['freeze'],
+    faultIntervalMs: 8000,
+    freezePercent: 1,
+  },
+  'count a beat from the answer': {
+    ...SLOW_HOLDER,
+    isMany: true,
+    faults: ['freeze', 'slow disk'],
+    faultIntervalMs: 3000,
+    freezePercent: 0,
+  },
+  'leave an address behind the gate': { isMany: true },
+  'revoke a term in the version seen last': { isMany: true, faults: ['lag', 'cut from ensemble'] },
+  'end a term as soon as a later one is seen': {
+    ...SLOW_HOLDER,
+    isMany: true,
+    faults: ['kill'],
+    faultIntervalMs: 4000,
+  },
+  'give agents of 0.5.0 the short lease time': {
+    isMany: true,
+    faults: ['other release'],
+    faultIntervalMs: 8000,
+  },
 };
 
 for (const sabotage of SABOTAGES) {
+  const { isMany = false, ...profile } = OPTIONS[sabotage];
   const isSafe = sabotage === 'close a connection after 500 ms';
   test(`the simulation finds ${isSafe ? 'no holder' : 'two holders'} when agents ${sabotage}`, async () => {
     const { property } = await firstFailure(SEEDS, (seed) =>
-      new VipRun({ seed, sabotage, profile: OPTIONS[sabotage] }).run(),
+      new VipRun({ seed, sabotage, isMany, profile }).run(),
     );
     match(property, isSafe ? /^(Progress|Stability)$/ : /^OneHolder$/);
   });
 
   test(`correct agents pass the seeds for: ${sabotage}`, async () => {
-    await runSeeds(CORRECT_SEEDS, (seed) => new VipRun({ seed, profile: OPTIONS[sabotage] }).run());
+    await runSeeds(CORRECT_SEEDS, (seed) => new VipRun({ seed, isMany, profile }).run());
   });
 }

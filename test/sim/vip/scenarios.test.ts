@@ -260,10 +260,12 @@ test('outagesOf tells the longest time for which nobody answers', (t) => {
   };
   for (const [name, cause] of Object.entries(causes)) {
     let longestMs = 0;
-    for (let offsetMs = 0; offsetMs < 600; offsetMs += 20) {
+    for (let offsetMs = 0; offsetMs <= 600; offsetMs += 20) {
       const world = new World();
       world.start();
       world.pass(offsetMs);
+      // The rare case: between a renewal and its order to the fence.
+      while (offsetMs === 600 && world.a.lastWrittenMs < world.clock.monotonicMs()) world.pass(1);
       cause(world);
       longestMs = Math.max(longestMs, world.pass(10_000));
     }

@@ -1,7 +1,7 @@
 import type { ACL } from '../../../client/index.ts';
 import { sessionTiming } from '../../../client/session/session-timing.ts';
 import type { Timer } from '../../../lib/clock.ts';
-import type { NodeChange, ReadResult, WriteResult } from '../../../vip/lease/ports.ts';
+import type { ListResult, NodeChange, ReadResult, WriteResult } from '../../../vip/lease/ports.ts';
 import type {
   ChangeResult,
   ConnectionLimits,
@@ -88,6 +88,11 @@ export class SimConnection implements ServerConnection {
       (reply) => this.#whenLed(socket, () => ensemble.sync(() => reply(read()))),
       { onResult, lost: UNKNOWN },
     );
+  }
+
+  /** The simulation tells agents of those of an earlier release, so that none lists reports. */
+  list(_path: string, onResult: (result: ListResult) => void): void {
+    this.#call<ListResult>((reply) => reply({ kind: 'missing' }), { onResult, lost: UNKNOWN });
   }
 
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {

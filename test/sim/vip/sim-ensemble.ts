@@ -92,6 +92,12 @@ export class SimEnsemble {
     return { kind: 'done' };
   }
 
+  /** Deletes a node, as a person does. */
+  delete(path: string): void {
+    this.#nodes.delete(path);
+    this.#fire(path);
+  }
+
   /** Whether a password may read and write a node. */
   admits(path: string, password: string | null): boolean {
     if (!this.#nodes.has(path)) return true;
@@ -126,6 +132,10 @@ export class SimEnsemble {
     const states = this.#nodes.get(path) ?? [];
     const state = { atMs: this.#clock.monotonicMs(), version, data };
     this.#nodes.set(path, [...states.slice(-50), state]);
+    this.#fire(path);
+  }
+
+  #fire(path: string): void {
     const fired = this.#watches.filter((watch) => watch.path === path);
     this.#watches = this.#watches.filter((watch) => watch.path !== path);
     for (const { fire } of fired) fire();

@@ -1,5 +1,6 @@
-import type { ProbedAddresses, ProbedFence } from '../../../vip/kernel/kernel-health.ts';
+import type { ProbedAddresses } from '../../../vip/kernel/kernel-health.ts';
 import { PERMIT_MS } from '../../../vip/lease/lease-timing.ts';
+import type { FenceChange, PacketFilter } from '../../../vip/lease/ports.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimClock } from '../clock.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -26,8 +27,8 @@ export type KernelFacts = {
   /** Speed of this machine's clock; 1 is real time. */
   readonly rate: number;
   readonly sabotage: Sabotage | null;
-  /** Called when the addresses pass the filter from now on. */
-  readonly onOpen: () => void;
+  /** Called with addresses that pass the filter from now on. */
+  readonly onOpen: (addresses: readonly string[]) => void;
 };
 
 /**
@@ -37,8 +38,11 @@ export type KernelFacts = {
 export class SimKernel {
   readonly #facts: KernelFacts;
   readonly #permits = new Map<number, number>();
-  #openUntilMs = 0;
-  #addressUntilMs = 0;
+  /** By address, the end of its own timeout. */
+  readonly #open = new Map<string, number>();
+  readonly #gates = new Map<string, { untilMs: number; readonly members: Set<string> }>();
+  /** By address, the end of its lifetime on the interface. */
+  readonly #lifetimes = new Map<string, number>();
   #refusal: { readonly how: Refusal; readonly untilMs: number } | null = null;
   /** Whether a reload of the firewall has deleted the tables, so that the next order fails. */
   #lacksTables = false;
@@ -48,20 +52,33 @@ export class SimKernel {
   #bootCount = 0;
   /** Percentage of orders that the child process executes late. */
   stallPercent = 2;
+  transactionCount = 0;
+  /** Number of addresses that were added or extended. */
+  keptCount = 0;
 
   constructor(facts: KernelFacts) {
     this.#facts = facts;
   }
 
-  /** Whether the addresses pass the filter. This must never hold for two machines. */
+  /** Whether any address passes the filter. */
   get isOpen(): boolean {
-    return this.#facts.clock.monotonicMs() < this.#openUntilMs;
+    return this.#known.some((address) => this.passes(address));
   }
 
-  /** Whether this machine answers: the addresses pass the filter, and an interface has them. */
+  /** Whether this machine answers for any address. */
   get isServing(): boolean {
-    const hasAddress = this.#facts.clock.monotonicMs() < this.#addressUntilMs;
-    return this.isOpen && hasAddress && !this.#failsWithAddress;
+    return this.#known.some((address) => this.serves(address));
+  }
+
+  /** Whether an address passes the filter. This must never hold for two machines. */
+  passes(address: string): boolean {
+    return this.#facts.clock.monotonicMs() < this.#endOf(address);
+  }
+
+  /** Whether this machine answers: the address passes the filter, and an interface has it. */
+  serves(address: string): boolean {
+    const hasAddress = this.#facts.clock.monotonicMs() < (this.#lifetimes.get(address) ?? 0);
+    return hasAddress && this.passes(address) && !this.#failsWithAddress;
   }
 
   /** Fails in one way for `ms` from now on; 0 ends a failure. */
@@ -80,19 +97,18 @@ export class SimKernel {
   }
 
   reboot(): void {
-    this.#addressUntilMs = 0;
+    this.#lifetimes.clear();
     this.#bootCount += 1;
-    this.#permits.clear();
-    this.#openUntilMs = 0;
+    this.#silence();
   }
 
   /**
-   * Returns the fence for an agent, with a child process of its own that executes its orders.
+   * Returns the filter for an agent, with a child process of its own that executes its orders.
    *
    * @param onRepaired called when the agent has installed the fence again after a reload
    */
-  fenceFor(process: SimProcess, onRepaired: () => void): ProbedFence {
-    const { clock, random, sabotage } = this.#facts;
+  filterFor(process: SimProcess, onRepaired: () => void): PacketFilter {
+    const { clock, random, rate } = this.#facts;
     let idleFromMs = 0;
     const order = (execute: () => boolean, onDone: (isDone: boolean) => void): void => {
       process.send(() => {
@@ -122,39 +138,49 @@ export class SimKernel {
     };
     const repair = (): boolean => {
       this.#lacksTables = false;
-      return this.#silence();
+      this.#silence();
+      // The inspections of the next agent find what an order of a killed one has closed.
+      if (!process.isAlive) this.#onReload();
+      return true;
     };
     this.#onReload = () => {
       process.setTimer(random.between(1, 20), () =>
-        order(repair, (isDone) => {
-          if (isDone) onRepaired();
-        }),
+        order(repair, (isDone) => (isDone ? onRepaired() : this.#onReload())),
       );
     };
-    const failure = 'the kernel refuses the fence';
+    let [isOrdered, isInstalled] = [false, false];
+    const install = (): boolean => {
+      if (!isInstalled) this.#gates.clear();
+      isInstalled = true;
+      return true;
+    };
     return {
-      failure,
-      probe: (onDone) =>
-        order(
-          () => true,
-          (isDone) => onDone(isDone ? null : failure),
-        ),
-      prepare: (onDone) => order(() => hadTables() && this.isOpen, onDone),
-      permit: (permit, onDone) => order(() => hadTables() && this.#permit(permit), onDone),
-      refresh: (permit, timeoutMs, onDone) =>
-        order(
-          () =>
-            hadTables() &&
-            (this.#usePermit(permit) || sabotage === 'open without a permit') &&
-            this.#open(timeoutMs),
-          onDone,
-        ),
-      silence: (onDone) => order(() => hadTables() && this.#silence(), onDone),
+      takeOver: (onDone) => {
+        let inherited: { address: string; endMs: number }[] = [];
+        const list = (): boolean => {
+          this.#permits.clear();
+          inherited = this.#known
+            .filter((it) => this.passes(it) && this.#endOf(it) > (this.#open.get(it) ?? 0))
+            .map((address) => ({ address, endMs: this.#endOf(address) * rate }));
+          return true;
+        };
+        order(list, (isDone) => onDone(isDone ? inherited : []));
+      },
+      install: (onDone) => {
+        isOrdered = true;
+        order(install, () => onDone());
+      },
+      passes: (addresses) => addresses.every((it) => this.passes(it)),
+      change: (change, onDone) => {
+        // After an installation that has failed, the agent trusts no result until the next one.
+        const isTrusted = (): boolean => !isOrdered || isInstalled || !install();
+        order(() => hadTables() && isTrusted() && this.#change(change), onDone);
+      },
     };
   }
 
   /** Returns the addresses for an agent. */
-  addressesFor(process: SimProcess): ProbedAddresses {
+  addressesFor(process: SimProcess, addresses: readonly string[]): ProbedAddresses {
     const failure = 'the kernel refuses the address';
     const order = (execute: () => string | null, onDone: (problem: string | null) => void): void =>
       process.send(() => {
@@ -165,12 +191,14 @@ export class SimKernel {
       keep: (validMs, onDone) =>
         order(() => {
           if (this.#failsWithAddress) return failure;
-          this.#addressUntilMs = this.#facts.clock.monotonicMs() + Math.max(1000, validMs);
+          const untilMs = this.#facts.clock.monotonicMs() + Math.max(1000, validMs);
+          for (const address of addresses) this.#lifetimes.set(address, untilMs);
+          this.keptCount += addresses.length;
           return null;
         }, onDone),
       remove: () =>
         process.send(() => {
-          this.#addressUntilMs = 0;
+          for (const address of addresses) this.#lifetimes.delete(address);
         }),
       probe: (onDone) => order(() => (this.#does('refuses the address') ? failure : null), onDone),
     };
@@ -184,27 +212,50 @@ export class SimKernel {
     return this.#refusal?.how === how && this.#facts.clock.monotonicMs() < this.#refusal.untilMs;
   }
 
-  #permit(permit: number): boolean {
-    this.#permits.set(permit, this.#after(PERMIT_MS));
+  get #known(): readonly string[] {
+    const members = [...this.#gates.values()].flatMap(({ members }) => [...members]);
+    return [...new Set([...this.#open.keys(), ...members])];
+  }
+
+  #endOf(address: string): number {
+    let endMs = this.#open.get(address) ?? 0;
+    for (const { untilMs, members } of this.#gates.values()) {
+      if (members.has(address)) endMs = Math.max(endMs, untilMs);
+    }
+    return endMs;
+  }
+
+  #change({ permit, gates, close, open, nextPermit }: FenceChange): boolean {
+    const { clock, sabotage, onOpen } = this.#facts;
+    this.transactionCount += 1;
+    if (permit === null) this.#permits.clear();
+    else {
+      const isValid = clock.monotonicMs() < (this.#permits.get(permit) ?? 0);
+      const waived = open.size > 0 ? 'open without a permit' : 'open a gate without a permit';
+      if (!isValid && sabotage !== waived) return false;
+      this.#permits.delete(permit);
+    }
+    for (const { gate, timeoutMs, join } of gates) {
+      const members = new Set([...(this.#gates.get(gate)?.members ?? []), ...join]);
+      this.#gates.set(gate, { untilMs: this.#after(timeoutMs), members });
+    }
+    for (const { address, gate } of close) {
+      this.#open.delete(address);
+      if (sabotage !== 'leave an address behind the gate') {
+        this.#gates.get(gate ?? '')?.members.delete(address);
+      }
+    }
+    for (const [address, timeoutMs] of open) this.#open.set(address, this.#after(timeoutMs));
+    if (nextPermit !== null) this.#permits.set(nextPermit, this.#after(PERMIT_MS));
+    const gated = gates.flatMap(({ gate }) => [...this.#gates.get(gate)!.members]);
+    if (open.size + gated.length > 0) onOpen([...open.keys(), ...gated]);
     return true;
   }
 
-  #usePermit(permit: number): boolean {
-    const untilMs = this.#permits.get(permit) ?? 0;
-    this.#permits.delete(permit);
-    return this.#facts.clock.monotonicMs() < untilMs;
-  }
-
-  #open(timeoutMs: number): boolean {
-    this.#openUntilMs = this.#after(timeoutMs);
-    this.#facts.onOpen();
-    return true;
-  }
-
-  #silence(): boolean {
+  #silence(): void {
     this.#permits.clear();
-    this.#openUntilMs = 0;
-    return true;
+    this.#open.clear();
+    this.#gates.clear();
   }
 
   /** Returns when a timer of the kernel ends, in real time. */

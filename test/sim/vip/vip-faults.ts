@@ -42,6 +42,9 @@ export class VipFaults {
     move: () => this.#move(),
     'router id on or off': () => this.#toggleRouterId(),
     'other password': () => this.#changePassword(),
+    'other release': () => this.#changeRelease(),
+    'other belief': () => this.#pick().allowHeartbeat(this.#world.random.chance(50)),
+    reload: () => this.#reload(),
   };
   #isOver = false;
 
@@ -89,11 +92,10 @@ export class VipFaults {
         machine.kill();
       }
       machine.start();
-      machine.setHealth({
-        priority: machine.settings.priority,
-        hasLostPoints: false,
-        isFaulty: false,
-      });
+      machine.allowHeartbeat(!machines.some((other) => other !== machine && other.isEarlier));
+      for (const [at, { priority }] of machine.instances.entries()) {
+        machine.setHealth({ priority, hasLostPoints: false, isFaulty: false }, at);
+      }
       this.#causeDefect(machine, defects[index] ?? null);
     });
   }
@@ -133,7 +135,9 @@ export class VipFaults {
         machine.reboot();
         break;
       case 'check fails':
-        machine.setHealth({ ...machine.health, isFaulty: true });
+        for (const [at, health] of machine.healths.entries()) {
+          machine.setHealth({ ...health, isFaulty: true }, at);
+        }
         break;
       case 'cut from ensemble':
         machine.cutUntilMs = FOREVER_MS;
@@ -181,6 +185,25 @@ export class VipFaults {
     this.#tell(`${machine.name} ${machine.lacksRouterId ? 'loses' : 'gets'} its router id`);
     if (this.#world.random.chance(50)) this.#kill(machine);
     else this.#leave(machine);
+  }
+
+  #changeRelease(): void {
+    const machine = this.#pick();
+    machine.isEarlier = !machine.isEarlier;
+    this.#tell(`${machine.name} is ${machine.isEarlier ? 'downgraded' : 'upgraded'}`);
+    if (this.#world.random.chance(50)) this.#kill(machine);
+    else this.#leave(machine);
+  }
+
+  #reload(): void {
+    const machine = this.#pick();
+    const index = this.#pickInstance(machine);
+    this.#tell(`${machine.name} reloads instance ${index}`);
+    machine.reload(index);
+  }
+
+  #pickInstance({ instances }: SimMachine): number {
+    return instances.length === 1 ? 0 : this.#world.random.between(0, instances.length - 1);
   }
 
   #changePassword(): void {
@@ -290,26 +313,29 @@ export class VipFaults {
   #changeHealth(): void {
     const { random } = this.#world;
     const machine = this.#pick();
-    const { priority } = machine.settings;
+    const index = this.#pickInstance(machine);
+    const { priority } = machine.instances[index]!;
     const hasLostPoints = random.chance(40);
-    machine.setHealth({
+    const health = {
       priority: hasLostPoints ? priority - 30 : priority,
       hasLostPoints,
       isFaulty: random.chance(20),
-    });
-    this.#tell(`${machine.name}: checks say ${JSON.stringify(machine.health)}`);
+    };
+    machine.setHealth(health, index);
+    this.#tell(`${machine.name}: checks of instance ${index} say ${JSON.stringify(health)}`);
   }
 
   #leave(machine: SimMachine = this.#pick()): void {
     this.#tell(`${machine.name} leaves`);
-    const { driver, process } = machine;
-    process?.receive(() => driver?.leave());
+    machine.leave();
     this.#startLater(machine, this.#profile.leaseMs * 2);
   }
 
   #move(): void {
     const { random, machines } = this.#world;
-    const { driver, process, name } = random.pick(machines);
+    const machine = random.pick(machines);
+    const { process, name } = machine;
+    const driver = machine.driverOf(this.#pickInstance(machine));
     const to = random.chance(50) ? null : random.pick(machines).name;
     this.#tell(`${name}: command to move to ${to ?? 'another machine'}`);
     process?.receive(() => driver?.move(to));

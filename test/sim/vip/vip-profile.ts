@@ -23,7 +23,13 @@ export const FAULTS = [
   'leave',
   'move',
 ] as const;
-export type FaultKind = (typeof FAULTS)[number] | 'router id on or off' | 'other password';
+export type FaultKind =
+  | (typeof FAULTS)[number]
+  | 'router id on or off'
+  | 'other password'
+  | 'other release'
+  | 'other belief'
+  | 'reload';
 
 export const PASSWORDS = ['one', 'two'] as const;
 
@@ -99,6 +105,29 @@ export function drawProfile(random: Random): VipProfile {
     slowness: random.pick(slownessesFor(leaseMs)),
     silentServer: random.pick([null, null, 0, 1]),
   };
+}
+
+/**
+ * Returns a run with enough instances for a heartbeat, whose holders are split between the
+ * machines. In half of the runs, agents change between this release and 0.5.0 in any order, and
+ * are right or wrong about each other's release.
+ */
+export function drawManyProfile(random: Random): VipProfile {
+  const base = drawProfile(random);
+  const count = random.pick([2, 2, 3, 5, 11]);
+  const mixed: FaultKind[] = random.chance(50)
+    ? ['other release', 'other release', 'other belief']
+    : [];
+  const machines = base.machines.map((machine) => ({
+    ...machine,
+    others: Array.from({ length: count }, (_, index) => ({
+      paths: index === 1 ? ['/vip/1', '/vip/1b'] : [`/vip/${index}`],
+      priority: random.between(50, 200),
+    })),
+  }));
+  // The agent does more, and may be stopped before each thing.
+  const freezePercent = base.freezePercent / 2;
+  return { ...base, machines, freezePercent, faults: [...FAULTS, 'check', 'reload', ...mixed] };
 }
 
 /**

@@ -1,4 +1,6 @@
 import { UNCONFIRMED_FAULT_MS } from '../../../vip/kernel/kernel-health.ts';
+import { decodeHeartbeat } from '../../../vip/lease/heartbeat-node.ts';
+import { decodeRecord } from '../../../vip/lease/lease-record.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { SimClock } from '../clock.ts';
@@ -7,13 +9,16 @@ import { Narrative } from '../storage/narrative.ts';
 import { latencyOf, progressLimitMs } from './progress.ts';
 import type { Sabotage } from './sabotage.ts';
 import { SimEnsemble } from './sim-ensemble.ts';
-import { SimMachine } from './sim-machine.ts';
+import { HEARTBEATS, SimMachine } from './sim-machine.ts';
 import { SimPeers } from './sim-peers.ts';
 import { VipFaults } from './vip-faults.ts';
-import { drawNamedProfile, drawProfile, type VipProfile } from './vip-profile.ts';
+import { drawManyProfile, drawNamedProfile, drawProfile, type VipProfile } from './vip-profile.ts';
 
 /** Time after the last fault for which somebody must answer without interruption, in ms. */
 const STABLE_MS = 10_000;
+
+/** Longest time between two looks at the machines. */
+const STEP_MS = 200;
 
 const MAX_PREEMPT_DELAY_MS = 2000;
 
@@ -21,6 +26,8 @@ export type FailoverRunOptions = {
   readonly seed: number;
   /** Whether the instances have no address, see `drawNamedProfile`. */
   readonly isNamed?: boolean;
+  /** Whether there are many instances, see `drawManyProfile`. */
+  readonly isMany?: boolean;
   readonly sabotage?: Sabotage;
   readonly profile?: Partial<VipProfile>;
 };
@@ -46,7 +53,7 @@ export class VipRun {
     this.#options = options;
     const drawn = options.isNamed
       ? drawNamedProfile(random, [51, 52, 53].slice(0, random.between(1, 3)))
-      : drawProfile(random);
+      : (options.isMany ? drawManyProfile : drawProfile)(random);
     this.#profile = { ...drawn, ...options.profile };
     const ensemble = new SimEnsemble(clock, random.fork());
     this.#ensemble = ensemble;
@@ -67,9 +74,10 @@ export class VipRun {
           }),
         sabotage: options.sabotage ?? null,
         tell,
-        onOpen: (machine) => this.#onOpen(machine),
+        onOpen: (machine, addresses) => this.#onOpen(machine, addresses),
         onState: (machine, { state, why }) => {
           this.#count(`${state}: ${why.replace(/ [a-f]\b/, ' x')}`);
+          if (state === 'master' && why.endsWith('has ended')) this.#onTakeOver(machine, why);
           // One that was still stopping when the faults ended starts again.
           if (state === 'stopped' && this.#faults.isOver) clock.setTimer(0, () => machine.start());
         },
@@ -106,31 +114,62 @@ export class VipRun {
           this.#pass(limitMs, () => false);
         }
       }
+      this.#outlastUnwatchedRecords();
       for (const routerId of routerIds) this.#converge(routerId);
       return this.#counts;
     } catch (error) {
-      const { seed, isNamed } = this.#options;
+      const { seed, isNamed, isMany } = this.#options;
+      const filter = isNamed ? 'named-lease' : isMany ? 'many-instances' : 'vip';
       const details = { settings: this.#profile, narrative: this.#narrative.lines };
-      throw new RunFailure({ seed, filter: isNamed ? 'named-lease' : 'vip', ...details }, error);
+      throw new RunFailure({ seed, filter, ...details }, error);
     }
   }
 
-  #onOpen(machine: SimMachine): void {
+  #onTakeOver(machine: SimMachine, why: string): void {
+    const data = this.#ensemble.dataOf(HEARTBEATS + why.split(' ')[3]);
+    if (data === null) return;
+    if (machine.isEarlier) this.#count('takeover by 0.5.0 from a machine with a heartbeat');
+    else if (decodeHeartbeat(data).isRevoked) this.#count('takeover after a revocation');
+  }
+
+  /** An agent of 0.5.0 that the holder had not noticed waits for the lease time in the record. */
+  #outlastUnwatchedRecords(): void {
+    if (!this.#machines.some(({ isEarlier }) => isEarlier)) return;
+    const records = this.#machines[0]!.instances.flatMap(({ paths }) =>
+      decodeRecord(this.#ensemble.dataOf(paths[0]!) ?? new Uint8Array(), 0),
+    );
+    const longMs = Math.max(0, ...records.map((it) => (it.heartbeat ? it.leaseMs : 0)));
+    this.#pass(1.05 * longMs, () => false);
+  }
+
+  #onOpen(machine: SimMachine, addresses: readonly string[]): void {
     this.#count('refresh');
     const silentMs = this.#clock.monotonicMs() - machine.lastWrittenMs;
     if (silentMs > this.#profile.leaseMs) this.#count('refresh by grants');
     const open = this.#machines.filter((each) => each !== machine && each.kernel.isOpen);
     if (open.length > 0) this.#count('refresh beside another pair');
     if (machine.lacksRouterId) this.#count('refresh without a router id');
-    const other = open.find(({ settings }) => settings.routerId === machine.settings.routerId);
-    if (other === undefined) return;
-    throw new Violation('OneHolder', `${machine.name} answers, and so does ${other.name}`);
+    if (open.some((it) => it.isEarlier !== machine.isEarlier))
+      this.#count('refresh beside another release');
+    for (const other of open.filter((it) => it.settings.routerId === machine.settings.routerId)) {
+      const address = addresses.find((it) => other.kernel.passes(it));
+      if (address === undefined) continue;
+      throw new Violation(
+        'OneHolder',
+        `${machine.name} answers for ${address}, and so does ${other.name}`,
+      );
+    }
   }
 
   /** Checks progress: no gap is longer than the stated time, and the gaps come to an end. */
   #converge(routerId: number | undefined): void {
-    const holderNow = (): SimMachine | undefined =>
-      this.#machines.find((it) => it.settings.routerId === routerId && it.kernel.isServing);
+    const machines = this.#machines.filter(({ settings }) => settings.routerId === routerId);
+    const addresses = machines[0]!.instances.flatMap(({ paths }) => paths);
+    /** Returns the holder of each address; undefined if one has none. */
+    const holderNow = (): string | undefined => {
+      const holders = addresses.map((address) => machines.find((it) => it.kernel.serves(address)));
+      return holders.includes(undefined) ? undefined : holders.map((it) => it?.name).join();
+    };
     const { leaseMs, slowness } = this.#profile;
     const limitMs = progressLimitMs(leaseMs, latencyOf(slowness));
     // The last faults: an agent is still frozen, or the disk is still in a long flush.
@@ -143,23 +182,29 @@ export class VipRun {
     // A healthy machine may still be in FAULT for what its kernel has refused before.
     const { defects } = this.#profile;
     const isRecovering = (it: SimMachine, index: number): boolean =>
-      (defects[index] ?? null) === null && it.state === 'fault';
+      (defects[index] ?? null) === null && it.states.includes('fault');
     this.#pass(UNCONFIRMED_FAULT_MS, () => !this.#machines.some(isRecovering));
     // A lease from before may still end, and a higher priority may wait before it asks.
     const settledMs = this.#clock.monotonicMs() + 2 * limitMs + MAX_PREEMPT_DELAY_MS;
-    do {
-      const startMs = this.#clock.monotonicMs();
-      if (!this.#pass(limitMs, () => holderNow() !== undefined)) {
-        throw new Violation('Progress', `no machine answers for ${limitMs} ms`);
+    const servedMs = new Map(addresses.map((it) => [it, this.#clock.monotonicMs()]));
+    this.#pass(Number.POSITIVE_INFINITY, () => {
+      const nowMs = this.#clock.monotonicMs();
+      let isAllServed = true;
+      for (const [address, lastMs] of servedMs) {
+        if (machines.some(({ kernel }) => kernel.serves(address))) {
+          if (nowMs - lastMs > limitMs / 4) this.#count('gap above a quarter of the limit');
+          servedMs.set(address, nowMs);
+        } else if (nowMs - lastMs > limitMs) {
+          throw new Violation('Progress', `no machine answers for ${address} for ${limitMs} ms`);
+        } else isAllServed = false;
       }
-      if (this.#clock.monotonicMs() - startMs > limitMs / 4)
-        this.#count('gap above a quarter of the limit');
-    } while (this.#pass(settledMs - this.#clock.monotonicMs(), () => holderNow() === undefined));
+      return isAllServed && nowMs >= settledMs;
+    });
     const holder = holderNow();
     if (this.#pass(STABLE_MS, () => holderNow() !== holder)) {
       const sinceMs = this.#clock.monotonicMs() - limitMs - MAX_PREEMPT_DELAY_MS;
       if (!this.#machines.some(({ probationEndMs }) => probationEndMs > sinceMs)) {
-        throw new Violation('Stability', `${holder?.name} stops answering without a fault`);
+        throw new Violation('Stability', `${holder} stops answering without a fault`);
       }
       // A machine preempts after its probation, which grows each time.
       this.#converge(routerId);
@@ -175,7 +220,7 @@ export class VipRun {
       if (is()) return true;
       const nowMs = this.#clock.monotonicMs();
       if (nowMs >= endMs) return false;
-      const nextMs = Math.min(endMs, this.#clock.nextTimerMs ?? endMs);
+      const nextMs = Math.min(endMs, nowMs + STEP_MS, this.#clock.nextTimerMs ?? endMs);
       this.#clock.pass(Math.max(0, nextMs - nowMs));
       this.#clock.fireTimers();
     }

@@ -30,6 +30,17 @@ test(`never do two machines answer, and somebody does when faults are over (${SE
   mustReach(total, MUST_REACH);
 });
 
+test(`so it is with many instances, also beside agents of 0.5.0 (${SEEDS} seeds)`, async (t) => {
+  const total = await runSeeds(SEEDS, (seed) => new VipRun({ seed, isMany: true }).run());
+  t.diagnostic(JSON.stringify(total));
+  mustReach(total, {
+    ...MUST_REACH,
+    'takeover after a revocation': 40,
+    'takeover by 0.5.0 from a machine with a heartbeat': 10,
+    'refresh beside another release': 500,
+  });
+});
+
 test('on a slow disk, a machine on probation does not starve a healthy one', () => {
   ok(new VipRun({ seed: 504, isNamed: true }).run().has('stable on a slow disk'));
 });

@@ -54,6 +54,11 @@ export async function holdLease(
     view = new NamedLease({ ...named, leaseMs: LEASE_MS, machine }, ensemble, () => {});
   }
   const succeed = (onDone: (isDone: boolean) => void): void => void setImmediate(onDone, true);
+  // Release 0.5.0 opens its fence with these.
+  const earlierOrders = {
+    permit: (_permit: number, onDone: () => void) => succeed(onDone),
+    refresh: (_permit: number, _timeoutMs: number, onDone: () => void) => succeed(onDone),
+  };
   await new Promise<void>((resolve) => {
     const driver = new LeaseDriver(
       {
@@ -76,8 +81,8 @@ export async function holdLease(
         ensemble: view,
         fence: {
           prepare: (onDone) => void setImmediate(onDone, false),
-          permit: (_permit, onDone) => succeed(onDone),
-          refresh: (_permit, _timeoutMs, onDone) => succeed(onDone),
+          open: (_endMs, onDone) => succeed(onDone),
+          ...earlierOrders,
           silence: succeed,
         },
         addresses: { keep: (_validMs, onDone) => void setImmediate(onDone), remove: () => {} },

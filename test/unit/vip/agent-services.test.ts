@@ -57,7 +57,7 @@ test('checks decide about health, and a stop waits for programs, mails and repor
   const mails = new EventQueue<string>();
   const { ensemble, report } = memoryEnsemble();
   const services = new AgentServices(
-    'ka1',
+    { machine: 'ka1', run: '1' },
     {
       clock,
       wallMs: () => clock.wallMs(),
@@ -75,7 +75,7 @@ test('checks decide about health, and a stop waits for programs, mails and repor
       openFifo: undefined as never,
       uptimeMs: () => 0,
       openMailer: () => ({ send: async ({ subject }) => mails.push(subject) }),
-      openEnsemble: () => ensemble,
+      openEnsemble: () => ({ ...ensemble, list: () => {} }),
       log: (line) => log.push(line),
     },
     (name, health) => healths.push([name, health.priority]),
@@ -106,6 +106,7 @@ test('checks decide about health, and a stop waits for programs, mails and repor
   await end;
   assert.deepEqual(report(), {
     machine: 'ka1',
+    run: '1',
     unit: 'VI_1',
     addresses: ['VI_1'],
     priority: 70,

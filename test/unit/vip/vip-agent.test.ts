@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { VipConfig } from '../../../vip/config/model.ts';
-import type { Ensemble } from '../../../vip/lease/ports.ts';
+import type { ListedEnsemble } from '../../../vip/lease/ports.ts';
 import { KernelRouting } from '../../../vip/routing/kernel-routing.ts';
 import { VipAgent } from '../../../vip/vip-agent.ts';
 import { SimClock } from '../../sim/clock.ts';
@@ -14,9 +14,10 @@ class Nodes {
   password = 'one';
   readonly #nodes = new Map<string, { readonly version: number; readonly data: Uint8Array }>();
 
-  ensembleFor(password: string | null): Ensemble {
+  ensembleFor(password: string | null): ListedEnsemble {
     const isAdmitted = (): boolean => password === this.password;
     return {
+      list: () => {},
       read: (path, onResult) =>
         setImmediate(() => {
           const node = this.#nodes.get(path);
@@ -88,6 +89,7 @@ test('a lease continues through reloads, also with another password', async () =
       nft: undefined as never,
       watchRules: undefined as never,
       ip: undefined as never,
+      neighbours: undefined as never,
       routing: new KernelRouting(undefined as never),
       openFifo: async () => ({
         write: (line) => fifo.push(line) > 0,

@@ -11,6 +11,7 @@ import type {
 } from '../model.ts';
 import { canAskPeers, readOkapiSettings } from '../okapi-settings.ts';
 import { Section } from '../section.ts';
+import { checkSizeLimits } from '../size-limits.ts';
 import type { SourceLine } from '../source-lines.ts';
 import { locationText, type SourceLocation } from '../source-location.ts';
 import type { Statement } from '../statement.ts';
@@ -76,6 +77,7 @@ export function buildConfig(
     smtpPort: defaults.settings.mail.port,
     diagnostics,
   });
+  checkSizeLimits({ instances, okapi }, diagnostics);
   for (const { place } of instances.filter(({ noAccept }) => noAccept && okapi.fence === 'none')) {
     diagnostics.warn(place, {
       what: 'no_accept needs nftables, which @okapi fence none switches off',

@@ -73,7 +73,13 @@ export class CommandChild implements CommandShell {
     this.#waiting.push(onReply);
     if (this.#waiting.length === 1) this.#watch();
     this.#lineCount += 1;
-    this.#child.stdin.write(`${line}\n${this.#options.marker}\n`);
+    const { stdin } = this.#child;
+    // The lines of one turn leave in one write.
+    if (stdin.writableCorked === 0) {
+      stdin.cork();
+      process.nextTick(() => stdin.uncork());
+    }
+    stdin.write(`${line}\n${this.#options.marker}\n`);
   }
 
   /** Lets the program end after the lines that it has. Later ones are not executed. */

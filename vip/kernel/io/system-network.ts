@@ -6,10 +6,13 @@ import { networkInterfaces } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { VirtualAddress } from '../../config/model.ts';
 import type { Network } from '../network.ts';
+import { SpawnTurns } from './spawn-turns.ts';
 
 const DISCARD_PORT = 9;
 /** Time for which the list of interfaces is cached: each renewal needs it for each address. */
 const INTERFACES_MS = 250;
+/** The same for each address of the machine, because the list takes longer with each. */
+const ADDRESS_MS = 10;
 
 /** Options for announcements. Two programs have the name `arping`. */
 type ArpingOptions = (address: VirtualAddress, count: number) => readonly string[];
@@ -23,12 +26,16 @@ export class SystemNetwork implements Network {
   #arping: Promise<ArpingOptions | null> | undefined;
   #interfaces: {
     readonly readMs: number;
-    readonly all: ReturnType<typeof networkInterfaces>;
+    readonly cachedMs: number;
+    readonly networks: Map<string, string[]>;
   } | null = null;
+  readonly #spawns = new SpawnTurns();
 
   async arping(address: VirtualAddress, count: number, signal: AbortSignal): Promise<boolean> {
     this.#arping ??= findArping();
     const options = await this.#arping;
+    await this.#spawns.next();
+    if (signal.aborted) return true;
     // Its exit status only shows that no host has answered.
     return options !== null && (await run(options(address, count), signal))?.stderr === '';
   }
@@ -86,13 +93,29 @@ export class SystemNetwork implements Network {
 
   networksOf(device: string): readonly string[] {
     const nowMs = performance.now();
-    if (this.#interfaces === null || nowMs - this.#interfaces.readMs > INTERFACES_MS) {
-      this.#interfaces = { readMs: nowMs, all: networkInterfaces() };
+    // An interface that is not listed has been down, and is about to get its first address.
+    const cachedMs = this.#interfaces?.networks.has(device)
+      ? this.#interfaces.cachedMs
+      : INTERFACES_MS;
+    if (this.#interfaces === null || nowMs - this.#interfaces.readMs > cachedMs) {
+      const networks = new Map<string, string[]>();
+      let count = 0;
+      for (const [label, addresses = []] of Object.entries(networkInterfaces())) {
+        // An address with a label is listed under that label, as in `eth0:1`.
+        const name = label.split(':')[0]!;
+        const known = networks.get(name) ?? [];
+        networks.set(name, known);
+        known.push(...addresses.flatMap(({ cidr }) => cidr ?? []));
+        count += addresses.length;
+      }
+      const readMs = performance.now();
+      this.#interfaces = {
+        readMs,
+        cachedMs: Math.max(INTERFACES_MS, ADDRESS_MS * count),
+        networks,
+      };
     }
-    // An address with a label is listed under that label, as in `eth0:1`.
-    return Object.entries(this.#interfaces.all)
-      .filter(([name]) => name === device || name.startsWith(`${device}:`))
-      .flatMap(([, addresses = []]) => addresses.flatMap(({ cidr }) => cidr ?? []));
+    return this.#interfaces.networks.get(device) ?? [];
   }
 
   hardwareAddresses(): readonly string[] {

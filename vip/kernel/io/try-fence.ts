@@ -2,8 +2,9 @@ import type { VipConfig } from '../../config/model.ts';
 import { ownServices } from '../../config/own-services.ts';
 import { leaseUnitsOf } from '../../lease-unit.ts';
 import { runLine } from '../command-shell.ts';
+import { FenceCommands, fenceKey, fenceTable, kindOf } from '../fence-commands.ts';
 import { type FenceRefusal, refusalIn } from '../fence-refusal.ts';
-import { unitFence } from '../unit-fence.ts';
+import { fencedAddressesOf } from '../fenced-addresses.ts';
 import { CommandChild, NFT_CHECK } from './command-child.ts';
 
 /**
@@ -11,19 +12,28 @@ import { CommandChild, NFT_CHECK } from './command-child.ts';
  * changes nothing. Resolves with the first refusal; with null if there is none, or if the
  * configuration needs no fence.
  */
-export async function tryFence(config: VipConfig): Promise<FenceRefusal | null> {
-  if (config.okapi.fence === 'none') return null;
+export async function tryFence(
+  config: VipConfig,
+  rules: 'all' | 'without announcements' = 'all',
+): Promise<FenceRefusal | null> {
+  const units = leaseUnitsOf(config);
+  if (config.okapi.fence === 'none' || units.length === 0) return null;
   // As if this machine were every real server, so that no rule is left out.
   const realServers = config.virtualServers.flatMap((it) => it.realServers.map(({ ip }) => ip));
   const served = ownServices(config, realServers);
+  const addresses = units.flatMap((unit) => fencedAddressesOf(unit, config, served));
+  const commands = new FenceCommands(fenceTable(units[0]!.instances[0]!.name), {
+    addresses,
+    kinds: [...new Set(addresses.map((it) => kindOf(fenceKey(it))))],
+    gates: ['g1'],
+    announces: { 4: false, 6: rules === 'all' },
+  });
+  const lines = commands
+    .families(false)
+    .map((it) => commands.install(it, { emptied: [], placed: [] }));
   const nft = new CommandChild(NFT_CHECK);
   try {
-    for (const unit of leaseUnitsOf(config)) {
-      const line = unitFence(unit, config, served).install();
-      const refusal = refusalIn(await runLine(nft, line));
-      if (refusal !== null) return refusal;
-    }
-    return null;
+    return refusalIn(await runLine(nft, lines.join('; ')));
   } finally {
     nft.close();
   }

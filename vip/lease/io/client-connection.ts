@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { type ACL, ErrorCode, isZkError, type OkapiClient } from '../../../client/index.ts';
-import type { NodeChange, ReadResult, WriteResult } from '../ports.ts';
+import type { ListResult, NodeChange, ReadResult, WriteResult } from '../ports.ts';
 import type { ChangeResult, NewNode, ServerConnection } from '../server-connection.ts';
 
 /** Longest wait for the reply to closeSession. Without it, the session expires. */
@@ -45,6 +45,14 @@ export class ClientConnection implements ServerConnection {
     deliver(this.#read(path, onChanged), onResult);
   }
 
+  list(path: string, onResult: (result: ListResult) => void, watch: () => void): void {
+    const listed = this.#client.getChildren(path, { watch });
+    deliver(
+      listed.then((names): ListResult => ({ kind: 'node', names }), failedRead),
+      onResult,
+    );
+  }
+
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {
     deliver(this.#write(changes), onResult);
   }
@@ -74,8 +82,7 @@ export class ClientConnection implements ServerConnection {
       await synced;
       return { kind: 'node', version: stat.version, data: data ?? new Uint8Array() };
     } catch (error) {
-      if (isZkError(error, ErrorCode.NONODE)) return { kind: 'missing' };
-      return { kind: isZkError(error, ErrorCode.NOAUTH) ? 'refused' : 'unknown' };
+      return failedRead(error);
     }
   }
 
@@ -94,6 +101,11 @@ export class ClientConnection implements ServerConnection {
       return { kind: isZkError(error, ErrorCode.NOAUTH) ? 'refused' : 'unknown' };
     }
   }
+}
+
+function failedRead(error: unknown): Exclude<ReadResult, { kind: 'node' }> {
+  if (isZkError(error, ErrorCode.NONODE)) return { kind: 'missing' };
+  return { kind: isZkError(error, ErrorCode.NOAUTH) ? 'refused' : 'unknown' };
 }
 
 /** Passes a result on. An exception of the callback is an unhandled rejection: a bug. */

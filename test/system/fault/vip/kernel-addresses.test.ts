@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodePorts } from '../../../../client/io/node-ports.ts';
-import { findNeighbour } from '../../../../vip/kernel/address-conflict-probe.ts';
+import { AddressList } from '../../../../vip/kernel/address-list.ts';
 import { CommandChild, IP } from '../../../../vip/kernel/io/command-child.ts';
 import { KernelAddresses } from '../../../../vip/kernel/kernel-addresses.ts';
+import { NeighbourTable } from '../../../../vip/kernel/neighbour-table.ts';
 import { AddressNetwork } from './address-network.ts';
 import { VIP, VIP6 } from './vip-programs.ts';
 import { virtualAddress } from './virtual-address.ts';
@@ -19,7 +20,7 @@ test('KernelAddresses sees what the interfaces have, and removes it', async (t) 
   t.after(() => ip.close());
   const addresses = [VIP, VIP6].map(virtualAddress);
   const listener = { onAdded: () => {} };
-  const kernel = new KernelAddresses(addresses, ip, listener);
+  const kernel = new KernelAddresses(addresses, { ip, list: new AddressList(ip) }, listener);
   const look = (): Promise<boolean> => new Promise((resolve) => kernel.look(resolve));
   assert.equal(await look(), false);
   const before = network.run('a', 'ip', '-brief', 'address');
@@ -32,8 +33,12 @@ test('KernelAddresses sees what the interfaces have, and removes it', async (t) 
   assert.equal(await look(), true);
 
   // `ip` must go on after a question for neighbours that it does not know.
-  const ports = { clock: nodePorts().clock, ip, network: { sendDatagram: async () => null } };
-  const asked = addresses.map((address) => findNeighbour(address, ports));
+  const ports = {
+    clock: nodePorts().clock,
+    neighbours: ip,
+    network: { sendDatagram: async () => null },
+  };
+  const asked = addresses.map((address) => new NeighbourTable(ports).find(address));
   const isDone = await new Promise<boolean>((resolve) => kernel.remove(resolve));
   assert.equal(isDone, true);
   assert.equal(await look(), false);

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { addressCommands } from '../../../../vip/kernel/address-commands.ts';
-import { FenceCommands, type FencedAddress } from '../../../../vip/kernel/fence-commands.ts';
+import type { FencedAddress } from '../../../../vip/kernel/fence-commands.ts';
 import { CommandChild, IP, NFT } from '../../../../vip/kernel/io/command-child.ts';
 import { KernelFence } from '../../../../vip/kernel/kernel-fence.ts';
+import type { FenceChange } from '../../../../vip/lease/ports.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { until } from '../../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
@@ -34,35 +35,51 @@ async function holdAddresses(
   const [nft, ip] = [on(NFT), on(IP)];
   // Its timers never fire, so that no inspection comes between the orders of a test.
   const ports = { clock: new SimClock(), nft, watchRules: () => () => {} };
-  const fence = new KernelFence(new FenceCommands('VI 1', fenced), ports, {
+  const fence = new KernelFence({ name: 'okapi-vip-VI.201', predecessors: [] }, ports, {
     onRepaired: () => {},
     onRefused: () => assert.fail('nft refuses the rules'),
   });
-  const isOpen = await new Promise<boolean>((resolve) => fence.prepare(resolve));
-  assert.equal(isOpen, false);
+  fence.configure(() => fenced);
+  const gate = fence.addGate();
+  await new Promise((resolve) => fence.takeOver(resolve));
+  await new Promise<void>((resolve) => fence.install(resolve));
+  assert.equal(fence.passes([VIP, VIP6]), false);
   for (const address of ADDRESSES) {
     const reply = new Promise((resolve) => ip.run(addressCommands(address).add(600), resolve));
     assert.equal(await reply, '');
   }
-  const permit = (number: number) =>
-    new Promise<boolean>((resolve) => fence.permit(number, resolve));
-  const refresh = (number: number, timeoutMs: number) =>
-    new Promise<boolean>((resolve) => fence.refresh(number, timeoutMs, resolve));
+  const change = (parts: Partial<FenceChange>) =>
+    new Promise<boolean>((resolve) =>
+      fence.change(
+        { permit: null, gates: [], close: [], open: new Map(), nextPermit: null, ...parts },
+        resolve,
+      ),
+    );
+  const close = [VIP, VIP6].map((address) => ({ address, gate }));
+  const permit = (number: number) => change({ nextPermit: number });
+  const refresh = (number: number, timeoutMs: number, by: 'own' | 'gate' = 'own') =>
+    by === 'gate'
+      ? change({ permit: number, gates: [{ gate, timeoutMs, join: [VIP, VIP6] }] })
+      : change({
+          permit: number,
+          close,
+          open: new Map(close.map((it) => [it.address, timeoutMs])),
+        });
   let nextPermit = 100;
   return {
     fence,
     permit,
     refresh,
     /** Opens the fence. On a busy machine a permit can expire before its refresh. */
-    open: async (timeoutMs: number): Promise<void> => {
+    open: async (timeoutMs: number, by: 'own' | 'gate' = 'own'): Promise<void> => {
       for (let attempt = 0; attempt < 20; attempt++) {
         const number = nextPermit++;
         assert.equal(await permit(number), true);
-        if (await refresh(number, timeoutMs)) return;
+        if (await refresh(number, timeoutMs, by)) return;
       }
       assert.fail(`the fence does not open: ${fence.failure}`);
     },
-    silence: () => new Promise<boolean>((resolve) => fence.silence(resolve)),
+    silence: () => change({ close }),
   };
 }
 
@@ -126,8 +143,9 @@ test('the kernel silences an address when its timeout ends', async (t) => {
   });
 
   await t.test('it tells who else claims an address', async () => {
-    const rivals = (): Promise<readonly string[]> =>
-      new Promise((resolve) => fence.findRivals(resolve));
+    const rivals = async () => (await fence.findRivals()).get(VIP) ?? [];
+    fence.setPlaced([VIP], 'removed');
+    await silence();
     const claim = ['arping', '-U', '-c', '1', '-w', '0.01', '-S', VIP, '-i', 'lan0', VIP];
     const claimIt = (): string => network.run('client', 'sh', '-c', '"$@" || true', 'sh', ...claim);
     claimIt();
@@ -135,6 +153,23 @@ test('the kernel silences an address when its timeout ends', async (t) => {
     await open(LONG_MS);
     claimIt();
     assert.deepEqual(await rivals(), [network.hardwareAddressOf('client')]);
+  });
+
+  await t.test('behind a gate, it answers until the gate times out, or until silence', async () => {
+    const reached = (): readonly boolean[] => [VIP, VIP6].map((ip) => isReached(network, ip));
+    await silence();
+    await open(LONG_MS, 'gate');
+    network.run('client', 'ip', 'neigh', 'flush', 'dev', 'lan0');
+    assert.deepEqual(reached(), [true, true]);
+    await open(100, 'gate');
+    await until(
+      () => !network.run('a', 'nft', 'list set inet okapi-vip-VI.201 g1').includes('elements'),
+    );
+    assert.deepEqual(reached(), [false, false]);
+    assert.equal(network.whoHas(VIP), null);
+    await open(LONG_MS, 'gate');
+    await silence();
+    assert.deepEqual(reached(), [false, false]);
   });
 
   await t.test('no permit survives silence', async () => {
@@ -150,7 +185,7 @@ test('the kernel silences an address when its timeout ends', async (t) => {
     network.run('a', 'nft', 'flush', 'ruleset');
     assert.equal(isReached(network, VIP), true);
     assert.equal(await permit(5), false);
-    assert.equal(await permit(6), true);
+    await until(() => permit(6));
     assert.equal(isReached(network, VIP), false);
   });
 

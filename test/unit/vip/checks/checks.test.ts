@@ -182,3 +182,31 @@ test('a sync group has the lowest priority of its members, and fails as a whole'
   programs.first.end(1);
   assert.equal(health()?.isFaulty, true);
 });
+
+test('many interfaces are polled no more often than a few, and a change shows at once', async () => {
+  const names = Array.from({ length: 100 }, (_, number) => `vlan${number}`);
+  const config = await load('', `track_interface {\n${names.join('\n')}\n}`);
+  const facts = { down: '', lookCount: 0, report: (_names: readonly string[]): void => {} };
+  const { changes, pass, checks } = start(config, {
+    isInterfaceUp: async (name) => ++facts.lookCount > 0 && name !== facts.down,
+    watchInterfaces: (onChange) => {
+      facts.report = onChange;
+      return () => {};
+    },
+  });
+  for (let ms = 0; ms < 4000; ms += 200) {
+    await new Promise(setImmediate);
+    pass(200);
+  }
+  assert.equal(facts.lookCount, names.length);
+  for (const _ of names) await changes.next();
+  facts.down = 'vlan7';
+  facts.report(['vlan7']);
+  assert.deepEqual(await changes.next(), {
+    kind: 'interface',
+    name: 'vlan7',
+    reading: false,
+    detail: 'down',
+  });
+  checks.stop();
+});

@@ -3,7 +3,12 @@ import { test } from 'node:test';
 import { FenceCommands } from '../../../../vip/kernel/fence-commands.ts';
 import { refusalIn } from '../../../../vip/kernel/fence-refusal.ts';
 
-const LINE = new FenceCommands('A', [{ ip: '2001:db8::1', family: 6, device: 'eth0' }]).install();
+const LINE = new FenceCommands('A', {
+  addresses: [{ ip: '2001:db8::1', family: 6, device: 'eth0' }],
+  kinds: ['6'],
+  gates: [],
+  announces: { 4: false, 6: true },
+}).install('inet', { emptied: [], placed: [] });
 
 /** Returns the reply of `nft` if the kernel forbids the part of `LINE` that begins with `text`. */
 function forbidden(text: string): string {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { VirtualAddress } from '../../../../vip/config/model.ts';
 import { addressCommands } from '../../../../vip/kernel/address-commands.ts';
+import { AddressList } from '../../../../vip/kernel/address-list.ts';
 import type { CommandShell } from '../../../../vip/kernel/command-shell.ts';
 import { KernelAddresses } from '../../../../vip/kernel/kernel-addresses.ts';
 
@@ -18,6 +19,8 @@ const ADDRESS: VirtualAddress = {
   preferredLifetime: null,
   place: { file: 'keepalived.conf', line: 1 },
 };
+
+const portsOf = (ip: CommandShell) => ({ ip, list: new AddressList(ip) });
 
 /** Executes `ip` for one interface that has `assigned`. */
 function fakeIp(assigned: Set<string>, lines: string[]): CommandShell {
@@ -62,7 +65,7 @@ test('KernelAddresses reports additions, and extends what is there', async () =>
   const lines: string[] = [];
   let added = 0;
   const listener = { onAdded: () => added++ };
-  const addresses = new KernelAddresses([ADDRESS], fakeIp(assigned, lines), listener);
+  const addresses = new KernelAddresses([ADDRESS], portsOf(fakeIp(assigned, lines)), listener);
   const keep = (): Promise<unknown> => new Promise((resolve) => addresses.keep(1200, resolve));
   await keep();
   await keep();
@@ -76,7 +79,7 @@ test('KernelAddresses reports additions, and extends what is there', async () =>
 test('KernelAddresses does not extend an address that is being removed', async () => {
   const assigned = new Set(['192.0.2.100/24']);
   const listener = { onAdded: () => {} };
-  const addresses = new KernelAddresses([ADDRESS], fakeIp(assigned, []), listener);
+  const addresses = new KernelAddresses([ADDRESS], portsOf(fakeIp(assigned, [])), listener);
   const isKept = new Promise((resolve) => addresses.keep(1200, resolve));
   addresses.remove();
   await isKept;
@@ -84,7 +87,7 @@ test('KernelAddresses does not extend an address that is being removed', async (
 });
 
 function keeper(address: VirtualAddress, ip: CommandShell): () => Promise<string | null> {
-  const addresses = new KernelAddresses([address], ip, { onAdded: () => {} });
+  const addresses = new KernelAddresses([address], portsOf(ip), { onAdded: () => {} });
   return () => new Promise((resolve) => addresses.keep(1000, resolve));
 }
 
@@ -97,7 +100,11 @@ test('KernelAddresses names why an address is not served, and a remedy', async (
     [ADDRESS, { add: null }, /does not reply; install iproute2/],
     [ADDRESS, { add: exists, change: failed('Error: No buffer space.') }, /No buffer space; try/],
     [v6, { add: failed('RTNETLINK answers: Permission denied') }, /eth0.disable_ipv6 must be 0/],
-    [v6, { add: exists, show: '2: eth0 inet6 ::1/64 dadfailed tentative' }, /duplicate address/],
+    [
+      v6,
+      { add: exists, show: '2: eth0 inet6 2001:db8::1/64 dadfailed tentative' },
+      /duplicate address/,
+    ],
   ];
   for (const [address, replies, problem] of cases) {
     const keep = keeper(address, {

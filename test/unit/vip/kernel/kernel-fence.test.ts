@@ -1,47 +1,68 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FenceCommands } from '../../../../vip/kernel/fence-commands.ts';
+import { setImmediate as turn } from 'node:timers/promises';
 import { KernelFence } from '../../../../vip/kernel/kernel-fence.ts';
+import type { FenceChange } from '../../../../vip/lease/ports.ts';
 
-const COMMANDS = new FenceCommands('A', [{ ip: '192.0.2.100', family: 4, device: 'eth0' }]);
 const REFUSAL = 'Error: Could not process rule: No such file or directory\n';
+const NOTHING: FenceChange = {
+  permit: null,
+  gates: [],
+  close: [],
+  open: new Map(),
+  nextPermit: null,
+};
 
-/** Returns a prepared fence, its lines without a reply, and a function that refuses the first. */
-function preparedFence() {
-  const waiting: { line: string; onReply: (reply: string) => void }[] = [];
+/** Returns an installed fence, whose `nft` gives the same reply to each line. */
+async function installedFence() {
+  const nft = { reply: '', lines: [] as string[], onRules: () => {} };
   const fence = new KernelFence(
-    COMMANDS,
+    { name: 'A', predecessors: [] },
     {
       clock: { monotonicMs: () => 0, setTimer: () => ({ cancel: () => {} }) },
-      nft: { run: (line, onReply) => void waiting.push({ line, onReply }) },
-      watchRules: () => () => {},
+      nft: {
+        run: (line, onReply) => {
+          nft.lines.push(line.split(/ \{|;/)[0]!);
+          queueMicrotask(() => onReply(nft.reply));
+        },
+      },
+      watchRules: (onChange) => {
+        nft.onRules = onChange;
+        return () => {};
+      },
     },
     { onRepaired: () => {}, onRefused: () => {} },
   );
-  fence.prepare(() => {});
-  while (waiting.length > 0) waiting.shift()!.onReply('');
-  return {
-    fence,
-    lines: () => waiting.map(({ line }) => line),
-    refuse: () => waiting.shift()!.onReply(REFUSAL),
+  fence.configure(() => [{ ip: '2001:db8::1', family: 6, device: 'eth0' }]);
+  await new Promise<void>((resolve) => fence.install(resolve));
+  nft.lines.length = 0;
+  const change = async (parts: Partial<FenceChange>): Promise<boolean> => {
+    const isDone = await new Promise<boolean>((it) => fence.change({ ...NOTHING, ...parts }, it));
+    await turn();
+    return isDone;
   };
+  return { nft, change };
 }
 
-test('after a refused refresh, the fence is inspected and not installed again', () => {
-  const { fence, lines, refuse } = preparedFence();
-  const results: boolean[] = [];
-  fence.refresh(1, 2000, (isDone) => results.push(isDone));
-  refuse();
-  assert.deepEqual(results, [false]);
-  assert.deepEqual(
-    lines(),
-    COMMANDS.tables(true).map((table) => `list table ${table}`),
-  );
+test('after an expired permit, nothing delays the next one', async () => {
+  const { nft, change } = await installedFence();
+  nft.reply = REFUSAL;
+  assert.equal(await change({ permit: 1 }), false);
+  assert.deepEqual(nft.lines, ['delete element inet A permits']);
 });
 
-test('after a refused permit, the fence is installed again', () => {
-  const { fence, lines, refuse } = preparedFence();
-  fence.permit(1, () => {});
-  refuse();
-  assert.deepEqual(lines(), [COMMANDS.install('keep'), COMMANDS.installEgress('keep')]);
+test('after a refused permit, the fence is inspected and installed again', async () => {
+  const { nft, change } = await installedFence();
+  nft.reply = REFUSAL;
+  assert.equal(await change({ nextPermit: 1 }), false);
+  assert.deepEqual(nft.lines.slice(1, 3), ['list table inet A', 'add table inet A']);
+});
+
+test('no inspection comes between a permit and its use', async () => {
+  const { nft, change } = await installedFence();
+  await change({ nextPermit: 1 });
+  nft.onRules();
+  await turn();
+  await change({ permit: 1 });
+  assert.deepEqual(nft.lines.slice(1, 3), ['delete element inet A permits', 'list table inet A']);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseTableListing } from '../../../../vip/kernel/fence-commands.ts';
+import { fencedIn, parseTableListing } from '../../../../vip/kernel/table-listing.ts';
 import { Random } from '../../../support/random.ts';
 
 /** As nftables 0.9.8 and 1.0.6 print it. */
@@ -21,15 +21,24 @@ test('a listing yields rules, open addresses, and whether the table is dormant',
     parseTableListing(listing(['10.0.0.1', '10.0.0.2 timeout 5s'], '\tflags dormant\n')),
     {
       isDormant: true,
-      rules: ['ip daddr { 10.0.0.1 } drop'],
-      open: [
-        { ip: '10.0.0.1', remainingMs: Number.POSITIVE_INFINITY },
-        { ip: '10.0.0.2', remainingMs: 0 },
-      ],
+      chains: new Map([
+        ['inbound', ['ip daddr { 10.0.0.1 } drop']],
+        ['in', []],
+      ]),
+      sets: new Map([
+        ['permits', new Map([['0x00000001', 100]])],
+        [
+          'open4',
+          new Map([
+            ['10.0.0.1', Number.POSITIVE_INFINITY],
+            ['10.0.0.2', 0],
+          ]),
+        ],
+      ]),
     },
   );
   const error = parseTableListing('Error: No such file or directory\n');
-  assert.deepEqual(error, { isDormant: false, rules: [], open: [] });
+  assert.deepEqual(error, { isDormant: false, chains: new Map(), sets: new Map() });
 });
 
 test('the remaining time of each element is read back', () => {
@@ -46,6 +55,48 @@ test('the remaining time of each element is read back', () => {
       ];
       return `${ip} timeout 1h expires ${parts.filter((it) => !it.startsWith('0')).join('')}`;
     });
-    assert.deepEqual(parseTableListing(listing(elements)).open, open);
+    assert.deepEqual(
+      parseTableListing(listing(elements)).sets.get('open4'),
+      new Map(open.map((it) => [it.ip, it.remainingMs])),
+    );
   }
+});
+
+function table(sets: Readonly<Record<string, string>>, rules: readonly string[]): string {
+  const blocks = Object.entries(sets).map(
+    ([name, it]) => `\tset ${name} {\n\t\telements = { ${it} }\n\t}\n`,
+  );
+  return `table inet okapi-vip-A {\n${blocks.join('')}\tchain c {\n${rules.join('\n')}\n\t}\n}\n`;
+}
+
+test('the fence of release 0.5.0 names its addresses in its rules', () => {
+  const text = table({ open6: 'fe80::1 timeout 3s expires 2s' }, [
+    'ip daddr { 10.0.0.1, 10.0.0.2 } ip daddr != @open4 fib daddr type local drop',
+    'iifname "eth0" ip6 daddr fe80::1 ip6 daddr != @open6 drop',
+    'ip daddr 10.0.0.3 tcp dport 80 accept',
+  ]);
+  assert.deepEqual(
+    [...fencedIn(parseTableListing(text))],
+    [
+      ['10.0.0.1', 0],
+      ['10.0.0.2', 0],
+      ['"eth0" . fe80::1', 2000],
+    ],
+  );
+});
+
+test('an address passes by its own timeout, or by a gate that a rule reads', () => {
+  const sets = {
+    fenced4: '10.0.0.1, 10.0.0.2, 10.0.0.3',
+    open4: '10.0.0.1 timeout 3s expires 1s',
+    g1: '0x00000000 timeout 3s expires 2s',
+    'g1-4': '10.0.0.2',
+    g2: '0x00000000 timeout 3s expires 2s',
+    'g2-4': '10.0.0.3',
+  };
+  const rules = [
+    'ip daddr @fenced4 goto to-vip',
+    'ip daddr @g1-4 meta mark & 0x00000000 == @g1 accept',
+  ];
+  assert.deepEqual([...fencedIn(parseTableListing(table(sets, rules))).values()], [1000, 2000, 0]);
 });

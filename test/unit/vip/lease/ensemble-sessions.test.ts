@@ -37,6 +37,10 @@ class FakeConnection implements ServerConnection {
     this.#call(`read ${path}`, onResult);
   }
 
+  list(path: string, onResult: (result: never) => void): void {
+    this.#call(`list ${path}`, onResult);
+  }
+
   write(_changes: unknown, onResult: (result: WriteResult) => void): void {
     this.#call('write', onResult);
   }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { RuleMonitor } from '../../../../../vip/kernel/io/rule-monitor.ts';
+import { KernelMonitor } from '../../../../../vip/kernel/io/kernel-monitor.ts';
 
-test('RuleMonitor ends a monitor that keeps using the CPU', {
+test('KernelMonitor ends a monitor that keeps using the CPU', {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
@@ -16,7 +16,10 @@ test('RuleMonitor ends a monitor that keeps using the CPU', {
     while (process.cpuUsage().user < 60e6);
     socket.end("not ended");
   })`;
-  const monitor = new RuleMonitor(`'${process.execPath}' -e '${program}'`);
+  const monitor = new KernelMonitor({
+    command: `'${process.execPath}' -e '${program}'`,
+    relevant: /okapi-vip-/,
+  });
   t.after(() => monitor.close());
   monitor.watch(() => {});
   const [socket] = (await once(server, 'connection')) as [Socket];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unitFence } from '../../../../vip/kernel/unit-fence.ts';
+import { FenceCommands } from '../../../../vip/kernel/fence-commands.ts';
+import { fencedAddressesOf } from '../../../../vip/kernel/fenced-addresses.ts';
 import { leaseUnitsOf } from '../../../../vip/lease-unit.ts';
 import { loadText } from '../../../support/config-files.ts';
 
@@ -21,8 +22,15 @@ test('no_accept drops all but virtual servers, where keepalived applies it', asy
   for (const [lines, more, expected] of cases) {
     const instance = `interface eth0\n virtual_ipaddress {\n 10.0.0.1\n }\n ${lines}`;
     const { config } = await loadText(`vrrp_instance VI_1 {\n ${instance}\n }\n${more}`);
-    const line = unitFence(leaseUnitsOf(config)[0]!, config, []).install();
-    const rules = line.matchAll(/no-accept ip daddr 10\.0\.0\.1 (?!icmp|ct)(.*?) comment/g);
+    const addresses = fencedAddressesOf(leaseUnitsOf(config)[0]!, config, []);
+    const layout = {
+      addresses,
+      kinds: ['4'],
+      gates: [],
+      announces: { 4: false, 6: false },
+    } as const;
+    const line = new FenceCommands('A', layout).install('inet', { emptied: [], placed: [] });
+    const rules = line.matchAll(/no-accept ip daddr \{ 10\.0\.0\.1 \} (?!icmp|ct)(.*?) comment/g);
     const found = [...rules].map(([, rule]) => rule);
     assert.deepEqual(found, expected, `${lines} ${more}`);
   }

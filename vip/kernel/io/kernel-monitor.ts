@@ -12,25 +12,36 @@ const RESTART_MS = 10_000;
  */
 const BUSY = { intervalMs: 1000, maxCpuMs: 100, pauseMs: 3_600_000 } as const;
 
-/** Rules of a fence, or the message of `nft` that it has lost events. */
-const RELEVANT = /okapi-vip-|lost/;
+export type MonitorOptions = {
+  /** Command line for /bin/sh. */
+  readonly command: string;
+  /** Matches the lines to report. */
+  readonly relevant: RegExp;
+};
 
-/** Reports changes of the fences' rules at once, by one process `nft monitor` for all of them. */
-export class RuleMonitor {
-  readonly #command: string;
-  readonly #listeners = new Set<() => void>();
+/** Rules of a fence, or the message of `nft` that it has lost events. */
+export const FENCE_RULES: MonitorOptions = {
+  command: 'nft monitor rules',
+  relevant: /okapi-vip-|lost/,
+};
+
+export const LINKS: MonitorOptions = { command: 'ip -oneline monitor link', relevant: /./ };
+
+/** Reports changes in the kernel at once, by one process for all listeners. */
+export class KernelMonitor {
+  readonly #options: MonitorOptions;
+  readonly #listeners = new Set<(lines: readonly string[]) => void>();
   #child: ChildProcessWithoutNullStreams | null = null;
   #restart: NodeJS.Timeout | undefined;
   #cpuCheck: NodeJS.Timeout | undefined;
-  #isNotifying = false;
+  #lines: string[] = [];
 
-  /** @param command command line for /bin/sh */
-  constructor(command: string = 'nft monitor rules') {
-    this.#command = command;
+  constructor(options: MonitorOptions) {
+    this.#options = options;
   }
 
   /** Calls `onChange` after each change. Returns the function that ends this. */
-  watch(onChange: () => void): () => void {
+  watch(onChange: (lines: readonly string[]) => void): () => void {
     this.#listeners.add(onChange);
     if (this.#child === null) this.#start();
     return () => this.#listeners.delete(onChange);
@@ -50,7 +61,7 @@ export class RuleMonitor {
     // when this process ends, also after SIGKILL.
     const script =
       `trap '' HUP QUIT USR1 USR2; exec 3<&0; (read _ <&3; kill 0) >/dev/null 2>&1 & ` +
-      `exec ${this.#command} 2>&1`;
+      `exec ${this.#options.command} 2>&1`;
     const child = spawn('/bin/sh', ['-c', script], {
       env: { ...process.env, LC_ALL: 'C', PATH: `${PATH}:/usr/sbin:/sbin` },
       detached: true,
@@ -64,7 +75,7 @@ export class RuleMonitor {
     // 'exit' follows.
     child.stdin.on('error', () => undefined);
     createInterface(child.stdout).on('line', (line) => {
-      if (RELEVANT.test(line)) this.#notify();
+      if (this.#options.relevant.test(line)) this.#notify(line);
     });
   }
 
@@ -86,12 +97,11 @@ export class RuleMonitor {
   }
 
   /** Notifies once for all lines that have arrived together. */
-  #notify(): void {
-    if (this.#isNotifying) return;
-    this.#isNotifying = true;
+  #notify(line: string): void {
+    if (this.#lines.push(line) > 1) return;
     setImmediate(() => {
-      this.#isNotifying = false;
-      for (const listener of this.#listeners) listener();
+      const lines = this.#lines.splice(0);
+      for (const listener of this.#listeners) listener(lines);
     });
   }
 }

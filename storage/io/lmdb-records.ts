@@ -151,9 +151,14 @@ export class LmdbRecords {
     return this.#meta;
   }
 
+  /** Size of the committed lists. */
+  get listBytes(): number {
+    return [...this.#lists.values()].reduce((sum, list) => sum + list.bytes, 0);
+  }
+
   /** Whether the lists should be folded. */
   get shouldFold(): boolean {
-    const bytes = [...this.#lists.values()].reduce((sum, list) => sum + list.bytes, 0);
+    const bytes = this.listBytes;
     if (bytes > this.#maxListBytes) return true;
     return bytes > this.#minFoldBytes && bytes > statSync(this.#file).size / 4;
   }

@@ -37,6 +37,8 @@ const LIST_MEMORY_PART = 1 / 32;
 const GARBAGE_BYTES = 8 << 20;
 /** Approximate number of bytes that one step of folding reads and writes. */
 const FOLD_STEP_BYTES = 2 << 20;
+/** Steps for which a checkpoint waits, so that a small file never has more lists than it needs. */
+const AWAITED_FOLD_STEPS = 32;
 /**
  * Error codes of LMDB that mean damage (MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_PANIC,
  * MDB_VERSION_MISMATCH, MDB_INVALID).
@@ -76,6 +78,8 @@ class LmdbWorker {
   #failure: Error | null = null;
   /** The remaining steps of folding after the last commit. */
   #folding: Iterator<void> | null = null;
+  /** Size of the lists that it folds. */
+  #foldedBytes = 0;
   /** Whether a transaction has begun and not ended. */
   #isWriting = false;
   /** Folding reads the whole file, which then stays mapped until it is closed. */
@@ -253,6 +257,7 @@ class LmdbWorker {
 
   async #begin(base: Uint8Array | null): Promise<void> {
     this.#forget();
+    await this.#foldBeforeWriting();
     this.#isWriting = true;
     try {
       if (base === null) await this.#removeUnfinished();
@@ -314,6 +319,7 @@ class LmdbWorker {
     if (this.#folding !== null) return;
     if (this.#open.shouldFold) {
       this.#folding = this.#open.fold();
+      this.#foldedBytes = this.#open.listBytes;
       this.#continueFolding(this.#folding);
     } else if (this.#hasFolded) {
       await this.#unmap();
@@ -326,16 +332,25 @@ class LmdbWorker {
    */
   #continueFolding(folding: Iterator<void>): void {
     setImmediate(() => {
-      this.#handled = this.#handled.then(() => this.#fold(folding));
+      this.#handled = this.#handled.then(async () => {
+        if (this.#folding === folding) await this.#foldStep(folding);
+        if (this.#folding === folding) this.#continueFolding(folding);
+      });
     });
   }
 
-  async #fold(folding: Iterator<void>): Promise<void> {
-    if (this.#folding !== folding) return;
+  /** If commits have outrun the folding, all of it comes first, or the file would fill the disk. */
+  async #foldBeforeWriting(): Promise<void> {
+    const isOutrun = (this.#records?.listBytes ?? 0) > 2 * this.#foldedBytes;
+    for (let step = 0; this.#folding !== null && (isOutrun || step < AWAITED_FOLD_STEPS); step++) {
+      await this.#foldStep(this.#folding);
+    }
+  }
+
+  async #foldStep(folding: Iterator<void>): Promise<void> {
     try {
       if (this.#guarded(() => folding.next()).done !== true) {
         this.#addGarbage(FOLD_STEP_BYTES);
-        this.#continueFolding(folding);
         return;
       }
       this.#folding = null;

@@ -26,6 +26,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['undo', 'undo-copy', 'copy, delete and undo of a large subtree under load'],
   ['backup', 'backup', 'lag, memory and cost of a backup to S3, and the time of a restore'],
   ['recipes', 'recipes', 'locks and caches, beside Curator and kazoo'],
+  ['client', 'client-scale', 'requests, watches and recipes at ten times their usual size'],
   ['commands', 'commands', 'whole processes of okapi and of zkCli'],
   ['tenfold', 'tenfold', 'undo, copy and import of unusual trees, at two sizes'],
   ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],

@@ -62,7 +62,7 @@ export type ClientOptions<S extends Servers = string> = {
    * 1).
    */
   readonly maxFrameBytes?: number;
-  /** Longest reply, if it can exceed `maxFrameBytes`, as a long list of children can. */
+  /** Longest reply, if it can exceed `maxFrameBytes`. A list can always have 128 MiB. */
   readonly maxReplyBytes?: number;
   /** Limit of pending requests; further ones fail with THROTTLEDOP. Default 100 000. */
   readonly maxPendingCount?: number;

@@ -706,7 +706,7 @@ export class OkapiClient {
     REMOVE_WATCHES_OPTIONS(options, 'removeWatches: options');
     const listener = options?.listener ?? undefined;
     const to = this.#path(path);
-    const { watches, pendingRequests } = this.#driver.session;
+    const { watches } = this.#driver.session;
     if (!watches.has(type, to.server, listener)) {
       throw new ZkError({ code: ErrorCode.NOWATCHER, path, operation: 'removeWatches' });
     }
@@ -716,8 +716,7 @@ export class OkapiClient {
       listener: listener ?? null,
       local: options?.local === true,
     };
-    const stillUsed =
-      listener !== undefined && watches.hasOthers(type, to.server, listener, pendingRequests);
+    const stillUsed = listener !== undefined && watches.hasOthers(type, to.server, listener);
     try {
       await this.#call(operations.removeWatches(to, { removal, stillUsed }), options);
     } catch (error) {
@@ -932,8 +931,8 @@ export class OkapiClient {
     const type = recursive ? WatcherType.PersistentRecursive : WatcherType.Persistent;
     const to = this.#path(path);
     const listener = (): void => {};
-    const { watches, pendingRequests } = this.#driver.session;
-    if (watches.hasOthers(type, to.server, listener, pendingRequests)) return;
+    const { watches } = this.#driver.session;
+    if (watches.hasOthers(type, to.server, listener)) return;
     const removal = { path: to.server, type, listener, local: true };
     const request = operations.removeWatches(to, { removal, stillUsed: false });
     this.#call(request, { retry: false }).catch(() => {});

@@ -41,12 +41,6 @@ export class PendingRequests<R extends SessionRequest> {
     return Math.min(this.#queued.values().next().value ?? sentMs, sentMs);
   }
 
-  /** Yields the pending requests in order. */
-  *[Symbol.iterator](): Iterator<R> {
-    for (const sent of this.#sent) if (sent.kind === 'request') yield sent.request;
-    yield* this.#queued.keys();
-  }
-
   /** Adds a request that is sent on the next connection. */
   queue(request: R, nowMs: number): void {
     this.#queued.set(request, this.#deadlineFrom(nowMs));

@@ -1,4 +1,5 @@
 import type { Timer } from '../../lib/clock.ts';
+import { Fifo } from '../../lib/fifo.ts';
 import type { ClientPorts, Connection } from '../ports.ts';
 import { Session } from './session.ts';
 import type {
@@ -30,7 +31,7 @@ export class SessionDriver<R extends SessionRequest> {
   #timer: Timer | null = null;
   /** Time at which `#timer` fires, in ms. */
   #timerMs: number = Number.POSITIVE_INFINITY;
-  #deliveries: Delivery<R>[] = [];
+  readonly #deliveries = new Fifo<Delivery<R>>();
   #isDelivering = false;
 
   /** @param deliver may call `step` again, and must not throw */
@@ -110,19 +111,16 @@ export class SessionDriver<R extends SessionRequest> {
   #deliverAll(): void {
     this.#isDelivering = true;
     let wasReply = false;
-    for (let i = 0; i < this.#deliveries.length; i += 1) {
-      const delivery = this.#deliveries[i];
-      if (delivery === undefined) break;
-      const isReply = settlesPromises(delivery);
+    for (let next = this.#deliveries.first; next !== undefined; next = this.#deliveries.first) {
+      const isReply = settlesPromises(next);
       if (wasReply && !isReply) {
-        this.#deliveries = this.#deliveries.slice(i);
         this.#ports.clock.defer(() => this.#deliverAll());
         return;
       }
       wasReply = isReply;
-      this.#deliver(delivery);
+      this.#deliveries.shift();
+      this.#deliver(next);
     }
-    this.#deliveries = [];
     this.#isDelivering = false;
   }
 }

@@ -37,3 +37,16 @@ export function encodeConnectRequest(
 export function isMultiRead(frame: Buffer): boolean {
   return frame.readInt32BE(8) === OpCode.multiRead;
 }
+
+/** Returns whether the reply to an encoded request is a list of names or results. */
+export function hasListReply(frame: Buffer): boolean {
+  return LISTS.includes(frame.readInt32BE(8));
+}
+
+const LISTS: readonly number[] = [
+  OpCode.getChildren,
+  OpCode.getChildren2,
+  OpCode.getEphemerals,
+  OpCode.multi,
+  OpCode.multiRead,
+];

@@ -22,14 +22,14 @@ import type {
   SessionRequest,
   SessionState,
 } from './session-events.ts';
-import { encodeConnectRequest, encodePing, isMultiRead } from './session-frames.ts';
+import { encodeConnectRequest, encodePing, hasListReply, isMultiRead } from './session-frames.ts';
 import { SessionLease } from './session-lease.ts';
 import { attemptLimitMs } from './session-timing.ts';
 import { encodeSetWatches } from './set-watches.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
-/** A multiRead has many results, and its caller cannot know their length in advance. */
-const MAX_MULTI_READ_REPLY_BYTES = 128 << 20;
+/** Limit of a reply that is a list, whose length the caller cannot know in advance. */
+const MAX_LIST_REPLY_BYTES = 128 << 20;
 
 /** After this time without an answer of DNS, a name's earlier addresses or another name is used. */
 const LOOKUP_WAIT_MS = 100;
@@ -105,7 +105,7 @@ export class Session<R extends SessionRequest> {
     this.#lease = new SessionLease(options);
     this.#pending = new PendingRequests(options.requestTimeoutMs);
     // The length of the frame is the actual limit of each field.
-    const maxBufferBytes = Math.max(options.maxFrameBytes, MAX_MULTI_READ_REPLY_BYTES);
+    const maxBufferBytes = Math.max(options.maxFrameBytes, MAX_LIST_REPLY_BYTES);
     this.#reader = new JuteReader({ maxBufferBytes });
     this.#frames = new FrameReader(options.maxFrameBytes);
   }
@@ -137,11 +137,6 @@ export class Session<R extends SessionRequest> {
   /** Number of requests without a reply, sent or not. */
   get pendingCount(): number {
     return this.#pending.count;
-  }
-
-  /** Requests without a reply, sent or not, in order. */
-  get pendingRequests(): Iterable<R> {
-    return this.#pending;
   }
 
   /** Number of attempts to connect in which every known server is tried. */
@@ -499,6 +494,7 @@ export class Session<R extends SessionRequest> {
       this.#fail(request, ErrorCode.THROTTLEDOP);
       return;
     }
+    this.watches.expect(request);
     if (phase.kind !== 'connected') {
       this.#pending.queue(request, this.#nowMs);
       return;
@@ -565,14 +561,16 @@ export class Session<R extends SessionRequest> {
     }
   }
 
-  /** Accepts a frame above the limit as the reply to a multiRead; otherwise disconnects. */
+  /** Accepts a frame above the limit if it is a list; otherwise disconnects. */
   #onLongFrame(): 'frame' | 'more' | 'invalid' {
     const sent = this.#pending.nextToAnswer;
     let limit = this.#options.maxFrameBytes;
-    if (sent?.kind === 'request' && isMultiRead(sent.request.frame)) {
-      limit = Math.max(limit, MAX_MULTI_READ_REPLY_BYTES);
+    if (sent?.kind === 'request' && hasListReply(sent.request.frame)) {
+      limit = Math.max(limit, MAX_LIST_REPLY_BYTES);
       const found = this.#frames.next(limit);
       if (found !== 'invalid') return found;
+    }
+    if (sent?.kind === 'request' && isMultiRead(sent.request.frame)) {
       // After CONNECTIONLOSS the caller would repeat the request, with the same result.
       this.#pending.answered();
       this.#fail(sent.request, ErrorCode.MARSHALLINGERROR);
@@ -716,6 +714,7 @@ export class Session<R extends SessionRequest> {
 
   #settle(request: R): void {
     request.progress = 'settled';
+    this.watches.settle(request);
     if (request.removal?.local === true) this.#removeWatches(request);
   }
 

@@ -1,3 +1,4 @@
+import { TextMap, TextSet } from '../../lib/text-map.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { WatcherType } from '../../protocol/watch-event.ts';
 import type { WatchRegistration } from '../request.ts';
@@ -13,7 +14,19 @@ export type RemovedWatches = {
   readonly listeners: readonly WatchListener[];
 };
 
-type Listeners = Map<string, Set<WatchListener>>;
+type Listeners = TextMap<Set<WatchListener>>;
+
+type WatchRequest = Pick<SessionRequest, 'watch' | 'removal'>;
+
+/** The requests for one path that have no outcome yet, in order. */
+type Expected = {
+  readonly requests: Set<WatchRequest>;
+  /** Number of listeners that they can remove; a removal of all counts as `ALL_LISTENERS`. */
+  removableCount: number;
+};
+
+/** More listeners than a path can have. */
+const ALL_LISTENERS = 2 ** 32;
 
 /**
  * Listeners by kind and path (the server's paths, without chroot). The server keeps one bit for
@@ -21,12 +34,34 @@ type Listeners = Map<string, Set<WatchListener>>;
  */
 export class WatchRegistry {
   readonly #byKind: { readonly [kind in WatchKind]: Listeners } = {
-    data: new Map(),
-    exist: new Map(),
-    child: new Map(),
-    persistent: new Map(),
-    recursive: new Map(),
+    data: new TextMap(),
+    exist: new TextMap(),
+    child: new TextMap(),
+    persistent: new TextMap(),
+    recursive: new TextMap(),
   };
+
+  readonly #expected = new TextMap<Expected>();
+
+  /** Notes a request until `settle`, if it sets or removes a watch. */
+  expect(request: WatchRequest): void {
+    const path = (request.watch ?? request.removal)?.path;
+    if (path === undefined) return;
+    const expected = this.#expected.get(path) ?? { requests: new Set(), removableCount: 0 };
+    this.#expected.set(path, expected);
+    expected.requests.add(request);
+    expected.removableCount += removableCountOf(request);
+  }
+
+  /** Forgets a request that was answered, has failed or was aborted. */
+  settle(request: WatchRequest): void {
+    const path = (request.watch ?? request.removal)?.path;
+    if (path === undefined) return;
+    const expected = this.#expected.get(path);
+    if (expected?.requests.delete(request) !== true) return;
+    expected.removableCount -= removableCountOf(request);
+    if (expected.requests.size === 0) this.#expected.delete(path);
+  }
 
   /** Adds the watch that the server has set with a reply; `err` is the error code of the reply. */
   register({ kind, kindIfMissing, path, listener }: WatchRegistration, err: number): void {
@@ -77,23 +112,22 @@ export class WatchRegistry {
 
   /**
    * Returns whether another listener than `listener` has a watch that matches `type`, once the
-   * `pending` requests are executed. A removal is executed after them: if it ignored them, it would
+   * expected requests are executed. A removal is executed after them: if it ignored them, it would
    * take the server's watch from a listener that is being added, or leave it to none.
    */
-  hasOthers(
-    type: WatcherType,
-    path: string,
-    listener: WatchListener,
-    pending: Iterable<Pick<SessionRequest, 'watch' | 'removal' | 'progress'>> = [],
-  ): boolean {
-    return REMOVED_KINDS[type].some((kind) => {
+  hasOthers(type: WatcherType, path: string, listener: WatchListener): boolean {
+    const { requests = [], removableCount = 0 } = this.#expected.get(path) ?? {};
+    const kinds = REMOVED_KINDS[type];
+    // Of many listeners that leave at once, only the last has to look at the others.
+    const staysUsed = (kind: WatchKind): boolean =>
+      (this.#byKind[kind].get(path)?.size ?? 0) > removableCount + 1;
+    if (kinds.some(staysUsed)) return true;
+    return kinds.some((kind) => {
       const listeners = new Set(this.#byKind[kind].get(path));
-      for (const { watch, removal, progress } of pending) {
-        // The reply to an aborted request adds no listener.
-        if (progress === 'settled') continue;
-        if (watch?.path === path && watch.kind === kind) listeners.add(watch.listener);
+      for (const { watch, removal } of requests) {
+        if (watch?.kind === kind) listeners.add(watch.listener);
         // Only a local removal is certain: any other can fail, and its listener then stays.
-        if (removal?.path !== path || !removal.local) continue;
+        if (removal?.local !== true) continue;
         if (!REMOVED_KINDS[removal.type].includes(kind)) continue;
         if (removal.listener === null) listeners.clear();
         else listeners.delete(removal.listener);
@@ -128,10 +162,11 @@ export class WatchRegistry {
   /** Removes all one-shot watches, and returns their listeners by path. */
   removeOneShot(): readonly (RemovedWatches & { readonly path: string })[] {
     const { data, exist, child } = this.#byKind;
-    return [...new Set([...data.keys(), ...exist.keys(), ...child.keys()])].flatMap((path) =>
-      [WatcherType.Data, WatcherType.Children]
-        .flatMap((type) => this.remove(type, path))
-        .map((removed) => ({ ...removed, path })),
+    return [...new TextSet([...data.keys(), ...exist.keys(), ...child.keys()]).keys()].flatMap(
+      (path) =>
+        [WatcherType.Data, WatcherType.Children]
+          .flatMap((type) => this.remove(type, path))
+          .map((removed) => ({ ...removed, path })),
     );
   }
 
@@ -148,6 +183,11 @@ export class WatchRegistry {
   clear(): void {
     for (const listeners of Object.values(this.#byKind)) listeners.clear();
   }
+}
+
+function removableCountOf({ removal }: WatchRequest): number {
+  if (removal?.local !== true) return 0;
+  return removal.listener === null ? ALL_LISTENERS : 1;
 }
 
 /** Kinds of one-shot watches that an event triggers. */

@@ -43,8 +43,8 @@ const PACKAGE_ENTRIES: readonly string[] = [
   'cli/testing/index.ts',
 ];
 
-/** What recipes may import: the public client, and its checks of arguments. */
-const FOR_RECIPES = /^client\/(index|\w+-checks)\.ts$/;
+/** What recipes may import: the public client, its checks of arguments, and maps of paths. */
+const FOR_RECIPES = /^(client\/(index|\w+-checks)|lib\/text-map)\.ts$/;
 
 /** Built-in modules without side effects. */
 const PURE_BUILT_INS: ReadonlySet<string> = new Set([

@@ -1,3 +1,4 @@
+import { TextMap, TextSet } from '../../../lib/text-map.ts';
 import { type NodeData, toZxid, type Zxid } from '../../index.ts';
 import type { CachedNode, TreeChange } from './tree-event.ts';
 
@@ -5,7 +6,7 @@ import type { CachedNode, TreeChange } from './tree-event.ts';
 export type Entry = {
   /** Stat and data from NodePacker; null after the entry was removed from the tree. */
   packed: string | null;
-  children: Map<string, Entry> | null;
+  children: TextMap<Entry> | null;
 };
 
 /** The place of a znode in a CachedTree, whether the znode is cached or not. */
@@ -87,7 +88,7 @@ export class CachedTree {
       }
       this.remove(place);
     }
-    parent.children ??= new Map();
+    parent.children ??= new TextMap();
     parent.children.set(name, { packed, children: null });
     this.#size += 1;
     this.changes?.push({
@@ -116,7 +117,7 @@ export class CachedTree {
   retainChildren(place: CacheEntry, names: readonly string[]): void {
     const entry = entryAt(place);
     if (entry === undefined || entry.children === null) return;
-    const retained = new Set(names);
+    const retained = new TextSet(names);
     for (const name of entry.children.keys()) {
       if (!retained.has(name)) this.remove(childEntry(place, entry, name));
     }

@@ -1,3 +1,4 @@
+import { TextMap } from '../../../lib/text-map.ts';
 import type { TreeEvent } from './tree-event.ts';
 
 /** An element of a doubly linked list. */
@@ -12,7 +13,7 @@ export class EventBacklog {
   #oldest: Slot | null = null;
   #newest: Slot | null = null;
   /** The waiting `created` or `changed` of each path. */
-  readonly #byPath = new Map<string, Slot>();
+  readonly #byPath = new TextMap<Slot>();
   #synced: Slot | null = null;
   /** Whether `stale` is the last mark that was added and not withdrawn. */
   #isStale = false;

@@ -1,3 +1,4 @@
+import { TextSet } from '../../../lib/text-map.ts';
 import { expecting, FUNCTION, omissible, optionsOf } from '../../argument-checks.ts';
 import { ErrorCode, type OkapiClient, type SessionState, type WatchListener } from '../../index.ts';
 import { CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
@@ -56,7 +57,7 @@ export class TreeCache implements AsyncIterable<TreeEvent> {
   /** Aborts when the cache has stopped; the reason is the error of all later waits. */
   readonly #life = new AbortController();
   /** Paths with an event since the start of the last round, in the order of their last events. */
-  #changedPaths = new Set<string>();
+  #changedPaths = new TextSet();
   /** Whether events may have been missed since the start of the last comparison. */
   #needsComparison = true;
   #wantsRefresh = false;
@@ -210,7 +211,7 @@ export class TreeCache implements AsyncIterable<TreeEvent> {
       for (;;) {
         const waiters = [...this.#roundWaiters];
         const paths = this.#changedPaths;
-        this.#changedPaths = new Set();
+        this.#changedPaths = new TextSet();
         try {
           if (this.#needsComparison || this.#wantsRefresh) {
             this.#wantsRefresh = false;
@@ -220,7 +221,7 @@ export class TreeCache implements AsyncIterable<TreeEvent> {
             await abortable(watching, signal);
             await nullIf(ErrorCode.NOTREADONLY, client.sync(this.path, { signal }));
             await this.#reader.readAll(signal);
-          } else await this.#reader.readChanged(paths, signal);
+          } else await this.#reader.readChanged(paths.keys(), signal);
         } catch (error) {
           if (!isRecoverable(client, error)) throw error;
           this.#invalidate();

@@ -1,3 +1,4 @@
+import { TextMap } from '../../../lib/text-map.ts';
 import { ErrorCode, isZkError, type MultiReadResult, type OkapiClient } from '../../index.ts';
 import {
   type CachedTree,
@@ -72,7 +73,7 @@ export class TreeReader {
    * and after a failure only `readAll` completes the tree.
    */
   async readChanged(paths: Iterable<string>, signal: AbortSignal): Promise<void> {
-    const places = new Map<string, CacheEntry>();
+    const places = new TextMap<CacheEntry>();
     for (const path of paths) {
       const place = this.#tree.locate(path);
       if (place !== null) places.set(place.path, place);

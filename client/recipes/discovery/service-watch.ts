@@ -4,6 +4,7 @@ import { EventFeed } from '../cache/event-feed.ts';
 import type { TreeCache } from '../cache/tree-cache.ts';
 import type { TreeEvent } from '../cache/tree-event.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
+import { positionOf } from '../sorted-names.ts';
 import type { WaitOptions } from '../waiting.ts';
 import { decodeRecord, type ServiceInstance } from './service-record.ts';
 
@@ -13,8 +14,10 @@ type Instances<Payload> = readonly ServiceInstance<Payload>[];
 export class ServiceWatch<Payload = unknown> implements AsyncIterable<Instances<Payload>> {
   readonly #cache: TreeCache;
   readonly #feed: EventFeed<Instances<Payload>>;
-  readonly #byPath = new Map<string, ServiceInstance<Payload>>();
-  /** Derived from `#byPath`; null after a change. */
+  /** The sorted paths of the instances, and the instances in the same order. */
+  readonly #paths: string[] = [];
+  readonly #sorted: ServiceInstance<Payload>[] = [];
+  /** Derived from `#sorted`; null after a change. */
   #lists: { readonly all: Instances<Payload>; readonly enabled: Instances<Payload> } | null = null;
   #isEmitDue = false;
   #pickCount: number;
@@ -97,8 +100,11 @@ export class ServiceWatch<Payload = unknown> implements AsyncIterable<Instances<
     if (type === 'synced') this.#emit();
     if (path === this.#cache.path) return;
     const instance = decodeRecord<Payload>(node?.data ?? null);
-    if (instance !== null) this.#byPath.set(path, instance);
-    else if (!this.#byPath.delete(path)) return;
+    const at = positionOf(this.#paths, path);
+    const oldCount = this.#paths[at] === path ? 1 : 0;
+    if (instance === null && oldCount === 0) return;
+    this.#paths.splice(at, oldCount, ...(instance === null ? [] : [path]));
+    this.#sorted.splice(at, oldCount, ...(instance === null ? [] : [instance]));
     this.#lists = null;
     if (this.#isEmitDue) return;
     // The events of one reply become one list, so a replaced record is never seen as missing.
@@ -114,8 +120,8 @@ export class ServiceWatch<Payload = unknown> implements AsyncIterable<Instances<
 
   #currentLists(): { readonly all: Instances<Payload>; readonly enabled: Instances<Payload> } {
     if (this.#lists === null) {
-      const all = [...this.#byPath.keys()].sort().flatMap((path) => this.#byPath.get(path) ?? []);
-      this.#lists = { all: Object.freeze(all), enabled: all.filter(({ enabled }) => enabled) };
+      const enabled = this.#sorted.filter((it) => it.enabled);
+      this.#lists = { all: Object.freeze(this.#sorted.slice()), enabled };
     }
     return this.#lists;
   }

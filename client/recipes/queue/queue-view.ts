@@ -1,13 +1,13 @@
 import {
   type ACL,
   ErrorCode,
-  isZkError,
   type OkapiClient,
   type WatchEvent,
   WatcherType,
 } from '../../index.ts';
 import { SharedPerPath } from '../per-path.ts';
 import { childPath, ensurePath, nullIf, removeRecursiveWatch, repeat } from '../requests.ts';
+import { positionOf } from '../sorted-names.ts';
 import { Turns } from '../turns.ts';
 import { Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
@@ -203,26 +203,6 @@ export class QueueView {
   }
 }
 
-/** Uses multiRead, whose reply may be longer than the client's `maxReplyBytes`. */
 async function listNames(client: OkapiClient, path: string): Promise<readonly string[]> {
-  try {
-    const [result] = await client.multiRead([{ kind: 'getChildren', path }]);
-    if (result?.kind === 'getChildren') return result.children;
-    if (result?.kind === 'error' && result.error.code === ErrorCode.NONODE) return [];
-  } catch (error) {
-    // The server's `multiRead.maxResponseBytes` can be lower.
-    if (!isZkError(error, ErrorCode.BADARGUMENTS)) throw error;
-  }
   return (await nullIf(ErrorCode.NONODE, client.getChildren(path))) ?? [];
-}
-
-/** Returns the index of the first name that is not before `name`. */
-function positionOf(sorted: readonly string[], name: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -121,7 +121,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       const seen: string[] = [];
       const consume = async (): Promise<void> => {
         const client = await open(t);
-        const lists = t.mock.method(client, 'multiRead');
+        const lists = t.mock.method(client, 'getChildren');
         const queue = new Queue(client, '/q/many');
         for (let count = 0; count < 20; count++) {
           const item = await queue.take();
@@ -129,7 +129,7 @@ for (const kind of SERVERS.slice(0, 2)) {
           await item.ack();
         }
         assert.equal(
-          lists.mock.calls.filter((it) => it.arguments[0][0]?.path.endsWith('/entries')).length,
+          lists.mock.calls.filter((it) => it.arguments[0].endsWith('/entries')).length,
           1,
         );
       };

@@ -18,10 +18,23 @@ function announce<T>(send: (client: OkapiClient) => Promise<T>, replyBytes: numb
   return { client, result };
 }
 
-test('only the reply to a multiRead can exceed the limit, up to 128 MiB', async () => {
-  const multiRead = (client: OkapiClient) => client.multiRead([{ kind: 'getChildren', path: '/' }]);
-  assert.equal(announce(multiRead, 128 << 20).client.state, 'connected');
-  await assert.rejects(announce(multiRead, (128 << 20) + 1).result, { name: 'MARSHALLINGERROR' });
-  const { result } = announce((client) => client.getChildren('/'), 2 << 20);
-  await assert.rejects(result, { name: 'CONNECTIONLOSS' });
+const LISTS: Readonly<Record<string, (client: OkapiClient) => Promise<unknown>>> = {
+  getChildren: (client) => client.getChildren('/'),
+  getChildrenWithStat: (client) => client.getChildrenWithStat('/'),
+  getEphemerals: (client) => client.getEphemerals(),
+  multi: (client) => client.multi([{ kind: 'setData', path: '/', data: '' }]),
+  multiRead: (client) => client.multiRead([{ kind: 'getChildren', path: '/' }]),
+};
+
+for (const [name, send] of Object.entries(LISTS)) {
+  test(`the reply to ${name} can exceed the limit, up to 128 MiB`, async () => {
+    assert.equal(announce(send, 128 << 20).client.state, 'connected');
+    const error = name === 'multiRead' ? 'MARSHALLINGERROR' : 'CONNECTIONLOSS';
+    await assert.rejects(announce(send, (128 << 20) + 1).result, { name: error });
+  });
+}
+
+test('the reply to getData cannot exceed the limit', async () => {
+  const { result } = announce((client) => client.getData('/'), 2 << 20);
+  await assert.rejects(result, { name: 'CONNECTIONLOSS', message: /raise maxReplyBytes/ });
 });

@@ -105,7 +105,7 @@ for (const [name, finish] of Object.entries(ENDINGS)) {
     mock.method(client, 'getData', (...args: Parameters<typeof getData>) =>
       stage.pass(500).then(() => getData(...args)),
     );
-    const lists = mock.method(client, 'multiRead');
+    const lists = mock.method(client, 'getChildren');
     await finish(item);
     await queue.take();
     assert.equal(lists.mock.callCount(), 0);

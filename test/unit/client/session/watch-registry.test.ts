@@ -118,3 +118,37 @@ test('the paths are listed by kind of watch, and clear removes all', () => {
   registry.clear();
   assert.deepEqual(Object.values(registry.paths()).flat(), []);
 });
+
+test('of many listeners that leave at once, only the last examines the pending requests', () => {
+  const registry = new WatchRegistry();
+  const listeners = Array.from({ length: 1000 }, () => () => {});
+  for (const listener of listeners) registry.add('persistent', '/a', listener);
+  for (const at of listeners.keys()) registry.add('persistent', `/${at}`, listeners[0]!);
+  let readCount = 0;
+  const leave = (path: string, listener: () => void): boolean => {
+    const hasOthers = registry.hasOthers(WatcherType.Any, path, listener);
+    registry.expect({
+      watch: null,
+      get removal() {
+        readCount += 1;
+        return { path, type: WatcherType.Any, listener, local: true };
+      },
+    });
+    return hasOthers;
+  };
+  assert.ok([...listeners.keys()].every((at) => !leave(`/${at}`, listeners[0]!)));
+  assert.equal(listeners.map((it) => leave('/a', it)).indexOf(false), 999);
+  assert.ok(readCount < 10 * listeners.length, `${readCount} reads`);
+});
+
+test('a pending watch counts as another listener until its request is settled', () => {
+  const registry = new WatchRegistry();
+  const [one, two] = [() => {}, () => {}];
+  registry.add('data', '/a', one);
+  const watch = { kind: 'data', kindIfMissing: null, path: '/a', listener: two } as const;
+  const request = { watch, removal: null };
+  registry.expect(request);
+  assert(registry.hasOthers(WatcherType.Data, '/a', one));
+  registry.settle(request);
+  assert(!registry.hasOthers(WatcherType.Data, '/a', one));
+});

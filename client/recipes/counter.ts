@@ -14,7 +14,7 @@ import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from './recipe-checks.ts';
 import { ensurePath, nullIf, repeat } from './requests.ts';
 import { repeatAcrossSessions } from './sessions.ts';
 import { Turns } from './turns.ts';
-import type { WaitOptions } from './waiting.ts';
+import { RaceBackoff, type WaitOptions } from './waiting.ts';
 import { OutcomeUnknownError, type WriteOnceOptions, writeOnce } from './write-once.ts';
 
 /**
@@ -126,6 +126,7 @@ export class Counter {
     const [client, path, acl, memory] = [this.#client, this.#path, this.#acl, this.#memory];
     const once = { operation: `${method} ${path}`, receiptParent: path, acl, signal };
     return memory.turns.run(signal, async () => {
+      const backoff = new RaceBackoff(client);
       for (;;) {
         const found = await this.#read(method, signal);
         const value = change(found?.value ?? 0n);
@@ -155,6 +156,7 @@ export class Counter {
           const isOutdated =
             isZkError(error, ErrorCode.BADVERSION) || isZkError(error, ErrorCode.NONODE);
           if (!isOutdated) throw error;
+          await backoff.onLost(signal);
         }
       }
     });

@@ -98,6 +98,44 @@ export function sleep(client: OkapiClient, delayMs: number, signal?: Signal): Pr
   return new Wakeup().waitAtMost(client, delayMs, signal);
 }
 
+/** Resolves after `delayMs`, or at the end of the session, so that no timer outlives the client. */
+export async function rest(client: OkapiClient, delayMs: number, signal?: Signal): Promise<void> {
+  const wakeup = new Wakeup();
+  const stop = onAbort(client.sessionSignal, wakeup.notify);
+  try {
+    await wakeup.waitAtMost(client, delayMs, signal);
+  } finally {
+    stop();
+  }
+}
+
+/**
+ * Spreads out the attempts of clients that race for one write. Only one wins each round, so that
+ * without pauses their requests would grow with the square of their number. A pause is a random
+ * part of the time that the race has taken so far, which grows with the crowd and the latency.
+ */
+export class RaceBackoff {
+  readonly #client: OkapiClient;
+  readonly #startMs: number;
+  #lossCount = 0;
+
+  constructor(client: OkapiClient) {
+    this.#client = client;
+    this.#startMs = client.clock.monotonicMs();
+  }
+
+  /** Resolves when the next attempt is due. */
+  async onLost(signal: Signal | undefined): Promise<void> {
+    const client = this.#client;
+    if (++this.#lossCount <= RACE.freeLossCount) return;
+    const windowMs = Math.min(client.clock.monotonicMs() - this.#startMs, RACE.maxPauseMs);
+    await rest(client, Math.ceil(client.random() * windowMs), signal);
+  }
+}
+
+/** A few clients settle a race without a pause. */
+const RACE = { freeLossCount: 2, maxPauseMs: 2000 } as const;
+
 /** A notification for one waiter. It is not lost if it comes before the wait. */
 export class Wakeup {
   #isNotified = false;

@@ -79,8 +79,11 @@ export class Watching {
     return repeat(this.#client, () => this.#watches.track(path, request(options)), this.#signal);
   }
 
-  /** Resolves when a watch has fired since the last call. Rejects when the session ends. */
-  changed(): Promise<void> {
+  /** Resolves when a watch has fired, or after `limitMs`. Rejects when the session ends. */
+  changed(limitMs?: number): Promise<void> {
+    if (limitMs !== undefined) {
+      return this.#wakeup.waitAtMost(this.#client, limitMs, this.#signal, this.#session);
+    }
     return this.#wakeup.wait(this.#signal, this.#session);
   }
 

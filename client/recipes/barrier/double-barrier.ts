@@ -7,6 +7,7 @@ import {
   type OkapiClient,
   WatcherType,
 } from '../../index.ts';
+import { createdChildCount } from '../lifetime.ts';
 import { SharedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, deleteOwnNode, ensurePath, modeOf, nullIf, repeat } from '../requests.ts';
@@ -34,6 +35,10 @@ const MEMBER_COUNT: Check = expecting(
   (it) => typeof it === 'number' && Number.isInteger(it) && it >= 1 && it <= MAX_MEMBER_COUNT,
 );
 const MEMBER_NAME = /^member-.+-\d{10}$/;
+/** Up to this number of children, each member lists them when it enters. */
+const FEW_MEMBERS = 16;
+/** Time that a member leaves to each later one to admit the round, before it does so itself. */
+const DEFERRAL_MS = 50;
 
 /** A member that was admitted, with the first and last sequence number of its round. */
 type Membership = {
@@ -185,12 +190,15 @@ export class DoubleBarrier {
     }));
     try {
       const admit = (): Promise<void> => this.#admit(node, entrance.value, signal);
-      await entrance.value.turns.run(signal, () => repeat(client, admit, signal));
+      let dutyMs = await repeat(client, () => this.#dutyMs(node), signal);
       for (;;) {
         const { data, stat } = await watching.read(node, (watch) => client.getData(node, watch));
         const [first = 0, last = 0] = String(data).split(' ').map(Number);
         if (stat.version > 0) return { node, first, last, roundId: int64ToHex(stat.mzxid) };
-        await watching.changed();
+        if (dutyMs === null) await watching.changed();
+        else if (dutyMs > 0) await watching.changed(dutyMs);
+        else await entrance.value.turns.run(signal, () => repeat(client, admit, signal));
+        dutyMs = dutyMs === null || dutyMs === 0 ? null : 0;
       }
     } catch (error) {
       await this.#withdraw(node);
@@ -199,6 +207,33 @@ export class DoubleBarrier {
       entrance.end();
       watching.close();
     }
+  }
+
+  /**
+   * Resolves with the time after which a member has to admit rounds, unless it was admitted; with
+   * null if too few are there. In a crowd, the last one goes first, so that not all read all others.
+   * The earlier ones follow, because it can fail.
+   */
+  async #dutyMs(node: string): Promise<number | null> {
+    const stat = await this.#client.exists(this.#path);
+    // A listing also finds foreign children.
+    if (stat === null || stat.numChildren <= FEW_MEMBERS) return 0;
+    if (stat.numChildren < this.#memberCount) return null;
+    const laterCount = createdChildCount(stat) - 1 - sequenceOf(node);
+    return laterCount > 0 ? DEFERRAL_MS * Math.min(laterCount, stat.numChildren) : 0;
+  }
+
+  /** Resolves with those that wait. Members are admitted in order, so they are the last ones. */
+  async #waitingOf(members: readonly string[]): Promise<string[]> {
+    const chunks: string[][] = [];
+    const size = Math.max(this.#memberCount + 1, FEW_MEMBERS);
+    for (let end = members.length; end > 0; end -= size) {
+      const chunk = members.slice(Math.max(0, end - size), end);
+      const stats = await Promise.all(chunk.map((path) => this.#client.exists(path)));
+      chunks.push(chunk.filter((_, index) => stats[index]?.version === 0));
+      if (stats.some((it) => it !== null && it.version > 0)) break;
+    }
+    return chunks.reverse().flat();
   }
 
   /**
@@ -214,9 +249,7 @@ export class DoubleBarrier {
     }
     while (!signal.aborted) {
       const members = await this.#members('refuse');
-      const candidates = members.length < count ? [] : members;
-      const stats = await Promise.all(candidates.map((path) => client.exists(path)));
-      const waiting = candidates.filter((_, index) => stats[index]?.version === 0);
+      const waiting = members.length < count ? [] : await this.#waitingOf(members);
       try {
         while (waiting.length >= count) {
           if (signal.aborted) return;
@@ -303,10 +336,11 @@ export class DoubleBarrier {
         `enter ${this.#path}: its child ${JSON.stringify(foreign)} is no member of this recipe; use a path of its own, not shared with Curator or kazoo`,
       );
     }
-    return names
-      .filter((name) => MEMBER_NAME.test(name))
-      .map((name) => childPath(this.#path, name))
-      .sort((a, b) => sequenceOf(a) - sequenceOf(b));
+    const members = foreign === undefined ? names : names.filter((it) => MEMBER_NAME.test(it));
+    return members
+      .map((name) => ({ name, number: sequenceOf(name) }))
+      .sort((a, b) => a.number - b.number)
+      .map(({ name }) => childPath(this.#path, name));
   }
 
   #withdraw(node: string): Promise<void> {

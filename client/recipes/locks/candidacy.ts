@@ -51,6 +51,8 @@ export type LineRules = {
   readonly isGate?: boolean;
   /** Whether the holder has nobody ahead of it, which its release tells the next contender. */
   readonly isExclusive: boolean;
+  /** Whether `awaitTurn` rarely needs a listing, so that none is sent with the create. */
+  readonly countsFirst?: boolean;
   /** False for `tryAcquire`. */
   readonly waits: boolean;
   /** Resolves with true when the candidate may enter, or with false if it does not wait. */
@@ -148,7 +150,9 @@ export class Candidacy {
       const createParent = (): Promise<void> => lockPath.create(parent, signal.toAbortSignal());
       const options = { parent, prefix, data, acl, createParent, signal };
       const creation = createUniqueNode(client, options);
-      if (!this.local.isCrowded) this.#firstListing = client.getChildren(parent).catch(() => null);
+      if (!this.local.isCrowded && rules.countsFirst !== true) {
+        this.#firstListing = client.getChildren(parent).catch(() => null);
+      }
       this.#node = await creation;
       onCreated();
       // The candidacy has ended without a znode to delete if the signal has aborted meanwhile.

@@ -2,7 +2,7 @@ import { FUNCTION } from '../../argument-checks.ts';
 import { ErrorCode, type OkapiClient, ZkError } from '../../index.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import { awaitNextSession, isClosed, isSessionOver, nullIf, repeat } from '../requests.ts';
-import { awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
+import { awaitCleanup, onAbort, rest, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { LATCH_MARKER } from './candidacy.ts';
 import type { Held } from './held.ts';
@@ -187,7 +187,9 @@ async function leadTerms(
       // The function of a lost term can still run when the lock is free.
       const leave = await local.terms.enter(1, signal);
       const startMs = await serveTerm(line, work, signal).finally(leave);
-      if (startMs !== null) await rest(client, startMs + TERM_INTERVAL_MS, signal);
+      if (startMs === null) continue;
+      const restMs = startMs + TERM_INTERVAL_MS - client.clock.monotonicMs();
+      await rest(client, Math.max(0, restMs), signal);
     }
   } finally {
     end();
@@ -224,19 +226,4 @@ async function serveTerm(
   // If an ACL forbids the deletion, the next campaign would wait for this znode forever.
   await grant.release({ signal: callerSignal });
   return startMs;
-}
-
-/** Waits until `untilMs` or the end of the session, so that no timer outlives a closed client. */
-async function rest(
-  client: OkapiClient,
-  untilMs: number,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const wakeup = new Wakeup();
-  const stop = onAbort(client.sessionSignal, wakeup.notify);
-  try {
-    await wakeup.waitAtMost(client, Math.max(0, untilMs - client.clock.monotonicMs()), signal);
-  } finally {
-    stop();
-  }
 }

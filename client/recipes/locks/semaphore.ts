@@ -15,6 +15,9 @@ import { type ContenderOptions, WaitQueue } from './wait-queue.ts';
 
 export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl' | 'container'>;
 
+/** With more permits, a count of the holders is cheaper than their list, despite its round trip. */
+const MAX_LISTED_PERMITS = 32;
+
 const PERMITS: Check = expecting(
   'a whole number of 1 or more',
   (value) => Number.isSafeInteger(value) && Number(value) >= 1,
@@ -122,6 +125,7 @@ export class Semaphore {
       acl,
       lockPath: this.#lockPath,
       isExclusive: false,
+      countsFirst: this.permits > MAX_LISTED_PERMITS,
     };
     const awaitTurn = (it: Candidacy): Promise<boolean> =>
       waits ? this.#awaitPermit(it) : this.#hasPermit(it);
@@ -131,7 +135,7 @@ export class Semaphore {
   /** The order of the leases alone limits the holders, so it does no harm to lose the gate. */
   async #hasPermit(candidacy: Candidacy): Promise<boolean> {
     const { client, local, rules, signal } = candidacy;
-    if (local.isCrowded) {
+    if (local.isCrowded || rules.countsFirst === true) {
       // The count includes the own znode, whose watch would have reported a deletion before.
       const stat = await repeat(client, () => client.exists(rules.path), signal);
       await candidacy.watching;

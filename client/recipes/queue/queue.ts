@@ -14,7 +14,7 @@ import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, ensurePath, isClosed, isSessionOver, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
 import { uniqueName } from '../unique-node.ts';
-import { abortable, type WaitOptions } from '../waiting.ts';
+import { abortable, RaceBackoff, type WaitOptions } from '../waiting.ts';
 import { writeOnce } from '../write-once.ts';
 import { claimItem, type QueueItem } from './queue-item.ts';
 import {
@@ -270,13 +270,16 @@ export class Queue {
   ): Promise<QueueItem> {
     const [client, layout, acl] = [this.#client, this.#layout, this.#acl];
     const released = RELEASED.get(client, this.#path, () => new ReleasedItems());
+    let backoff: RaceBackoff | null = null;
     for (;;) {
       await view.refresh(acl, signal);
       const name = released.pick(view.free);
       if (name === undefined) {
+        backoff = null;
         await view.changed(signal);
         continue;
       }
+      backoff ??= new RaceBackoff(client);
       const { eventCount } = view;
       const onReleased = (): void => released.onReleased(name);
       const result = await claimItem(client, { name, layout, acl, signal, onReleased, onEnded });
@@ -286,6 +289,7 @@ export class Queue {
       }
       // The event of the change that was faster precedes the reply, unless an ACL hides it.
       if (view.eventCount === eventCount) view.invalidate();
+      await backoff.onLost(signal);
     }
   }
 }

@@ -41,6 +41,8 @@ export class Purger {
   readonly #ports: PurgerPorts;
   readonly #holds: RetentionHoldWatcher;
   #last: Promise<unknown> = Promise.resolve();
+  /** The last purge, until it begins. Each reads all files, so equal ones must not pile up. */
+  #waiting: { readonly rule: RetentionRule; checkpoint: Int64 | null } | null = null;
   #isStopping = false;
   #isFirst: boolean;
   /** The files after the last purge, if only the history needs some of them; else null. */
@@ -64,7 +66,16 @@ export class Purger {
    * @param checkpoint zxid of the durable checkpoint; null if there is none.
    */
   purge(rule: RetentionRule, checkpoint: Int64 | null): Promise<Purged> {
-    const purged = this.#last.then(() => this.#purge(rule, checkpoint));
+    if (this.#waiting?.rule === rule) {
+      this.#waiting.checkpoint = checkpoint;
+      return this.#last.then(() => ({ fileCount: 0, byteCount: 0 }));
+    }
+    const asked = { rule, checkpoint };
+    this.#waiting = asked;
+    const purged = this.#last.then(() => {
+      if (this.#waiting === asked) this.#waiting = null;
+      return this.#purge(rule, asked.checkpoint);
+    });
     this.#last = purged;
     return purged;
   }

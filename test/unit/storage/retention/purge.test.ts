@@ -72,6 +72,22 @@ test('Purger removes files at a first start when disk space is low', async () =>
   deepEqual(await measureReplacedFolders(directories, disk), []);
 });
 
+test('Purger joins the purges that wait, and uses the last checkpoint', async (t) => {
+  const listingsOf = async (count: number): Promise<number> => {
+    const { disk, purger } = scene();
+    const list = t.mock.method(disk, 'listDirectory');
+    const checkpoints = [...Array.from({ length: count }, () => zxid(0)), CHECKPOINT];
+    const all = await disk.run(Promise.all(checkpoints.map((it) => purger.purge(RULE, it))));
+    deepEqual(goneFrom(disk), SUPERFLUOUS);
+    equal(
+      all.reduce((sum, it) => sum + it.fileCount, 0),
+      SUPERFLUOUS.length,
+    );
+    return list.mock.callCount();
+  };
+  equal(await listingsOf(100), await listingsOf(1));
+});
+
 /** Returns the files that were removed since the start, in the order of `SUPERFLUOUS`. */
 function goneFrom(disk: SimDisk): string[] {
   const gone = scene().disk.paths.filter((path) => disk.contentOf(path) === undefined);

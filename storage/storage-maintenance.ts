@@ -287,6 +287,7 @@ export class StorageMaintenance {
           onSnapshot: (snapshot) => {
             events.onSnapshot(snapshot);
             this.checkpointer?.onSnapshot(snapshot.zxid);
+            this.#snapshotIfOversized();
             void this.#purge();
           },
           onFailed: (error) => {

@@ -124,7 +124,7 @@ export async function replaceHistory(
   await disk.makeDirectory(stage);
   const zxid = database.lastTxnZxid;
   const snapshot = snapshotFileName({ zxid, compression: options.compression });
-  if ((await copy?.moveTo(`${stage}/${snapshot}`)) !== true) {
+  if ((await copy?.moveTo(`${stage}/${snapshot}`, ports.progress)) !== true) {
     await writeSnapshotFile(database, { ...options, dir: stage }, ports);
   }
   if (keep !== null) await makeReplacedFolder(keep.folder, keep.facts, disk);

@@ -2,7 +2,7 @@ import type { Database } from '../database.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { writeNewFile } from '../disk/new-file.ts';
 import { temporaryPath } from '../disk/replace-file.ts';
-import type { Chunks, Disk } from '../ports.ts';
+import { type Chunks, type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
 import { trailerOf } from './snapshot-cut.ts';
 import {
   removeUnfinishedSnapshots,
@@ -33,6 +33,7 @@ export class SnapshotCopy {
   readonly #written: Promise<void>;
   #waiting: Buffer[] = [];
   #state: 'receiving' | 'complete' | 'failed' = 'receiving';
+  #progress: Progress = SILENT_PROGRESS;
   #wake: () => void = () => {};
 
   /**
@@ -46,7 +47,8 @@ export class SnapshotCopy {
     this.#path = temporaryPath(`${dir}/${NAME}${id}`);
     this.#namesLastZxid = namesLastZxid;
     this.#disk = disk;
-    this.#onProgress = onProgress;
+    // An error of the caller must not count as one of the file.
+    this.#onProgress = () => void Promise.resolve().then(onProgress);
     this.#writer = new SnapshotWriter(this.#add, { chunkBytes: CHUNK_BYTES });
     this.#written = removeUnfinishedSnapshots(dir, disk, NAME)
       .then(() => writeNewFile(this.#path, compressed(this.#chunks(), compression, { gzip }), disk))
@@ -54,7 +56,7 @@ export class SnapshotCopy {
         () => {},
         () => {
           this.#fail();
-          onProgress();
+          this.#onProgress();
         },
       );
   }
@@ -81,9 +83,14 @@ export class SnapshotCopy {
   /**
    * Gives the complete and durable file another name. Resolves with false if there is no such
    * file, also on a second call.
+   *
+   * @param progress is told of the remaining chunks, so that the leader keeps waiting
    */
-  async moveTo(path: string): Promise<boolean> {
+  async moveTo(path: string, progress: Progress = SILENT_PROGRESS): Promise<boolean> {
+    this.#progress = progress;
+    progress.begin('writing the snapshot', this.#writer.bytes);
     await this.#written;
+    progress.end();
     if (this.#state !== 'complete') return false;
     this.#fail();
     return this.#disk.rename(this.#path, path).then(
@@ -111,11 +118,13 @@ export class SnapshotCopy {
   }
 
   async *#chunks(): Chunks {
-    while (this.#state !== 'failed') {
+    for (let bytes = 0; this.#state !== 'failed';) {
       const chunk = this.#waiting.shift();
       if (chunk !== undefined) {
         this.#onProgress();
         yield chunk;
+        bytes += chunk.length;
+        this.#progress.advance(bytes);
         this.#writer.recycle(chunk);
       } else if (this.#state === 'complete') {
         return;

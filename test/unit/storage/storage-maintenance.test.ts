@@ -322,6 +322,23 @@ test('an oversized checkpoint is rebuilt after a snapshot, without further write
   equal(scene.store.recordCount, BUILT_IN_RECORDS + scene.database.lastTxnZxid.lo);
 });
 
+test('a checkpoint that became oversized beside an older snapshot is rebuilt too', async () => {
+  const scene = new Scene();
+  scene.maintenance.start();
+  for (let round = 0; round < 10; round++) {
+    scene.write(6, 1);
+    await scene.settle();
+  }
+  scene.store.fileBytes = 2 ** 30;
+  const older = scene.maintenance.snapshotNow();
+  scene.takeNotes();
+  scene.write(13, 1);
+  for (let round = 0; round < 3; round++) await scene.settle();
+  await older;
+  const states = scene.takeNotes().filter((note) => /^(checkpoint|snapshot)/.test(note));
+  deepEqual(states, ['checkpoint 73', 'snapshot 60', 'snapshot 73', 'checkpoint 73']);
+});
+
 test('an oversized checkpoint stays until a snapshot has its data', async () => {
   const scene = await oversizedScene();
   scene.disk.alienBytes = scene.disk.freeBytes;

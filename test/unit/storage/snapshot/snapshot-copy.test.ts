@@ -59,7 +59,10 @@ for (const [compression, suffix] of [
     ok(copy.isBehind);
     copy.end(database);
     const path = `${DIR}/snapshot.14${suffix}`;
-    equal(await disk.run(copy.moveTo(path)), true);
+    const done: number[] = [];
+    const progress = { begin() {}, advance: (bytes: number) => done.push(bytes), end() {} };
+    equal(await disk.run(copy.moveTo(path, progress)), true);
+    equal(done.length, 5, 'each chunk is progress');
     equal(wasBehind.at(-1), false);
     const loaded = new Database(TREE, 'none');
     await disk.run(loadSnapshotFile(loaded, path, ports, { logsFollow: false }));

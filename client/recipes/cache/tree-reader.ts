@@ -17,6 +17,8 @@ const REPLY_TARGET_BYTES = 128 << 10;
 /** Estimates for the length of a reply: a result without its data, and the name of a child. */
 const RESULT_BYTES = 81;
 const NAME_BYTES = 32;
+/** Number of nodes that are read before the estimate of their length can fall. */
+const MIN_SAMPLE_COUNT = 8;
 
 export type TreeReaderOptions = {
   readonly maxDepth: number;
@@ -55,7 +57,8 @@ export class TreeReader {
   #isFirstRead = true;
   #maxReadCount = MAX_READS_PER_REQUEST;
   /** Mean length of the nodes in the last reply. The first request assumes long ones. */
-  #nodeBytes = REPLY_TARGET_BYTES / 16;
+  #nodeBytes = REPLY_TARGET_BYTES / 4;
+  #sampleCount = 0;
 
   constructor(client: OkapiClient, tree: CachedTree, options: TreeReaderOptions) {
     this.#client = client;
@@ -209,7 +212,10 @@ export class TreeReader {
       }
     }
     this.#isFirstRead = false;
-    if (nodeCount > 0) this.#nodeBytes = bytes / nodeCount;
+    // The first nodes, such as an empty root, say little about the next ones.
+    this.#sampleCount += nodeCount;
+    const isTelling = this.#sampleCount >= MIN_SAMPLE_COUNT || bytes > nodeCount * this.#nodeBytes;
+    if (isTelling && nodeCount > 0) this.#nodeBytes = bytes / nodeCount;
     if (nextReads.length > 0) backlog.push(nextReads.values());
   }
 

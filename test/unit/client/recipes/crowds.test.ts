@@ -165,3 +165,12 @@ stageTest('a cache and watches tell long names of one length apart', async (stag
   await cache.refresh();
   assert.deepEqual(cache.children(), [b.slice(1), 'zookeeper']);
 });
+
+stageTest('a cache asks for few long znodes at a time, also below an empty root', async (stage) => {
+  const client = stage.client();
+  await client.create('/t');
+  for (let at = 0; at < 50; at++) await client.create(`/t/${at}`, Buffer.alloc(200_000));
+  const reads = mock.method(client, 'multiRead');
+  assert.equal((await new TreeCache(client, '/t').start()).size, 51);
+  assert.equal(Math.max(...reads.mock.calls.map(({ arguments: [ops] }) => ops.length)), 4);
+});

@@ -34,6 +34,7 @@ export type SectionName =
   | 'steps'
   | 'clickhouse'
   | 'undo'
+  | 'tenfold'
   | 'backup'
   | 'cache'
   | 'vip';
@@ -121,6 +122,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     quick: '--nodes 2000 --rounds 1',
     seconds: 230,
   },
+  tenfold: { command: 'tenfold', quick: '--scale 0.02', seconds: 150 },
   backup: { command: 'backup', quick: '--nodes 5000 --rounds 1 --seconds 1', seconds: 360 },
   cache: {
     command: 'recipes --parts cache --clients Okapi,Curator --rounds 3',

@@ -426,6 +426,22 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       ];
     },
   },
+  tenfold: {
+    sections: ['tenfold'],
+    rows: (of) => {
+      const row = (label: string, shape: string, feature: string): string[] => [
+        label,
+        ...['usual', 'tenfold'].map((size) => cell(of('tenfold', shape, feature, size), 's')),
+      ];
+      return [
+        ['Work', 'At this size', 'At ten times the size in bold'],
+        row('`undo` of 3,000 znodes at depth **100**', 'deep', 'undo'),
+        row('`undo` of 1,500 names of **2,000** characters', 'names', 'undo'),
+        row('`cp -r` of 30 ACLs with **500** entries', 'acls', 'cp -r'),
+        row('Console import of **20,000** siblings', 'wide', 'console import'),
+      ];
+    },
+  },
   backup: {
     sections: ['backup'],
     rows: (of) => [

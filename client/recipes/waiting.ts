@@ -112,11 +112,13 @@ export async function rest(client: OkapiClient, delayMs: number, signal?: Signal
 /**
  * Spreads out the attempts of clients that race for one write. Only one wins each round, so that
  * without pauses their requests would grow with the square of their number. A pause is a random
- * part of the time that the race has taken so far, which grows with the crowd and the latency.
+ * multiple of the last attempt's duration, up to the number of losses. If it grew faster, a few
+ * clients that never pause would starve the oldest call.
  */
 export class RaceBackoff {
   readonly #client: OkapiClient;
-  readonly #startMs: number;
+  /** Beginning of the current attempt. */
+  #startMs: number;
   #lossCount = 0;
 
   constructor(client: OkapiClient) {
@@ -127,9 +129,12 @@ export class RaceBackoff {
   /** Resolves when the next attempt is due. */
   async onLost(signal: Signal | undefined): Promise<void> {
     const client = this.#client;
-    if (++this.#lossCount <= RACE.freeLossCount) return;
-    const windowMs = Math.min(client.clock.monotonicMs() - this.#startMs, RACE.maxPauseMs);
-    await rest(client, Math.ceil(client.random() * windowMs), signal);
+    if (++this.#lossCount > RACE.freeLossCount) {
+      const attemptMs = client.clock.monotonicMs() - this.#startMs;
+      const windowMs = Math.min(this.#lossCount * attemptMs, RACE.maxPauseMs);
+      await rest(client, Math.ceil(client.random() * windowMs), signal);
+    }
+    this.#startMs = client.clock.monotonicMs();
   }
 }
 

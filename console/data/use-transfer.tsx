@@ -49,7 +49,12 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
   // A server holds only one large file at a time, so each request waits for the one before.
   const previous = useRef<Promise<unknown>>(Promise.resolve());
   const sendInTurn = (dryRun: boolean, abort?: AbortSignal): Promise<Reply | undefined> => {
-    const reply = previous.current.then(() => send?.({ dryRun, counters }, abort));
+    // A write that has begun is not aborted: its outcome must be shown.
+    const reply = previous.current.then(() =>
+      !dryRun && abort?.aborted
+        ? undefined
+        : send?.({ dryRun, counters }, dryRun ? abort : undefined),
+    );
     previous.current = reply.catch(() => undefined);
     return reply;
   };
@@ -118,7 +123,7 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
         setLate({ form, plan: checked });
         if (checked.warnings !== undefined) return undefined;
       }
-      const reply = await attempt(false);
+      const reply = await attempt(false, cancelled);
       if (reply === undefined) return undefined;
       toast(paragraphs([describe(reply), ...reply.notes]), {
         tone: reply.notes.length > 0 ? 'warn' : 'ok',

@@ -190,7 +190,7 @@ export class DoubleBarrier {
     }));
     try {
       const admit = (): Promise<void> => this.#admit(node, entrance.value, signal);
-      let dutyMs = await repeat(client, () => this.#dutyMs(node), signal);
+      let dutyMs: number | null = await repeat(client, () => this.#dutyMs(node), signal);
       for (;;) {
         const { data, stat } = await watching.read(node, (watch) => client.getData(node, watch));
         const [first = 0, last = 0] = String(data).split(' ').map(Number);
@@ -210,15 +210,15 @@ export class DoubleBarrier {
   }
 
   /**
-   * Resolves with the time after which a member has to admit rounds, unless it was admitted; with
-   * null if too few are there. In a crowd, the last one goes first, so that not all read all others.
-   * The earlier ones follow, because it can fail.
+   * Resolves with the time after which a member has to admit rounds, unless it was admitted. In a
+   * crowd, the last one goes first, so that not all read all others. The earlier ones follow,
+   * because it can fail.
    */
-  async #dutyMs(node: string): Promise<number | null> {
+  async #dutyMs(node: string): Promise<number> {
     const stat = await this.#client.exists(this.#path);
     // A listing also finds foreign children.
     if (stat === null || stat.numChildren <= FEW_MEMBERS) return 0;
-    if (stat.numChildren < this.#memberCount) return null;
+    if (stat.numChildren < this.#memberCount) return DEFERRAL_MS * stat.numChildren;
     const laterCount = createdChildCount(stat) - 1 - sequenceOf(node);
     return laterCount > 0 ? DEFERRAL_MS * Math.min(laterCount, stat.numChildren) : 0;
   }

@@ -56,8 +56,9 @@ export class JsonBodies {
       throw new ApiError('NOT_JSON', 'the body is not declared as JSON', remedy);
     }
     const bytes = await new Promise<Buffer>((resolve, reject) => {
+      const remedy = reader === undefined ? 'try again' : 'on a slow network, use okapi import';
       const timer = this.#clock.setTimer(BODY_TIMEOUT_MS, () =>
-        reject(new ApiError('TIMEOUT', 'the body has not arrived in time', 'try again')),
+        reject(new ApiError('TIMEOUT', 'the body has not arrived in time', remedy)),
       );
       void this.#collect(request, isChange ? this.#maxBytes : SMALL_BODY_BYTES, reader)
         .then(resolve, reject)

@@ -75,6 +75,32 @@ stageTest(
   CONFIG,
 );
 
+stageTest('a member refuses a path on which many members of another recipe wait', async (stage) => {
+  const [client] = await crowd(stage, 1);
+  await client!.create('/b');
+  for (let at = 0; at < 20; at++) await client!.create(`/b/foreign-${at}`);
+  await assert.rejects(new DoubleBarrier(client!, '/b', 30).enter(), /is no member of this recipe/);
+});
+
+stageTest(
+  'the pauses of a change that keeps losing stay near the time of its attempts',
+  async (stage) => {
+    const [loser, winner] = await crowd(stage, 2);
+    await new Counter(winner!, '/c').set(0);
+    const multi = loser!.multi.bind(loser);
+    let lossCount = 0;
+    loser!.multi = async (...args) => {
+      await stage.pass(2);
+      if (lossCount++ < 20) await new Counter(winner!, '/c').add();
+      return multi(...args);
+    };
+    const startMs = loser!.clock.monotonicMs();
+    await new Counter(loser!, '/c').add();
+    const ms = loser!.clock.monotonicMs() - startMs;
+    assert.ok(ms < 1000, `${ms} ms of simulated time`);
+  },
+);
+
 stageTest(
   'a member does not read those of earlier rounds',
   async (stage) => {

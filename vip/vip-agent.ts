@@ -124,8 +124,9 @@ export class VipAgent {
     this.#next.clear();
     const names = new Set(units.map(({ name }) => name));
     for (const [name, { agent }] of this.#running) if (!names.has(name)) agent.leave();
+    const peerNames = peerNamesOf(units, config);
     for (const unit of units) {
-      const settings = unitSettings(unit, config, this.#self);
+      const settings = { ...unitSettings(unit, config, this.#self), ...peerNames.get(unit) };
       const ips = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
       const served = own.filter(({ ip }) => ips.includes(ip));
       const { global, okapi } = config;
@@ -331,6 +332,22 @@ export class VipAgent {
 /** Returns the name of the tables of an agent that starts with these units; null without one. */
 export function fenceTableOf([first]: readonly LeaseUnit[]): string | null {
   return first === undefined ? null : fenceTable(first.instances[0]!.name);
+}
+
+/**
+ * Names the units that have one `unicast_src_ip` and router id, as on different VLANs. Otherwise a
+ * grant for one of them could count for another.
+ */
+function peerNamesOf(
+  units: readonly LeaseUnit[],
+  { okapi }: VipConfig,
+): ReadonlyMap<LeaseUnit, { readonly peerName: string }> {
+  const asking = units.filter(
+    (it) => okapi.onEnsembleLoss === 'ask_peers' && canAskPeers(it.instances[0]!),
+  );
+  const ids = asking.map(({ instances: [it] }) => `${it!.unicastSourceIp} ${it!.virtualRouterId}`);
+  const shared = asking.filter((_, at) => ids.indexOf(ids[at]!) !== ids.lastIndexOf(ids[at]!));
+  return new Map(shared.map((unit) => [unit, { peerName: `node ${unit.nodes.toSorted()[0]}` }]));
 }
 
 /** Returns the settings of a unit's lease for the machine `self`. */

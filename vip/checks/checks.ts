@@ -51,6 +51,7 @@ const MAX_NAME_LENGTH = 15;
 const LOOK_MS = 200;
 /** Number of interfaces that are looked at in that time, on average. */
 const POLLED_INTERFACES = 4;
+const WATCHED_LOOK_MS = 3000;
 /** Polling interval for the process list. */
 const PROCESSES_MS = 1000;
 
@@ -99,7 +100,7 @@ export class Checks {
       else if (check.kind === 'file') add(check, LOOK_MS, () => this.#fileRound(check));
       else add(check, PROCESSES_MS, () => this.#processRound(check));
     }
-    const lookMs = this.#watchInterfaces(new Set(interfaces).size);
+    const lookMs = this.#watchInterfaces(interfaces);
     for (const name of interfaces) {
       add({ kind: 'interface', name }, lookMs, () => this.#interfaceRound(name));
     }
@@ -137,9 +138,9 @@ export class Checks {
     this.#endWatch?.();
   }
 
-  /** Watches many interfaces instead of polling each so often. Returns the interval of the polls. */
-  #watchInterfaces(count: number): number {
-    if (count <= POLLED_INTERFACES) return LOOK_MS;
+  /** With many trackers, watches the interfaces and polls less. Returns the interval of the polls. */
+  #watchInterfaces(tracked: readonly string[]): number {
+    if (tracked.length <= POLLED_INTERFACES) return LOOK_MS;
     this.#endWatch ??= this.#ports.observer.watchInterfaces?.((names) => {
       const keys = names?.map((name) => definitionKey({ kind: 'interface', name }));
       for (const key of new Set(keys ?? this.#active.keys())) {
@@ -147,7 +148,8 @@ export class Checks {
         if (check?.kind === 'interface') check.repeater.hurry();
       }
     });
-    return this.#endWatch === undefined ? LOOK_MS : (LOOK_MS * count) / POLLED_INTERFACES;
+    if (this.#endWatch === undefined) return LOOK_MS;
+    return Math.max(WATCHED_LOOK_MS, (LOOK_MS * new Set(tracked).size) / POLLED_INTERFACES);
   }
 
   #create(

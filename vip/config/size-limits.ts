@@ -22,7 +22,7 @@ const LIMITS: readonly SizeLimit[] = [
     remedy: 'give more instances the same auth_pass and advert_int',
     entriesOf: (it) => [JSON.stringify([it.password, it.leaseMs])],
   },
-  // Without the ensemble, each asks for its own grants, and is named by its router id.
+  // Without the ensemble, each asks for its own grants.
   {
     max: 255,
     what: 'instances that ask their peers',

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import type { Observer, ProcessFacts } from '../checks/observer.ts';
@@ -13,10 +14,10 @@ export class SystemObserver implements Observer {
   #processes: Promise<readonly ProcessFacts[]> | null = null;
 
   async isInterfaceUp(name: string): Promise<boolean> {
-    const flags = await readText(`${INTERFACES}/${name}/flags`);
+    const flags = readAttribute(name, 'flags');
     if (flags === null || (Number(flags) & IS_UP) === 0) return false;
     // Some virtual interfaces never know whether they have a link.
-    const state = (await readText(`${INTERFACES}/${name}/operstate`))?.trim();
+    const state = readAttribute(name, 'operstate')?.trim();
     return state === 'up' || state === 'unknown';
   }
 
@@ -58,6 +59,15 @@ async function readProcesses(): Promise<readonly ProcessFacts[]> {
     found.push({ name, commandLine: commandLine.replace(/\0+$/, '').split('\0') });
   }
   return found;
+}
+
+/** The kernel answers from memory, in a tenth of the time that the thread pool would take. */
+function readAttribute(name: string, attribute: string): string | null {
+  try {
+    return readFileSync(`${INTERFACES}/${name}/${attribute}`, 'utf8');
+  } catch {
+    return null;
+  }
 }
 
 function readText(path: string): Promise<string | null> {

@@ -16,8 +16,11 @@ import { refusalIn, refusalText } from './fence-refusal.ts';
 import type { FoundFence } from './left-fences.ts';
 import { fencedIn, parseTableListing, type TableListing } from './table-listing.ts';
 
-/** Calls `onChange` when rules of a fence may have changed. Returns the function that ends this. */
-export type WatchRules = (onChange: () => void) => () => void;
+/**
+ * Calls `onChange` with the lines of `nft monitor` when rules of a fence may have changed. Returns
+ * the function that ends this.
+ */
+export type WatchRules = (onChange: (lines: readonly string[]) => void) => () => void;
 
 export type FencePorts = {
   readonly clock: MonotonicClock;
@@ -35,7 +38,8 @@ export type FenceListener = {
 /** Interval of the inspections. They find what `watchRules` misses, such as a changed set. */
 export const INSPECTION_INTERVAL_MS = 2000;
 /** The same for each address, so that the inspections of many addresses cost no more. */
-const INSPECTION_ADDRESS_MS = 30;
+const INSPECTION_ADDRESS_MS = 250;
+const MAX_INSPECTION_INTERVAL_MS = 30_000;
 
 /** Number of interfaces that one transaction hooks. */
 const HOOK_COUNT = 100;
@@ -392,7 +396,10 @@ export class KernelFence implements PacketFilter {
 
   #scheduleInspection(): Timer {
     const count = this.#installed.layout.addresses.length;
-    const delayMs = Math.max(INSPECTION_INTERVAL_MS, INSPECTION_ADDRESS_MS * count);
+    const delayMs = Math.min(
+      MAX_INSPECTION_INTERVAL_MS,
+      Math.max(INSPECTION_INTERVAL_MS, INSPECTION_ADDRESS_MS * count),
+    );
     return this.#ports.clock.setTimer(delayMs, () => {
       if (this.#watch !== null) this.#watch.timer = this.#scheduleInspection();
       this.#schedule('inspect');

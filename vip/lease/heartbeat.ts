@@ -57,6 +57,8 @@ export class Heartbeat {
   #isRunning = false;
   #beatTimer: Timer | null = null;
   #wakeTimer: Timer | null = null;
+  /** Time up to which the turns of the addresses have been served. */
+  #keptUntilMs = 0;
   #gateState: 'idle' | 'opening' | 'opening, and due again' = 'idle';
   /** Time of the first order to the gate since the last one that has succeeded; null for none. */
   #gateOrderedMs: number | null = null;
@@ -288,8 +290,11 @@ export class Heartbeat {
 
   #keepAddresses(): void {
     const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#keptUntilMs) return;
+    // Several beats' turns at once cost less than waking `ip` for each.
+    this.#keptUntilMs = nowMs + 0.7 * this.#options.leaseMs;
     for (const lease of this.#carried) {
-      if (lease.carriage !== null && lease.keepAtMs <= nowMs) lease.keepAddresses();
+      if (lease.carriage !== null && lease.keepAtMs <= this.#keptUntilMs) lease.keepAddresses();
     }
   }
 }

@@ -306,7 +306,8 @@ export class LeaseDriver {
       // Addresses that have come together get different turns.
       const isTurn = this.#shared.carriage !== null;
       this.#shared.keepAtMs = nowMs + addressIntervalMs * (isTurn ? 1 : shared.random());
-      lifetimeMs = this.#leaseMs + addressIntervalMs;
+      // The next turns may have been served already.
+      lifetimeMs = this.#leaseMs + Math.max(this.#leaseMs, addressIntervalMs);
     }
     addresses.keep(lifetimeMs, () => this.#onAddressesKept());
   }

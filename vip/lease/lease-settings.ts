@@ -28,6 +28,8 @@ export type LeaseSettings = {
   readonly onEnsembleLoss: 'release' | 'askPeers';
   /** This machine, as the other machines name it in `peers`. */
   readonly self: string;
+  /** The instance in the messages between machines, if its router id does not identify it. */
+  readonly peerName?: string;
   /** All other machines of the instance, as in `unicast_peer`. */
   readonly peers: readonly string[];
 };

@@ -4,6 +4,8 @@ import type { Clock, Fence, FenceChange, Gate, GatePlan, OnOrder, PacketFilter }
 /** Addresses that one transaction changes. It must be executed within the life of its permit. */
 const CHUNK = { min: 8, max: 128 } as const;
 
+const MAX_ATTEMPTS = 3;
+
 type Opening = {
   readonly kind: 'addresses';
   readonly fence: object;
@@ -11,6 +13,7 @@ type Opening = {
   addresses: readonly string[];
   readonly endMs: number;
   isUnsent: boolean;
+  failureCount: number;
   readonly onDone: OnOrder;
 };
 type GateOpening = {
@@ -79,7 +82,15 @@ export class SharedFence {
           this.#filter.install(() => onDone(this.#filter.passes(addresses))),
         ),
       open: (endMs, onDone) => {
-        this.#openings.add({ kind: 'addresses', fence, addresses, endMs, isUnsent: true, onDone });
+        this.#openings.add({
+          kind: 'addresses',
+          fence,
+          addresses,
+          endMs,
+          isUnsent: true,
+          failureCount: 0,
+          onDone,
+        });
         this.#start();
       },
       silence: (onDone) => {
@@ -143,16 +154,16 @@ export class SharedFence {
     if (this.#isBusy || (this.#closings.length === 0 && !this.#needsPermit)) return;
     const closings = this.#closings;
     this.#closings = [];
-    const openings = [...this.#gateOpenings, ...this.#openings];
     const draft = newDraft();
     for (const { addresses, onDone } of closings) {
       for (const address of addresses) draft.close.add(address);
       draft.onResult.push(onDone);
     }
     draft.onResult.push((isDone) => {
-      if (!isDone) for (const opening of openings) this.#finish(opening, 'failed');
+      if (isDone) return;
+      for (const it of [...this.#gateOpenings, ...this.#openings]) this.#finish(it, 'failed');
     });
-    this.#execute(draft, { permit: null, needsPermit: openings.length > 0 });
+    this.#execute(draft, { permit: null, needsPermit: this.#needsPermit });
   }
 
   #open(permit: number): void {
@@ -186,6 +197,8 @@ export class SharedFence {
       draft.open.set(address, timeoutMs);
     }
     draft.onResult.push((isDone) => {
+      // On a busy machine the permit has expired. A new order would wait behind all the others.
+      if (!isDone && ++opening.failureCount < MAX_ATTEMPTS) return;
       opening.addresses = opening.addresses.slice(addresses.length);
       if (!isDone || opening.addresses.length === 0)
         this.#finish(opening, isDone ? 'done' : 'failed');

@@ -75,10 +75,10 @@ export async function findUsesOf(
   search: ProgramSearch,
 ): Promise<readonly LocatedUse[]> {
   const uses: LocatedUse[] = [];
-  const report = (source: string, where: (line: number) => string): void => {
-    uses.push(...findKeepalivedUses(source).map((use) => ({ ...use, where: where(use.line) })));
+  const report = (found: readonly KeepalivedUse[], where: (line: number) => string): void => {
+    uses.push(...found.map((use) => ({ ...use, where: where(use.line) })));
   };
-  report(text, () => `the command in line ${place.line}`);
+  report(findKeepalivedUses(text), () => `the command in line ${place.line}`);
   const paths = new Set([argv[0] ?? '', ...pathsIn(text)]);
   const read = new Set<string>();
   for (const path of paths) {
@@ -89,8 +89,13 @@ export async function findUsesOf(
     const isScript = path === argv[0] || file?.start.startsWith('#!') || path.endsWith('.sh');
     if (found === null || file === null || !isScript || file.start.includes('\0')) continue;
     read.add(found);
-    report(Buffer.from(file.start, 'latin1').toString(), (line) => `${found}:${line}`);
-    for (const named of pathsIn(file.start.replace(/^\s*#.*/gm, ''))) paths.add(named);
+    const scan = () => ({
+      uses: findKeepalivedUses(Buffer.from(file.start, 'latin1').toString()),
+      paths: pathsIn(file.start.replace(/^\s*#.*/gm, '')),
+    });
+    const script = search.once?.(`script ${found}`, scan) ?? scan();
+    report(script.uses, (line) => `${found}:${line}`);
+    for (const named of script.paths) paths.add(named);
   }
   return uses;
 }

@@ -11,6 +11,7 @@ import {
   findInterpreterProblem,
   findScriptProblem,
   type ProgramSearch,
+  remembering,
 } from './script-problem.ts';
 
 /** Programs that listen on a virtual address before their machine holds it. */
@@ -19,8 +20,9 @@ const PROXY = /\b(?:haproxy|nginx|envoy|traefik)\b/;
 /** Returns what a configuration needs that this machine lacks. */
 export async function checkMachine(
   config: VipConfig,
-  options: ProgramSearch,
+  search: ProgramSearch,
 ): Promise<readonly Diagnostic[]> {
+  const options = remembering(search);
   const diagnostics = new Diagnostics();
   await checkInterfaces(config, options.facts, diagnostics);
   checkAddresses(config, await options.facts.addresses(), diagnostics);

@@ -7,6 +7,8 @@ import type { MachineFacts } from './machine-facts.ts';
 export type ScriptProblem = { readonly what: string; readonly remedy: string };
 
 export type ProgramSearch = {
+  /** Returns what `find` has returned for a key before, see `remembering`. */
+  readonly once?: <R>(key: string, find: () => R) => R;
   readonly facts: MachineFacts;
   /** Value of `PATH`. */
   readonly searchPath: string;
@@ -132,4 +134,23 @@ async function findUnsafePart(file: string, facts: MachineFacts): Promise<Script
     }
   }
   return null;
+}
+
+/** Returns a search that looks at each file and user once: many instances name the same scripts. */
+export function remembering<T extends ProgramSearch>(search: T): T {
+  const known = new Map<string, unknown>();
+  const once = <R>(key: string, find: () => R): R => {
+    if (!known.has(key)) known.set(key, find());
+    return known.get(key) as R;
+  };
+  const { facts } = search;
+  const remembered: MachineFacts = {
+    interfaces: () => facts.interfaces(),
+    addresses: () => facts.addresses(),
+    sysctl: (name) => once(`sysctl ${name}`, () => facts.sysctl(name)),
+    file: (path) => once(`file ${path}`, () => facts.file(path)),
+    realPath: (path) => once(`real ${path}`, () => facts.realPath(path)),
+    hasUser: (name) => once(`user ${name}`, () => facts.hasUser(name)),
+  };
+  return { ...search, facts: remembered, once };
 }

@@ -5,6 +5,7 @@ import type { VipConfig } from '../../../vip/config/model.ts';
 import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
 import { SYSTEM_MACHINE_FACTS } from '../../../vip/io/system-machine-facts.ts';
 import { checkMachine, needsProcessName } from '../../../vip/machine/check-machine.ts';
+import { remembering } from '../../../vip/machine/script-problem.ts';
 import { usableConfig } from '../../../vip/machine/usable-config.ts';
 import { ensembleOption } from '../ensemble-option.ts';
 import { DEFAULT_FILE } from '../site.ts';
@@ -30,10 +31,10 @@ export async function loadForAgent(
     files: SYSTEM_CONFIG_FILES,
     environmentVariable: (name) => process.env[name],
   });
-  const machine = {
+  const machine = remembering({
     facts: SYSTEM_MACHINE_FACTS,
     searchPath: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin',
-  };
+  });
   const diagnostics = [...loaded.diagnostics, ...(await checkMachine(loaded.config, machine))];
   for (const diagnostic of diagnostics) log.diagnostic(diagnostic);
   if (!loaded.canStart) return null;

@@ -212,8 +212,8 @@ async function cleanUp(
 function removeRestoredFences(agent: VipAgent, locks: InstanceLocks, ports: AgentPorts): void {
   let last: Promise<void> = Promise.resolve();
   let isQueued = false;
-  ports.watchRules(() => {
-    if (isQueued) return;
+  ports.watchRules((lines) => {
+    if (isQueued || lines.every((line) => line.includes(` ${agent.fenceTable} `))) return;
     isQueued = true;
     last = last.then(async () => {
       isQueued = false;

@@ -82,7 +82,7 @@ class World {
 }
 
 test('the work at rest does not depend on the number of instances', (t) => {
-  const [few, many] = [16, 160].map((count) => {
+  const [few, many] = [40, 200].map((count) => {
     const world = new World(count);
     const { a, b, ensemble } = world;
     const counts = (): readonly number[] => [

@@ -54,10 +54,18 @@ const OPTIONS: Readonly<Record<Sabotage, Partial<VipProfile> & { readonly isMany
     freezePercent: 1,
   },
   'count a beat from the answer': {
-    ...SLOW_HOLDER,
+    // Between two beats, none must be in flight, which would delay the other machines.
+    leaseMs: 12_000,
+    latenciesMs: [
+      [700, 800],
+      [0, 2],
+      [0, 2],
+    ],
     isMany: true,
-    faults: ['freeze', 'slow disk'],
-    faultIntervalMs: 3000,
+    faults: ['freeze'],
+    faultIntervalMs: 15_000,
+    faultyMs: 150_000,
+    lossPercent: 0,
     freezePercent: 0,
   },
   'leave an address behind the gate': { isMany: true },

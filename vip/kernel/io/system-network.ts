@@ -11,8 +11,8 @@ import { SpawnTurns } from './spawn-turns.ts';
 const DISCARD_PORT = 9;
 /** Time for which the list of interfaces is cached: each renewal needs it for each address. */
 const INTERFACES_MS = 250;
-/** The same for each address of the machine, because the list takes longer with each. */
-const ADDRESS_MS = 10;
+/** The same as a multiple of the time that the list has taken: 50 ms with 1,000 interfaces. */
+const CACHE_FACTOR = { listed: 500, other: 30 } as const;
 
 /** Options for announcements. Two programs have the name `arping`. */
 type ArpingOptions = (address: VirtualAddress, count: number) => readonly string[];
@@ -26,7 +26,7 @@ export class SystemNetwork implements Network {
   #arping: Promise<ArpingOptions | null> | undefined;
   #interfaces: {
     readonly readMs: number;
-    readonly cachedMs: number;
+    readonly tookMs: number;
     readonly networks: Map<string, string[]>;
   } | null = null;
   readonly #spawns = new SpawnTurns();
@@ -93,27 +93,22 @@ export class SystemNetwork implements Network {
 
   networksOf(device: string): readonly string[] {
     const nowMs = performance.now();
-    // An interface that is not listed has been down, and is about to get its first address.
-    const cachedMs = this.#interfaces?.networks.has(device)
-      ? this.#interfaces.cachedMs
-      : INTERFACES_MS;
+    // An interface that is not listed has been down, or is about to get its first address.
+    const factor = this.#interfaces?.networks.has(device)
+      ? CACHE_FACTOR.listed
+      : CACHE_FACTOR.other;
+    const cachedMs = Math.max(INTERFACES_MS, factor * (this.#interfaces?.tookMs ?? 0));
     if (this.#interfaces === null || nowMs - this.#interfaces.readMs > cachedMs) {
       const networks = new Map<string, string[]>();
-      let count = 0;
       for (const [label, addresses = []] of Object.entries(networkInterfaces())) {
         // An address with a label is listed under that label, as in `eth0:1`.
         const name = label.split(':')[0]!;
         const known = networks.get(name) ?? [];
         networks.set(name, known);
         known.push(...addresses.flatMap(({ cidr }) => cidr ?? []));
-        count += addresses.length;
       }
       const readMs = performance.now();
-      this.#interfaces = {
-        readMs,
-        cachedMs: Math.max(INTERFACES_MS, ADDRESS_MS * count),
-        networks,
-      };
+      this.#interfaces = { readMs, tookMs: readMs - nowMs, networks };
     }
     return this.#interfaces.networks.get(device) ?? [];
   }

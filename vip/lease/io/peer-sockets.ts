@@ -22,12 +22,12 @@ export class PeerSockets {
   /** Returns the port of a unit. What is sent before the socket is open is lost. */
   open(
     { name, instances }: LeaseUnit,
-    { self, peers, onEnsembleLoss }: LeaseSettings,
+    { self, peers, onEnsembleLoss, peerName }: LeaseSettings,
     events: Pick<PeerInstance, 'onAsked' | 'onGranted'>,
   ): Peers {
     const [first] = instances;
     if (onEnsembleLoss !== 'askPeers') return { ask: () => {}, grant: () => {} };
-    const instance = `${first!.virtualRouterId ?? name}`;
+    const instance = peerName ?? `${first!.virtualRouterId ?? name}`;
     const password = first!.password ?? '';
     const port = this.#socketOf(self).then(
       (socket) => socket?.add({ instance, peers, password, ...events }) ?? null,

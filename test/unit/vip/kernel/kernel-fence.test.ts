@@ -27,7 +27,7 @@ async function installedFence() {
         },
       },
       watchRules: (onChange) => {
-        nft.onRules = onChange;
+        nft.onRules = () => onChange([]);
         return () => {};
       },
     },

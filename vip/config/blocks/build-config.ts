@@ -294,6 +294,8 @@ function withoutConflicts(
   const byName = new Map<string, VrrpInstance>();
   const byIp = new Map<string, { readonly owner: string; readonly address: VirtualAddress }>();
   const byRouterId = new Map<string, VrrpInstance>();
+  // More than 255 instances of a link must share numbers, and one warning says it.
+  const warnedLinks = new Set<string>();
   for (const instance of instances) {
     const { name, place, addresses, virtualRouterId } = instance;
     const twin = byName.get(name);
@@ -316,9 +318,11 @@ function withoutConflicts(
       });
       continue;
     }
-    const id = `${instance.interface} ${addresses[0]?.family} ${virtualRouterId}`;
+    const link = `${instance.interface} ${addresses[0]?.family}`;
+    const id = `${link} ${virtualRouterId}`;
     const neighbour = byRouterId.get(id);
-    if (neighbour !== undefined && virtualRouterId !== null) {
+    if (neighbour !== undefined && virtualRouterId !== null && !warnedLinks.has(link)) {
+      warnedLinks.add(link);
       diagnostics.warn(instance.places.get('virtual_router_id') ?? place, {
         what: `${neighbour.name} has virtual_router_id ${virtualRouterId}, too`,
         instead: 'both run; okapi vip does not need the number',

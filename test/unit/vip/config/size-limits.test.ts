@@ -42,3 +42,13 @@ for (const [max, error, settings, linesOf] of CASES) {
     );
   });
 }
+
+test('instances that share router ids cause one warning for each interface', async () => {
+  const instances = Array.from(
+    { length: 600 },
+    (_, it) =>
+      `vrrp_instance VI_${it} {\ninterface eth${it % 2}\nvirtual_router_id 1\nvirtual_ipaddress {\n${ip(it)}\n}\n}\n`,
+  );
+  const { diagnostics } = await loadText(instances.join(''));
+  assert.equal(diagnostics.filter((it) => /has virtual_router_id/.test(it.what)).length, 2);
+});

@@ -30,8 +30,9 @@ export class LeaseGroups {
   readonly #self: { readonly name: string; readonly owner: string };
   readonly #ports: GroupPorts;
   readonly #accesses = new Map<string, Access>();
+  #heartbeatCount = 0;
 
-  /** @param self `owner` is that of `HeartbeatNode` */
+  /** @param self `owner` differs for each run of an agent, see `HeartbeatNode.owner` */
   constructor(self: { readonly name: string; readonly owner: string }, ports: GroupPorts) {
     this.#self = self;
     this.#ports = ports;
@@ -64,12 +65,14 @@ export class LeaseGroups {
     const { clock, addGate } = this.#ports;
     const { name, owner } = this.#self;
     const leaseMs = leaseMsOf(unit);
-    const heartbeat =
-      heartbeats.get(leaseMs) ??
-      new Heartbeat(
-        { path: heartbeatPath(config.okapi.site, name, unit.name), owner, leaseMs },
-        { clock, ensemble, gate: addGate() },
-      );
+    const known = heartbeats.get(leaseMs);
+    if (known !== undefined) return { heartbeat: known, terms };
+    const isOpen = unit.instances[0]!.password === null;
+    const path = heartbeatPath(config.okapi.site, { machine: name, unit: unit.name, leaseMs, isOpen });
+    const heartbeat = new Heartbeat(
+      { path, owner: `${owner} ${++this.#heartbeatCount}`, leaseMs },
+      { clock, ensemble, gate: addGate() },
+    );
     heartbeats.set(leaseMs, heartbeat);
     return { heartbeat, terms };
   }

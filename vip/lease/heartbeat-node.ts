@@ -4,7 +4,7 @@ const FORMAT_VERSION = 1;
 
 /** Content of the node of a `Heartbeat`. */
 export type HeartbeatNode = {
-  /** The agent that writes the beats: its machine, and a random number. */
+  /** The `Heartbeat` that writes the beats. No two have the same, even in one agent. */
   readonly owner: string;
   /** Grows each time that an agent begins to write beats. It never returns to an earlier value. */
   readonly term: number;

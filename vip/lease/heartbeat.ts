@@ -35,7 +35,7 @@ export type SharedLease = {
  * and the *term* of the heartbeat.
  *
  * Invariants, see "Virtual IP leases" in docs/internals/invariants.md:
- * - A beat replaces only a version of the node that has this agent's term, and is not revoked.
+ * - A beat replaces only a version of the node that has its owner and term, and is not revoked.
  * - The gate is opened for a lease time from when a confirmed beat was sent, and only for leases
  *   whose record names the term of that beat and lasts at least as long.
  */
@@ -155,7 +155,7 @@ export class Heartbeat {
       this.#write(result.version);
       return;
     }
-    // Two machines have the same name.
+    // Another heartbeat uses the node, as when two machines have the same name.
     const isTaken = this.#beat !== null && found.term > this.#term && found.owner !== owner;
     this.#endTerm();
     if (result.kind === 'missing') {

@@ -37,7 +37,20 @@ export function nameStatePath(common: string): string {
   return `${requestPath(common)}@`;
 }
 
-/** Returns the node of a `Heartbeat`. It is among the requests, which no release lists. */
-export function heartbeatPath(site: string, machine: string, unit: string): string {
-  return `${sitePath(site)}/requests/@${encodeURIComponent(machine)}:${encodeURIComponent(unit)}`;
+/**
+ * Returns the node of a `Heartbeat`. It is among the requests, which no release lists. The name
+ * separates the groups that no ACL separates: those with other lease times, and those without a
+ * password, whose nodes admit everybody.
+ */
+export function heartbeatPath(
+  site: string,
+  group: {
+    readonly machine: string;
+    readonly unit: string;
+    readonly leaseMs: number;
+    readonly isOpen: boolean;
+  },
+): string {
+  const parts = [group.machine, group.unit, group.leaseMs, ...(group.isOpen ? ['open'] : [])];
+  return `${sitePath(site)}/requests/@${parts.map(encodeURIComponent).join(':')}`;
 }

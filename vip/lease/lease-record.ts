@@ -39,8 +39,8 @@ export type LeaseRecord = {
 /** A term of a `Heartbeat`. */
 export type Term = { readonly path: string; readonly term: number; readonly leaseMs: number };
 
-export function termKey({ path, term }: Term): string {
-  return `${path} ${term}`;
+export function termKey({ path, term, leaseMs }: Term): string {
+  return `${path} ${term} ${leaseMs}`;
 }
 
 /**

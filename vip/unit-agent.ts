@@ -143,7 +143,7 @@ export class UnitAgent {
             },
             onRefused: () => this.#kernel.probe(),
           });
-    if (this.#fence === null) machine.fence.remove(unit.name, () => {});
+    if (this.#fence === null) machine.fence.exempt(unit.name, fenced);
     this.#kernel = new KernelHealth(
       { clock, fence: this.#fence ?? new AddressFence(this.#addresses), addresses: this.#routed },
       {
@@ -253,11 +253,7 @@ export class UnitAgent {
 
   /** Removes all traces from the kernel, after the state `stopped`. */
   cleanUp(onDone: () => void): void {
-    const onRemoved = (isDone: boolean): void => {
-      // Without the fence, an address that is still there would answer.
-      if (isDone) this.#machine.fence.remove(this.#name, onDone);
-      else onDone();
-    };
+    const onRemoved = (): void => this.#machine.fence.remove(this.#name, onDone);
     this.#routed.removeEntries(() => this.#addresses.remove(onRemoved));
   }
 

@@ -27,7 +27,8 @@ export type ServedPort = {
 };
 
 /** Ends the names of the sets for a kind of address: IPv4, IPv6, or link-local with its link. */
-export type Kind = '4' | '6' | 'l';
+export const KINDS = ['4', '6', 'l'] as const;
+export type Kind = (typeof KINDS)[number];
 
 export type TableFamily = 'inet' | 'arp' | 'netdev';
 
@@ -348,6 +349,12 @@ export function hookChain(device: string): string {
 /** Returns the element that stands for an address in the sets. */
 export function fenceKey({ ip, device }: Pick<FencedAddress, 'ip' | 'device'>): string {
   return isLinkLocal(ip) ? `"${device}" . ${ip}` : ip;
+}
+
+/** Reverses `fenceKey`. The interface is '' unless the address is link-local. */
+export function addressOfKey(key: string): FencedAddress {
+  const [, device = '', ip = key] = /^"(.*)" \. (.*)$/.exec(key) ?? [];
+  return { ip, device, family: kindOf(key) === '4' ? 4 : 6 };
 }
 
 export function kindOf(key: string): Kind {

@@ -8,11 +8,12 @@ import {
   type FenceLayout,
   fenceKey,
   hookChain,
+  KINDS,
   type Kind,
   kindOf,
   type TableFamily,
 } from './fence-commands.ts';
-import { refusalIn, refusalText } from './fence-refusal.ts';
+import { type FenceRefusal, refusalIn, refusalText } from './fence-refusal.ts';
 import type { FoundFence } from './left-fences.ts';
 import { fencedIn, parseTableListing, type TableListing } from './table-listing.ts';
 
@@ -33,6 +34,11 @@ export type FenceListener = {
   onRepaired(): void;
   /** Called when the rules could not be installed. */
   onRefused(): void;
+};
+
+type KernelListener = FenceListener & {
+  /** Called once, before the first installation, with the addresses in the earlier tables. */
+  onInherited(keys: readonly string[]): void;
 };
 
 /** Interval of the inspections. They find what `watchRules` misses, such as a changed set. */
@@ -56,9 +62,11 @@ const CHORES: readonly Chore[] = ['close', 'install', 'place', 'hook', 'inspect'
 export class KernelFence implements PacketFilter {
   readonly #name: string;
   readonly #ports: FencePorts;
-  readonly #listener: FenceListener;
+  readonly #listener: KernelListener;
   /** Other tables of earlier agents with addresses of this one, until they are deleted. */
   #predecessors: readonly FoundFence[];
+  /** Whether the tables of earlier agents were read. Until then, none is replaced or deleted. */
+  #hasInherited = false;
   #addresses: () => readonly FencedAddress[] = () => [];
   #announcesIpv4 = false;
   /** Kinds and gates are never dropped: a transaction may still name their sets. */
@@ -93,7 +101,7 @@ export class KernelFence implements PacketFilter {
   constructor(
     tables: { readonly name: string; readonly predecessors: readonly FoundFence[] },
     ports: FencePorts,
-    listener: FenceListener,
+    listener: KernelListener,
   ) {
     this.#name = tables.name;
     this.#predecessors = tables.predecessors;
@@ -201,7 +209,7 @@ export class KernelFence implements PacketFilter {
   remove(onDone: () => void): void {
     this.#enqueue(async () => {
       this.stop();
-      for (const family of ['inet', 'arp', 'netdev']) {
+      for (const family of this.#hasInherited ? ['inet', 'arp', 'netdev'] : []) {
         await this.#run(`delete table ${family} ${this.#name}`);
       }
       this.#expected.clear();
@@ -265,11 +273,25 @@ export class KernelFence implements PacketFilter {
     await this.#run([...sets, `flush set inet ${this.#name} permits`].join('; '));
     await this.#tryEgress(commands);
     const own = new Set(layout.addresses.map(fenceKey));
+    const { ends } = await this.#inherit();
+    const nowMs = this.#ports.clock.monotonicMs();
+    return [...ends]
+      .filter(([key, endMs]) => own.has(key) && endMs > nowMs && !this.#expected.passes(key, endMs - 1))
+      .map(([address, endMs]) => ({ address, endMs }));
+  }
+
+  /** Reads the tables of earlier agents. Resolves with the time until which each address passes. */
+  async #inherit(): Promise<{
+    readonly ends: ReadonlyMap<string, number>;
+    readonly refusal: FenceRefusal | null;
+  }> {
     const ends = new Map<string, number>();
     for (const name of [this.#name, ...this.#predecessors.map(({ name }) => name)]) {
       const { reply, period } = await this.#run(`list table inet ${name}`);
+      const refusal = /No such file/.test(reply ?? '') ? null : refusalIn(reply);
+      if (refusal !== null) return { ends: new Map(), refusal };
       const listing = parseTableListing(reply ?? '');
-      for (const kind of layout.kinds) {
+      for (const kind of KINDS) {
         for (const key of listing.sets.get(`placed${kind}`)?.keys() ?? []) this.#placed.add(key);
         for (const [key, ms] of (name === this.#name && listing.sets.get(`open${kind}`)) || []) {
           if (Number.isFinite(ms)) this.#expected.add(`open${kind}`, key, ms, period);
@@ -279,13 +301,12 @@ export class KernelFence implements PacketFilter {
       for (const [key, ms] of fencedIn(listing)) {
         if (ms > 0) this.#placed.add(key);
         const endMs = Number.isFinite(ms) ? period.earliestMs + ms : 0;
-        if (own.has(key)) ends.set(key, Math.min(endMs, ends.get(key) ?? endMs));
+        ends.set(key, Math.min(endMs, ends.get(key) ?? endMs));
       }
     }
-    const nowMs = this.#ports.clock.monotonicMs();
-    return [...ends]
-      .filter(([key, endMs]) => endMs > nowMs && !this.#expected.passes(key, endMs - 1))
-      .map(([address, endMs]) => ({ address, endMs }));
+    this.#hasInherited = true;
+    this.#listener.onInherited([...ends.keys()]);
+    return { ends, refusal: null };
   }
 
   async #tryEgress(commands: FenceCommands): Promise<void> {
@@ -324,7 +345,9 @@ export class KernelFence implements PacketFilter {
   async #tryInstall(
     chore: 'close' | 'install',
     announces: FenceLayout['announces'],
-  ): Promise<ReturnType<typeof refusalIn>> {
+  ): Promise<FenceRefusal | null> {
+    const unread = this.#hasInherited ? null : (await this.#inherit()).refusal;
+    if (unread !== null) return unread;
     const plan = this.#plan(announces);
     const { layout, commands } = plan;
     await this.#tryEgress(commands);
@@ -348,7 +371,7 @@ export class KernelFence implements PacketFilter {
     this.#predecessors = [];
     this.#emptiedCount = layout.gates.length;
     for (const set of emptiedIn('inet')) this.#expected.empty(set);
-    const ipv4 = layout.addresses.filter(({ family }) => family === 4);
+    const ipv4 = layout.addresses.filter(({ family, device }) => family === 4 && device !== '');
     this.#devices = new Map(ipv4.map(({ ip, device }) => [ip, device]));
     this.#hooks.done.clear();
     for (const device of this.#devices.values()) this.#hooks.due.add(device);

@@ -59,7 +59,7 @@ export async function removeLeftFences(
     const isShared = fenced.some((key) => keys.has(key));
     if (when === 'running' && !isShared) continue;
     if ((await locks.take(fence.name)) !== null) continue;
-    // Without the tables, an address that is still there would answer.
+    // An address that is still there keeps these tables, or passes into the own ones.
     const kept = new Set(addresses.map((it) => addressCommands(it).remove));
     const left = new Set(fenced);
     const isLeft = (it: ListedAddress): boolean =>

@@ -37,6 +37,7 @@ async function holdAddresses(
   const ports = { clock: new SimClock(), nft, watchRules: () => () => {} };
   const fence = new KernelFence({ name: 'okapi-vip-VI.201', predecessors: [] }, ports, {
     onRepaired: () => {},
+    onInherited: () => {},
     onRefused: () => assert.fail('nft refuses the rules'),
   });
   fence.configure(() => fenced);

@@ -31,7 +31,7 @@ async function installedFence() {
         return () => {};
       },
     },
-    { onRepaired: () => {}, onRefused: () => {} },
+    { onRepaired: () => {}, onRefused: () => {}, onInherited: () => {} },
   );
   fence.configure(() => [{ ip: '2001:db8::1', family: 6, device: 'eth0' }]);
   await new Promise<void>((resolve) => fence.install(resolve));

@@ -3,7 +3,7 @@ import type { OwnLock } from '../../lib/io/lock/lock-socket.ts';
 import { holderText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { SERVERS_TABLE } from '../balancer/nft/nft-table.ts';
 import type { VipConfig } from '../config/model.ts';
-import { fenceTable } from '../kernel/fence-commands.ts';
+import { fenceTable, instanceTable } from '../kernel/fence-commands.ts';
 import type { TableLocks } from '../kernel/left-fences.ts';
 import { leaseUnitsOf } from '../lease-unit.ts';
 
@@ -22,9 +22,10 @@ export class InstanceLocks implements TableLocks {
    * with the reason if another process has one; otherwise with null.
    */
   async takeAll(config: VipConfig): Promise<string | null> {
-    for (const { name, instances } of leaseUnitsOf(config)) {
+    for (const [at, { name, instances }] of leaseUnitsOf(config).entries()) {
+      const first = instances[0]!.name;
       const ips = instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-      for (const lock of [fenceTable(instances[0]!.name), ...ips]) {
+      for (const lock of [instanceTable(first), ...ips, ...(at === 0 ? [fenceTable(first)] : [])]) {
         const owner = await this.take(lock);
         if (owner === null) continue;
         return `${name} is run by ${owner} on this machine; ${STOP_IT}`;

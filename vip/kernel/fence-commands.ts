@@ -287,7 +287,24 @@ export class FenceCommands {
       ADVERTISEMENT_RULES.map((rule) => `announce ${sender} ${rule}`),
     );
     const noAccept = byPorts(addresses, 'accepted').flatMap(noAcceptRules);
-    return [...rules, ...announcements, ...noAccept.map((rule) => `no-accept ${rule}`)];
+    return [
+      ...rules,
+      ...announcements,
+      ...noAccept.map((rule) => `no-accept ${rule}`),
+      ...kinds.flatMap((kind) => this.#downgradeRules(kind)),
+    ];
+  }
+
+  /**
+   * No packet reaches these rules. Before an agent of 0.5.0 deletes the tables of a killed one, it
+   * removes the addresses that it finds in rules with `@open`.
+   */
+  #downgradeRules(kind: Kind): readonly string[] {
+    const ips = this.#layout.addresses.flatMap((it) => (kindOf(fenceKey(it)) === kind ? it.ip : []));
+    if (ips.length === 0) return [];
+    const field = `${kind === '4' ? 'ip' : 'ip6'} saddr`;
+    const isOpen = `${kind === 'l' ? 'oifname . ' : ''}${field} @open${kind}`;
+    return [`for-downgrade ${field} { ${[...new Set(ips)].join(', ')} } ${isOpen}`];
   }
 
   #arpRules(): readonly string[] {
@@ -327,6 +344,7 @@ const CHAINS: Readonly<Record<TableFamily, readonly string[]>> = {
     baseChain('no-accept', 'input', -1),
     'to-vip',
     'from-vip',
+    'for-downgrade',
   ],
   arp: [baseChain('outbound', 'output', 0), baseChain('inbound', 'input', 0), 'from-vip'],
   netdev: ['from-vip'],
@@ -336,9 +354,17 @@ function baseChain(name: string, hook: string, priority: number): string {
   return `${name} { type filter hook ${hook} priority ${priority}; }`;
 }
 
-/** Returns the name of the tables of an agent whose first instance is this one. */
-export function fenceTable(instance: string): string {
+/** Returns the name of the lock and the `VrrpWatch` of an instance, and of its fence in 0.5.0. */
+export function instanceTable(instance: string): string {
   return `okapi-vip-${nftName(instance)}`;
+}
+
+/**
+ * Returns the name of the tables of an agent whose first instance is this one. It is no
+ * `instanceTable`: an agent of 0.5.0 would replace the rules with those of that instance alone.
+ */
+export function fenceTable(instance: string): string {
+  return `${instanceTable(instance)}.shared`;
 }
 
 /** Returns the chain of `FenceCommands.hook`. */

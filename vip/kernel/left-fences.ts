@@ -2,7 +2,7 @@ import type { LeaseUnit } from '../lease-unit.ts';
 import { addressCommands } from './address-commands.ts';
 import { AddressList, type ListedAddress } from './address-list.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
-import { fenceKey, fenceTable } from './fence-commands.ts';
+import { fenceKey, instanceTable } from './fence-commands.ts';
 import { refusalIn } from './fence-refusal.ts';
 import { fencedIn, parseTableListing } from './table-listing.ts';
 
@@ -68,7 +68,7 @@ export async function removeLeftFences(
     if (isOwn) continue;
     if (isShared && when === 'at the start') result.predecessors.push(fence);
     else if (isGone && (await removeFence(fence, nft))) result.removed.push(fence);
-    if (!instancesOf().some(({ name }) => fenceTable(name) === fence.name))
+    if (!instancesOf().some(({ name }) => instanceTable(name) === fence.name))
       locks.release(fence.name);
   }
   return result;

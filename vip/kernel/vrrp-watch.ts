@@ -1,7 +1,7 @@
 import { addressBits } from '../config/ip-address.ts';
 import type { VrrpInstance } from '../config/model.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
-import { fenceTable } from './fence-commands.ts';
+import { instanceTable } from './fence-commands.ts';
 import type { Network } from './network.ts';
 
 /** The VRRP masters whose advertisements have arrived within `masterDownMs`. */
@@ -54,7 +54,7 @@ export function masterDownMs(instances: readonly VrrpInstance[]): number {
 /**
  * Detects a running keepalived by its VRRP advertisements, multicast or unicast. Node.js has no raw
  * sockets, so rules of nftables record the senders, ahead of any firewall. The rules drop nothing.
- * Their tables have the name of the fence's tables, and are removed with those after a crash.
+ * Their tables are named like a fence, so that `removeLeftFences` removes them after a crash.
  */
 export class VrrpWatch implements MasterWatch {
   readonly needsResponder = false;
@@ -121,7 +121,7 @@ export class VrrpWatch implements MasterWatch {
   }
 
   #table(family: Family): string {
-    return `${TABLE_FAMILY[family]} ${fenceTable(this.#instances[0]!.name)}`;
+    return `${TABLE_FAMILY[family]} ${instanceTable(this.#instances[0]!.name)}`;
   }
 
   #install(family: Family): readonly string[] {

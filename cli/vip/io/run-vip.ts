@@ -196,7 +196,7 @@ async function cleanUp(
   }
   // Without instances, this is not the process that looks after them.
   const units = leaseUnitsOf(config);
-  const own = { table: fenceTableOf(units), units };
+  const own = { table: config.okapi.fence === 'none' ? null : fenceTableOf(units), units };
   const fences =
     names.length === 0
       ? null

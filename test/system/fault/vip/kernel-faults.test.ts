@@ -114,11 +114,11 @@ test('the fence survives the reloads of a firewall', async (t) => {
     assert.match(intact.join(), /drop/);
     for (const change of [
       ['flush ruleset'],
-      ['delete table arp okapi-vip-VI_1'],
-      ['flush table inet okapi-vip-VI_1'],
-      ['flush chain arp okapi-vip-VI_1 outbound'],
-      ['add table arp okapi-vip-VI_1 { flags dormant; }'],
-      [`add element arp okapi-vip-VI_1 open4 { ${VIP} timeout 1h }`],
+      ['delete table arp okapi-vip-VI_1.shared'],
+      ['flush table inet okapi-vip-VI_1.shared'],
+      ['flush chain arp okapi-vip-VI_1.shared outbound'],
+      ['add table arp okapi-vip-VI_1.shared { flags dormant; }'],
+      [`add element arp okapi-vip-VI_1.shared open4 { ${VIP} timeout 1h }`],
       ['-f', saved],
     ]) {
       const repaired = logged(b, /installed again/);

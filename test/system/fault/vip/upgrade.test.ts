@@ -10,6 +10,8 @@ import { instanceText, LoggedProgram } from './logged-program.ts';
 import { OKAPI, VipPrograms } from './vip-programs.ts';
 
 const ADDRESSES = [101, 102, 103, 104].map((it) => `192.0.2.${it}`);
+/** Further addresses of the last instance. */
+const IPV6 = ['2001:db8::104', 'fe80::104'];
 
 test('agents are upgraded and downgraded one at a time', async (t) => {
   const network = AddressNetwork.make(t, ['a', 'b'], 'releases');
@@ -18,11 +20,12 @@ test('agents are upgraded and downgraded one at a time', async (t) => {
   mkdirSync(programs.pathOf('earlier'));
   const earlier = await buildRelease(LAST_RELEASE.commit, programs.pathOf('earlier'));
   await programs.startServer();
-  const start = (machine: string, release: 'earlier' | 'this'): LoggedProgram => {
+  const start = (machine: string, release: 'earlier' | 'this', count = ADDRESSES.length): LoggedProgram => {
     const lines = `priority ${machine === 'a' ? 150 : 100}\nadvert_int 2`;
-    const instances = ADDRESSES.map((ip, at) =>
-      instanceText(`VI_${at}`, [`${ip}/24`], `virtual_router_id ${at + 1}\n${lines}`),
-    );
+    const instances = ADDRESSES.slice(0, count).map((ip, at) => {
+      const more = ip === ADDRESSES.at(-1) ? IPV6.map((it) => `${it}/64`) : [];
+      return instanceText(`VI_${at}`, [`${ip}/24`, ...more], `virtual_router_id ${at + 1}\n${lines}`);
+    });
     const file = programs.pathOf(`${machine}.conf`);
     writeFileSync(file, `@okapi ensemble ${programs.server}\n${instances.join('')}`);
     const command = programs.vipCommand(machine, file);
@@ -64,7 +67,7 @@ test('agents are upgraded and downgraded one at a time', async (t) => {
     await b.stop();
     a = await restart(a, 'this');
     const tables = network.run('a', 'nft', 'list', 'tables').match(/okapi\S+/g);
-    assert.deepEqual([...new Set(tables)], ['okapi-vip-VI_0']);
+    assert.deepEqual([...new Set(tables)], ['okapi-vip-VI_0.shared']);
     await until(() => ADDRESSES.every(hasHeartbeat));
   });
 
@@ -78,6 +81,25 @@ test('agents are upgraded and downgraded one at a time', async (t) => {
   await t.test('a downgraded holder continues the leases of a heartbeat', async () => {
     await b.stop();
     await until(() => ADDRESSES.every(hasHeartbeat));
-    await restart(a, 'earlier');
+    a = await restart(a, 'earlier');
+  });
+
+  await t.test('a downgrade after kill -9 leaves no address without a fence', async () => {
+    a = await restart(a, 'this');
+    a.child.kill('SIGKILL');
+    await once(a.child, 'exit');
+    // With many instances, the addresses last for minutes.
+    const places = [...ADDRESSES.map((it) => `${it}/24`), ...IPV6.map((it) => `${it}/64`)];
+    for (const place of places) {
+      const lifetime = ['valid_lft', '600', 'preferred_lft', '600'];
+      network.run('a', 'ip', 'address', 'replace', place, 'dev', 'lan0', ...lifetime);
+    }
+    await start('a', 'earlier', 1).until(/Entering MASTER/);
+    const listed = network.run('a', 'ip', 'address');
+    assert.deepEqual(
+      places.filter((it) => listed.includes(it)),
+      places.slice(0, 1),
+    );
+    assert.doesNotMatch(network.run('a', 'nft', 'list', 'tables'), /shared/);
   });
 });

@@ -105,14 +105,15 @@ export class FenceCommands {
   }
 
   /** Returns the sets of a table that belong to gates. */
-  gateSets(family: TableFamily, gates: readonly string[]): readonly string[] {
+  gateSets(family: TableFamily): readonly string[] {
+    const { gates } = this.#layout;
     return gates.flatMap((gate) => [gate, ...this.#kindsOf(family).map((it) => `${gate}-${it}`)]);
   }
 
   /** Returns the sets of a table that let addresses pass. */
   openingSets(family: TableFamily): readonly string[] {
     const own = this.#kindsOf(family).map((kind) => `open${kind}`);
-    return [...own, ...this.gateSets(family, this.#layout.gates)];
+    return [...own, ...this.gateSets(family)];
   }
 
   /** Creates a table with its sets. It changes no rule and no element. */

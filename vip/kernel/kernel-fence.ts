@@ -73,8 +73,8 @@ export class KernelFence implements PacketFilter {
   readonly #kinds = new Set<Kind>();
   readonly #gates: string[] = [];
   #installed: { readonly layout: FenceLayout; readonly commands: FenceCommands };
-  /** Number of gates whose sets have no elements of an earlier agent. */
-  #emptiedCount = 0;
+  /** The sets of gates that have no elements of an earlier agent, as in `inet g1-4`. */
+  readonly #emptied = new Set<string>();
   /** Null until the table `netdev` was tried. */
   #hasEgress: boolean | null = null;
   readonly #expected = new ExpectedElements();
@@ -351,15 +351,13 @@ export class KernelFence implements PacketFilter {
     const plan = this.#plan(announces);
     const { layout, commands } = plan;
     await this.#tryEgress(commands);
-    const newGates = layout.gates.slice(this.#emptiedCount);
+    const families = commands.families(this.#hasEgress === true);
     const emptiedIn = (family: TableFamily): readonly string[] =>
-      chore === 'close' ? commands.openingSets(family) : commands.gateSets(family, newGates);
+      chore === 'close' ? commands.openingSets(family) : commands.gateSets(family).filter((set) => !this.#emptied.has(`${family} ${set}`));
     const keys = new Set(layout.addresses.map(fenceKey));
     for (const key of this.#placed) if (!keys.has(key)) this.#placed.delete(key);
     const lines = [
-      ...commands
-        .families(this.#hasEgress === true)
-        .map((it) => commands.install(it, { emptied: emptiedIn(it), placed: this.#placed })),
+      ...families.map((it) => commands.install(it, { emptied: emptiedIn(it), placed: this.#placed })),
       ...(chore === 'close' ? [`flush set inet ${this.#name} permits`] : []),
       ...this.#predecessors.flatMap(({ name, families }) =>
         families.map((it) => `add table ${it} ${name}; delete table ${it} ${name}`),
@@ -369,8 +367,8 @@ export class KernelFence implements PacketFilter {
     if (refusal !== null) return refusal;
     this.#installed = plan;
     this.#predecessors = [];
-    this.#emptiedCount = layout.gates.length;
     for (const set of emptiedIn('inet')) this.#expected.empty(set);
+    for (const it of families) for (const set of emptiedIn(it)) this.#emptied.add(`${it} ${set}`);
     const ipv4 = layout.addresses.filter(({ family, device }) => family === 4 && device !== '');
     this.#devices = new Map(ipv4.map(({ ip, device }) => [ip, device]));
     this.#hooks.done.clear();

@@ -15,7 +15,7 @@ const NOTHING: FenceChange = {
 
 /** Returns an installed fence, whose `nft` gives the same reply to each line. */
 async function installedFence() {
-  const nft = { reply: '', lines: [] as string[], onRules: () => {} };
+  const nft = { reply: '', lines: [] as string[], text: '', onRules: () => {} };
   const fence = new KernelFence(
     { name: 'A', predecessors: [] },
     {
@@ -23,6 +23,7 @@ async function installedFence() {
       nft: {
         run: (line, onReply) => {
           nft.lines.push(line.split(/ \{|;/)[0]!);
+          nft.text += line;
           queueMicrotask(() => onReply(nft.reply));
         },
       },
@@ -41,7 +42,7 @@ async function installedFence() {
     await turn();
     return isDone;
   };
-  return { nft, change };
+  return { fence, nft, change };
 }
 
 test('after an expired permit, nothing delays the next one', async () => {
@@ -65,4 +66,18 @@ test('no inspection comes between a permit and its use', async () => {
   await turn();
   await change({ permit: 1 });
   assert.deepEqual(nft.lines.slice(1, 3), ['delete element inet A permits', 'list table inet A']);
+});
+
+test('each set of a gate is emptied of a killed agent’s addresses once, before its use', async () => {
+  const { fence, nft } = await installedFence();
+  const emptied = async (): Promise<readonly string[]> => {
+    nft.text = '';
+    await new Promise<void>((resolve) => fence.install(resolve));
+    return [...nft.text.matchAll(/flush set (\w+) A (g[\w-]+)/g)].map(([, a, b]) => `${a} ${b}`);
+  };
+  fence.addGate();
+  assert.deepEqual(await emptied(), ['inet g1', 'inet g1-6']);
+  fence.configure(() => [{ ip: '192.0.2.1', family: 4, device: 'eth0' }]);
+  assert.deepEqual(await emptied(), ['inet g1-4', 'arp g1', 'arp g1-4', 'netdev g1', 'netdev g1-4']);
+  assert.deepEqual(await emptied(), []);
 });

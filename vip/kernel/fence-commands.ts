@@ -365,7 +365,7 @@ export function instanceTable(instance: string): string {
  * `instanceTable`: an agent of 0.5.0 would replace the rules with those of that instance alone.
  */
 export function fenceTable(instance: string): string {
-  return `${instanceTable(instance)}.shared`;
+  return `okapi-vip-.shared-${nftName(instance)}`;
 }
 
 /** Returns the chain of `FenceCommands.hook`. */

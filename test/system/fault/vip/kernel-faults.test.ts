@@ -114,11 +114,11 @@ test('the fence survives the reloads of a firewall', async (t) => {
     assert.match(intact.join(), /drop/);
     for (const change of [
       ['flush ruleset'],
-      ['delete table arp okapi-vip-VI_1.shared'],
-      ['flush table inet okapi-vip-VI_1.shared'],
-      ['flush chain arp okapi-vip-VI_1.shared outbound'],
-      ['add table arp okapi-vip-VI_1.shared { flags dormant; }'],
-      [`add element arp okapi-vip-VI_1.shared open4 { ${VIP} timeout 1h }`],
+      ['delete table arp okapi-vip-.shared-VI_1'],
+      ['flush table inet okapi-vip-.shared-VI_1'],
+      ['flush chain arp okapi-vip-.shared-VI_1 outbound'],
+      ['add table arp okapi-vip-.shared-VI_1 { flags dormant; }'],
+      [`add element arp okapi-vip-.shared-VI_1 open4 { ${VIP} timeout 1h }`],
       ['-f', saved],
     ]) {
       const repaired = logged(b, /installed again/);
@@ -133,7 +133,7 @@ test('the fence survives the reloads of a firewall', async (t) => {
   await t.test('restored tables of an earlier instance do not silence the holder', async (t) => {
     const renamed = programs.pathOf('renamed.nft');
     writeFileSync(renamed, readFileSync(saved, 'utf8').replaceAll('VI_1', 'OLD'));
-    const removed = logged(a, /removed the tables okapi-vip-OLD/);
+    const removed = logged(a, /removed the tables okapi-vip-.shared-OLD/);
     network.run('a', 'nft', '-f', renamed);
     await removed;
     assert.doesNotMatch(network.run('a', 'nft', 'list', 'tables'), /OLD/);

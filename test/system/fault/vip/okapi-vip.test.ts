@@ -144,7 +144,7 @@ test('okapi vip runs an instance once, and removes what a killed process has lef
   await programs.startAgent('a', { ...facts, instance: 'VI_2' });
   assert.deepEqual(
     [...new Set(network.run('a', 'nft', 'list', 'tables').match(/okapi\S+/g))],
-    ['okapi-vip-VI_2.shared'],
+    ['okapi-vip-.shared-VI_2'],
   );
 });
 

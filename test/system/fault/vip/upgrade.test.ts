@@ -67,7 +67,7 @@ test('agents are upgraded and downgraded one at a time', async (t) => {
     await b.stop();
     a = await restart(a, 'this');
     const tables = network.run('a', 'nft', 'list', 'tables').match(/okapi\S+/g);
-    assert.deepEqual([...new Set(tables)], ['okapi-vip-VI_0.shared']);
+    assert.deepEqual([...new Set(tables)], ['okapi-vip-.shared-VI_0']);
     await until(() => ADDRESSES.every(hasHeartbeat));
   });
 

@@ -68,7 +68,12 @@ export class LeaseGroups {
     const known = heartbeats.get(leaseMs);
     if (known !== undefined) return { heartbeat: known, terms };
     const isOpen = unit.instances[0]!.password === null;
-    const path = heartbeatPath(config.okapi.site, { machine: name, unit: unit.name, leaseMs, isOpen });
+    const path = heartbeatPath(config.okapi.site, {
+      machine: name,
+      unit: unit.name,
+      leaseMs,
+      isOpen,
+    });
     const heartbeat = new Heartbeat(
       { path, owner: `${owner} ${++this.#heartbeatCount}`, leaseMs },
       { clock, ensemble, gate: addGate() },

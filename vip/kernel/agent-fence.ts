@@ -161,7 +161,8 @@ export class AgentFence {
       this.#sweepTimer?.cancel();
       const left = new Map(this.#left);
       // A unit may take an address, and leave it again, in the meantime.
-      const isLeft = (key: string): boolean => left.has(key) && left.get(key) === this.#left.get(key);
+      const isLeft = (key: string): boolean =>
+        left.has(key) && left.get(key) === this.#left.get(key);
       const { ip, clock } = this.#ports;
       const isGone =
         left.size === 0 || (await removeLeasedAddresses((it) => isLeft(fenceKey(it)), ip)) !== null;

@@ -301,7 +301,9 @@ export class FenceCommands {
    * removes the addresses that it finds in rules with `@open`.
    */
   #downgradeRules(kind: Kind): readonly string[] {
-    const ips = this.#layout.addresses.flatMap((it) => (kindOf(fenceKey(it)) === kind ? it.ip : []));
+    const ips = this.#layout.addresses.flatMap((it) =>
+      kindOf(fenceKey(it)) === kind ? it.ip : [],
+    );
     if (ips.length === 0) return [];
     const field = `${kind === '4' ? 'ip' : 'ip6'} saddr`;
     const isOpen = `${kind === 'l' ? 'oifname . ' : ''}${field} @open${kind}`;

@@ -276,7 +276,9 @@ export class KernelFence implements PacketFilter {
     const { ends } = await this.#inherit();
     const nowMs = this.#ports.clock.monotonicMs();
     return [...ends]
-      .filter(([key, endMs]) => own.has(key) && endMs > nowMs && !this.#expected.passes(key, endMs - 1))
+      .filter(
+        ([key, endMs]) => own.has(key) && endMs > nowMs && !this.#expected.passes(key, endMs - 1),
+      )
       .map(([address, endMs]) => ({ address, endMs }));
   }
 
@@ -353,11 +355,15 @@ export class KernelFence implements PacketFilter {
     await this.#tryEgress(commands);
     const families = commands.families(this.#hasEgress === true);
     const emptiedIn = (family: TableFamily): readonly string[] =>
-      chore === 'close' ? commands.openingSets(family) : commands.gateSets(family).filter((set) => !this.#emptied.has(`${family} ${set}`));
+      chore === 'close'
+        ? commands.openingSets(family)
+        : commands.gateSets(family).filter((set) => !this.#emptied.has(`${family} ${set}`));
     const keys = new Set(layout.addresses.map(fenceKey));
     for (const key of this.#placed) if (!keys.has(key)) this.#placed.delete(key);
     const lines = [
-      ...families.map((it) => commands.install(it, { emptied: emptiedIn(it), placed: this.#placed })),
+      ...families.map((it) =>
+        commands.install(it, { emptied: emptiedIn(it), placed: this.#placed }),
+      ),
       ...(chore === 'close' ? [`flush set inet ${this.#name} permits`] : []),
       ...this.#predecessors.flatMap(({ name, families }) =>
         families.map((it) => `add table ${it} ${name}; delete table ${it} ${name}`),

@@ -60,7 +60,8 @@ function bench({ checksAcls = true } = {}) {
       const units = leaseUnitsOf(config);
       groups.apply(config, units);
       pass(20_000);
-      return () => texts.map((_, at) => groups.sharedBy(units[3 * at]!, config).heartbeat.beat!.term);
+      return () =>
+        texts.map((_, at) => groups.sharedBy(units[3 * at]!, config).heartbeat.beat!.term);
     };
     return { apply, stop: () => groups.stop() };
   };

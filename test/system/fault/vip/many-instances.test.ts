@@ -56,7 +56,8 @@ test('many instances come up, survive a reload and a restart, and fail over', as
 
   await t.test('the addresses answer through the gates alone', async () => {
     await until(
-      () => !network.run('a', 'nft', 'list set inet okapi-vip-.shared-VI_0 open4').includes('elements'),
+      () =>
+        !network.run('a', 'nft', 'list set inet okapi-vip-.shared-VI_0 open4').includes('elements'),
     );
     for (const it of [0, 119]) await until(() => network.whoHas(ipv4(it)) === 'a');
   });

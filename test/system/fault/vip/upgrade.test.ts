@@ -20,11 +20,19 @@ test('agents are upgraded and downgraded one at a time', async (t) => {
   mkdirSync(programs.pathOf('earlier'));
   const earlier = await buildRelease(LAST_RELEASE.commit, programs.pathOf('earlier'));
   await programs.startServer();
-  const start = (machine: string, release: 'earlier' | 'this', count = ADDRESSES.length): LoggedProgram => {
+  const start = (
+    machine: string,
+    release: 'earlier' | 'this',
+    count = ADDRESSES.length,
+  ): LoggedProgram => {
     const lines = `priority ${machine === 'a' ? 150 : 100}\nadvert_int 2`;
     const instances = ADDRESSES.slice(0, count).map((ip, at) => {
       const more = ip === ADDRESSES.at(-1) ? IPV6.map((it) => `${it}/64`) : [];
-      return instanceText(`VI_${at}`, [`${ip}/24`, ...more], `virtual_router_id ${at + 1}\n${lines}`);
+      return instanceText(
+        `VI_${at}`,
+        [`${ip}/24`, ...more],
+        `virtual_router_id ${at + 1}\n${lines}`,
+      );
     });
     const file = programs.pathOf(`${machine}.conf`);
     writeFileSync(file, `@okapi ensemble ${programs.server}\n${instances.join('')}`);

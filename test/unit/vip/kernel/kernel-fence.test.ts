@@ -78,6 +78,12 @@ test('each set of a gate is emptied of a killed agent’s addresses once, before
   fence.addGate();
   assert.deepEqual(await emptied(), ['inet g1', 'inet g1-6']);
   fence.configure(() => [{ ip: '192.0.2.1', family: 4, device: 'eth0' }]);
-  assert.deepEqual(await emptied(), ['inet g1-4', 'arp g1', 'arp g1-4', 'netdev g1', 'netdev g1-4']);
+  assert.deepEqual(await emptied(), [
+    'inet g1-4',
+    'arp g1',
+    'arp g1-4',
+    'netdev g1',
+    'netdev g1-4',
+  ]);
   assert.deepEqual(await emptied(), []);
 });

@@ -21,7 +21,7 @@ const MAX_WAITING_CHUNKS = 3;
 /**
  * A temporary snapshot file, written from the body that a leader sends while that is being loaded.
  * It only saves the time to encode and write the loaded database, which the caller does after any
- * failure.
+ * failure, and for a snapshot that fits into one chunk.
  */
 export class SnapshotCopy {
   readonly #path: string;
@@ -29,8 +29,9 @@ export class SnapshotCopy {
   readonly #disk: Disk;
   readonly #onProgress: () => void;
   readonly #writer: SnapshotWriter;
-  /** Resolves when the file is durable, or has failed and was removed. */
-  readonly #written: Promise<void>;
+  readonly #write: () => Promise<void>;
+  /** Resolves when the file is durable, or has failed and was removed; null before a chunk. */
+  #written: Promise<void> | null = null;
   #waiting: Buffer[] = [];
   #state: 'receiving' | 'complete' | 'failed' = 'receiving';
   #progress: Progress = SILENT_PROGRESS;
@@ -50,15 +51,18 @@ export class SnapshotCopy {
     // An error of the caller must not count as one of the file.
     this.#onProgress = () => void Promise.resolve().then(onProgress);
     this.#writer = new SnapshotWriter(this.#add, { chunkBytes: CHUNK_BYTES });
-    this.#written = removeUnfinishedSnapshots(dir, disk, NAME)
-      .then(() => writeNewFile(this.#path, compressed(this.#chunks(), compression, { gzip }), disk))
-      .then(
-        () => {},
-        () => {
-          this.#fail();
-          this.#onProgress();
-        },
-      );
+    this.#write = () =>
+      removeUnfinishedSnapshots(dir, disk, NAME)
+        .then(() =>
+          writeNewFile(this.#path, compressed(this.#chunks(), compression, { gzip }), disk),
+        )
+        .then(
+          () => {},
+          () => {
+            this.#fail();
+            this.#onProgress();
+          },
+        );
   }
 
   /** Whether so much waits for the disk that no more should be added. */
@@ -73,6 +77,7 @@ export class SnapshotCopy {
 
   /** Ends the file, after the whole body was loaded into this database. */
   end(database: Database): void {
+    if (this.#written === null) this.#fail();
     if (this.#state !== 'receiving') return;
     const facts = { zxid: database.lastTxnZxid, digest: database.tree.digest };
     this.#writer.endEncoded(trailerOf(database, facts, this.#namesLastZxid));
@@ -87,6 +92,7 @@ export class SnapshotCopy {
    * @param progress is told of the remaining chunks, so that the leader keeps waiting
    */
   async moveTo(path: string, progress: Progress = SILENT_PROGRESS): Promise<boolean> {
+    if (this.#written === null) return false;
     this.#progress = progress;
     progress.begin('writing the snapshot', this.#writer.bytes);
     await this.#written;
@@ -102,12 +108,14 @@ export class SnapshotCopy {
   /** Removes the file, unless it was moved. Never rejects. */
   async discard(): Promise<void> {
     this.#fail();
+    if (this.#written === null) return;
     await this.#written;
     await removeIfThere(this.#disk, this.#path).catch(() => {});
   }
 
   readonly #add = (chunk: Buffer): void => {
     this.#waiting.push(chunk);
+    this.#written ??= this.#write();
     this.#wake();
   };
 

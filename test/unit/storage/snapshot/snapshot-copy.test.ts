@@ -40,7 +40,7 @@ function send(copy: SnapshotCopy, count: number, dataBytes = 50): Database {
 
 test('the copy of a body is the file that the loaded database would be written to', async () => {
   const { disk, options, ports, copy } = begin();
-  const database = send(copy, 100);
+  const database = send(copy, 100, 50_000);
   copy.end(database);
   equal(await disk.run(copy.moveTo(`${DIR}/copy`)), true);
   equal(await disk.run(copy.moveTo(`${DIR}/again`)), false);
@@ -80,8 +80,15 @@ test('a copy that fails or is discarded leaves no file, and does not hold up the
   deepEqual(failing.disk.paths, []);
 
   const { disk, copy } = begin();
-  send(copy, 100);
+  send(copy, 100, 50_000);
   await disk.run(copy.discard());
   equal(await disk.run(copy.moveTo(`${DIR}/copy`)), false);
   deepEqual(disk.paths, []);
+});
+
+test('a small snapshot gets no copy', async () => {
+  const { disk, copy } = begin();
+  copy.end(send(copy, 100));
+  equal(await copy.moveTo(`${DIR}/copy`), false);
+  equal(disk.pendingCount, 0);
 });

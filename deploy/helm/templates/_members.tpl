@@ -40,6 +40,8 @@ can run `okapi recover` in it. The chart never does: a value that is left set wo
 {{- fail "cannot recover with persistence.enabled=false: the survivor would lose its data when its pod is replaced; restore a backup" }}
 {{- else if .staticBy }}
 {{- fail (printf "cannot recover with static members: the emptied ones could start an ensemble of their own; remove %s until all members are ready again, or restore a backup" .staticBy) }}
+{{- else if dig "updateStrategy" "rollingUpdate" "partition" 0 . }}
+{{- fail "cannot recover during a partitioned rollout: the pods below the partition would ignore recovery.pod; add updateStrategy.rollingUpdate.partition=0" }}
 {{- else if .restore.source }}
 {{- fail "cannot recover during a restore: emptied members would wait for the backup; remove the values of restore" }}
 {{- end -}}

@@ -14,6 +14,13 @@ spec:
   # One member alone does not become ready, so the others must not wait for it.
   podManagementPolicy: Parallel
   revisionHistoryLimit: {{ $v.revisionHistoryLimit }}
+  {{- /*
+  With this type but no partition, Kubernetes recreates a deleted pod from the old revision until the
+  rollout reaches it. Without a quorum it never does, so neither recovery.pod nor a fix would apply.
+  */}}
+  {{- if eq (toString $v.updateStrategy.type) "RollingUpdate" }}
+  {{- $_ := merge $v.updateStrategy (dict "rollingUpdate" (dict "partition" 0)) }}
+  {{- end }}
   {{- with include "okapi.fields" (pick $v "updateStrategy" "minReadySeconds") }}
   {{- trim . | nindent 2 }}
   {{- end }}

@@ -225,9 +225,31 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       ['staticMembers=true', /remove staticMembers=true until/],
       ['config.reconfigEnabled=true', /remove reconfigEnabled=true until/],
       ['restore.claim=a', /remove the values of restore/],
+      ['updateStrategy.rollingUpdate.partition=2', /add updateStrategy.rollingUpdate.partition=0/],
     ] as const) {
       assert.match((await helm(`recovery.pod=zookeeper-1,${values}`)).stderr, refusal);
     }
+  });
+
+  // newVersionedStatefulSetPod in Kubernetes: the type RollingUpdate without `rollingUpdate` gives a
+  // deleted pod the old revision. The API server adds the partition only if the type is absent.
+  test('with every update strategy, a deleted pod gets the revision of the last upgrade', async () => {
+    const rolling = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
+    for (const pod of ['zookeeper-1', '']) {
+      for (const [updateStrategy, rendered] of [
+        [{ type: 'RollingUpdate' }, rolling],
+        [{ type: 'RollingUpdate', rollingUpdate: {} }, rolling],
+        [rolling, rolling],
+        [{ type: 'OnDelete' }, { type: 'OnDelete' }],
+        [{}, undefined],
+        [null, undefined],
+      ]) {
+        const { set } = await render({ recovery: { pod }, updateStrategy });
+        assert.deepEqual(set.spec.updateStrategy, rendered);
+      }
+    }
+    const staged = { ...rolling, rollingUpdate: { partition: 2 } };
+    assert.deepEqual((await render({ updateStrategy: staged })).set.spec.updateStrategy, staged);
   });
 
   test('no default makes a request exceed its limit', async () => {

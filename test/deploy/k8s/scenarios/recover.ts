@@ -9,7 +9,7 @@ const RECOVER = ['okapi', 'recover', '/conf/zoo.cfg', '--yes'];
 
 export async function recoverDeclared(stage: Stage): Promise<void> {
   const { release } = stage;
-  await stage.install();
+  await stage.install(stage.current, { settings: ['updateStrategy.type=RollingUpdate'] });
   await stage.outage('try to recover beside a quorum', async () => {
     await stopSurvivor(stage);
     await assert.rejects(release.exec(SURVIVOR, RECOVER), /needs no recovery/);

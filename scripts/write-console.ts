@@ -33,7 +33,7 @@ const { output } = await build({
         // Small files compress badly, so these share one.
         {
           name: 'panels',
-          test: /console[\\/]clients[\\/]|last-changes|partial-reply|use-feed|search-screen/,
+          test: /console[\\/]clients[\\/]|last-changes|(search|history|ensemble)-screen/,
         },
       ],
     },

@@ -3,10 +3,11 @@ import type { ApiBlame, ApiOwner } from '../../server/ops/http/api/ensemble-type
 import { get, lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';
-import { formatCount } from '../text/format.ts';
+import { toText } from '../text/bytes.ts';
+import { formatCount, formatDuration } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Loading, PartialList, Problem } from '../ui/notices.tsx';
-import { NodeName } from '../ui/text.tsx';
+import { Name, NodeName } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { ClientLink, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
@@ -18,23 +19,31 @@ const PAST_TENSE = { holds: 'held', waits: 'waited', owns: 'owned' } as const;
 
 /** Holder and waiters of the lock at `path`, kept up to date. */
 export function LockQueue({ path }: { readonly path: string }): VNode {
-  const query = useQuery((abort) => get<ApiBlame>('blame', { path }, abort), [path], {
-    everyMs: 2000,
-  });
+  const query = useQuery(
+    (abort) => get<ApiBlame>('blame', { path, recursive: true }, abort),
+    [path],
+    {
+      everyMs: 2000,
+    },
+  );
   if (query.error) return <Problem error={query.error} retry={query.reload} />;
   if (query.data === undefined) return <Loading />;
-  const { exists, owners, hidden, absent } = query.data;
+  const { exists, owners, isLock, isHolderUnknown, skippedCount, hidden, absent } = query.data;
   if (!exists) return <p class="muted">This znode does not exist.</p>;
   return (
     <div class="stack">
-      {owners.length === 0 && (
+      {isHolderUnknown && (
         <p class="muted">
-          {query.data.skippedCount > 0
-            ? 'The holder is unknown: there are too many children to examine.'
-            : 'No session holds this znode: it is not ephemeral, and has no ephemeral children.'}
+          The holder is unknown:{' '}
+          {skippedCount > 0 ? 'there are too many znodes to examine.' : 'an ACL hides it.'}
         </p>
       )}
-      {owners.length > 0 && !query.data.isLock && (
+      {owners.length === 0 && !isLock && !isHolderUnknown && (
+        <p class="muted">
+          No session holds this znode: it is not ephemeral, and has no ephemeral children.
+        </p>
+      )}
+      {owners.length > 0 && !isLock && (
         <p class="muted">
           This is not a lock of a known recipe. These sessions own its ephemeral znodes.
         </p>
@@ -48,28 +57,55 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
 
 /** The holders and waiters in a reply of `blame`, in the order in which they get the lock. */
 export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
-  const { skippedCount } = blame;
-  const owners = blame.owners.map((it): ApiOwner => (blame.isLock ? it : { ...it, state: 'owns' }));
-  const holderCount = owners.filter((it) => it.state === 'holds').length;
-  const restCount = skippedCount + Math.max(0, owners.length - MAX_ROWS);
+  const { path, skippedCount, owners, delays } = blame;
+  const shown = owners.slice(0, MAX_ROWS);
+  const restCount = skippedCount + owners.length - shown.length;
+  const locks = new Set([...shown, ...delays].map(({ lock }) => lock));
   return (
     <>
-      {owners.length > 0 && (
-        <ol class="lock-queue" aria-label={blame.isLock ? 'Holder and waiters' : 'Owners'}>
-          {owners.slice(0, MAX_ROWS).map((owner, index) => (
-            <Owner key={owner.path} owner={owner} place={index + 1 - holderCount} />
-          ))}
-        </ol>
-      )}
-      {restCount > 0 && (
-        <PartialList>{formatCount(restCount, 'more child', 'more children')} not shown</PartialList>
-      )}
+      {[...locks].map((lock) => {
+        const queue = shown.filter((it) => it.lock === lock);
+        const isHeld = queue.some(({ state }) => state === 'holds');
+        let place = 0;
+        return (
+          <div key={lock ?? ''}>
+            {lock !== null && lock.length > path.length && (
+              <a href={href('clients', { lock })}>
+                <Name text={lock} />
+              </a>
+            )}
+            {delays
+              .filter((it) => it.lock === lock)
+              .map(({ delayMs, untilMs }) => (
+                <p class="muted">
+                  {!isHeld && 'Nobody holds this lock. '}A lost holder has left a lock-delay of{' '}
+                  {formatDuration(delayMs)}
+                  {untilMs !== null && (
+                    <>
+                      , until <Time ms={untilMs} show="time" />
+                    </>
+                  )}
+                  .
+                </p>
+              ))}
+            {queue.length > 0 && (
+              <ol class="lock-queue" aria-label={lock === null ? 'Owners' : 'Holder and waiters'}>
+                {queue.map((it) => (
+                  <Owner key={it.path} owner={it} place={it.state === 'waits' ? ++place : 0} />
+                ))}
+              </ol>
+            )}
+          </div>
+        );
+      })}
+      {restCount > 0 && <PartialList>{formatCount(restCount, 'more znode')} not shown</PartialList>}
     </>
   );
 }
 
 function Owner({ owner, place }: { readonly owner: ApiOwner; readonly place: number }): VNode {
-  const { state, mode, path, sinceMs, client } = owner;
+  const { mode, path, lock, sinceMs, fencingToken, data, client } = owner;
+  const state = lock === null ? 'owns' : owner.state;
   const verb = lostSinceMs.value === undefined ? state : PAST_TENSE[state];
   return (
     <li>
@@ -87,6 +123,14 @@ function Owner({ owner, place }: { readonly owner: ApiOwner; readonly place: num
         {client?.isConnected === false && <span class="badge warn">not connected</span>}
         {mode !== 'exclusive' && <span class="badge">{mode}</span>}
       </div>
+      {(data !== null || lock !== null) && (
+        <div class="owner-node small">
+          <span class="truncate">{data !== null && <Name text={toText(data)} />}</span>
+          {lock !== null && fencingToken !== null && (
+            <span class="owner-token muted">token {fencingToken}</span>
+          )}
+        </div>
+      )}
       <div class="owner-node small muted">
         <a class="truncate" href={href('data', { path })}>
           <NodeName name={path.slice(path.lastIndexOf('/') + 1)} />

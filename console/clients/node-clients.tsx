@@ -32,7 +32,8 @@ export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | nu
   const owners = blame?.owners ?? [];
   const watchers = blame?.watchers ?? [];
   if (blame?.path !== path || (owners.length === 0 && watchers.length === 0)) return null;
-  const ofQueue = owners.length === 1 ? 'Holder' : 'Holder and waiters';
+  const ofQueue =
+    owners.length === 1 && owners[0]!.state === 'holds' ? 'Holder' : 'Holder and waiters';
   const ofOthers = hasChildren ? 'Owners of ephemeral children' : 'Owner';
   const title = hasQueue ? ofQueue : ofOthers;
   const watcherCount = blame.watcherCount ?? watchers.length;

@@ -1,4 +1,6 @@
+import { objectOf } from '../../lib/json-shape.ts';
 import { parseTime } from '../../lib/text/moment.ts';
+import { nameOf } from '../../protocol/path.ts';
 import {
   BLAME,
   type BlameReport,
@@ -7,7 +9,14 @@ import {
 } from './blame-report.ts';
 import type { AbsentMember, Member, MemberSampler, Members } from './member-sampler.ts';
 import { plainAddress, sessionsOf } from './member-sessions.ts';
-import type { Owner, Owners } from './read-owners.ts';
+import {
+  contendersOf,
+  isHolderUnknown,
+  type LockDelay,
+  OWNERS,
+  type Owner,
+  type Owners,
+} from './read-owners.ts';
 import { parseGroups } from './word-replies.ts';
 
 /** The client of a session. A field is null if it is unknown. */
@@ -42,7 +51,10 @@ export type Blamed = {
   /** Null if the user may not read the znode. */
   readonly exists: boolean | null;
   readonly isLock: boolean;
+  /** Whether an ACL or a limit keeps the holder from being found. */
+  readonly isHolderUnknown: boolean;
   readonly owners: readonly (Owner & { readonly client: Client | null })[];
+  readonly delays: readonly LockDelay[];
   readonly watchers: readonly Client[] | null;
   readonly watcherCount: number | null;
   readonly lastWrite: {
@@ -52,6 +64,39 @@ export type Blamed = {
     readonly client: Client | null;
   } | null;
 };
+
+/** A server of 0.5.0 ignores the parameter, and replies without the field. */
+const WITH_OWNERS = objectOf({}, { owners: OWNERS });
+
+/**
+ * Asks a member for the owners that ACLs hide from the caller's session. That needs admin
+ * credentials, which could also fetch a snapshot. Resolves with `read` if no member tells them.
+ */
+export async function completeOwners(
+  sampler: MemberSampler,
+  { serving }: Members,
+  read: Owners | null,
+  asked: { readonly path: string; readonly chroot: string; readonly maxBelow: number },
+): Promise<Owners | null> {
+  if (read?.deniedCount === 0) return read;
+  const { path, chroot, maxBelow } = asked;
+  const route = `/blame?path=${encodeURIComponent(chroot + path)}&owners=${maxBelow}`;
+  const unrooted = (it: string): string => it.slice(chroot.length) || '/';
+  for (const member of serving) {
+    const full = (await sampler.askReport(member, route, WITH_OWNERS))?.owners;
+    if (full === undefined) continue;
+    return {
+      ...full,
+      owners: full.owners.map((it) => ({
+        ...it,
+        path: unrooted(it.path),
+        lock: it.lock && unrooted(it.lock),
+      })),
+      delays: full.delays.map((it) => ({ ...it, lock: unrooted(it.lock) })),
+    };
+  }
+  return read;
+}
 
 /**
  * Asks all members about a path, since each knows only its own clients.
@@ -126,10 +171,12 @@ export async function askBlameFacts(
 export function joinBlame(path: string, read: Owners | null, facts: BlameFacts): Blamed {
   const { holder, watchers, watcherCount, lastWrite, clientOf } = facts;
   const stat = read?.stat ?? null;
+  const isContender = contendersOf([nameOf(path)]).length > 0;
+  const unread = { lock: null, sinceMs: null, fencingToken: null, data: null, dataLength: null };
   const ownHolder: readonly Owner[] =
     holder === null
       ? []
-      : [{ state: 'holds', mode: 'exclusive', path, session: holder, sinceMs: null }];
+      : [{ state: 'holds', mode: 'exclusive', path, session: holder, ...unread }];
   const ofStat = stat && {
     operation: null,
     atMs: stat.mtimeMs,
@@ -140,6 +187,8 @@ export function joinBlame(path: string, read: Owners | null, facts: BlameFacts):
     path,
     exists: read === null ? null : stat !== null,
     isLock: read?.isLock ?? false,
+    isHolderUnknown: read === null ? holder === null || isContender : isHolderUnknown(path, read),
+    delays: read?.delays ?? [],
     owners: (read?.owners ?? ownHolder).map((it) => ({
       ...it,
       client: it.session === null ? null : clientOf(it.session),

@@ -14,6 +14,7 @@ import { ServerBackups } from './backend/server-backups.ts';
 import { ServerCommands } from './backend/server-commands.ts';
 import { ServerHistory } from './backend/server-history.ts';
 import { ServerTransfers } from './backend/server-transfers.ts';
+import { ServerTree } from './backend/server-tree.ts';
 import { type StatusPorts, StatusReporter } from './backend/status-reporter.ts';
 import { Blame } from './blame/blame.ts';
 import type { HttpBackend } from './http/http-backend.ts';
@@ -66,7 +67,11 @@ export class ServerOps {
     const { access } = peer.shared;
     const { clock, log, random } = ports;
     const audit = ports.audit?.output ?? null;
-    this.blame = new Blame(peer);
+    // Blame never writes, so its tree needs no connection.
+    const readParts = { config, clients, access, clock, accept: () => undefined };
+    const ids = [{ scheme: 'super', id: '' }];
+    const tree = new ServerTree(readParts, { address: '', ids, znodeAccess: 'acls' });
+    this.blame = new Blame(peer, tree);
     this.backups = new ServerBackups({ ...ports, config, replica, clients, member, audit });
     this.#readyDelay = new ReadyDelay(config.readyDelayMs, clock);
     this.#prometheus = this.#makeExposition(version, start.checkpoint?.zxid ?? INT64_ZERO);

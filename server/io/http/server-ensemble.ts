@@ -166,7 +166,7 @@ export class ServerEnsemble implements EnsembleSource {
     const { blame } = this.#parts.backend();
     if (blame === null) return LOADING;
     const { pathname, searchParams: query } = new URL(path, 'http://localhost');
-    return asMemberReply((pathname === '/top' ? topReply : blameReply)({ query }, blame));
+    return asMemberReply(await (pathname === '/top' ? topReply : blameReply)({ query }, blame));
   }
 
   async #perform(caller: Caller, call: ActionCall, address: Address): Promise<MemberReply> {

@@ -10,6 +10,7 @@ import type {
   SessionsReport,
   TopReport,
 } from '../../../health/activity/blame-report.ts';
+import { MAX_EXAMINED, type Owners, readOwners } from '../../../health/activity/read-owners.ts';
 import { visitInTurns } from '../../../lib/turn-queue.ts';
 import { isoUtcTime } from '../../../lib/utc-time.ts';
 import type { AccessReport } from '../../../protocol/access-report.ts';
@@ -22,6 +23,7 @@ import { encodePath } from '../../../protocol/path-bytes.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
+import type { TreePort } from '../../../subtree/tree/tree-port.ts';
 import { explainAccess, unauthenticatedReport } from '../../clients/auth/explain-access.ts';
 import { meetsRequirement } from '../../clients/connection/authenticator.ts';
 import type { ClientConnection } from '../../clients/connection/client-connection.ts';
@@ -51,6 +53,7 @@ const TOP_SECONDS = 60;
  */
 export class Blame implements RequestObserver, ReplySampler {
   readonly #peer: Pick<QuorumPeer, 'config' | 'replica' | 'clients' | 'shared'>;
+  readonly #tree: TreePort;
   readonly #writers = new LastWriters();
   readonly #clients: KnownClients;
   readonly #traffic = new TrafficSample();
@@ -58,9 +61,11 @@ export class Blame implements RequestObserver, ReplySampler {
   /** Origin of the last write. */
   #lastOrigin: RequestOrigin | null = null;
 
-  constructor(peer: QuorumPeer) {
+  /** @param tree reads as the super user */
+  constructor(peer: QuorumPeer, tree: TreePort) {
     const { config, replica, shared } = peer;
     this.#peer = peer;
+    this.#tree = tree;
     this.#clients = new KnownClients((ids) => shared.access.usersOf(ids));
     this.#authors =
       config.recordsAuthors && replica.isLogging
@@ -180,6 +185,12 @@ export class Blame implements RequestObserver, ReplySampler {
         .map((watcher) => this.#clientOf((watcher as Requester).session?.id ?? NOBODY)),
       watcherCount: watchers.length,
     };
+  }
+
+  /** Resolves with the holders and waiters, whatever their ACLs. @throws ApiError without a quorum */
+  async owners(path: string, maxBelow: number): Promise<Owners | null> {
+    await this.#tree.sync();
+    return readOwners(this.#tree, path, { maxListed: MAX_EXAMINED, maxBelow });
   }
 
   /** Returns the clients and paths of this server with the most requests in the last minute. */

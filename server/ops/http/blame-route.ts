@@ -1,4 +1,6 @@
+import { MAX_EXAMINED } from '../../../health/activity/read-owners.ts';
 import { int64FromHex } from '../../../protocol/int64.ts';
+import { ApiError } from '../../../subtree/api/api-error.ts';
 import type { Blame } from '../blame/blame.ts';
 import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
 
@@ -29,13 +31,30 @@ export function topReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): H
   return jsonReply(blame.top(limit), 2);
 }
 
-/** Returns the report about one znode as JSON: `/blame?path=/x`. */
-export function blameReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): HttpReply {
+/**
+ * Returns the report about one znode as JSON: `/blame?path=/x`. `&owners=1000` adds the holders and
+ * waiters, also of the locks among that many descendants.
+ */
+export async function blameReply(
+  { query }: Pick<HttpRequest, 'query'>,
+  blame: Blame,
+): Promise<HttpReply> {
   const znode = query.get('path');
   if (znode === null || !znode.startsWith('/')) {
     return textReply(400, 'the path of the znode is missing, as in /blame?path=/app\n');
   }
   let end = znode.length;
   while (end > 1 && znode[end - 1] === '/') end -= 1;
-  return jsonReply(blame.blame(znode.slice(0, end)), 2);
+  const [path, below] = [znode.slice(0, end), query.get('owners')];
+  if (below === null) return jsonReply(blame.blame(path), 2);
+  if (!/^\d+$/.test(below) || Number(below) > MAX_EXAMINED) {
+    return textReply(400, `owners must be a whole number from 0 to ${MAX_EXAMINED}\n`);
+  }
+  try {
+    const owners = await blame.owners(path, Number(below));
+    return jsonReply({ ...blame.blame(path), owners });
+  } catch (error) {
+    if (error instanceof ApiError) return textReply(503, `${error.message}\n`);
+    throw error;
+  }
 }

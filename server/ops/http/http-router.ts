@@ -278,8 +278,8 @@ export class HttpRouter {
 
   #report(
     request: HttpRequest,
-    reply: (request: HttpRequest, blame: Blame) => HttpReply,
-  ): HttpReply {
+    reply: (request: HttpRequest, blame: Blame) => ReturnType<Handler>,
+  ): ReturnType<Handler> {
     const { blame } = this.#options.backend();
     return blame === null ? textReply(503, `${LOADING_DATA}\n`) : reply(request, blame);
   }
@@ -303,7 +303,7 @@ export class HttpRouter {
     return jsonReply({ dataDir: config.dataDir, settings } satisfies MemberSettings, 2);
   }
 
-  #explain(request: HttpRequest): HttpReply {
+  #explain(request: HttpRequest): ReturnType<Handler> {
     const { enforceAuth } = this.#options.config;
     return this.#report(request, (_, blame) => explainReply(request, blame, enforceAuth));
   }

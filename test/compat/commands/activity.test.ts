@@ -23,7 +23,7 @@ const KAZOO_LOCK = `
 import sys
 from kazoo.client import KazooClient
 client = KazooClient(sys.argv[1]); client.start()
-with client.Lock('/kazoo'): print(hex(client.client_id[0]), flush=True); sys.stdin.read()`;
+with client.Lock('/kazoo', 'py-7'): print(hex(client.client_id[0]), flush=True); sys.stdin.read()`;
 
 const withoutKazoo = skipUnless(
   existsSync('/usr/lib/python3/dist-packages/kazoo'),
@@ -41,7 +41,10 @@ it('blame finds the holder of a lock of kazoo', { skip: withoutKazoo }, async (t
   t.after(() => kazoo.kill());
   const [session] = await once(kazoo.stdout, 'data');
   const { exitCode, stdout, stderr } = await runOkapi(['blame', '/kazoo'], { env });
-  assert.match(stdout, new RegExp(`^holds +${String(session).trim()} +2 .*__lock__0+$`, 'm'));
+  assert.match(
+    stdout,
+    new RegExp(`^holds +${String(session).trim()} +2 .* py-7 .*__lock__0+$`, 'm'),
+  );
   assert.deepEqual([exitCode, stderr], [0, '']);
 });
 

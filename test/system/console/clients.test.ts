@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator } from 'playwright-core';
-import { CreateMode, connect, type OkapiClient } from '../../../client/index.ts';
+import { CreateMode, connect, type OkapiClient, Permission } from '../../../client/index.ts';
+import { Lock } from '../../../client/recipes/index.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { startOkapi } from '../../support/okapi-server.ts';
 import { until } from '../../support/until.ts';
@@ -153,4 +154,34 @@ test('by default, clients and locks are shown after a login with the generated t
   await logIn(page, await generatedLogin(server.dataDir));
   await page.getByText(/^1 session$/).waitFor();
   await page.getByRole('list', { name: 'Holder and waiters' }).getByText('holds').waitFor();
+});
+
+test('the token shows a protected lock from its parent, and no holder in a lock-delay', {
+  skip,
+}, async (t) => {
+  const server = await startOkapi();
+  const open = (): Promise<OkapiClient> =>
+    connect({
+      servers: `127.0.0.1:${server.port}`,
+      auth: { scheme: 'digest', credentials: 'team:x' },
+    });
+  const [holder, waiter] = [await open(), await open()];
+  t.after(() => Promise.all([holder.close(), waiter.close()]).finally(() => server.stop()));
+  const acl = [{ perms: Permission.ALL, id: { scheme: 'auth', id: '' } }];
+  const options = { acl, lockDelayMs: 600_000, data: `${HOLDER}\u202e` };
+  const { fencingToken } = await new Lock(holder, '/team/job', options).acquire();
+  new Lock(waiter, '/team/job', { acl }).acquire().catch(() => {});
+  const page = await openPage(t, `http://127.0.0.1:${server.port}/ui/#/clients?lock=/team`);
+  await logIn(page, await generatedLogin(server.dataDir));
+  const queue = page.getByRole('list', { name: 'Holder and waiters' }).getByRole('listitem');
+  await queue.nth(1).waitFor();
+  const text = await queue.first().innerText();
+  assert.match(text, new RegExp(`^holds.*${HOLDER}.*token ${fencingToken}`, 's'));
+  assert(!text.includes('\u202e'));
+  await page.getByRole('link', { name: '/team/job', exact: true }).waitFor();
+  await assertAccessible(page);
+  await holder.close();
+  await page.getByText(/^Nobody holds this lock\. .* lock-delay of 10 min, until/).waitFor();
+  assert.equal(await queue.count(), 1);
+  assert.match(await queue.innerText(), /^waits · 1/);
 });

@@ -2,7 +2,7 @@
  * The JSON of the routes about members and clients. This file has types only. A field is null if it
  * is unknown, or if the caller may not see it. Later releases can add fields.
  */
-import type { Hex } from '../../../../subtree/api/api-types.ts';
+import type { ApiData, Hex } from '../../../../subtree/api/api-types.ts';
 import type { ConsoleBodies } from '../../admin/actions.ts';
 
 /** What a reply lacks, and what unlocks it: `addresses, users` and `log in with the token`. */
@@ -217,7 +217,7 @@ export type ApiSessionDetail = ApiPartial & {
   readonly watchCount: number | null;
 };
 
-// -- GET blame?path -------------------------------------------------------------------------------
+// -- GET blame?path&recursive ---------------------------------------------------------------------
 
 /** Who holds a znode or a lock, who waits, who watches it, and who has written it last. */
 export type ApiBlame = ApiPartial & {
@@ -227,7 +227,15 @@ export type ApiBlame = ApiPartial & {
   readonly owners: readonly ApiOwner[];
   /** Whether the znodes are those of a known recipe. */
   readonly isLock: boolean;
-  /** Number of children that were not examined. */
+  /** Whether an ACL or a limit keeps the holder from being found. */
+  readonly isHolderUnknown: boolean;
+  /** Lock-delays of holders that have vanished. `untilMs` is null until a contender starts one. */
+  readonly delays: readonly {
+    readonly lock: string;
+    readonly delayMs: number;
+    readonly untilMs: number | null;
+  }[];
+  /** Number of znodes that were not examined. */
   readonly skippedCount: number;
   readonly lastWrite: {
     readonly operation: string | null;
@@ -246,8 +254,14 @@ export type ApiOwner = {
   /** `read` shares the lock with other readers, and `lease` is one of a semaphore's. */
   readonly mode: 'exclusive' | 'read' | 'lease';
   readonly path: string;
+  /** The lock in whose queue it is; null if it is in none. */
+  readonly lock: string | null;
   /** Creation of the znode; null if it may not be read. */
   readonly sinceMs: number | null;
+  readonly fencingToken: number | null;
+  /** The first KiB. */
+  readonly data: ApiData;
+  readonly dataLength: number | null;
   /**
    * Null if the znode is persistent, or may not be read. Without admin credentials, only the
    * session.

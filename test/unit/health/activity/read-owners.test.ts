@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readOwners } from '../../../../health/activity/read-owners.ts';
+import { isHolderUnknown, readOwners } from '../../../../health/activity/read-owners.ts';
 import { MemoryTree } from '../../subtree/memory-tree.ts';
 
 /** Returns a tree with /lock, whose children have these sessions; 0 is none. */
@@ -56,4 +56,45 @@ test('only the znodes of a known recipe are a lock', async () => {
     assert.deepEqual([one.isLock, one.owners.length], [false, 1]);
   }
   assert.deepEqual(await ownersOf(treeOf({ n_0000000001: 0, n_0000000002: 0 }), '/lock'), []);
+});
+
+test('a lock-delay keeps only those from the lock that observe it', async () => {
+  const [gone, next, reader] = ['a-1', 'b-2-lock-0000000002', 'b-2-__READ__0000000002'];
+  for (const [delay, contender, state] of [
+    [`exclusive-${gone}`, next, 'waits'],
+    [`shared-${gone}`, next, 'waits'],
+    [`exclusive-${gone}`, reader, 'waits'],
+    [`exclusive-${gone}`, 'b-2__lock__0000000002', 'waits'],
+    [`shared-${gone}`, reader, 'holds'],
+    ['exclusive-b-2', next, 'holds'],
+    [`exclusive-${gone}`, '_c_0f-1e-lock-0000000002', 'holds'],
+    [`exclusive-${gone}`, `${'f'.repeat(32)}__lock__0000000002`, 'holds'],
+  ] as const) {
+    const tree = treeOf({ [`delay-${delay}-20000ms`]: 0, [contender]: 2 });
+    assert.deepEqual(await ownersOf(tree, '/lock'), [`0x2 ${state} /lock/${contender}`], delay);
+  }
+});
+
+test('locks below a path are found within a limit, or the holder is unknown', async () => {
+  const tree = treeOf({ a: 0, 'a/b': 0, 'a/b/lock-0000000001': 1, c: 0, 'c/worker': 2 });
+  const read = async (maxBelow: number): Promise<unknown[]> => {
+    const found = (await readOwners(tree, '/lock', { maxBelow }))!;
+    return [found.owners.map(({ lock }) => lock), isHolderUnknown('/lock', found)];
+  };
+  assert.deepEqual(await read(3), [['/lock/a/b'], false]);
+  assert.deepEqual(await read(2), [[], true]);
+  tree.denied.add('/lock/c');
+  assert.deepEqual(await read(3), [['/lock/a/b'], true]);
+});
+
+test('data is cut between characters, and that of the holder is read first', async () => {
+  const tree = treeOf({ 'lock-0000000001': 1, 'lock-0000000002': 2, 'lock-0000000003': 3 });
+  for (const at of [1, 2, 3])
+    tree.put(`/lock/lock-000000000${at}`, { data: Buffer.from('€'.repeat(300_000)) });
+  const { owners } = (await readOwners(tree, '/lock'))!;
+  const start = { text: '€'.repeat(341) };
+  assert.deepEqual(
+    owners.map(({ data }) => data),
+    [start, start, null],
+  );
 });

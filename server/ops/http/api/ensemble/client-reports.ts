@@ -1,6 +1,7 @@
 import {
   askBlameFacts,
   type BlameFacts,
+  completeOwners,
   joinBlame,
 } from '../../../../../health/activity/blame-facts.ts';
 import { COUNTERS, SESSION_DETAIL } from '../../../../../health/activity/blame-report.ts';
@@ -12,7 +13,7 @@ import {
   sessionsOf,
   withCounts,
 } from '../../../../../health/activity/member-sessions.ts';
-import { readOwners } from '../../../../../health/activity/read-owners.ts';
+import { MAX_EXAMINED, readOwners } from '../../../../../health/activity/read-owners.ts';
 import { type Reading, type Sample, topView } from '../../../../../health/activity/top-report.ts';
 import { parseCons, parseGroups } from '../../../../../health/activity/word-replies.ts';
 import { ACL_REMEDY } from '../../../../../lib/text/acl-remedy.ts';
@@ -32,6 +33,8 @@ import type { Round } from './ensemble-watch.ts';
 import { SessionList, type SessionQuery } from './session-list.ts';
 import { SingleFlight } from './single-flight.ts';
 
+export type BlameQuery = { readonly path: string; readonly recursive?: boolean };
+
 type Listing = ApiPartial & { readonly list: SessionList; readonly atMs: number };
 
 /** A survey remembers refusals; after this time, the members are asked again. */
@@ -39,8 +42,8 @@ const SAMPLER_MS = 30_000;
 /** An earlier sample is too old for present rates after this time. */
 const RATE_MS = 60_000;
 const MAX_PATHS = 1000;
-/** A znode with more children is not examined as a lock, because its names would be sorted. */
-const MAX_LOCK_CHILDREN = 10_000;
+/** Znodes among which a request seeks locks. A page repeats it every two seconds. */
+const MAX_BELOW = 1000;
 const NOT_ASKED: BlameFacts = {
   absent: [],
   holder: null,
@@ -159,13 +162,15 @@ export class ClientReports {
     };
   }
 
-  async blame(round: Round, caller: EnsembleCaller, path: string): Promise<ApiBlame> {
+  async blame(round: Round, caller: EnsembleCaller, query: BlameQuery): Promise<ApiBlame> {
+    const { path } = query;
+    const maxBelow = query.recursive === true ? MAX_BELOW : 0;
     const { chroot, admin } = caller;
     const members = membersOf(round.ensemble);
     // Apache's server knows no admin credentials, so its whitelist alone decides.
     const asksMembers = admin !== null || members.serving.every(({ isOkapi }) => !isOkapi);
-    const read = await readOwners(caller.openTree(), path, MAX_LOCK_CHILDREN);
-    if (read === null && admin === null) {
+    const own = await readOwners(caller.openTree(), path, { maxListed: MAX_EXAMINED, maxBelow });
+    if (own === null && admin === null) {
       throw new ApiError(
         'NO_AUTH',
         'cannot read the znode: its ACL does not permit that',
@@ -173,25 +178,22 @@ export class ClientReports {
       );
     }
     const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
-    const held = read?.owners[0]?.path ?? path;
     const sampler = this.#samplerOf(caller);
+    const read =
+      admin === null
+        ? own
+        : await completeOwners(sampler, members, own, { path, chroot, maxBelow });
+    const held = read?.owners[0]?.path ?? path;
     const ask = (): Promise<BlameFacts> =>
       askBlameFacts(sampler, members, rooted(path), held === path ? null : rooted(held));
     const facts = asksMembers
       ? await this.#facts.get(JSON.stringify([path, held]), ask)
       : NOT_ASKED;
-    const { exists, owners, lastWrite, watchers, watcherCount } = joinBlame(path, read, facts);
+    const { exists, owners, lastWrite, ...blamed } = joinBlame(path, read, facts);
     return {
-      path,
+      ...blamed,
       exists: exists ?? true,
-      owners: owners.map(({ state, mode, path, sinceMs, client }) => ({
-        state,
-        mode,
-        path,
-        sinceMs,
-        client,
-      })),
-      isLock: read?.isLock ?? false,
+      owners: owners.map(({ session: _, ...owner }) => owner),
       skippedCount: read?.skippedCount ?? 0,
       lastWrite: lastWrite && {
         operation: lastWrite.operation,
@@ -199,8 +201,6 @@ export class ClientReports {
         zxid: lastWrite.zxid,
         client: lastWrite.client,
       },
-      watchers,
-      watcherCount,
       hidden:
         read === null
           ? { what: 'children', remedy: 'log in as a user who may read this znode' }

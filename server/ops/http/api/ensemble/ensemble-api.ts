@@ -3,11 +3,10 @@ import { nameOf } from '../../../../../health/learned-ensemble.ts';
 import { MEMBERS } from '../../../../../protocol/admin-words.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
 import { parseQuery } from '../../../../../subtree/api/api-query.ts';
-import type { NodeQuery } from '../../../../../subtree/api/api-types.ts';
 import { ACTION_NAMES, type ActionName, actionOf } from '../../../admin/actions.ts';
 import type { ApiHandler, ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { ApiEnsembleEvent } from '../ensemble-types.ts';
-import { ClientReports } from './client-reports.ts';
+import { type BlameQuery, ClientReports } from './client-reports.ts';
 import { adviceOf } from './ensemble-advice.ts';
 import { ensembleJson } from './ensemble-json.ts';
 import type { AskedMembers, EnsembleCaller, EnsembleSource } from './ensemble-port.ts';
@@ -70,8 +69,8 @@ export class EnsembleApi {
         return this.#reportsOf(caller).session(await watch.round(), caller, id);
       }),
       'GET blame': this.#reading(async (query, caller) => {
-        const { path } = parseQuery('blame', ['path'], query) as NodeQuery;
-        return this.#reportsOf(caller).blame(await watch.round(), caller, path);
+        const parsed = parseQuery('blame', ['path', 'recursive'], query) as BlameQuery;
+        return this.#reportsOf(caller).blame(await watch.round(), caller, parsed);
       }),
       ...Object.fromEntries(actions),
     };

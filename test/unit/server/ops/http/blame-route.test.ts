@@ -13,9 +13,11 @@ test('an invalid view or session of /top is refused with what is valid', () => {
   assert.equal(replyTo('view=session&id=12'), '400 id must be a session id, as in 0x1f00\n');
 });
 
-test('/blame ignores slashes at the end of a path, but keeps the root', () => {
+test('/blame ignores slashes at the end of a path, but keeps the root', async () => {
   const blame = { blame: (path: string) => ({ path }) } as Blame;
-  const pathOf = (path: string): string =>
-    JSON.parse(String(blameReply(request(`/blame?path=${path}`), blame).body)).path;
-  assert.deepEqual(['/a//', '//'].map(pathOf), ['/a', '/']);
+  const pathOf = async (path: string): Promise<string> =>
+    JSON.parse(String((await blameReply(request(`/blame?path=${path}`), blame)).body)).path;
+  assert.deepEqual(await Promise.all(['/a//', '//'].map(pathOf)), ['/a', '/']);
+  for (const owners of ['', '-1', '1e3', '10001'])
+    assert.equal((await blameReply(request(`/blame?path=/&owners=${owners}`), blame)).status, 400);
 });

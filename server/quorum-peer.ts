@@ -203,6 +203,7 @@ export class QuorumPeer {
       access,
       tickets: new ConnectionTickets(ports.newNonce),
       throttle,
+      expiries: this.#clientPort.expiries,
       sessionIds: new SessionIdentities({
         serverId: markOfSessions,
         wallMs: clock.wallMs(),

@@ -32,6 +32,7 @@ import {
   type SessionConnection,
 } from '../request/request.ts';
 import { OPERATIONS } from '../request/table.ts';
+import { CLIENT_CLOSED, LEASE_ENDED } from '../session/expiry-log.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
 import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
@@ -65,9 +66,6 @@ type PendingHandshake = {
 
 /** The cause of a close whose caller has logged why. */
 const BY_SERVER = { reason: 'closed by this server' };
-
-/** Reason for which a client is disconnected, for the log. */
-export const LEASE_ENDED = 'this server cannot confirm that the session is alive';
 
 /** The methods of the server that a connection calls. */
 export interface ConnectionHost extends ReplyHost<ClientConnection> {
@@ -313,7 +311,7 @@ export class ClientConnection
 
   /** The transport is gone, so this connection sends nothing more. */
   onHandedOver(): void {
-    if (this.isOpen) this.#onClosed('closed by the client', this.hasWaitingRequests);
+    if (this.isOpen) this.#onClosed(CLIENT_CLOSED, this.hasWaitingRequests);
     this.replies.output.end();
     this.#context.listener.onReleased(this);
   }

@@ -7,6 +7,7 @@ import type { ServerStats } from '../../metrics/server-stats.ts';
 import type { Clock, Transport, TreeReaders } from '../../ports.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
+import { ExpiryLog } from '../session/expiry-log.ts';
 import { Authenticator } from './authenticator.ts';
 import { ClientConnection, type ConnectionContext } from './client-connection.ts';
 import { ClientListener } from './client-listener.ts';
@@ -47,12 +48,15 @@ const MAX_FREE_REQUEST_BYTES = 16 << 20;
 export class ClientPort {
   readonly clients: ClientService;
   readonly listener: ClientListener;
+  readonly expiries: ExpiryLog;
   readonly #config: Config;
   readonly #context: ConnectionContext;
 
   constructor(parts: ClientPortParts) {
     const { config, access, clock, log, stats, metrics, readers, render, openFileLimit } = parts;
     this.#config = config;
+    const { serverId, tickTimeMs } = config;
+    this.expiries = new ExpiryLog({ access, clock, log, serverId, tickTimeMs });
     this.clients = new ClientService({
       config,
       authenticator: new Authenticator({
@@ -70,7 +74,8 @@ export class ClientPort {
       stats,
       metrics,
       readers,
-      sessionLog: new SessionLog({ access, clock, log, serverId: config.serverId }),
+      sessionLog: new SessionLog({ access, clock, log, serverId }),
+      expiries: this.expiries,
       memory: parts.memory,
       render,
       server: parts.server,

@@ -29,6 +29,7 @@ import { TurnBudget } from '../../turn-budgets.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { MemorySource } from '../memory/memory-levels.ts';
 import { replyBytesOf } from '../request/read/reply-size.ts';
+import { CLIENT_CLOSED, CLIENT_SILENT, type ExpiryLog } from '../session/expiry-log.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
 import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import { shortestTimeoutOf } from '../session/session-lease.ts';
@@ -61,6 +62,7 @@ export type ClientServiceParts = {
   /** Null if only the main thread answers requests. */
   readonly readers: TreeReaders | null;
   readonly sessionLog: SessionLog;
+  readonly expiries: ExpiryLog;
   /** Null if the size of the memory is unknown. */
   readonly memory: Pick<MemorySource, 'totalBytes' | 'garbage'> | null;
   /** Returns the reply to a four-letter word that is allowed. */
@@ -449,7 +451,9 @@ export class ClientService implements ConnectionHost {
     this.#idle.remove(connection);
     const { service } = this.#state;
     if (connection.sessionSinceMs !== null) {
-      this.#parts.sessionLog.closed(connection, sessionEndOf(connection, reason, service));
+      this.#parts.sessionLog.closed(connection, sessionEndOf(connection, reason, service, nowMs));
+      const wasHeldUp = wasWaiting || this.#state.kind !== 'serving';
+      if (reason !== null) this.#parts.expiries.onLeft(connection, reason, wasHeldUp);
     }
     if (service !== null) {
       const { session } = connection;
@@ -469,6 +473,7 @@ export class ClientService implements ConnectionHost {
 
   sessionOpened(connection: ClientConnection, isNew: boolean): void {
     this.#parts.sessionLog.opened(connection, isNew);
+    if (!isNew && connection.session !== null) this.#parts.expiries.forget(connection.session.id);
   }
 
   fourLetterWordArgumentBytes(code: number): number | undefined {
@@ -641,15 +646,16 @@ export class ClientService implements ConnectionHost {
     else metrics.connection_drop_count.add(1);
     if (connection.replies.output.unsentBytes > 0) connection.replies.disconnectSlowReader();
     else if (connection.hasWaitingRequests) connection.close(HANDSHAKE_STUCK);
-    else connection.close('nothing was received from the client within its timeout');
+    else connection.close(CLIENT_SILENT);
   }
 }
 
 /** Returns how the session of a connection goes on after it was closed. */
 function sessionEndOf(
-  { session, hasClosedSession }: ClientConnection,
+  { session, hasClosedSession, heardMs }: ClientConnection,
   reason: string | null,
   service: Service | null,
+  nowMs: number,
 ): SessionEnd {
   if (reason !== null) return { isOver: false, reason };
   assert(session !== null && service !== null, 'a connection with a session must have a service');
@@ -657,5 +663,7 @@ function sessionEndOf(
     ? service.sessions.connectionOf(session.id) !== null
     : service.database.sessions.has(session.key);
   if (exists) return { isOver: false, reason: 'the client has moved to another connection' };
-  return { isOver: true, reason: hasClosedSession ? 'closed by the client' : 'expired' };
+  if (hasClosedSession) return { isOver: true, reason: CLIENT_CLOSED };
+  const isEarly = nowMs < Math.min(heardMs + session.timeoutMs, session.leaseEndMs);
+  return { isOver: true, reason: isEarly ? 'ended by an operator' : 'expired' };
 }

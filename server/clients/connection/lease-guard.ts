@@ -2,7 +2,8 @@ import { DeadlineTimer } from '../../../lib/deadline-timer.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { Clock } from '../../ports.ts';
 import type { Session } from '../request/request.ts';
-import { type ClientConnection, LEASE_ENDED } from './client-connection.ts';
+import { CLIENT_SILENT, LEASE_ENDED } from '../session/expiry-log.ts';
+import type { ClientConnection } from './client-connection.ts';
 
 export type LeaseGuardParts = {
   readonly clock: Clock;
@@ -57,12 +58,25 @@ export class LeaseGuard {
       if (this.#isLeased(session, nowMs)) untilMs = Math.min(untilMs, session.leaseEndMs);
       else ended.push(connection);
     }
-    for (const connection of ended) connection.close(LEASE_ENDED);
+    // After a pause of this process, what its clients have sent may not have been read yet.
+    const lateMs = nowMs - this.untilMs;
+    let count = 0;
+    for (const connection of ended) {
+      const { heardMs, idleTimeoutMs, hasWaitingRequests, replies } = connection;
+      // Clients ping after a third of their timeout.
+      const isSilent =
+        nowMs - heardMs > (2 / 3) * idleTimeoutMs &&
+        lateMs < idleTimeoutMs / 3 &&
+        !hasWaitingRequests &&
+        !replies.isBacklogged;
+      if (!isSilent) count += 1;
+      connection.close(isSilent ? CLIENT_SILENT : LEASE_ENDED);
+    }
     this.#guardUntil(untilMs);
-    if (ended.length === 0) return;
+    if (count === 0) return;
     log.info(
-      { clients: ended.length },
-      'disconnected clients whose sessions may expire: they were silent, or the quorum has not answered in time',
+      { clients: count },
+      'disconnected clients whose sessions may expire: this server was paused, or the quorum has not answered in time',
     );
   }
 

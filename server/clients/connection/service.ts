@@ -20,6 +20,7 @@ import type { RequestObserver } from '../request/request-observer.ts';
 import { SlowRequestLog } from '../request/slow-request-log.ts';
 import type { GrowthLimit } from '../request/write/prepare-context.ts';
 import type { ConnectionThrottle } from '../session/connection-throttle.ts';
+import type { ExpiryLog } from '../session/expiry-log.ts';
 import type { HandshakeParts } from '../session/handshake.ts';
 import { LocalSessions } from '../session/local-sessions.ts';
 import type { SessionIdentities } from '../session/session-identities.ts';
@@ -38,6 +39,7 @@ export type ServiceParts = {
   readonly access: AccessControl;
   readonly tickets: ConnectionTickets;
   readonly throttle: ConnectionThrottle;
+  readonly expiries: ExpiryLog;
   readonly sessionIds: SessionIdentities;
   readonly requestIds: RequestIds;
   readonly growthLimit: GrowthLimit;
@@ -213,12 +215,22 @@ function withLocalSessions(config: Config, { mode, sessions, writes }: ServiceRo
 
 /** Returns the parts for the check of a client's first message. */
 export function handshakeParts(parts: ServiceParts): HandshakeParts {
-  const { config, database, sessionIds: ids, throttle, clock, log, metrics } = parts;
+  const { config, database, sessionIds: ids, throttle, expiries, clock, log, metrics } = parts;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = config;
-  return { minSessionTimeoutMs, maxSessionTimeoutMs, database, ids, throttle, clock, log, metrics };
+  return {
+    minSessionTimeoutMs,
+    maxSessionTimeoutMs,
+    database,
+    ids,
+    throttle,
+    expiries,
+    clock,
+    log,
+    metrics,
+  };
 }
 
 export function newLocalSessions(parts: ServiceParts): LocalSessions {
-  const { config, sessionIds: ids, clock, log, metrics } = parts;
-  return new LocalSessions({ tickTimeMs: config.tickTimeMs, ids, clock, log, metrics });
+  const { config, sessionIds: ids, clock, expiries, metrics } = parts;
+  return new LocalSessions({ tickTimeMs: config.tickTimeMs, ids, clock, expiries, metrics });
 }

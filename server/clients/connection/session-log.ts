@@ -3,6 +3,7 @@ import type { Log } from '../../../lib/log.ts';
 import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
 import type { Clock } from '../../ports.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import { CLIENT_SILENT } from '../session/expiry-log.ts';
 import type { ClientConnection } from './client-connection.ts';
 
 export type SessionLogParts = {
@@ -61,8 +62,11 @@ export class SessionLog {
     const { clock, log } = this.#parts;
     const connectedMs = Math.round(clock.monotonicMs() - (connection.sessionSinceMs ?? 0));
     const { requestCount: requests } = connection.stats;
+    const silence = reason === CLIENT_SILENT && {
+      silentMs: Math.round(clock.monotonicMs() - connection.heardMs),
+    };
     log.info(
-      { ...this.#factsOf(connection), connectedMs, requests, reason },
+      { ...this.#factsOf(connection), connectedMs, requests, reason, ...silence },
       isOver ? 'session ended' : 'client of a session disconnected',
     );
   }

@@ -49,7 +49,7 @@ export interface SessionEvents {
    */
   onSessionCreated(id: Int64): Requester | null;
   /** Called when a session is closed and its ephemeral nodes are deleted. */
-  onSessionClosed(id: Int64): void;
+  onSessionClosed(id: Int64, isByLeader?: boolean): void;
   /** Called when a fence of the session is committed; see `session-fence.ts`. */
   onFenced?(id: Int64): void;
 }
@@ -311,7 +311,9 @@ export class RequestPipeline {
       assert(first === request, 'a connection answers its requests in order');
       this.#answerWrite(connection, request, txn, result, nowMs);
     }
-    if (txn.type === OpCode.closeSession) sessionEvents.onSessionClosed(clientId);
+    // Only a leader's own request has no xid.
+    if (txn.type === OpCode.closeSession)
+      sessionEvents.onSessionClosed(clientId, txn.header.cxid === 0);
     else if (connection?.isOpen === true) this.#drain(connection);
     else if (isFence(txn, result)) sessionEvents.onFenced?.(clientId);
     if (request !== null) {

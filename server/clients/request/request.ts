@@ -88,6 +88,7 @@ export const SESSION_GONE: CloseCause = { reason: null };
 /** What a session needs of its connection, in addition to its requests. */
 export interface SessionConnection extends Requester {
   session: Session | null;
+  readonly replies: Requester['replies'] & { readonly isBacklogged: boolean };
   /** A connection that is silent for longer is closed. */
   idleTimeoutMs: number;
   /** Whether the client's handshake waits for a response. */
@@ -134,6 +135,8 @@ export class Session {
   closing = false;
   /** Learner to which the client is connected; null if the client is connected to the leader. */
   owner: SessionOwner | null = null;
+  /** On a leader: the first of the `count` identities that a learner has forwarded, for the log. */
+  forwarded: { readonly ids: readonly Id[]; readonly count: number } | null = null;
   /** Number of times that the client has moved to another server under this leader. */
   moveCount = 0;
   /** Whether a server has reported the client since this leader was elected. */

@@ -7,6 +7,7 @@ import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Clock } from '../../ports.ts';
 import type { SessionConnection } from '../request/request.ts';
 import type { ConnectionThrottle } from './connection-throttle.ts';
+import type { ExpiryLog } from './expiry-log.ts';
 import type { SessionIdentities } from './session-identities.ts';
 
 export type HandshakeParts = {
@@ -15,6 +16,7 @@ export type HandshakeParts = {
   readonly database: Database;
   readonly ids: SessionIdentities;
   readonly throttle: ConnectionThrottle;
+  readonly expiries: ExpiryLog;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: ServerMetrics;

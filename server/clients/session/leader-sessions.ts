@@ -25,6 +25,7 @@ import {
 } from '../request/request.ts';
 import { FENCE } from '../request/session-fence.ts';
 import { EndingSessions } from './ending-sessions.ts';
+import { idsForLog } from './expiry-log.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
@@ -260,12 +261,14 @@ export class LeaderSessions implements Sessions {
   }
 
   onFenced(id: Int64): void {
+    this.#parts.expiries.forget(id);
     const session = this.#parts.tracker.get(id);
     if (session !== undefined) session.awaitsFence = false;
   }
 
   onSessionClosed(id: Int64): void {
-    const { tracker, local, database } = this.#parts;
+    const { tracker, local, database, expiries } = this.#parts;
+    expiries.forget(id);
     const session = tracker.get(id) ?? local?.get(id);
     if (session === undefined) return;
     // From here on, its client is told that it has expired.
@@ -283,6 +286,8 @@ export class LeaderSessions implements Sessions {
   /** Returns the origin of a request that a learner has forwarded. */
   originOf(owner: SessionOwner, sessionId: Int64, ids: readonly Id[]): RequestOrigin {
     const session = this.#parts.tracker.get(sessionId) ?? this.#unknown(sessionId);
+    if (session !== null && ids.length > (session.forwarded?.count ?? 0))
+      session.forwarded = { ids: idsForLog(ids), count: ids.length };
     return { connection: null, session, sessionId, ids, owner };
   }
 
@@ -515,9 +520,9 @@ export class LeaderSessions implements Sessions {
   /** Closes an expired session, and returns the cost of that in ephemeral nodes. */
   #close(session: Session): number {
     if (this.#stopped) return 0;
-    const { database, metrics, log } = this.#parts;
+    const { database, metrics, expiries } = this.#parts;
     metrics.stale_sessions_expired.add(1);
-    log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'session expired');
+    expiries.expired(session);
     const cost = TurnBudget.EXPIRED_SESSION_COST + database.tree.ephemeralCountOf(session.id);
     this.#proposeEnd(session);
     return cost;

@@ -193,13 +193,17 @@ export class LearnerSessions implements Sessions {
 
   /** Any fence but the first after the handshake is that of a later connection. */
   onFenced(id: Int64): void {
+    this.#parts.expiries.forget(id);
     const session = this.#sessions.get(int64Key(id));
     if (session === undefined || !this.#parts.leader.fencesSessions) return;
     if (session.awaitsFence) session.awaitsFence = false;
     else session.connection?.close(SESSION_GONE);
   }
 
-  onSessionClosed(id: Int64): void {
+  onSessionClosed(id: Int64, isByLeader = false): void {
+    const { expiries } = this.#parts;
+    if (isByLeader) expiries.closedByLeader(id, this.connectionOf(id));
+    expiries.forget(id);
     const local = this.#parts.local?.get(id);
     if (local !== undefined) this.#local.remove(local);
     const key = int64Key(id);

@@ -2,12 +2,12 @@ import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { RESTORE_SESSION, restoreWaitMs } from '../../../backup/restore/restore-session.ts';
 import type { DeadlineTimer } from '../../../lib/deadline-timer.ts';
-import type { Log } from '../../../lib/log.ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Clock } from '../../ports.ts';
 import { SESSION_GONE, type Session, type SessionConnection } from '../request/request.ts';
+import type { ExpiryLog } from './expiry-log.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts';
 import type { PendingCreations } from './pending-creations.ts';
 import type { SessionIdentities } from './session-identities.ts';
@@ -19,7 +19,7 @@ export type LocalSessionsParts = {
   readonly tickTimeMs: number;
   readonly ids: SessionIdentities;
   readonly clock: Clock;
-  readonly log: Log;
+  readonly expiries: ExpiryLog;
   readonly metrics: ServerMetrics;
 };
 
@@ -116,11 +116,11 @@ export class LocalSessions {
   }
 
   #expire(heardUntilMs: number): void {
-    const { metrics, log } = this.#parts;
+    const { metrics, expiries } = this.#parts;
     for (const session of this.#tracker.takeExpired(heardUntilMs)) {
       assert(session.isLocal, 'only the leader expires a global session');
       metrics.stale_sessions_expired.add(1);
-      log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'local session expired');
+      expiries.expired(session);
       this.#tracker.remove(session);
       session.connection?.close(SESSION_GONE);
     }

@@ -32,6 +32,7 @@ async function start() {
       secrets: server.peer.secrets,
     }),
     local: null,
+    expiries: server.peer.shared.expiries,
     leader: {
       fencesSessions: true,
       request: () => {},

@@ -95,10 +95,15 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
     causesOf(factsOf(probeResult)).some((cause) => cause === 'disk' || cause === 'memory'),
   );
   const cannotLead = new Set([...witnesses, ...full.map(({ id }) => id)]);
+  // Failures that leave only drained members leave a quorum that no client can use.
+  const undrained = members.filter(
+    ({ id, probeResult }) => !witnesses.has(id) && factsOf(probeResult)?.isDraining !== true,
+  );
   const toleratedBy = (ids: ReadonlySet<ServerId>): number =>
     Math.min(
       toleratedFailureCount(config, ids, witnesses),
       Math.max(0, toleratedFailureCount(config, ids, cannotLead)),
+      Math.max(0, undrained.filter(({ id }) => ids.has(id)).length - 1),
     );
   const least = toleratedBy(serving);
   const possible = listed.filter(({ state }) => state !== 'missing').map(({ id }) => id);
@@ -115,11 +120,15 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const servingCount = blocked ? 0 : serving.size;
   const withoutService = blocked ? BLOCKED[blocked] : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
   const withService = isQuorumUnproven(ensemble) ? UNPROVEN : toleranceText(least, isCertain);
+  const waiting = listed
+    .filter((it) => servingCount === 0 && it.state === 'missing')
+    .filter(({ probeResult, instead }) => waitsForQuorum(probeResult ?? instead))
+    .map(nameOf);
   const parts = [
     servingCount > 0 ? withService : withoutService,
     witnesses.size > 0 && servingCount > 0 && `the data is on ${toPlural(copies, 'serving voter')}`,
     absent.length + unknown.length === 0 && 'no member is missing',
-    absent.length > 0 && missingText(absent, members.length),
+    absent.length > 0 && missingText(absent, members.length, waiting),
     unknown.length > 0 && `the state of ${unknown.join(', ')} is unknown`,
     outside.length > 0 &&
       `${outside.join(', ')} ${isOrAre(outside)} not known to be in this ensemble`,
@@ -229,11 +238,13 @@ function judgeServers(servers: readonly ProbeResult[]): Verdict {
     if (standalone.length > 0) {
       return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
     }
-    const absent = missingText(missing, servers.length);
-    if (missing.length === servers.length && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
+    if (missing.length === servers.length && !mayCommit) {
+      const waiting = servers.filter(waitsForQuorum).map(nameAt);
+      return `${NO_QUORUM}; ${missingText(missing, servers.length, waiting)}.`;
+    }
     const unknown =
       'It is unknown how many failures the ensemble tolerates, because no server reports its members';
-    return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
+    return `${unknown}${missing.length === 0 ? '' : `; ${missingText(missing, servers.length)}`}.`;
   };
   return {
     exitCode: exitCodeOf(servers.length - missing.length, servers.length, { mayCommit }),
@@ -244,8 +255,27 @@ function judgeServers(servers: readonly ProbeResult[]): Verdict {
   };
 }
 
-function missingText(missing: readonly string[], count: number): string {
-  return `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
+/** Returns whether a server answers, and would serve if there were a quorum. */
+function waitsForQuorum(seen: ProbeResult | null): boolean {
+  if (seen === null || stallOf(seen) !== null) return false;
+  const { answer } = seen;
+  return answer.kind === 'serves' ? roleOf(seen) === 'read-only' : answer.isStarting === true;
+}
+
+/** @param waiting those of `absent` that run, and so need not be started */
+function missingText(
+  absent: readonly string[],
+  count: number,
+  waiting: readonly string[] = [],
+): string {
+  const missing = absent.filter((it) => !waiting.includes(it));
+  return [
+    missing.length > 0 &&
+      `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`,
+    waiting.length > 0 && `${waiting.join(', ')} ${isOrAre(waiting)} running without a leader`,
+  ]
+    .filter(Boolean)
+    .join('; ');
 }
 
 function singleText(seen: ProbeResult): string {

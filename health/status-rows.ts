@@ -11,6 +11,7 @@ import {
 } from './learned-ensemble.ts';
 import type { MemberReport } from './member-report.ts';
 import { factsOf, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
+import { causesOf, refusedFor } from './refusals.ts';
 
 /** A server as `okapi status` and the console show it. */
 export type StatusRow = {
@@ -116,10 +117,13 @@ function waitingOf(seen: ProbeResult | null, problem: string | null): Pick<Statu
 
 /** Returns whether no member besides the one at an address is known to accept clients. */
 export function isLastForClients({ members }: LearnedEnsemble, address: Address): boolean {
-  const accepts = (it: KnownServer): boolean =>
-    it.state === 'serves' && it.role !== 'witness' && factsOf(it.probeResult)?.isDraining !== true;
   const others = members.filter((it) => it.probeResult?.address !== address);
-  return members.length > 0 && !others.some(accepts);
+  return members.length > 0 && !others.some(acceptsClients);
+}
+
+export function acceptsClients({ state, role, probeResult }: KnownServer): boolean {
+  const refuses = causesOf(factsOf(probeResult)).some((it) => refusedFor(it, role) === 'clients');
+  return state === 'serves' && role !== 'witness' && !refuses;
 }
 
 function lagBehind(facts: MemberFacts | null, leader: ProbeResult | null): number | null {

@@ -1,5 +1,5 @@
 import { differenceText, SAME_VALUE_REMEDY } from '../../../../../health/difference-text.ts';
-import { CAUSES, causesOf, refusedFor } from '../../../../../health/refusals.ts';
+import { CAUSES, causesOf, judgeRefusals, refusedFor } from '../../../../../health/refusals.ts';
 import type { ApiAdvice, ApiFinding } from '../ensemble-types.ts';
 import type { EnsembleCaller } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
@@ -40,9 +40,11 @@ function memberFindings(
   const resources = caller.allowsWord('mntr') ? probe?.resources : null;
   if (resources?.isDiskLow === true) causes.add('disk');
   if (resources?.isMemoryLow === true) causes.add('memory');
+  const { refuses } = judgeRefusals(rows.filter((it) => it.state !== 'missing'));
   for (const cause of causes) {
     const { severity, topic, state: condition, remedy } = CAUSES[cause];
-    const isError = refusedFor(cause, facts?.role ?? null) !== null && severity === 'warning';
+    const refused = refusedFor(cause, facts?.role ?? null);
+    const isError = refused !== null && (severity === 'warning' || refuses.includes(refused));
     if (severity) add(isError ? 'error' : severity, topic, `${server} is ${condition}`, remedy);
   }
   return found;

@@ -10,6 +10,7 @@ import type { LearnedEnsemble } from '../../../../../health/learned-ensemble.ts'
 import { logsDespiteStall } from '../../../../../health/probe-result.ts';
 import { causesText } from '../../../../../health/refusals.ts';
 import { StatusExit } from '../../../../../health/srvr-answer.ts';
+import { acceptsClients } from '../../../../../health/status-rows.ts';
 import { int64ToHex } from '../../../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../../../protocol/word-replies.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
@@ -154,9 +155,12 @@ function restartOf(
   const unsafe = (reason: string): ApiMember['restart'] => ({ isSafe: false, reason });
   const safe = (reason: string): ApiMember['restart'] => ({ isSafe: true, reason });
   if (kind === 'standalone') return unsafe('It is the only server: its clients would wait.');
-  if (kind === 'observer') return safe('It has no vote.');
+  const accepting = ensemble.members.filter(acceptsClients);
   if (kind === null || id === null) return unsafe('It is unknown whether the ensemble needs it.');
-  if (keepsQuorumWithout(ensemble, toServerId(id))) {
+  if (kind === 'observer' || keepsQuorumWithout(ensemble, toServerId(id))) {
+    if (accepting.length === 1 && accepting[0]!.id === id)
+      return unsafe('No other member accepts clients: their sessions could expire.');
+    if (kind === 'observer') return safe('It has no vote.');
     const leads = state === 'serves' && facts?.role === 'leader';
     return safe(`The other members keep the quorum${leads ? ', and one of them will lead' : ''}.`);
   }

@@ -188,7 +188,7 @@ for (const kind of MODEL_KINDS) {
     for (const id of [2, 3]) ensemble.server(id).state = 'down';
     assert.deepEqual(resultOf(await status(network, 'zk1,zk2,zk3')), [
       4,
-      'The ensemble has no quorum, as far as this machine can reach it; 3 of 3 members are missing: zk1:2181, zk2:2181, zk3:2181.',
+      'The ensemble has no quorum, as far as this machine can reach it; 2 of 3 members are missing: zk2:2181, zk3:2181; zk1:2181 is running without a leader.',
     ]);
   });
 }

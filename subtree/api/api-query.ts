@@ -24,6 +24,7 @@ export const DEFAULT_CHILDREN = 1000;
 export const MAX_CHILDREN = 10_000;
 /** The time of a search can grow with the product of this length and that of the data. */
 const MAX_SEARCH_LENGTH = 256;
+const MAX_QUOTED = 100;
 /** As many as fit into the head of a request. */
 export const MAX_AUTHORS = 200;
 
@@ -102,6 +103,19 @@ export function parseQuery(
   return query;
 }
 
+/**
+ * Returns `path`. A person may have typed it, so the error quotes it instead of naming its field.
+ *
+ * @param suffix what the server will append
+ * @throws ApiError BAD_REQUEST
+ */
+export function checkedPath(path: string, suffix: string = ''): string {
+  const why = validatePath(path + suffix);
+  if (why === null) return path;
+  const shown = JSON.stringify(path.length > MAX_QUOTED ? `${path.slice(0, MAX_QUOTED)}…` : path);
+  throw new ApiError('BAD_REQUEST', `cannot use ${shown}: ${why}`, 'write it as in /app/config');
+}
+
 /** As the value of `at`, the last committed transaction, whatever the clocks say. */
 export const NOW = 'now';
 
@@ -155,11 +169,8 @@ function parseParameter(name: string, text: string): unknown {
   const invalid = (why: string, remedy: string): ApiError =>
     new ApiError('BAD_REQUEST', `the parameter ${name} is invalid: ${why}`, remedy);
   switch (name) {
-    case 'path': {
-      const why = validatePath(text);
-      if (why !== null) throw invalid(why, 'write it as in /app/config');
-      return text;
-    }
+    case 'path':
+      return checkedPath(text);
     case 'sort':
       if (['name', 'size', 'time', 'children'].includes(text)) return text;
       throw invalid('it is not a column', 'write name, size, time or children');
@@ -200,7 +211,11 @@ function parseParameter(name: string, text: string): unknown {
     case 'text':
     case 'any':
       if (text.length <= MAX_SEARCH_LENGTH) return text;
-      throw invalid('it is too long', `write ${MAX_SEARCH_LENGTH} characters at most`);
+      throw new ApiError(
+        'BAD_REQUEST',
+        'the search text is too long',
+        `write ${MAX_SEARCH_LENGTH} characters at most`,
+      );
     case 'from':
     case 'after':
       if (!text.includes('/')) return text;

@@ -34,7 +34,7 @@ export async function importFile(
   body: unknown,
   received?: ImportFile,
 ): Promise<ApiImported> {
-  const fields = new JsonFields(body, 'the body', [
+  const fields = new JsonFields(body, '', [
     'file',
     'path',
     'existing',
@@ -74,7 +74,7 @@ export async function importFile(
 /** @throws ApiError with `ApiChangeDetails` */
 export async function copySubtree(request: TreeRequest, body: unknown): Promise<ApiCopied> {
   const known = ['from', 'to', 'move', 'recursive', 'parents', 'acl', 'counters', 'dryRun'];
-  const fields = new JsonFields(body, 'the body', known);
+  const fields = new JsonFields(body, '', known);
   const [from, to] = [fields.path('from'), fields.path('to')];
   const [isMove, isRecursive] = [fields.flag('move', false), fields.flag('recursive', true)];
   const failure = `cannot ${isMove ? 'move' : 'copy'} ${from}`;

@@ -3,12 +3,13 @@
 import { DIGEST_REMEDY, lacksHash } from '../../lib/text/digest-form.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { isSpecialPath, validatePath } from '../../protocol/path.ts';
+import { isSpecialPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromHex } from '../api/api-json.ts';
+import { checkedPath } from '../api/api-query.ts';
 import { isMaskedAcl } from '../tree/acls.ts';
 import type { WriteOp } from '../tree/tree-port.ts';
 
@@ -41,7 +42,7 @@ const FIELDS_OF: ReadonlyMap<unknown, readonly string[]> = new Map([
 
 /** Returns the changes in the body of `POST changes`. @throws ApiError */
 export function parseEdits(body: unknown): Edit[] {
-  const changes = new JsonFields(body, 'the body', ['changes']).list('changes');
+  const changes = new JsonFields(body, '', ['changes']).list('changes');
   if (changes.length > MAX_EDITS) {
     throw new ApiError('TOO_LARGE', `there are over ${MAX_EDITS} changes`, 'send them in parts');
   }
@@ -54,7 +55,8 @@ function parseEdit(change: unknown, place: string): Edit {
   const op = (change as { readonly op?: unknown } | null)?.op;
   const names = FIELDS_OF.get(op);
   if (names === undefined) {
-    throw new ApiError('BAD_REQUEST', `${place}.op is invalid`, 'write create, set, delete or acl');
+    const remedy = 'write create, set, delete or acl';
+    throw new ApiError('BAD_REQUEST', `the field ${place}.op has a wrong value`, remedy);
   }
   const fields = new JsonFields(change, place, ['op', 'path', ...names]);
   if (op === 'create') return parseCreate(fields);
@@ -99,17 +101,22 @@ function parseCreate(fields: JsonFields): Edit {
 /** An object of a body. Methods throw ApiError BAD_REQUEST, which names the field. */
 export class JsonFields {
   readonly #values: Readonly<Record<string, unknown>>;
-  readonly #place: string;
+  readonly #prefix: string;
 
-  /** A misspelt field is an error: without `czxid`, a change would be less safe than intended. */
+  /**
+   * A misspelt field is an error: without `czxid`, a change would be less safe than intended.
+   *
+   * @param place as in `changes[0]`; empty for the body itself
+   */
   constructor(value: unknown, place: string, known: readonly string[]) {
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
     if (!isObject || Object.keys(value).some((name) => !known.includes(name))) {
       const why = isObject ? 'has an unknown field' : 'is not an object';
-      throw new ApiError('BAD_REQUEST', `${place} ${why}`, `its fields are ${known.join(', ')}`);
+      const remedy = `its fields are ${known.join(', ')}`;
+      throw new ApiError('BAD_REQUEST', `${place || 'the body'} ${why}`, remedy);
     }
     this.#values = value as Record<string, unknown>;
-    this.#place = place;
+    this.#prefix = place && `${place}.`;
   }
 
   has(name: string): boolean {
@@ -117,8 +124,8 @@ export class JsonFields {
   }
 
   invalid(name: string, remedy: string): ApiError {
-    const why = this.has(name) ? 'invalid' : 'missing';
-    return new ApiError('BAD_REQUEST', `${name} of ${this.#place} is ${why}`, remedy);
+    const why = this.has(name) ? 'has a wrong value' : 'is missing';
+    return new ApiError('BAD_REQUEST', `the field ${this.#prefix}${name} ${why}`, remedy);
   }
 
   text(name: string): string {
@@ -130,14 +137,7 @@ export class JsonFields {
 
   /** @param suffix what the server will append */
   path(name: string, suffix: string = ''): string {
-    const path = this.text(name);
-    const why = validatePath(path + suffix);
-    if (why === null) return path;
-    throw new ApiError(
-      'BAD_REQUEST',
-      `${name} of ${this.#place} is invalid: ${why}`,
-      'write it as in /app/config',
-    );
+    return checkedPath(this.text(name), suffix);
   }
 
   integer(name: string, min: number, max: number): number {
@@ -171,7 +171,7 @@ export class JsonFields {
     if (this.#values[name] === null) return null;
     const remedy = 'write null, {"text": …} or {"base64": …}';
     if (!this.has(name)) throw this.invalid(name, remedy);
-    const data = new JsonFields(this.#values[name], `${this.#place}.${name}`, ['text', 'base64']);
+    const data = new JsonFields(this.#values[name], this.#prefix + name, ['text', 'base64']);
     if (data.has('text') === data.has('base64')) throw this.invalid(name, remedy);
     if (data.has('text')) return Buffer.from(data.text('text'));
     const base64 = data.text('base64');
@@ -183,18 +183,18 @@ export class JsonFields {
 
   acl(name: string): ACL[] {
     return this.list(name).map((value, index) => {
-      const place = `${this.#place}.${name}[${index}]`;
+      const place = `${this.#prefix}${name}[${index}]`;
       const fields = new JsonFields(value, place, ['scheme', 'id', 'perms', 'isMasked']);
       const id = { scheme: fields.text('scheme'), id: fields.text('id') };
       const entry = { perms: fields.integer('perms', 0, Permission.ALL), id };
       if (fields.flag('isMasked', false) || isMaskedAcl([entry])) {
-        const problem = `${place} has a masked hash, which no password matches`;
+        const problem = `entry ${index + 1} of the ACL has a masked hash, which no password matches`;
         const remedy = 'read the ACL as a user with the ADMIN permission, or leave the entry out';
         throw new ApiError('BAD_REQUEST', problem, remedy);
       }
       // The mark of an interim ACL grants nothing, and has no hash.
       if (entry.perms === 0 || !lacksHash(id)) return entry;
-      const problem = `${place} matches no login: digest takes the hash of a password, not the password`;
+      const problem = `entry ${index + 1} of the ACL matches no login: digest takes the hash of a password, not the password`;
       throw new ApiError('BAD_REQUEST', problem, DIGEST_REMEDY);
     });
   }

@@ -13,16 +13,16 @@ const DELETE = { op: 'delete', path: '/a', version: 0, recursive: true, count: 1
 
 test('an invalid change is refused with the field and a remedy', () => {
   const cases: readonly [readonly unknown[], RegExp][] = [
-    [[], /changes of the body is invalid/],
-    [[null], /changes\[0\].op is invalid/],
-    [[SET, { ...SET, version: undefined }], /version of changes\[1\] is missing/],
-    [[{ ...SET, version: 2 ** 32 }], /version .* invalid/],
-    [[{ ...SET, data: undefined }], /data .* missing/],
+    [[], /the field changes has a wrong value/],
+    [[null], /changes\[0\].op has a wrong value/],
+    [[SET, { ...SET, version: undefined }], /the field changes\[1\].version is missing/],
+    [[{ ...SET, version: 2 ** 32 }], /version has a wrong value/],
+    [[{ ...SET, data: undefined }], /data is missing/],
     [[{ ...SET, cZxid: '0x1' }], /unknown field; its fields are .*czxid/],
-    [[{ ...SET, path: '/a/' }], /must not end with/],
+    [[{ ...SET, path: '/a/' }], /cannot use "\/a\/": a path must not end with/],
     [[{ ...SET, data: { text: '\ud800' } }], /whole Unicode characters/],
     [[{ ...SET, data: { base64: 'a*==' } }], /write base64/],
-    [[{ ...SET, data: { text: '', base64: '' } }], /data .* invalid/],
+    [[{ ...SET, data: { text: '', base64: '' } }], /data has a wrong value/],
     [[{ ...ACL, acl: [{ ...ENTRY, isMasked: true }] }], /masked hash/],
     [[{ ...ACL, acl: [{ ...ENTRY, id: 'ann:x' }] }], /masked hash/],
     [[{ ...ACL, acl: [] }], /at least one entry/],

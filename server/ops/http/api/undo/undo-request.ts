@@ -5,7 +5,7 @@ import { isObject } from '../../../../../lib/json-shape.ts';
 import { isSystemPath, validatePath } from '../../../../../protocol/path.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
 import { fromHex, toHex } from '../../../../../subtree/api/api-json.ts';
-import { parseMoment } from '../../../../../subtree/api/api-query.ts';
+import { checkedPath, parseMoment } from '../../../../../subtree/api/api-query.ts';
 import type { UndoRequest, UndoTarget } from '../../../../../subtree/api/undo-types.ts';
 
 const TYPES = {
@@ -35,11 +35,8 @@ type Fields = {
 /** @throws ApiError BAD_REQUEST */
 export function parseTarget(body: unknown): UndoTarget {
   const fields = fieldsOf(body, TYPES) as Fields;
-  const { path, recursive, row, to, overwrite, deletedBy, until } = fields;
-  const why = path === undefined ? 'it is missing' : validatePath(path);
-  if (path === undefined || why !== null) {
-    throw new ApiError('BAD_REQUEST', `the path is invalid: ${why}`, 'write it as in /app/config');
-  }
+  const { recursive, row, to, overwrite, deletedBy, until } = fields;
+  const path = checkedPath(fields.path ?? '');
   if (isSystemPath(path)) {
     throw new ApiError('BAD_REQUEST', `cannot undo ${path}: ${REASONS.system}`);
   }

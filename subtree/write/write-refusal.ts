@@ -92,7 +92,7 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
       return [
         'BAD_REQUEST',
         'the ACL is invalid',
-        'check each scheme and id; auth needs the login of a user, and so do children below an ACL that denies you CREATE',
+        'check each scheme and id; auth needs the login of a user',
       ];
     case ErrorCode.NOCHILDRENFOREPHEMERALS:
       return ['REFUSED', 'its parent is ephemeral', 'choose another parent'];

@@ -5,6 +5,7 @@ import { MalformedRequestError } from '../../../protocol/malformed-request-error
 import { isOpenAcl, OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { AclIndex, isWorld } from './acl-index.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
+import { isStandIn } from './token-id.ts';
 
 export type AccessControlOptions = {
   /** Every check passes. */
@@ -65,7 +66,7 @@ export class AccessControl {
    */
   usersOf(ids: readonly Id[]): string[] {
     return ids
-      .filter(({ scheme }) => scheme !== 'ip')
+      .filter((it) => it.scheme !== 'ip' && !isStandIn(it))
       .map(({ scheme, id }) => {
         const user = this.provider(scheme)?.userName(id ?? '') ?? (id ?? '').split(':', 1)[0];
         const isPassword =

@@ -11,7 +11,7 @@ import { isCreate } from '../../../protocol/write-request.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../../clients/auth/access-control.ts';
-import { TOKEN_ID } from '../../clients/auth/token-id.ts';
+import { isStandIn, TOKEN_ID } from '../../clients/auth/token-id.ts';
 import { matchKeeperOps } from '../../clients/request/keeper/write/keeper-results.ts';
 import type { Request } from '../../clients/request/request.ts';
 import type { RequestObserver } from '../../clients/request/request-observer.ts';
@@ -150,6 +150,7 @@ export class AuditLog implements RequestObserver {
     const { access } = this.#parts;
     // Apache's server names the address last.
     const users = ids
+      .filter((it) => !isStandIn(it))
       .map(({ scheme, id }) =>
         scheme === TOKEN_ID.scheme ? scheme : (access.provider(scheme)?.userName(id ?? '') ?? ''),
       )

@@ -7,7 +7,7 @@ import { viewOf } from '../../../lib/view-of.ts';
 import { isSequential } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
-import { type Id, readStat, type Stat } from '../../../protocol/generated/data.ts';
+import { type ACL, type Id, readStat, type Stat } from '../../../protocol/generated/data.ts';
 import { withoutHash } from '../../../protocol/masked-acl.ts';
 import { nameOf, parentPath } from '../../../protocol/path.ts';
 import { Permission } from '../../../protocol/permission.ts';
@@ -23,6 +23,7 @@ import type * as Port from '../../../subtree/tree/tree-port.ts';
 import type { WriteOp, WriteSession } from '../../../subtree/tree/tree-port.ts';
 import { aclBytes, walkIfPresent } from '../../../subtree/tree/tree-walk.ts';
 import type { AccessControl } from '../../clients/auth/access-control.ts';
+import { standInId } from '../../clients/auth/token-id.ts';
 import { canForward } from '../../clients/connection/authenticator.ts';
 import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service } from '../../clients/connection/service.ts';
@@ -75,6 +76,8 @@ const ELSEWHERE = 'ask another member';
 export class ServerTree implements Port.TreePort {
   readonly #parts: ServerTreeParts;
   readonly #caller: TreeCaller;
+  /** Null if the caller has identities. */
+  readonly #standIn: Id | null;
   readonly #statBytes = Buffer.allocUnsafe(STAT_BYTES);
   readonly #writer = new JuteWriter();
   readonly #reader = new JuteReader();
@@ -82,7 +85,9 @@ export class ServerTree implements Port.TreePort {
 
   constructor(parts: ServerTreeParts, caller: TreeCaller) {
     this.#parts = parts;
-    this.#caller = caller;
+    const needsStandIn = caller.ids.length === 0 && caller.znodeAccess === 'acls';
+    this.#standIn = needsStandIn ? standInId(caller.address) : null;
+    this.#caller = this.#standIn === null ? caller : { ...caller, ids: [this.#standIn] };
     this.maxRequestBytes = Math.min(parts.config.juteMaxBufferBytes, MAX_FRAME_BYTES);
   }
 
@@ -193,7 +198,10 @@ export class ServerTree implements Port.TreePort {
   }
 
   async user(): Promise<Port.TreeUser> {
-    return userOfIds(this.#caller.ids);
+    const user = userOfIds(this.#caller.ids);
+    if (this.#standIn === null) return user;
+    // Other callers can have the same address, so it gets no permission to read.
+    return { ...user, entry: { perms: Permission.ALL & ~Permission.READ, id: this.#standIn } };
   }
 
   async permits(path: string, _acl: unknown, permission: number): Promise<boolean> {
@@ -213,6 +221,7 @@ export class ServerTree implements Port.TreePort {
     });
     if (session === null) throw this.#refusal();
     try {
+      if (this.#standIn !== null) return await work(withoutLogin(session));
       if (this.#caller.znodeAccess === 'acls') return await work(session);
       const tree = async (): Promise<Nodes> => {
         await this.#afterHandOver();
@@ -332,6 +341,20 @@ function isSame(a: DataView, aAt: number, b: DataView, bAt: number, size: number
     if (a.getInt32(aAt + offset) !== b.getInt32(bAt + offset)) return false;
   }
   return true;
+}
+
+/** Refuses the scheme `auth`, as for a client without a login. The leader would accept a stand-in. */
+function withoutLogin(session: WriteSession): WriteSession {
+  const hasAuth = (acl: readonly ACL[]): boolean => acl.some(({ id }) => id.scheme === 'auth');
+  const refused = { kind: 'refused', code: ErrorCode.INVALIDACL, index: 0 } as const;
+  return {
+    id: session.id,
+    async multi(ops) {
+      const index = ops.findIndex((op) => op.kind === 'create' && hasAuth(op.acl));
+      return index < 0 ? session.multi(ops) : { ...refused, index };
+    },
+    setAcl: async (...args) => (hasAuth(args[1]) ? refused : session.setAcl(...args)),
+  };
 }
 
 type Tree = Pick<DataTree, 'find' | 'acl'>;

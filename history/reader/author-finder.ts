@@ -86,11 +86,24 @@ export class AuthorFinder {
   }
 }
 
-/** @param wanted as in `bob`, `digest:bob`, `10.0.0.5`, `10.0.0.5:4711` or `[::1]:4711` */
+/**
+ * An author whose port is unknown matches any port, since only the client's member knows that.
+ *
+ * @param wanted as in `bob`, `digest:bob`, `10.0.0.5`, `10.0.0.5:4711` or `[::1]:4711`
+ */
 export function isAuthor({ address, port, users }: ApiAuthor, wanted: string): boolean {
   const names = users.flatMap(({ scheme, name }) => [name || scheme, `${scheme}:${name}`]);
-  const host = address?.includes(':') === true ? `[${address}]` : address;
-  return [...names, address, host, `${host}:${port}`].includes(wanted);
+  if (names.includes(wanted)) return true;
+  // `cons` has a slash before an address.
+  const [, host = wanted, wantedPort] = /^\/?([\d.]+|\[.*\])(?::(\d+))?$/.exec(wanted) ?? [];
+  const hasPort = wantedPort === undefined || port === null || port === Number(wantedPort);
+  return address !== null && hasPort && canonicalHost(host) === canonicalHost(address);
+}
+
+/** Lists of clients write IPv6 addresses in full as Java does, and mapped IPv4 addresses as such. */
+function canonicalHost(text: string): string {
+  const host = text.replace(/^\[|(%.*)?\]?$/g, '').replace(/^::ffff:(?=\d+\.)/i, '');
+  return URL.canParse(`http://[${host}]`) ? new URL(`http://[${host}]`).host : host;
 }
 
 async function ask(

@@ -1,5 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { isVisible } from './caller.ts';
 import { generation, hasCode } from './client.ts';
+
+const RETRY_MS = 2000;
 
 export type Query<T> = {
   /** The last result for the present `inputs`. It stays during reloads and a lost server. */
@@ -16,8 +19,9 @@ export type Query<T> = {
 type Outcome<T> = { readonly inputs: readonly unknown[]; data?: T | undefined; error?: Error };
 
 /**
- * Runs `load` when `inputs` change, after a login or logout, and when a lost server returns. With
- * `everyMs`, it also runs at that interval while the tab is visible. Outdated loads are aborted.
+ * Runs `load` when `inputs` change, after a login or logout, and when a lost server or quorum
+ * returns. With `everyMs`, it also runs at that interval while the tab is visible. Outdated loads
+ * are aborted.
  */
 export function useQuery<T>(
   load: (abort: AbortSignal) => Promise<T>,
@@ -67,6 +71,7 @@ export function useQuery<T>(
   }, [...inputs, generation.value, everyMs]);
 
   const present = isPresent(outcome) ? outcome : undefined;
+  useRetry(present?.error, handle.reload);
   return {
     data: present?.data,
     latest: outcome?.data,
@@ -74,4 +79,14 @@ export function useQuery<T>(
     isLoading: present === undefined,
     reload: handle.reload,
   };
+}
+
+/** Calls `retry` some time after each error that passes by itself, such as the lack of a quorum. */
+export function useRetry(error: unknown, retry: () => void): void {
+  const isDue = hasCode(error, 'UNAVAILABLE') && isVisible.value;
+  useEffect(() => {
+    if (!isDue) return;
+    const timer = setTimeout(retry, RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [error, isDue]);
 }

@@ -2,19 +2,22 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ApiAclEntry, ApiNode } from '../../subtree/api/api-types.ts';
 import { me } from '../api/caller.ts';
+import { hasCode } from '../api/client.ts';
 import { formatCount } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { AclFields } from './acl-fields.tsx';
-import { ADMIN, certainPermissions, READ, toOperand } from './acl-words.ts';
-import { sendChanges } from './requests.ts';
+import { ADMIN, certainPermissions, mergeAcls, READ, toOperand } from './acl-words.ts';
+import { AclList } from './node-facts.tsx';
+import { readNode, sendChanges } from './requests.ts';
 
 type AclDialogProps = { readonly node: ApiNode; readonly onClose: () => void };
 
 /** Edits the ACL of a znode or subtree. A caller who may lose access has to accept that first. */
-export function AclDialog({ node, onClose }: AclDialogProps): VNode {
+export function AclDialog({ node: opened, onClose }: AclDialogProps): VNode {
+  const [node, setNode] = useState(opened);
   const { path, stat } = node;
   const [acl, setAcl] = useState(node.acl);
   const [accepted, setAccepted] = useState<readonly ApiAclEntry[]>();
@@ -44,10 +47,26 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
       onClose={onClose}
       run={async () => {
         const seen = { path, version: stat.aversion, czxid: stat.czxid };
-        const { results } = await sendChanges([{ op: 'acl', ...seen, acl, recursive }]);
-        toast(`Changed the ACL of ${formatCount(results[0]!.count, 'znode')}`);
+        try {
+          const { results } = await sendChanges([{ op: 'acl', ...seen, acl, recursive }]);
+          return toast(`Changed the ACL of ${formatCount(results[0]!.count, 'znode')}`);
+        } catch (error) {
+          const now = hasCode(error, 'CONFLICT') ? await readNode({ path }) : null;
+          if (now === null) throw error;
+          setNode(now);
+          setAcl(mergeAcls(node.acl, acl, now.acl));
+          setAccepted(undefined);
+          return 'stay';
+        }
       }}
     >
+      {node !== opened && (
+        <Notice tone="bad">
+          <p>Not changed yet: another client has set this ACL meanwhile.</p>
+          <AclList acl={node.acl} />
+          <p>The fields now have that ACL with your edits. Check them, and confirm again.</p>
+        </Notice>
+      )}
       <AclFields acl={acl} stored={node.acl} onChange={setAcl} />
       {stat.numChildren > 0 && (
         <label class="check">

@@ -32,3 +32,13 @@ export function certainPermissions(
   };
   return acl.filter(applies).reduce((sum, it) => sum | it.perms, 0);
 }
+
+type Acl = readonly ApiAclEntry[];
+
+/** Applies the edits from `base` to `mine` to `theirs`. For an id that both have edited, `mine` wins. */
+export function mergeAcls(base: Acl, mine: Acl, theirs: Acl): Acl {
+  const of = (acl: Acl, { scheme, id }: ApiAclEntry): string =>
+    String(acl.filter((it) => it.scheme === scheme && it.id === id).map((it) => it.perms));
+  const isEdited = (entry: ApiAclEntry): boolean => of(base, entry) !== of(mine, entry);
+  return [...theirs.filter((it) => !isEdited(it)), ...mine.filter(isEdited)];
+}

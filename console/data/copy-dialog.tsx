@@ -6,6 +6,7 @@ import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Name } from '../ui/text.tsx';
 import { go } from './data-route.ts';
+import { moveDrafts } from './drafts.ts';
 import { useAccess } from './use-access.tsx';
 import { useTransfer } from './use-transfer.tsx';
 
@@ -55,6 +56,7 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
           (it) => `${isMove ? 'Moved' : 'Copied'} ${counts(it)}`,
           cancelled,
         );
+        if (done && isMove) await moveDrafts(from, done.to);
         if (done && !cancelled.aborted) go({ path: done.to, filter: undefined, pane: 'node' });
         return done ?? 'stay';
       }}

@@ -4,6 +4,7 @@
  */
 import { computed, signal } from '@preact/signals';
 import { equalData } from '../../lib/text/equal-data.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { identities, includesAll, unsavedCount, viewer } from '../api/viewer.ts';
 import { toBytes } from '../text/bytes.ts';
@@ -87,6 +88,18 @@ export async function continueDraft(saved: Draft): Promise<void> {
   if (base === null || draft === undefined) return;
   if (!equalData(toBytes(base.data), fromEditable(saved))) return;
   setDraft(path, { ...draft, base, baseText: saved.text });
+}
+
+/** Lets the editors of a renamed subtree follow their znodes. */
+export async function moveDrafts(from: string, to: string): Promise<void> {
+  for (const oldPath of [...drafts.peek().keys()].filter((it) => isBelow(it, from))) {
+    const draft = drafts.peek().get(oldPath);
+    if (draft === undefined) continue;
+    const moved = { ...draft, base: { ...draft.base, path: to + oldPath.slice(from.length) } };
+    setDraft(oldPath, undefined);
+    replaceDraft(moved.base.path, moved);
+    await continueDraft({ ...moved, text: moved.baseText });
+  }
 }
 
 export function keepNewDraft(draft: NewDraft, owner: readonly string[]): void {

@@ -81,6 +81,17 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
       <SaveDialog base={base} bytes={bytes} present={base} onClose={onClose} onSaved={onSaved} />,
     );
   };
+  const restoreValue = ({ data }: ApiNode, now: ApiNode): void =>
+    setDialog(
+      <SaveDialog
+        base={now}
+        bytes={toBytes(data)}
+        isNull={data === null}
+        present={now}
+        onClose={onClose}
+        onSaved={(cancelled) => cancelled.aborted || go({ at: undefined })}
+      />,
+    );
   return (
     <section ref={pane} tabIndex={-1} class="node-pane" aria-label="Znode">
       <div class="node-head">
@@ -139,7 +150,9 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
       {query.error && (
         <Problem error={query.error} onMoment={(at) => go({ at })} retry={query.reload} />
       )}
-      {node && at !== undefined && <SinceThen node={node} at={at} />}
+      {node && at !== undefined && (
+        <SinceThen node={node} at={at} onRestoreValue={(now) => restoreValue(node, now)} />
+      )}
       {draft && (
         <OnDemand
           load={async () => (await import('./value-editor.tsx')).ValueEditor}
@@ -285,8 +298,14 @@ function UploadButton({ onFile }: { readonly onFile: (file: File) => void }): VN
   );
 }
 
+type SinceThenProps = {
+  readonly node: ApiNode;
+  readonly at: string;
+  readonly onRestoreValue: (now: ApiNode) => void;
+};
+
 /** Says what has become of a znode of the past, and offers to put it back. */
-function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }): VNode | null {
+function SinceThen({ node, at, onRestoreValue }: SinceThenProps): VNode | null {
   const { path, stat } = node;
   const now = useQuery((abort) => readNode({ path }, abort), [], { everyMs: 3000 }).data;
   if (now === undefined || lostSinceMs.value !== undefined) return null;
@@ -298,6 +317,9 @@ function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }
     stat.numChildren === 0;
   const action = !isSame && me.value?.console.mode === 'on' && (
     <div class="row">
+      {now !== null && !hasSameValue && (
+        <Action icon="undo" label="Restore only the value" onClick={() => onRestoreValue(now)} />
+      )}
       {stat.numChildren > 0 && (
         <Action
           icon="undo"

@@ -22,6 +22,8 @@ type SaveDialogProps = {
   /** The znode from which the new value was made. */
   readonly base: ApiNode;
   readonly bytes: Uint8Array;
+  /** Whether the empty `bytes` stand for null. */
+  readonly isNull?: boolean;
   /** The znode as it is now; null if it is gone, undefined if that is not known. */
   readonly present: ApiNode | null | undefined;
   /** Whether the data above is the content of gzip, and is compressed for saving. */
@@ -64,7 +66,8 @@ export function SaveDialog(props: SaveDialogProps): VNode {
   const run = async (cancelled: AbortSignal): Promise<'stay' | undefined> => {
     const written =
       choice === 'merge' ? fromEditable({ text: result, lineEnd: 'lf', encoding }) : bytes;
-    const data = toApiData(isPacked ? await toGzip(written) : written);
+    const isNull = props.isNull && written.length === 0;
+    const data = isNull ? null : toApiData(isPacked ? await toGzip(written) : written);
     try {
       await sendChanges([
         target === null

@@ -36,6 +36,7 @@ type Opening = {
   isLoading: boolean;
   /** Whether the listing is of another moment or login, and must not outlast a failed load. */
   isForeign?: boolean;
+  hasFailed?: boolean;
   /** Why another load must follow. A 'live' load does not move the row under the pointer. */
   wanted?: 'user' | 'live' | undefined;
 };
@@ -144,6 +145,11 @@ export class TreeModel {
     }
   }
 
+  /** Repeats the loads that have failed. */
+  retry(): void {
+    for (const [path, { hasFailed }] of this.#openings) if (hasFailed) this.#load(path, 'user');
+  }
+
   /** Drops all that was read, and loads the open parents again. */
   forget(): void {
     this.reload();
@@ -202,13 +208,14 @@ export class TreeModel {
       try {
         const listing = await this.#read(path, opening);
         if (this.#openings.get(path) !== opening) return;
-        this.error = undefined;
-        opening.isForeign = false;
+        opening.isForeign = opening.hasFailed = false;
+        if (![...this.#openings.values()].some((it) => it.hasFailed)) this.error = undefined;
         this.#deferred.delete(path);
         (cause === 'live' ? this.#deferred : this.#listings).set(path, listing);
       } catch (error) {
         if (this.#openings.get(path) !== opening) return;
         this.error = error;
+        opening.hasFailed = true;
         if (opening.isForeign) this.#listings.delete(path);
       }
       opening.isLoading = opening.wanted !== undefined;

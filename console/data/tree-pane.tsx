@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { hasCode } from '../api/client.ts';
+import { useRetry } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { visible } from '../text/visible.ts';
@@ -144,6 +145,7 @@ function FilterField({ place }: { readonly place: DataRoute }): VNode {
 function TreeStatus({ place }: { readonly place: DataRoute }): VNode {
   void treeVersion.value;
   const listing = place.filter && tree.listing(place.filter.parent);
+  useRetry(tree.error, () => tree.retry());
   const isToldElsewhere =
     hasCode(tree.error, 'LOST') ||
     (!isNarrow() &&

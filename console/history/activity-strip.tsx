@@ -6,7 +6,7 @@ import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { setParams } from '../frame/router.ts';
 import { formatCount } from '../text/format.ts';
-import { formatTime, nowMs } from '../ui/time.tsx';
+import { formatTime } from '../ui/time.tsx';
 import { type Entry, zxidOf } from './entry.ts';
 import { type Filter, queryOf } from './use-feed.ts';
 
@@ -14,10 +14,15 @@ const BARS = 96;
 const MIN_SPAN_MS = 60_000;
 
 type Bar = { changes: number; deletes: number };
-type StripProps = { readonly filter: Filter; readonly rows: readonly Entry[] };
+type StripProps = {
+  readonly filter: Filter;
+  readonly rows: readonly Entry[];
+  /** When `rows` were read, in ms since 1970. A busy server lets them lag. */
+  readonly asOfMs: number;
+};
 
 /** Changes over time, with elections and gaps. Dragging across it selects a period. */
-export function ActivityStrip({ filter, rows }: StripProps): VNode {
+export function ActivityStrip({ filter, rows, asOfMs }: StripProps): VNode {
   const { data, error } = useQuery(
     (abort) =>
       get<ApiActivity>(
@@ -38,7 +43,7 @@ export function ActivityStrip({ filter, rows }: StripProps): VNode {
     .map((it) => ({ startMs: it.lastWallMs, changes: countOf(it), deletes: it.counts.delete }));
   const intervals = [...data.intervals, ...later];
   const newestMs = Math.max(0, ...intervals.map(({ startMs }) => startMs));
-  const endMs = timeOf(filter.until) ?? Math.max(nowMs.value, newestMs + 1);
+  const endMs = timeOf(filter.until) ?? Math.max(asOfMs, newestMs + 1);
   const oldestMs = data.countedFromMs ?? timeOf(filter.since) ?? data.reach.changesFrom?.wallMs;
   const spanMs = Math.max(endMs - (oldestMs ?? endMs), filter.until ? 1000 : MIN_SPAN_MS);
   const startMs = endMs - spanMs;
@@ -134,7 +139,9 @@ export function ActivityStrip({ filter, rows }: StripProps): VNode {
             `${formatTime(msOf(first))} – ${formatTime(msOf(last + 1))}: ${formatCount(pointed, 'change')}`
           )}
         </span>
-        <span>{filter.until === undefined ? 'now' : formatTime(endMs)}</span>
+        <span>
+          {filter.until === undefined ? `as of ${formatTime(asOfMs)}` : formatTime(endMs)}
+        </span>
       </figcaption>
     </figure>
   );

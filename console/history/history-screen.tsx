@@ -4,8 +4,8 @@ import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiReach } from '../../subtree/api/api-types.ts';
 import type { ApiRows, UndoTarget } from '../../subtree/api/undo-types.ts';
 import { me } from '../api/caller.ts';
-import { get } from '../api/client.ts';
-import { useQuery } from '../api/use-query.ts';
+import { get, hasCode } from '../api/client.ts';
+import { useQuery, useRetry } from '../api/use-query.ts';
 import { OtherConsoles } from '../frame/frame.tsx';
 import { param, setParams } from '../frame/router.ts';
 import { formatCount, formatDuration } from '../text/format.ts';
@@ -85,6 +85,7 @@ function History({ filter }: { readonly filter: Filter }): VNode {
   const [target, setTarget] = useState<UndoTarget>();
   const { shown, error } = state;
   const retry = (): void => void feed.refresh();
+  useRetry(error, retry);
   const { path, recursive, since, ephemerals, kinds, fold } = filter;
   const author = filter.session ?? filter.author;
   const command = [
@@ -107,7 +108,11 @@ function History({ filter }: { readonly filter: Filter }): VNode {
       {shown !== undefined && (
         <>
           <section class="card history-card" aria-label="Changes">
-            <ActivityStrip filter={filter} rows={(state.held ?? shown).rows} />
+            <ActivityStrip
+              filter={filter}
+              rows={(state.held ?? shown).rows}
+              asOfMs={state.asOfMs!}
+            />
             <AuthorsNote list={shown} />
             <Rows
               key={feed}
@@ -280,7 +285,7 @@ function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }
         <HistoryRow row={row} isOpen onPutBack={props.onPutBack} />
       ) : (
         <li class="history-gap muted">
-          {(data ?? error)
+          {(data ?? (error && !hasCode(error, 'UNAVAILABLE')))
             ? `The logs here have no row ${zxid} that is visible to you.`
             : 'Loading…'}
         </li>
@@ -309,6 +314,7 @@ function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiR
   const isAll = reach.aclsApply === false && reach.from?.zxid === '0x0' && anonymous + folded === 0;
   const { path, recursive, since, until, session, author, kinds } = filter;
   const isNarrowed = !recursive || (since ?? until ?? session ?? author ?? kinds) !== undefined;
+  const host = /^([\d.]+|\[.*\]):\d+$/.exec(author ?? '')?.[1];
   const widen = (): void =>
     setParams({
       only: false,
@@ -328,6 +334,14 @@ function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiR
       }
       {...(!isNarrowed && { command: ['create', childPath(path, 'hello'), 'world'] })}
     >
+      {host && (
+        <p>
+          A client gets a new port with each connection.{' '}
+          <button type="button" class="history-link" onClick={() => setParams({ author: host })}>
+            Show all ports
+          </button>
+        </p>
+      )}
       {isNarrowed ? (
         <button type="button" class="button" onClick={widen}>
           Clear filters

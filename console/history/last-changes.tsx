@@ -42,9 +42,10 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
       if (!isMissing) await new Promise((resolve) => setTimeout(resolve, DWELL_MS));
       let pauseMs = PAUSE_MS;
       try {
+        const asOfMs = Date.now();
         const list = await readRows({ path, until: at, limit: ROWS, live }, abort);
         pauseMs = Math.max(list.pauseMs, PAUSE_MS);
-        return list;
+        return { ...list, asOfMs };
       } finally {
         last.notBeforeMs = performance.now() + pauseMs;
       }
@@ -125,6 +126,11 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
           );
         })}
       </ul>
+      {query.data.pauseMs > PAUSE_MS && (
+        <p class="muted small">
+          As of <Time ms={query.data.asOfMs} show="time" />
+        </p>
+      )}
       {rows.length > 0 && <AuthorsNote list={query.data} />}
       {target && (
         <PutBackDialog target={target} onClose={() => setTarget(undefined)} onDone={query.reload} />

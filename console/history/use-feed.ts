@@ -24,6 +24,8 @@ export type FeedState = {
   readonly shown?: ApiRows;
   /** The list with newer rows, until {@link Feed.showNew} is called. */
   readonly held?: ApiRows | undefined;
+  /** Time in ms since 1970 after which changes may be missing from the newest list. */
+  readonly asOfMs?: number;
   readonly error?: unknown;
   readonly isLoadingOlder?: boolean;
 };
@@ -98,9 +100,11 @@ export class Feed {
       clearTimeout(this.#timer);
       this.#isDue = false;
       const known = this.state.held ?? this.state.shown;
+      const asOfMs = Date.now();
       try {
-        if (known === undefined) this.#set({ shown: await this.#read({}), error: undefined });
-        else await this.#readNewer(known);
+        const lists =
+          known === undefined ? { shown: await this.#read({}) } : await this.#readNewer(known);
+        this.#set({ ...lists, asOfMs, error: undefined });
       } finally {
         this.#schedule();
       }
@@ -131,7 +135,13 @@ export class Feed {
     if (held !== undefined) this.#set({ shown: held, held: undefined });
   }
 
-  async #readNewer(known: ApiRows): Promise<void> {
+  async #readNewer(known: ApiRows): Promise<Pick<FeedState, 'shown' | 'held'>> {
+    // A member that was slow or down can name the authors of the rows that a filter has left out.
+    if (known.rows.length === 0 && known.anonymous > 0 && known.unasked.length > 0) {
+      const shown = await this.#read({ live: true });
+      this.#pauseMs = shown.pauseMs;
+      return { shown, held: undefined };
+    }
     const since = known.reach.to.zxid;
     let page = await this.#read({ since, live: true });
     let older = known.rows;
@@ -159,7 +169,7 @@ export class Feed {
       (await this.#read({ live: true }));
     const { held } = this.state;
     const isSame = held === undefined && page.rows.length === 0 && page.next === null;
-    this.#set({ ...(isSame ? { shown: list } : { held: list }), error: undefined });
+    return isSame ? { shown: list } : { held: list };
   }
 
   #folded(rows: readonly Entry[]): Entry[] {

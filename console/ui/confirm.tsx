@@ -8,10 +8,11 @@ import { visible } from '../text/visible.ts';
 import { Command, type CommandArgs } from './command.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 import { LoginFields, logInWith } from './login-fields.tsx';
-import { Notice, Problem } from './notices.tsx';
+import { Notice, Problem, Status } from './notices.tsx';
 import { toast, withdrawToast } from './toast.tsx';
 
 const STILL_RUNNING = 'The request is already sent, and cannot be cancelled. Its outcome follows.';
+const TEXT_FIELDS = 'textarea, input:not([type], .inline-login *)';
 
 export type ConfirmProps = DialogProps & {
   /** Text of the button, as in "Delete 3 znodes". */
@@ -40,6 +41,8 @@ export function Confirm(props: ConfirmProps): VNode {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const [wasRefused, setRefused] = useState(false);
+  const [isAsking, setAsking] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
   const lacksLogin = !(needsAdmin ? me.value?.hasProof : me.value?.isLoggedIn);
   const isFutile = isReadOnly || (needsAdmin && isDisabled);
   const hasLogin = canLogIn() && !isFutile && (lacksLogin || wasRefused);
@@ -47,6 +50,7 @@ export function Confirm(props: ConfirmProps): VNode {
     cancel: new AbortController(),
     isSent: false,
     isGone: false,
+    edited: new Set<EventTarget | null>(),
     release: undefined as (() => void) | undefined,
   }).current;
   useLayoutEffect(
@@ -61,11 +65,24 @@ export function Confirm(props: ConfirmProps): VNode {
     if (state.isSent) toast(STILL_RUNNING, { tone: 'warn' });
     onClose();
   };
+  // Escape and the cross are easily hit by mistake, unlike "Cancel". A login is no work to lose.
+  const onDismiss = (): void => {
+    const fields = form.current!.querySelectorAll<HTMLInputElement>(TEXT_FIELDS);
+    const isTyped = (it: HTMLInputElement): boolean =>
+      it.value !== '' && (it.type === 'textarea' || state.edited.has(it));
+    if ([...fields].some(isTyped)) setAsking(true);
+    else onCancel();
+  };
+  const onInput = ({ target }: Event): void => {
+    state.edited.add(target);
+    setAsking(false);
+  };
   const onSubmit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (isBusy || isDisabled) return;
     const cancelled = state.cancel.signal;
     setBusy(true);
+    setAsking(false);
     setError(undefined);
     try {
       if (hasLogin) {
@@ -89,9 +106,14 @@ export function Confirm(props: ConfirmProps): VNode {
     setBusy(false);
   };
   return (
-    <Dialog {...props} onClose={onCancel}>
+    <Dialog {...props} onClose={onDismiss}>
       {/* Text that is typed after the request would be lost when the dialog closes. */}
-      <form onSubmit={onSubmit} onBeforeInput={(event) => isBusy && event.preventDefault()}>
+      <form
+        ref={form}
+        onSubmit={onSubmit}
+        onInput={onInput}
+        onBeforeInput={(event) => isBusy && event.preventDefault()}
+      >
         <div class="dialog-body">
           {children}
           {command && <Command args={command} />}
@@ -105,8 +127,13 @@ export function Confirm(props: ConfirmProps): VNode {
           )}
         </div>
         <div class="dialog-foot">
+          {isAsking && (
+            <p class="grow" role="alert">
+              <Status tone="warn">Discard what you have typed?</Status>
+            </p>
+          )}
           <button type="button" class="button" onClick={onCancel}>
-            Cancel
+            {isAsking ? 'Discard' : 'Cancel'}
           </button>
           <button
             type="submit"

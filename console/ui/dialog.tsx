@@ -37,7 +37,14 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps): VNode
       ref={ref}
       class={isWide ? 'wide' : ''}
       aria-labelledby={id}
-      onCancel={onClose}
+      onCancel={(event) => {
+        // The event of a cancelled file chooser bubbles.
+        if (event.target !== ref.current) return;
+        event.preventDefault();
+        onClose();
+      }}
+      // A browser ignores that at a second Escape, although `onClose` may have asked a question.
+      onClose={() => ref.current?.showModal()}
       onMouseDownCapture={ignoreRepeat}
       onClickCapture={ignoreRepeat}
     >

@@ -10,6 +10,12 @@ export const value = (page: Page): Locator =>
   page.getByRole('region', { name: 'Value', exact: true });
 export const editor = (page: Page): Locator => page.getByRole('textbox', { name: /^Value of/ });
 
+/** Presses a button of the dialog, and resolves when that has closed. */
+export async function confirm(page: Page, action: string): Promise<void> {
+  await button(page.getByRole('dialog'), action).click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
 export async function openLogin(page: Page): Promise<Locator> {
   await page
     .getByRole('banner')

@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient } from '../../../client/index.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
+import { button } from './actions.ts';
 import { assertAccessible, type OpenPage, skipWithoutChromium, useBrowser } from './browser.ts';
 import {
   ANN,
@@ -13,6 +14,7 @@ import {
   OPERATOR,
   SUPER_PASSWORD,
   startServers,
+  TOKEN,
 } from './servers.ts';
 
 const ANN_ID = { scheme: 'digest', id: digestId('ann', 'secret') };
@@ -165,6 +167,81 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.getByText('Done: created 1 znode.').waitFor();
     await ann.sync('/');
     assert.equal(String((await ann.getData('/gone')).data), 'value');
+  });
+
+  test('the token alone restores znodes whose ACLs forbid that, and gains no other right', async (t) => {
+    const everyone = (perms: number) => [{ perms, id: { scheme: 'world', id: 'anyone' } }];
+    const paths = ['/token', '/token/cdr', '/token/cdr/a', '/token/read', '/token/read/b'];
+    for (const path of paths) await ann.create(path, path);
+    await ann.setData('/token/cdr', 'version 1');
+    await ann.setACL('/token/cdr', everyone(13));
+    await ann.setACL('/token/read', everyone(9));
+    const then = await stateOf(paths);
+    await ann.multi(paths.toReversed().map((path) => ({ kind: 'delete', path })));
+    const page = await open(t, servers.url('#/history?path=/token'));
+    await button(rowOf(page, 'Deleted /token'), 'Restore').click();
+    await submit(page, 'Restore');
+    await page.getByText('Done: created 5 znodes.').waitFor();
+    assert.deepEqual(await stateOf(paths), then);
+    await page.locator('.history-row').first().getByText('the operator at 127.0.0.1').waitFor();
+    assert.equal(await page.getByText('okapi-http').count(), 0);
+
+    const ofAddress = [...everyone(1), { perms: 31, id: { scheme: 'ip', id: '127.0.0.1' } }];
+    await ann.create('/token/ip', '', { acl: ofAddress });
+    await servers.sync();
+    await page.goto(servers.url('#/data?path=/token/ip'));
+    await button(page, 'New znode').click();
+    await page.getByRole('dialog').getByLabel('Path').fill('/token/ip/new');
+    await submit(page, 'Create');
+    await page.getByText('the ACL of /token/ip denies CREATE').waitFor();
+    await page.getByRole('dialog').getByLabel('Path').focus();
+    await page.getByRole('dialog').getByLabel('Path').fill('/token/new');
+    await page.getByRole('dialog').getByRole('combobox').selectOption('Only my login');
+    await button(page.getByRole('dialog'), 'As the operator').click();
+    await page.getByRole('dialog').getByLabel('Token').fill(TOKEN);
+    await submit(page, 'Create');
+    await page.getByText('auth needs the login of a user').waitFor();
+  });
+
+  test('an address with its port, as Clients shows it, finds the changes of that client', async (t) => {
+    await ann.create('/by', '');
+    const clients = await Promise.all([1, 2, 3].map((sid) => servers.connect(undefined, sid)));
+    for (const [index, client] of clients.entries()) await client.create(`/by/${index}`);
+    const page = await open(t, servers.url('#/data'));
+    for (const [index, client] of clients.entries()) {
+      await page.goto(servers.url(`#/clients?session=${zxidToString(client.session!.id)}`));
+      const session = page.getByRole('region', { name: 'Session', exact: true });
+      const address = await session.getByRole('definition').first().innerText();
+      assert.match(address, /^127\.0\.0\.1:\d+$/);
+      await page.goto(servers.url('#/history?path=/by'));
+      await page.getByLabel('By', { exact: true }).fill(address);
+      await page.keyboard.press('Enter');
+      await page.getByText(`--author ${address}`).waitFor();
+      await rowOf(page, `Created /by/${index}`).waitFor();
+    }
+    await page.goto(servers.url('#/history?path=/by/0&author=127.0.0.1:1'));
+    await button(page, 'Show all ports').click();
+    await rowOf(page, 'Created /by/0').waitFor();
+  });
+
+  test('while a busy server delays the rows, the chart says as of when they are', async (t) => {
+    await ann.create('/lag', '');
+    const page = await open(t, servers.url('#/data'));
+    await page.route(/v1\/rows\?.*live=true/, async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...json, pauseMs: 3_600_000 } });
+    });
+    const caption = page.locator('.strip figcaption');
+    const lastRead = page.waitForResponse(/v1\/rows\?.*live=true/);
+    await page.clock.setFixedTime('2100-01-01T10:00:00+01:00');
+    await page.goto(servers.url('#/history?path=/lag'));
+    await lastRead;
+    await caption.getByText('as of 10:00:00').waitFor();
+    await page.clock.setFixedTime('2100-01-01T10:00:30+01:00');
+    // The pointer makes the chart draw again.
+    await page.getByRole('img', { name: 'Activity' }).hover();
+    await caption.getByText(' – ').waitFor();
+    assert.match(await caption.innerText(), /as of 10:00:00$/);
   });
 
   test('a refusal and a change since the plan each leave the znode as it is', async (t) => {

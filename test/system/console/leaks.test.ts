@@ -12,7 +12,7 @@ import {
   Permission,
 } from '../../../client/index.ts';
 import type { ApiLoginRequest } from '../../../subtree/api/api-types.ts';
-import { button, editor, logIn, openLogin, row, value } from './actions.ts';
+import { button, confirm, editor, logIn, openLogin, row, value } from './actions.ts';
 import { assertAccessible, skipWithoutChromium, useBrowser } from './browser.ts';
 import { ANN, type ConsoleServers, OPERATOR, startServers } from './servers.ts';
 
@@ -24,11 +24,6 @@ const entry = (user: string, perms: number = Permission.ALL): ACL => ({
 });
 const OF_ANN = [entry('ann')];
 const OF_BOTH = [entry('ann'), entry('bob')];
-
-async function confirm(page: Page, action: string): Promise<void> {
-  await button(page.getByRole('dialog'), action).click();
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
-}
 
 async function append(page: Page, text: string): Promise<void> {
   await editor(page).press('Control+End');

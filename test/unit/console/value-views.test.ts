@@ -5,6 +5,7 @@ import { hexDump } from '../../../console/data/hex-dump.ts';
 import { formatJson, jsonSpans } from '../../../console/data/json-format.ts';
 import { mergeTexts } from '../../../console/data/merge-texts.ts';
 import { MAX_OPENED_BYTES, openGzip } from '../../../console/data/open-gzip.ts';
+import { openGzip as openByZlib } from '../../../lib/gzip-value.ts';
 import { isJson } from '../../../lib/text/is-json.ts';
 import { Random } from '../../support/random.ts';
 
@@ -47,6 +48,24 @@ test('gzip is opened up to a limit, and damage is reported', async () => {
   });
   assert.equal(await openGzip(small.subarray(0, 15)), null);
   const large = await openGzip(gzipSync(Buffer.alloc(MAX_OPENED_BYTES + 1), { level: 1 }));
+  assert.deepEqual([large?.bytes.length, large?.isCut], [MAX_OPENED_BYTES, true]);
+});
+
+test('gzip of several members, padded or cut, is opened as zlib opens it', async () => {
+  for (let seed = 1; seed <= 100; seed += 1) {
+    const random = new Random(seed);
+    // A stored member can have the bytes with which a member begins.
+    const contents = ['', 'text', '\0\0', gzipSync('inner')];
+    const members = Array.from({ length: 1 + random.below(4) }, () =>
+      gzipSync(random.pick(contents), { level: random.pick([0, 6]) }),
+    );
+    const whole = Buffer.concat([...members, Buffer.alloc(random.pick([0, 1, 100]))]);
+    const gzip = random.chance(30) ? whole.subarray(0, 3 + random.below(whole.length)) : whole;
+    const opened = await openGzip(gzip);
+    assert.deepEqual(opened && Buffer.from(opened.bytes), openByZlib(gzip), `seed ${seed}`);
+  }
+  const half = gzipSync(Buffer.alloc(MAX_OPENED_BYTES / 2 + 1), { level: 1 });
+  const large = await openGzip(Buffer.concat([half, half, half]));
   assert.deepEqual([large?.bytes.length, large?.isCut], [MAX_OPENED_BYTES, true]);
 });
 

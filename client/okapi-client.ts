@@ -981,8 +981,11 @@ export class OkapiClient {
     if (request.frame.length - 4 > this.#maxFrameBytes) {
       // The server would close the connection, which would look like a network failure.
       const code = ErrorCode.MARSHALLINGERROR;
-      const reason = `the request has ${request.frame.length - 4} bytes, and the limit is ${this.#maxFrameBytes}`;
-      return Promise.reject(new ZkError({ code, path, operation, reason }));
+      const reason = `the request has ${request.frame.length - 4} bytes, and the limit is ${this.#maxFrameBytes}; shorten or split the data`;
+      const cause = new RangeError(reason);
+      return Promise.reject(
+        Object.assign(new ZkError({ code, path, operation, reason }), { cause }),
+      );
     }
     return new Promise<T>((resolve, reject) => {
       // Named fields, because a spread with further fields is many times slower.
@@ -1058,8 +1061,9 @@ export class OkapiClient {
         if (isFinal(this.state)) this.#abortSession();
         this.#forget(delivery.request);
         const { operation, path } = delivery.request;
-        const { code, mayHaveBeenExecuted, cause } = delivery;
-        const facts = { code, path, operation, mayHaveBeenExecuted, ...this.#endReason };
+        const { code, mayHaveBeenExecuted, cause, reason } = delivery;
+        const why = reason === undefined ? this.#endReason : { reason };
+        const facts = { code, path, operation, mayHaveBeenExecuted, ...why };
         if (cause === undefined) delivery.request.reject(new ZkError(facts));
         else {
           const reason = `the connection was lost: ${cause.message}`;

@@ -11,6 +11,8 @@ export class ZkError extends Error {
   /** Name of the code, such as `NONODE`. */
   override readonly name: string;
   readonly code: number;
+  /** Operation that has failed, such as `getData`. */
+  readonly operation: string;
   /** Path of the request as the caller gave it; null for a request without one. */
   readonly path: string | null;
   /**
@@ -40,6 +42,7 @@ export class ZkError extends Error {
     this.mayHaveBeenExecuted = mayHaveBeenExecuted;
     this.name = errorCodeName(facts.code);
     this.code = facts.code;
+    this.operation = facts.operation;
     this.path = facts.path;
   }
 }
@@ -55,6 +58,9 @@ function explain(code: number, operation: string): string {
   if (code === ErrorCode.BADARGUMENTS && operation === 'multiRead') {
     return "it exceeds the server's multiRead.maxOps or multiRead.maxResponseBytes; read fewer nodes at a time";
   }
+  // Only a write that can enlarge the tree is refused for lack of room.
+  if (code === ErrorCode.SYSTEMERROR && !/^(create|set|multi(?!Read))/.test(operation))
+    return 'the server has failed (SYSTEMERROR); its log has the cause';
   return EXPLANATIONS.get(code) ?? errorCodeName(code);
 }
 
@@ -62,6 +68,10 @@ const EXPLANATIONS: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.SYSTEMERROR,
     'refused, usually because a server is low on disk space or memory (SYSTEMERROR)',
+  ],
+  [
+    ErrorCode.MARSHALLINGERROR,
+    'the server has failed to process the request (MARSHALLINGERROR); its log has the cause',
   ],
   [ErrorCode.CONNECTIONLOSS, 'the connection was lost before the reply'],
   [ErrorCode.SESSIONEXPIRED, 'the session has expired, or the client is closed'],

@@ -3,7 +3,7 @@ import { ConnectStringError } from '../../client/connect-string.ts';
 import { TokenRangeError } from '../../client/recipes/locks/token-range-error.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ConfigError } from '../../config/config-error.ts';
-import { ACL_COMMAND_REMEDY } from '../../lib/text/acl-remedy.ts';
+import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
@@ -12,8 +12,9 @@ import type { ApiChangeDetails } from '../../subtree/api/tree-types.ts';
 import { ExportError } from '../../subtree/transfer/export-lines.ts';
 import { OutputClosedError } from '../output/output.ts';
 import type { AnyArguments, Command } from './command.ts';
-import type { Context, Target } from './context.ts';
+import { type Context, NO_TARGET, type Target, type TargetArguments } from './context.ts';
 import { CommandError, Exit, InvocationError } from './exit.ts';
+import type { Refusal } from './explain-refusal.ts';
 import { explainSystemError } from './system-error.ts';
 
 /** Errors of the command line or of a configuration. */
@@ -29,22 +30,6 @@ const EXPLAINED = [
   RecoveryError,
   SnapshotError,
 ];
-
-/** What the user of a command can do about an error of the server, by its code. */
-const REMEDIES: ReadonlyMap<number, string> = new Map([
-  [ErrorCode.INVALIDACL, 'check its schemes and ids, and log in if it has the entry auth'],
-  [ErrorCode.MARSHALLINGERROR, 'a request can have at most 1 MiB; shorten or split the data'],
-  [ErrorCode.QUOTAEXCEEDED, 'delete znodes, or raise it with okapi quota'],
-  [ErrorCode.NOAUTH, ACL_COMMAND_REMEDY],
-  [
-    ErrorCode.AUTHFAILED,
-    'check the scheme, user and password, or the ensemble name; the log of the server has the cause',
-  ],
-  [
-    ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH,
-    'log in with --auth, --keytab, or a certificate in --client-configuration',
-  ],
-]);
 
 /** Runs a command, and resolves with its exit code. Prints errors, and never rejects. */
 export async function runCommand(
@@ -63,26 +48,53 @@ export async function runCommand(
   } catch (error) {
     context.progress.end();
     if (error instanceof OutputClosedError) return Exit.FINE;
-    context.out.error(`okapi ${command.text.name}: ${explain(error)}`);
-    if (isRefusal(error)) {
-      context.out.error(await (await import('./explain-refusal.ts')).explainRefusal(targets));
+    context.out.error(`okapi ${command.text.name}: ${explain(error, targets)}`);
+    const refusal = refusalIn(error);
+    if (refusal !== null) {
+      const { explainRefusal } = await import('./explain-refusal.ts');
+      const reopen = (servers: string): Promise<Target> =>
+        context.openTarget({ ...NO_TARGET, ...args } as TargetArguments, { servers });
+      context.out.error(await explainRefusal(refusal, targets, reopen));
     }
     return INVALID.some((it) => error instanceof it) ? Exit.INVALID_INVOCATION : Exit.FOUND_PROBLEM;
   }
 }
 
-/** Returns whether an error is SYSTEMERROR, or was caused by it. */
-function isRefusal(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
-  return code === ErrorCode.SYSTEMERROR || (cause !== undefined && isRefusal(cause));
+/** Returns the error or its cause, if only the servers can tell why they have refused a request. */
+export function refusalIn(error: unknown): Refusal | null {
+  const { code, path, cause } = (error ?? {}) as Partial<Refusal> & { cause?: unknown };
+  const isRefusal = code === ErrorCode.SYSTEMERROR || code === ErrorCode.QUOTAEXCEEDED;
+  if (isRefusal && path !== undefined) return error as Refusal;
+  return cause === undefined ? null : refusalIn(cause);
 }
 
-function explain(error: unknown): string {
+/** Returns what the user of a command can do about an error of the server. */
+function remedyOf({ code }: ZkError, targets: readonly Target[]): string | null {
+  const hasLogin = targets.length > 0 && targets.every((it) => it.auth ?? it.addedAuth?.length);
+  switch (code) {
+    case ErrorCode.INVALIDACL:
+      return `check its schemes and ids${hasLogin ? '' : ', and log in if it has the entry auth'}`;
+    case ErrorCode.NOAUTH:
+      return hasLogin
+        ? `check the user and the password, or see why with okapi auth explain; ${LOCKED_OUT}`
+        : ACL_COMMAND_REMEDY;
+    case ErrorCode.AUTHFAILED:
+      return 'check the scheme, user and password, or the ensemble name; the log of the server has the cause';
+    case ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH:
+      return hasLogin
+        ? 'it does not accept this kind of login; its log names the schemes that it requires'
+        : 'log in with --auth, --keytab, or a certificate in --client-configuration';
+    default:
+      return null;
+  }
+}
+
+function explain(error: unknown, targets: readonly Target[]): string {
   if (!(error instanceof Error)) return String(error);
   const { message, stack } = error;
-  const remedy = isZkError(error) ? REMEDIES.get(error.code) : undefined;
-  if (remedy !== undefined) return `${message}; ${remedy}`;
-  if (error instanceof ApiError) return explainProblem(error);
+  const remedy = isZkError(error) ? remedyOf(error, targets) : null;
+  if (remedy !== null) return `${message}; ${remedy}`;
+  if (error instanceof ApiError) return explainProblem(error, targets);
   if (error instanceof ConfigError) return `the configuration is invalid:\n${message}`;
   if (EXPLAINED.some((it) => error instanceof it)) return message;
   // Any other error is a bug, and its report needs the stack.
@@ -90,9 +102,9 @@ function explain(error: unknown): string {
 }
 
 /** Gives the errors of `inheritedAcl` the remedies of a command. */
-function explainProblem({ message, problem }: ApiError): string {
+function explainProblem({ message, problem }: ApiError, targets: readonly Target[]): string {
   if (problem.code === 'ACL_REQUIRED') return `${message} with --acl, as in --acl auth`;
   const { error, path }: ApiChangeDetails = problem.details ?? {};
   if (error !== 'NOAUTH' || path === undefined) return message;
-  return explain(new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create' }));
+  return explain(new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create' }), targets);
 }

@@ -25,7 +25,7 @@ const SYSTEM_ERRORS: ReadonlyMap<string, string> = new Map([
   ['EEXIST', 'it already exists; name another one, or move it away'],
   ['ENOSPC', 'the disk is full; free disk space, or write to another disk'],
   ['EROFS', 'the file system is read-only; write to another one'],
-  ['EADDRINUSE', 'another process listens on this port; stop it, or change clientPort'],
-  ['EADDRNOTAVAIL', 'this machine does not have the address; correct clientPortAddress'],
+  ['EADDRINUSE', 'another process listens on this port; stop it, or choose another port'],
+  ['EADDRNOTAVAIL', 'this machine does not have the address; choose one that it has'],
   ['EIO', 'the disk reports an error; check the log of the operating system'],
 ]);

@@ -30,7 +30,7 @@ import type {
   WriteSession,
 } from '../../subtree/tree/tree-port.ts';
 import { isOfLength } from '../../subtree/write/multis.ts';
-import { RefusedWrite } from '../../subtree/write/write-refusal.ts';
+import { lengthWords, RefusedWrite } from '../../subtree/write/write-refusal.ts';
 import type { StatePorts } from './fetch-state.ts';
 import type { SessionLogin } from './session-user.ts';
 import { askPermission, sessionUser } from './session-user.ts';
@@ -184,7 +184,9 @@ export class ClientTree implements TreePort {
     } catch (error) {
       if (!(error instanceof RefusedWrite) || this.#ports.explained !== undefined) throw error;
       const { kind, path } = error.op;
-      throw new ZkError({ code: error.code, path, operation: kind === 'setAcl' ? 'setACL' : kind });
+      const reason = lengthWords(error.op, error.code)?.join('; ');
+      const operation = kind === 'setAcl' ? 'setACL' : kind;
+      throw new ZkError({ code: error.code, path, operation, ...(reason && { reason }) });
     } finally {
       if (client !== reader) await client.close();
     }
@@ -214,8 +216,9 @@ export class ClientTree implements TreePort {
         const problem = 'the connection has ended before the reply, so the outcome is unknown';
         throw new ApiError('OUTCOME_UNKNOWN', problem, 'look at the znode before you repeat it');
       }
-      const { code } = error as { code: number };
-      if (code === ErrorCode.MARSHALLINGERROR && !isOfCommand) {
+      const { code, cause } = error as ZkError;
+      // The client has not sent it.
+      if (cause instanceof RangeError && !isOfCommand) {
         const problem = 'the change is too large: a request can have at most 1 MiB';
         throw new ApiError('TOO_LARGE', problem, 'shorten or split the data');
       }

@@ -149,6 +149,8 @@ export type SessionOutput<R extends SessionRequest> =
       readonly mayHaveBeenExecuted: boolean;
       /** Present if a repetition of the request would lose its connection, too. */
       readonly cause?: RangeError;
+      /** Present if a limit of the client has failed it, with a code that servers also send. */
+      readonly reason?: string;
     }
   /** The session has expired, and awaits `reopen`. Failed requests and the state follow. */
   | { readonly kind: 'expiring' }

@@ -491,7 +491,8 @@ export class Session<R extends SessionRequest> {
       return;
     }
     if (this.pendingCount >= this.#options.maxPendingCount) {
-      this.#fail(request, ErrorCode.THROTTLEDOP);
+      const reason = `not sent: ${this.pendingCount} requests are pending; wait for their replies, or raise maxPendingCount`;
+      this.#fail(request, ErrorCode.THROTTLEDOP, false, reason);
       return;
     }
     this.watches.expect(request);
@@ -573,7 +574,8 @@ export class Session<R extends SessionRequest> {
     if (sent?.kind === 'request' && isMultiRead(sent.request.frame)) {
       // After CONNECTIONLOSS the caller would repeat the request, with the same result.
       this.#pending.answered();
-      this.#fail(sent.request, ErrorCode.MARSHALLINGERROR);
+      const reason = `the reply has ${this.#frames.peekInt()} bytes, and the limit is ${limit}; read fewer nodes at a time`;
+      this.#fail(sent.request, ErrorCode.MARSHALLINGERROR, undefined, reason);
     }
     const reason = `frame of ${this.#frames.peekInt()} bytes; the limit is ${limit}`;
     this.#out.push({ kind: 'closeSocket' });
@@ -722,10 +724,17 @@ export class Session<R extends SessionRequest> {
     request: R,
     code: number,
     mayHaveBeenExecuted: boolean = request.progress === 'sent',
+    reason?: string,
   ): void {
     if (request.progress === 'settled') return;
     this.#settle(request);
-    this.#out.push({ kind: 'failed', request, code, mayHaveBeenExecuted });
+    this.#out.push({
+      kind: 'failed',
+      request,
+      code,
+      mayHaveBeenExecuted,
+      ...(reason && { reason }),
+    });
   }
 
   #failSent(code: number, retries?: ReadonlySet<R>): void {

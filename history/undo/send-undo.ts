@@ -9,7 +9,7 @@ import { readPresent } from '../../subtree/tree/present-nodes.ts';
 import type { NodeChange } from '../../subtree/write/node-change.ts';
 import type { WriterOptions } from '../../subtree/write/node-writer.ts';
 import { NodeWriter } from '../../subtree/write/node-writer.ts';
-import { RefusedWrite } from '../../subtree/write/write-refusal.ts';
+import { lengthWords, type RefusedOp, RefusedWrite } from '../../subtree/write/write-refusal.ts';
 import { isAncestor } from './goals.ts';
 import type { Judged, Undo } from './judge-tree.ts';
 import { changedSincePlan, decide, judgeTree } from './judge-tree.ts';
@@ -35,6 +35,8 @@ export type Difference =
 export type UndoFailure = {
   readonly code: number;
   readonly path: string | null;
+  /** Present if the server has refused this operation. */
+  readonly operation?: RefusedOp['kind'];
   readonly message: string;
 };
 
@@ -155,8 +157,11 @@ function differencesOf({ obstacle, limit, live }: Verdict): Difference[] {
 
 /** @throws the error if it is a bug */
 function failureOf(error: unknown): UndoFailure {
-  if (error instanceof RefusedWrite)
-    return { code: error.code, path: error.op.path, message: error.message };
+  if (error instanceof RefusedWrite) {
+    const { op, code } = error;
+    const message = [error.message, ...(lengthWords(op, code) ?? [])].join('; ');
+    return { code, path: op.path, operation: op.kind, message };
+  }
   if (error instanceof ApiError) {
     const isUnknown = error.problem.code === 'OUTCOME_UNKNOWN';
     const code = isUnknown ? ErrorCode.CONNECTIONLOSS : ErrorCode.SYSTEMERROR;

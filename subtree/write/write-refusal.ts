@@ -1,12 +1,21 @@
 import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode, errorCodeName } from '../../protocol/error-code.ts';
-import { parentPath, QUOTA_PATH } from '../../protocol/path.ts';
+import { parentPath, QUOTA_PATH, ROOT_PATH } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiErrorCode, ApiNode } from '../api/api-types.ts';
 import type { ApiChangeDetails } from '../api/tree-types.ts';
 import type { TreePort, WriteOp } from '../tree/tree-port.ts';
+import { findExceededQuota, UNKNOWN_QUOTA } from './exceeded-quota.ts';
 
-export type RefusedOp = { readonly kind: WriteOp['kind'] | 'setAcl'; readonly path: string };
+export type RefusedOp = {
+  readonly kind: WriteOp['kind'] | 'setAcl';
+  readonly path: string;
+  readonly data?: Buffer | null;
+  readonly ttlMs?: number;
+};
+
+/** Shorter data does not explain a MARSHALLINGERROR, which a failing server sends as well. */
+const LONG_BYTES = 64 << 10;
 
 /** The server has refused a write, which has changed nothing. `code` is an ErrorCode. */
 export class RefusedWrite extends Error {
@@ -14,12 +23,14 @@ export class RefusedWrite extends Error {
   readonly op: RefusedOp;
   readonly code: number;
 
-  constructor({ kind, path }: RefusedOp, code: number) {
-    super(`the server has refused a write of ${path} with ${errorCodeName(code)}`);
-    this.op = { kind, path };
+  constructor(op: RefusedOp, code: number) {
+    super(`the server has refused a write of ${op.path} with ${errorCodeName(code)}`);
+    this.op = op;
     this.code = code;
   }
 }
+
+const SEE_LOG = 'see the log of the server';
 
 const VERBS = {
   create: 'create',
@@ -37,7 +48,7 @@ export async function refusalError(
   code: number,
   index?: number,
 ): Promise<ApiError> {
-  const [apiCode, why, remedy] = explain(op, code);
+  const [apiCode, why, remedy] = await explainWrite(tree, op, code);
   const hasPresent = ['CONFLICT', 'NODE_EXISTS', 'NOT_EMPTY'].includes(apiCode);
   const details: ApiChangeDetails = {
     ...(index === undefined ? {} : { index }),
@@ -61,7 +72,19 @@ async function presentOf(tree: TreePort, path: string): Promise<ApiNode | null> 
   return typeof node === 'string' ? null : node;
 }
 
-function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string, string | null] {
+/** Returns the cause and the remedy if the length of its data explains the refusal of a write. */
+export function lengthWords({ data }: RefusedOp, code: number): readonly [string, string] | null {
+  if (code !== ErrorCode.MARSHALLINGERROR || (data?.length ?? 0) < LONG_BYTES) return null;
+  const why = `the data has ${data!.length} bytes, and jute.maxbuffer limits a request, by default to 1 MiB`;
+  return [why, 'shorten or split the data'];
+}
+
+async function explainWrite(
+  tree: TreePort,
+  op: RefusedOp,
+  code: number,
+): Promise<[ApiErrorCode, why: string, remedy: string | null]> {
+  const { kind, path } = op;
   const again = 'check its current state, and try again';
   switch (code) {
     case ErrorCode.BADVERSION:
@@ -96,31 +119,36 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
       ];
     case ErrorCode.NOCHILDRENFOREPHEMERALS:
       return ['REFUSED', 'its parent is ephemeral', 'choose another parent'];
-    case ErrorCode.QUOTAEXCEEDED:
-      return [
-        'REFUSED',
-        'a quota would be exceeded',
-        'delete znodes, or raise it with okapi quota',
-      ];
+    case ErrorCode.QUOTAEXCEEDED: {
+      const words = await findExceededQuota(op, async (znode) => {
+        const [entry] = await tree.read([znode], 'data');
+        return typeof entry === 'object' ? entry.data : null;
+      });
+      return ['REFUSED', ...(words ?? UNKNOWN_QUOTA)];
+    }
     case ErrorCode.UNIMPLEMENTED:
-      return [
-        'REFUSED',
-        'the server lacks this kind of znode',
-        'a TTL needs extendedTypesEnabled=true',
-      ];
+      return op.ttlMs === undefined
+        ? ['REFUSED', 'the server or its leader lacks this operation', null]
+        : ['REFUSED', 'the server has no znodes with a TTL', 'set extendedTypesEnabled=true'];
     case ErrorCode.BADARGUMENTS:
+      return path === ROOT_PATH || /^\/(zoo)?keeper(\/|$)/.test(path)
+        ? ['REFUSED', 'the znode belongs to the server, or its data is invalid', null]
+        : ['REFUSED', 'an argument is invalid, or a limit would be exceeded', SEE_LOG];
     case ErrorCode.MARSHALLINGERROR:
       return [
         'REFUSED',
-        'the znode belongs to the server, or a limit would be exceeded',
-        'see the server log',
+        ...(lengthWords(op, code) ?? (['the server has failed', SEE_LOG] as const)),
       ];
     case ErrorCode.SYSTEMERROR:
+      if (kind === 'delete' || kind === 'check')
+        return ['UNAVAILABLE', 'the server has failed', SEE_LOG];
       return [
         'UNAVAILABLE',
-        'a server is low on disk space or memory',
-        'okapi status --all names it; free some, or delete znodes',
+        'refused, usually because a server is low on disk space or memory',
+        'okapi status --all shows whether one is',
       ];
+    case ErrorCode.SESSIONMOVED:
+      return ['UNAVAILABLE', 'the server replies SESSIONMOVED', 'try again'];
     case ErrorCode.THROTTLEDOP:
       return ['BUSY', 'the server is overloaded', 'try again'];
     case ErrorCode.NOTREADONLY:
@@ -128,7 +156,7 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
     case ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH:
       return ['UNAUTHENTICATED', 'the server requires authentication', 'log in'];
     default:
-      return ['UNAVAILABLE', `the server replies ${errorCodeName(code)}`, 'try again'];
+      return ['UNAVAILABLE', `the server replies ${errorCodeName(code)}`, SEE_LOG];
   }
 }
 

@@ -7,6 +7,7 @@ import { ApiError } from '../../../subtree/api/api-error.ts';
 import type { ApiErrorCode } from '../../../subtree/api/api-types.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { explainSystemError } from '../../command/system-error.ts';
+import { isLost } from '../../connect/client-tree.ts';
 
 export const GIVE_CREDENTIALS: string =
   'start okapi console with --token-file, or --auth digest:super';
@@ -66,5 +67,6 @@ function toApiError(error: unknown): unknown {
   const denials: readonly number[] = [ErrorCode.AUTHFAILED, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH];
   if (denials.includes(error.code)) return new ApiError('NO_AUTH', error.message, GIVE_LOGIN);
   if (error.code === ErrorCode.BADARGUMENTS) return new ApiError('BAD_REQUEST', error.message);
-  return new ApiError('UNAVAILABLE', error.message, 'try again; okapi console reconnects');
+  const remedy = isLost(error) ? 'try again; okapi console reconnects' : null;
+  return new ApiError('UNAVAILABLE', error.message, remedy);
 }

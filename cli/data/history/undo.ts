@@ -274,11 +274,10 @@ function remedyFor(reason: ObstacleReason, planned: Planned): string {
 }
 
 function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): CommandError {
-  const { UNIMPLEMENTED, MARSHALLINGERROR } = ErrorCode;
   const hints: Readonly<Record<number, string>> = {
-    [UNIMPLEMENTED]: ' (the leader has changed, or a TTL node needs extendedTypesEnabled=true)',
+    [ErrorCode.UNIMPLEMENTED]:
+      ' (the leader has changed, or a TTL node needs extendedTypesEnabled=true)',
     [ErrorCode.NOAUTH]: `; ${ACL_COMMAND_REMEDY}`,
-    [MARSHALLINGERROR]: ' (the request is too long)',
     [ErrorCode.CONNECTIONLOSS]: ' (if this recurs, set --max-bytes below jute.maxbuffer)',
   };
   const why = isConflict(failure.code)

@@ -7,6 +7,7 @@ import type { ACL } from '../../../protocol/generated/data.ts';
 import type { AnyArguments, Command, CommandEntry } from '../../command/command.ts';
 import type { Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { refusalIn } from '../../command/run-command.ts';
 import { resolvePath } from '../../command/znode-path.ts';
 import { lineText } from '../../output/value-text.ts';
 import { parseAcl } from '../node/acl-operand.ts';
@@ -189,9 +190,10 @@ export class Shell {
     try {
       await untilAborted(zkCli.run(words, this.#inDirectory.bind(this), signal), signal);
     } catch (error) {
-      if (this.#isPrompt && error instanceof ZkCliError && error.code === ErrorCode.SYSTEMERROR) {
+      const refusal = refusalIn(error);
+      if (this.#isPrompt && error instanceof ZkCliError && refusal !== null) {
         const { explainRefusal } = await import('../../command/explain-refusal.ts');
-        const asking = explainRefusal([sessionTarget(session, target)]);
+        const asking = explainRefusal(refusal, [sessionTarget(session, target)], null);
         throw new ZkCliError(`${error.message}\n${await untilAborted(asking, signal)}`);
       }
       const reason = this.#isPrompt && !session.isConnected ? session.client.lastFailure : null;

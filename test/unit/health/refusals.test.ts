@@ -8,6 +8,7 @@ import { ShellSession } from '../../../cli/data/shell/shell-session.ts';
 import { ZkCli, type ZkCliHost } from '../../../cli/data/shell/zkcli/zkcli.ts';
 import { judgeEnsemble } from '../../../health/ensemble-verdict.ts';
 import { learnEnsemble } from '../../../health/learn-ensemble.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CLIENT_PORT } from '../../sim/ensemble/sim-process.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
 import { startCli } from '../../support/in-process-cli.ts';
@@ -62,7 +63,10 @@ test('servers that report no cause get no session, and their log is named', asyn
     const askWord = network.askWord.bind(network);
     const servers = { usesTls: false, askWord, askSession: () => assert.fail('a session') };
     const target = { connectString: 'zk2:2181/app', servers } as unknown as Target;
-    assert.match(await explainRefusal([target]), /^No server reports the cause; .* log/);
+    assert.match(
+      await explainRefusal({ code: ErrorCode.SYSTEMERROR, path: '/' }, [target], null),
+      /^No server reports the cause; .* log/,
+    );
   }
 });
 

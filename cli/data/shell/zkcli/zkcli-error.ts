@@ -10,8 +10,11 @@ export class ZkCliError extends Error {
   /** The message without the name of a Java exception, which only scripts need. */
   readonly reason: string;
 
-  constructor(reason: string, { exitCode = 1, code, javaPrefix = '' }: ZkCliErrorOptions = {}) {
-    super(javaPrefix + reason);
+  constructor(
+    reason: string,
+    { exitCode = 1, code, cause, javaPrefix = '' }: ZkCliErrorOptions = {},
+  ) {
+    super(javaPrefix + reason, { cause });
     this.exitCode = exitCode;
     this.code = code;
     this.reason = reason;
@@ -21,6 +24,7 @@ export class ZkCliError extends Error {
 type ZkCliErrorOptions = {
   readonly exitCode?: number;
   readonly code?: number;
+  readonly cause?: ZkError;
   readonly javaPrefix?: string;
 };
 

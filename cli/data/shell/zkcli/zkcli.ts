@@ -119,7 +119,7 @@ export class ZkCli {
       if (!isZkError(error)) throw error;
       // Apache's client has no limit for a request: it reports the loss of the silent connection.
       const code = error.code === ErrorCode.REQUESTTIMEOUT ? ErrorCode.CONNECTIONLOSS : error.code;
-      throw new ZkCliError(failureText({ code, path: error.path }), { code });
+      throw new ZkCliError(failureText({ code, path: error.path }), { code, cause: error });
     }
   }
 

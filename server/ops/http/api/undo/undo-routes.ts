@@ -42,7 +42,11 @@ import type {
 import type { TreePort } from '../../../../../subtree/tree/tree-port.ts';
 import type { WriterTally } from '../../../../../subtree/write/node-writer.ts';
 import { countersError } from '../../../../../subtree/write/raising.ts';
-import { isConflict, RefusedWrite } from '../../../../../subtree/write/write-refusal.ts';
+import {
+  isConflict,
+  RefusedWrite,
+  refusalError,
+} from '../../../../../subtree/write/write-refusal.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { HistoryOf } from '../history/history-routes.ts';
 import { QuerySlots } from '../query-slots.ts';
@@ -215,23 +219,31 @@ async function execute(
       ...(missing && { missing }),
     });
   } catch (error) {
-    throw error instanceof UndoStoppedError ? stopError(error) : error;
+    throw error instanceof UndoStoppedError ? await stopError(error, undo.tree.tree) : error;
   }
 }
 
-function stopError({ failure, isUnchanged }: UndoStoppedError): ApiError {
+async function stopError(
+  { failure, isUnchanged }: UndoStoppedError,
+  tree: TreePort,
+): Promise<ApiError> {
   const { NOAUTH, CONNECTIONLOSS } = ErrorCode;
   const hasChanged = isConflict(failure.code);
-  const why = hasChanged ? `${failure.path} has changed since the plan` : failure.message;
+  const { path, operation: kind } = failure;
+  const quota =
+    failure.code === ErrorCode.QUOTAEXCEEDED && path !== null && kind !== undefined
+      ? (await refusalError(tree, { kind, path }, failure.code)).problem
+      : null;
+  const why = hasChanged ? `${path} has changed since the plan` : (quota ?? failure).message;
   const codes = { [NOAUTH]: 'NO_AUTH', [CONNECTIONLOSS]: 'OUTCOME_UNKNOWN' } as const;
   const code = hasChanged ? 'CONFLICT' : (codes[failure.code as keyof typeof codes] ?? 'REFUSED');
-  const ofAcl = code === 'NO_AUTH' ? ACL_REMEDY : null;
+  const remedy = code === 'NO_AUTH' ? ACL_REMEDY : (quota?.remedy ?? null);
   return isUnchanged
-    ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : ofAcl)
+    ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : remedy)
     : new ApiError(
         code,
         `the undo is incomplete: ${why}`,
-        ofAcl ?? 'plan again to finish the rest',
+        remedy ?? 'plan again to finish the rest',
       );
 }
 

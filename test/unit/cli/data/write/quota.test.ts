@@ -73,3 +73,26 @@ test('a denial and auth explain name /zookeeper/quota, if its ACL decides', asyn
   assert.deepEqual(await decisions('/zookeeper/quota/app/sub'), ['create false /zookeeper/quota']);
   assert.match((await okapi(`auth explain ${limits}`)).out, /^ACL of \/zookeeper\/quota +world/m);
 });
+
+test('a write beyond a quota names it and its limit, also below a chroot', async (t) => {
+  const { okapi, client, port } = await startCli(t, { enforceQuota: 'true' });
+  await client.create('/source');
+  for (const path of ['/source/a', '/source/b', '/team', '/team/a']) await client.create(path);
+  await okapi('quota set /team --hard-count 3 --hard-bytes 4');
+  const errorOf = async (line: string): Promise<string> => {
+    const { exitCode, err } = await okapi(line);
+    assert.equal(exitCode, 1, line);
+    return err;
+  };
+  assert.match(
+    await errorOf('create /team/x 12345'),
+    /quota of \/team allows 4 bytes \(0 in use\);/,
+  );
+  await client.create('/team/b');
+  assert.match(await errorOf('cp -r /source /team/copy'), /quota of \/team allows 3 znodes/);
+  const count = /quota of \/team allows 3 znodes \(3 in use\); delete .* \/team --hard-count$/;
+  assert.match(await errorOf('create /team/a/x'), count);
+  assert.match(await errorOf(`create /x -s ${port.address}/team/a`), count);
+  const bytes = /quota of \/team allows 4 bytes \(0 in use\); store less .* --hard-bytes$/;
+  assert.match(await errorOf('set /team/a 12345'), bytes);
+});

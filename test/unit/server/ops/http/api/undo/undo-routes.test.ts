@@ -77,7 +77,7 @@ test('an undo whose first write is refused says why, and that nothing was change
   const cases: readonly [code: number, failure: RegExp][] = [
     [ErrorCode.BADVERSION, /^CONFLICT nothing was changed: \/a has changed since the plan; check/],
     [ErrorCode.NOAUTH, /^NO_AUTH nothing was changed: .* \/a with NOAUTH; .*Locked out/],
-    [ErrorCode.QUOTAEXCEEDED, /^REFUSED nothing was changed: .* \/a with QUOTAEXCEEDED$/],
+    [ErrorCode.QUOTAEXCEEDED, /^REFUSED nothing was changed: .* \/a: a quota .*; okapi quota/],
   ];
   for (const [code, failure] of cases) {
     const tree = changedTree('/a');

@@ -157,7 +157,7 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'top',
-          'show live rates, and the busiest paths and clients',
+          'show live rates, and the busiest subtrees and clients',
           () => import('./ensemble/activity/io/top.ts'),
         ),
         row(
@@ -165,6 +165,7 @@ export const COMMAND_TABLE: CommandTable = {
           'list the sessions of all members',
           () => import('./ensemble/activity/clients.ts'),
         ),
+        row('clients end', 'end sessions', () => import('./ensemble/activity/end-session.ts')),
         row(
           'blame',
           'show lock holders, waiters, watchers and the last writer',

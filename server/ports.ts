@@ -74,8 +74,9 @@ export type AnsweredReads = {
   /** xid and type of the last one. */
   readonly xid: number;
   readonly type: number;
-  /** One of the requests. */
+  /** One of the requests, chosen at random, and the length of its reply. */
   readonly request: Buffer;
+  readonly sampleReplyBytes: number;
 };
 
 /** Socket threads that answer reads from the memory of the tree. */

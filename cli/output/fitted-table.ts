@@ -12,6 +12,8 @@ export type TableLayout = {
   readonly optional?: readonly number[];
   /** Column that is shortened if that is not enough. Without one, long lines wrap. */
   readonly elastic?: number;
+  /** Whether that column loses its middle, as suits paths, instead of its end. */
+  readonly keepsEnd?: boolean;
 };
 
 const GAP = '  ';
@@ -24,7 +26,7 @@ const MIN_ELASTIC_WIDTH = 16;
  */
 export function fittedTable(
   rows: readonly (readonly string[])[],
-  { style, indent = '', right = [], optional = [], elastic }: TableLayout = {},
+  { style, indent = '', right = [], optional = [], elastic, keepsEnd }: TableLayout = {},
 ): string[] {
   const widths = new Map<number, number>();
   for (const row of rows) {
@@ -46,7 +48,7 @@ export function fittedTable(
   const columns = [...widths];
   return rows.map((row) => {
     const cells = columns.map(([at, width]) => {
-      const cell = shortened(row[at] ?? '', width);
+      const cell = (keepsEnd ? withoutMiddle : shortened)(row[at] ?? '', width);
       const padding = ' '.repeat(width - textWidth(cell));
       return right.includes(at) ? padding + cell : cell + padding;
     });
@@ -82,4 +84,12 @@ export function shortened(text: string, width: number): string {
     kept += character;
   }
   return `${kept}…`;
+}
+
+/** Like `shortened`, for a text without colours, of which it keeps the start and the end. */
+function withoutMiddle(text: string, width: number): string {
+  if (textWidth(text) <= width) return text;
+  const reversed = (it: string): string => [...it].reverse().join('');
+  const end = reversed(shortened(reversed(text), Math.ceil(width / 2)).slice(0, -1));
+  return shortened(text, width - textWidth(end)) + end;
 }

@@ -1,9 +1,11 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { me } from '../api/caller.ts';
 import { href, param, setParams } from '../frame/router.ts';
 import { Command } from '../ui/command.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Name } from '../ui/text.tsx';
+import { Busiest } from './busiest.tsx';
 import { LockQueue } from './lock-queue.tsx';
 import { SessionDetail } from './session-detail.tsx';
 import { SessionList } from './session-list.tsx';
@@ -12,10 +14,11 @@ import { SessionList } from './session-list.tsx';
 export function ClientsScreen(): VNode {
   const session = param('session');
   const lock = session === undefined ? param('lock') : undefined;
+  const hasLoad = me.value?.hasProof === true && session === undefined && lock === undefined;
   return (
     <div class="clients">
       <h1 class="sr-only">Clients</h1>
-      <SessionList>
+      <SessionList above={hasLoad && <Load />}>
         <LockField />
       </SessionList>
       {session !== undefined && (
@@ -38,6 +41,15 @@ export function ClientsScreen(): VNode {
         </Panel>
       )}
     </div>
+  );
+}
+
+function Load(): VNode {
+  return (
+    <details class="client-load" open>
+      <summary>Load by subtree, user and address</summary>
+      <Busiest rankings={['subtrees', 'users', 'addresses']} limit={4} />
+    </details>
   );
 }
 

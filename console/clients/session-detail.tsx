@@ -61,6 +61,7 @@ export function SessionDetail({ session }: { readonly session: string }): VNode 
       <Absent absent={absent} />
       <Unlock hidden={hidden} />
       <Paths noun="ephemeral znode" paths={detail.ephemerals} count={detail.ephemeralCount} />
+      <WatchedSubtrees detail={detail} />
       <Paths noun="watch" many="watches" paths={detail.watches} count={detail.watchCount} />
       {isEnding && <EndSession detail={detail} onClose={() => setEnding(false)} onDone={reload} />}
     </>
@@ -89,6 +90,28 @@ function Connection({ connection }: { readonly connection: ApiSession }): VNode 
         <span class="muted">· {formatNumber(requestCount)} on this connection</span>
       </dd>
     </dl>
+  );
+}
+
+/** Fewer watches are understood from their list. */
+const MIN_SUMMED_WATCHES = 40;
+
+function WatchedSubtrees({ detail }: { readonly detail: ApiSessionDetail }): VNode | null {
+  if ((detail.watchCount ?? 0) < MIN_SUMMED_WATCHES || !detail.watchesBelow) return null;
+  return (
+    <div>
+      <h3>Most watched subtrees</h3>
+      <ul class="path-list">
+        {detail.watchesBelow.map(({ path, count }) => (
+          <li key={path}>
+            <a href={href('data', { path })}>
+              <Name text={path} />
+            </a>{' '}
+            <span class="muted">about {formatCount(count, 'watch', 'watches')}</span>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }
 

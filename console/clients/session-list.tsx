@@ -55,8 +55,10 @@ const COLUMNS: readonly Column[] = [
 type View = { readonly filter: string; readonly server: string; readonly sort: ApiSessionSort };
 type Listing = ApiSessions & { readonly view: View };
 
+type Props = { readonly above: ComponentChildren; readonly children: ComponentChildren };
+
 /** The sessions that the address selects. `children` go to the end of the toolbar. */
-export function SessionList({ children }: { readonly children: ComponentChildren }): VNode {
+export function SessionList({ above, children }: Props): VNode {
   const view: View = {
     filter: param('filter') ?? '',
     server: param('server') ?? '',
@@ -76,6 +78,7 @@ export function SessionList({ children }: { readonly children: ComponentChildren
   };
   return (
     <section class="sessions" aria-label="Sessions">
+      {above}
       <div class="toolbar">
         <input
           type="search"

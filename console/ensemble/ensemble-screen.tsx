@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import type { ApiEnsemble, ApiVerdict } from '../../server/ops/http/api/ensemble-types.ts';
 import { isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
+import { Busiest } from '../clients/busiest.tsx';
 import { Unlock } from '../clients/partial-reply.tsx';
 import { formatList } from '../clients/wording.ts';
 import { memberLabel } from '../text/member-label.ts';
@@ -9,7 +10,6 @@ import { Command } from '../ui/command.tsx';
 import { Loading, Notice, Problem, type Tone } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
 import { Advice } from './advice.tsx';
-import { Busiest } from './busiest.tsx';
 import { isWaiting, MemberCard } from './member-card.tsx';
 import { Traffic } from './traffic.tsx';
 
@@ -46,7 +46,7 @@ export function EnsembleScreen(): VNode {
           </ul>
           <Unlock hidden={ensemble.hidden} />
           <Traffic />
-          <Busiest />
+          <Busiest rankings={['clients', 'subtrees']} limit={8} />
           <Advice verdict={ensemble.verdict.text} />
         </>
       )}

@@ -1,12 +1,15 @@
 import type { RefObject } from 'preact';
 import { useRef } from 'preact/hooks';
 
+const MAX_STALE_ROWS = 8;
+
 /** `isStale`: the last reply lacks the row, which only holds its place. */
 export type SteadyRow<T> = { readonly key: string; readonly item: T; readonly isStale: boolean };
 
 /**
  * Returns the rows of a live list. They keep their places while the pointer or the keyboard's focus
- * is in `area`, so that a click hits what the caller has aimed at; new rows then go to the end.
+ * is in `area`, so that a click hits what the caller has aimed at; new rows then go to the end,
+ * or take the place of the last stale row.
  *
  * @param view what was asked for; the rows of another view always replace the present ones
  */
@@ -24,9 +27,13 @@ export function useSteadyOrder<T>(
     fresh.delete(key);
     return { key, item: present ?? item, isStale: present === undefined };
   });
-  for (const [key, item] of fresh) rows.push({ key, item, isStale: false });
-  // A pointer that rests on a list for hours must not make it grow without a limit.
-  last.current = { view, rows: rows.slice(0, Math.max(items.length, last.current.rows.length)) };
+  for (const [key, item] of fresh) {
+    // A pointer that rests on a list for hours must not make it grow without a limit.
+    const isFull = rows.length >= items.length + MAX_STALE_ROWS;
+    const at = isFull ? rows.findLastIndex((it) => it.isStale) : rows.length;
+    rows[at] = { key, item, isStale: false };
+  }
+  last.current = { view, rows };
   return last.current.rows;
 }
 

@@ -54,6 +54,9 @@ export const BLAME = objectOf({
 export type TrafficReport = Readonly<Record<keyof typeof TRAFFIC, number>>;
 const TRAFFIC = { reads: NUMBER, writes: NUMBER, bytes: NUMBER };
 
+export type PathTraffic = Shaped<typeof PATH_TRAFFIC>;
+const PATH_TRAFFIC = objectOf({ path: TEXT, ...TRAFFIC });
+
 /** The clients and paths of this server with the most requests, the busiest first. */
 export type TopReport = {
   readonly seconds: number;
@@ -63,27 +66,38 @@ export type TopReport = {
 
 /** The requests that a server has counted in up to ten seconds. The last slice still grows. */
 export type TrafficSlice = Shaped<typeof SLICE>;
-const SLICE = objectOf({
-  /** Monotonic time of the server in ms, which identifies the slice. */
-  startMs: NUMBER,
-  ...TRAFFIC,
-  /** The busiest sessions, in no order. */
-  clients: listOf(objectOf({ session: TEXT, ...TRAFFIC })),
-  paths: listOf(objectOf({ path: TEXT, ...TRAFFIC })),
-});
+const SLICE = objectOf(
+  {
+    /** Monotonic time of the server in ms, which identifies the slice. */
+    startMs: NUMBER,
+    ...TRAFFIC,
+    /** The busiest sessions, in no order. */
+    clients: listOf(objectOf({ session: TEXT, ...TRAFFIC })),
+    paths: listOf(PATH_TRAFFIC),
+  },
+  // Release 0.5.0 lacks these. Clients without a user have the empty one.
+  {
+    users: listOf(objectOf({ user: TEXT, ...TRAFFIC })),
+    addresses: listOf(objectOf({ address: TEXT, ...TRAFFIC })),
+  },
+);
 
 /** The counters of the last minute. Two such reports give the rates between them. */
 export type CountersReport = Shaped<typeof COUNTERS>;
-export const COUNTERS = objectOf({
-  /** Monotonic time of the server in ms. */
-  nowMs: NUMBER,
-  /** Number of connections with a session. */
-  sessionCount: INTEGER,
-  /** Oldest first. */
-  slices: listOf(SLICE),
-  /** The clients of the sessions in `slices`. */
-  clients: listOf(CLIENT),
-});
+export const COUNTERS = objectOf(
+  {
+    /** Monotonic time of the server in ms. */
+    nowMs: NUMBER,
+    /** Number of connections with a session. */
+    sessionCount: INTEGER,
+    /** Oldest first. */
+    slices: listOf(SLICE),
+    /** The clients of the sessions in `slices`. */
+    clients: listOf(CLIENT),
+  },
+  // Release 0.5.0 lacks it. The lists are results of `fold`; `recent` begins at the request's `since`.
+  { subtrees: objectOf({ recent: listOf(PATH_TRAFFIC), lastMinute: listOf(PATH_TRAFFIC) }) },
+);
 
 /** A session whose client is connected to this server. */
 export type SessionReport = Shaped<typeof SESSION>;

@@ -157,6 +157,14 @@ export function membersOf({ members, guests, others, witnesses }: LearnedEnsembl
   return { serving, absent };
 }
 
+/** Returns the server that has created a session. A local session exists only there. */
+export function creatorOf<T extends Pick<Member, 'id'>>(
+  session: string,
+  servers: readonly T[],
+): T | undefined {
+  return servers.find(({ id }) => id !== null && BigInt(id % 256) === BigInt(session) >> 56n);
+}
+
 /** Returns the line that names a member whose clients are missing. */
 export function absentLine({ name, id, problem }: AbsentMember): string {
   const server = id === null || name === `server.${id}` ? name : `server ${id} (${name})`;

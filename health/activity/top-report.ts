@@ -1,8 +1,14 @@
 import type { MemberFacts } from '../../protocol/word-replies.ts';
-import type { CountersReport, TrafficReport, TrafficSlice } from './blame-report.ts';
-import type { AbsentMember, Member } from './member-sampler.ts';
+import {
+  COUNTERS,
+  type CountersReport,
+  type TrafficReport,
+  type TrafficSlice,
+} from './blame-report.ts';
+import type { AbsentMember, Member, MemberSampler } from './member-sampler.ts';
 import { perSecond, plainAddress, requestRates } from './member-sessions.ts';
-import type { Connection } from './word-replies.ts';
+import { heavySubtrees, type PathLoad } from './subtrees.ts';
+import { type Connection, parseCons } from './word-replies.ts';
 
 /** The counters of one member at one moment. */
 export type Reading = {
@@ -48,7 +54,10 @@ export type ClientRow = Rates & {
   readonly serverId: number | null;
 };
 
-/** What `okapi top` shows. Paths and clients are sorted, the busiest first. */
+/** `share` is its highest share of the requests, writes or bytes that have a path, up to 1. */
+export type SubtreeRow = Rates & { readonly path: string; readonly share: number };
+
+/** What `okapi top` shows. The rankings are sorted, the busiest first. */
 export type TopView = {
   readonly members: readonly MemberRow[];
   readonly absent: readonly AbsentMember[];
@@ -56,8 +65,18 @@ export type TopView = {
   readonly transactionsPerSecond: number | null;
   /** Null if no member tells them. */
   readonly paths: readonly (Rates & { readonly path: string })[] | null;
+  readonly subtrees: readonly SubtreeRow[] | null;
   readonly clients: readonly ClientRow[] | null;
+  /** A client counts for each of its users, and without one for the empty name. */
+  readonly users: readonly (Rates & { readonly user: string })[] | null;
+  /** Without ports. */
+  readonly addresses: readonly (Rates & { readonly address: string })[] | null;
 };
+
+export type Rankings = Pick<TopView, 'paths' | 'subtrees' | 'clients' | 'users' | 'addresses'>;
+
+/** A subtree with 20 % of the load has at least this share, after folding and sampling. */
+const HEAVY_SHARE = 0.1;
 
 const UNKNOWN: Rates = {
   requestsPerSecond: null,
@@ -66,15 +85,29 @@ const UNKNOWN: Rates = {
   requestsInLastMinute: null,
 };
 
+/** Asks a member for its counters, or else its connections. @param before the previous sample */
+export async function askTraffic(
+  sampler: MemberSampler,
+  member: Member,
+  before: Sample,
+): Promise<Pick<Reading, 'counters' | 'connections'>> {
+  const sinceMs = readingOf(member, before)?.counters?.nowMs;
+  const since = sinceMs === undefined ? '' : `&since=${sinceMs}`;
+  const counters = await sampler.askReport(member, `/top?view=counters${since}`, COUNTERS);
+  const cons = counters === null ? await sampler.askWord(member, 'cons') : null;
+  return { counters, connections: cons === null ? null : parseCons(cons) };
+}
+
 /** Computes the rates between two samples, and joins those of all members. */
 export function topView(before: Sample, after: Sample): TopView {
   const members: MemberRow[] = [];
-  const paths = new Map<string, Rates & { readonly path: string }>();
+  const [paths, users, addresses] = [new RateSums(), new RateSums(), new RateSums()];
+  const loads: PathLoad[] = [];
   const clients = new Map<string, ClientRow>();
   let transactionsPerSecond: number | null = null;
   for (const now of after.readings) {
     const { member, facts, counters, connections } = now;
-    const then = before.readings.find((it) => it.member.name === member.name) ?? null;
+    const then = readingOf(member, before);
     const seconds = then === null ? 0 : (now.atMs - then.atMs) / 1000;
     const row = { server: member.name, id: member.id, role: facts.role };
     const place = { server: member.name, serverId: member.id };
@@ -91,6 +124,7 @@ export function topView(before: Sample, after: Sample): TopView {
         const client = { session, address: plainAddress(address), users: null, ...place };
         const requestsPerSecond = rates?.get(session) ?? null;
         clients.set(session, { ...client, ...UNKNOWN, requestsPerSecond });
+        addresses.add(hostOf(client.address), { ...UNKNOWN, requestsPerSecond });
       }
       continue;
     }
@@ -98,16 +132,29 @@ export function topView(before: Sample, after: Sample): TopView {
       sliceRates(then?.counters ?? null, counters, entriesOf);
     const total = ratesBy((slice) => [['', slice]]).get('') ?? ratesOf(NONE, 0, 1);
     members.push({ ...row, clients: counters.sessionCount, ...total });
-    for (const [path, rates] of ratesBy((slice) => slice.paths.map((it) => [it.path, it]))) {
-      paths.set(path, { path, ...sumOf([paths.get(path) ?? UNKNOWN, rates]) });
-    }
+    const byPath = ratesBy((slice) => slice.paths.map((it) => [it.path, it]));
+    paths.addAll(byPath);
+    users.addAll(ratesBy((slice) => slice.users?.map((it) => [it.user, it]) ?? []));
+    addresses.addAll(ratesBy((slice) => slice.addresses?.map((it) => [it.address, it]) ?? []));
+    loads.push(...loadsOf(then?.counters ?? null, counters, byPath));
     const known = new Map(counters.clients.map((it) => [it.session, it]));
     for (const [session, rates] of ratesBy((slice) =>
       slice.clients.map((it) => [it.session, it]),
     )) {
-      const { address = null, users = null } = known.get(session) ?? {};
+      const { address = null, users: names = null } = known.get(session) ?? {};
       const other = clients.get(session);
-      const own = { session, address: address && plainAddress(address), users, ...place, ...rates };
+      const own = {
+        session,
+        address: address && plainAddress(address),
+        users: names,
+        ...place,
+        ...rates,
+      };
+      // A server of 0.5.0 has no sums, so its busiest sessions must do.
+      if (counters.subtrees === undefined) {
+        for (const user of new Set(names?.length === 0 ? [''] : names)) users.add(user, rates);
+        if (own.address !== null) addresses.add(hostOf(own.address), rates);
+      }
       // A session that has moved is shown where it is busier.
       const busier = other !== undefined && byTraffic(other, own) < 0 ? other : own;
       clients.set(session, { ...busier, ...sumOf([other ?? UNKNOWN, rates]) });
@@ -119,8 +166,27 @@ export function topView(before: Sample, after: Sample): TopView {
     members,
     absent: after.absent,
     transactionsPerSecond,
-    paths: hasPaths ? [...paths.values()].sort(byTraffic) : null,
+    paths: hasPaths ? paths.rows((path) => ({ path })) : null,
+    subtrees: hasPaths
+      ? subtreeRows(
+          loads,
+          members.some((it) => it.bytesPerSecond !== null),
+        )
+      : null,
     clients: hasClients ? [...clients.values()].sort(byTraffic) : null,
+    users: hasPaths ? users.rows((user) => ({ user })) : null,
+    addresses: hasClients ? addresses.rows((address) => ({ address })) : null,
+  };
+}
+
+/** Returns the first rows of each ranking, and every subtree with a large share. */
+export function limited(view: Rankings, limit: number): Rankings {
+  return {
+    paths: view.paths?.slice(0, limit) ?? null,
+    subtrees: view.subtrees?.filter((it, at) => at < limit || it.share >= HEAVY_SHARE) ?? null,
+    clients: view.clients?.slice(0, limit) ?? null,
+    users: view.users?.slice(0, limit) ?? null,
+    addresses: view.addresses?.slice(0, limit) ?? null,
   };
 }
 
@@ -136,6 +202,66 @@ export function sumOf(list: readonly Rates[]): Rates {
     bytesPerSecond: sum('bytesPerSecond'),
     requestsInLastMinute: sum('requestsInLastMinute'),
   };
+}
+
+/** Adds up rates by name. */
+class RateSums {
+  readonly #sums = new Map<string, Rates>();
+
+  add(name: string, rates: Rates): void {
+    this.#sums.set(name, sumOf([this.#sums.get(name) ?? UNKNOWN, rates]));
+  }
+
+  addAll(byName: ReadonlyMap<string, Rates>): void {
+    for (const [name, rates] of byName) this.add(name, rates);
+  }
+
+  rows<T>(named: (name: string) => T): (T & Rates)[] {
+    return [...this.#sums].map(([name, rates]) => ({ ...named(name), ...rates })).sort(byTraffic);
+  }
+}
+
+/** Returns the loads of a member. Their measures are the fields of `Rates`, in that order. */
+function loadsOf(
+  before: CountersReport | null,
+  { nowMs, subtrees }: CountersReport,
+  byPath: ReadonlyMap<string, Rates>,
+): PathLoad[] {
+  if (subtrees === undefined) {
+    const fields = Object.keys(UNKNOWN) as (keyof Rates)[];
+    return [...byPath].map(([path, rates]) => ({ path, load: fields.map((it) => rates[it] ?? 0) }));
+  }
+  const seconds = (nowMs - (before?.nowMs ?? nowMs)) / 1000;
+  return [
+    ...(seconds > 0 ? subtrees.recent : []).map(({ path, reads, writes, bytes }) => ({
+      path,
+      load: [reads + writes, writes, bytes, 0].map((it) => it / seconds),
+    })),
+    ...subtrees.lastMinute.map((it) => ({ path: it.path, load: [0, 0, 0, it.reads + it.writes] })),
+  ];
+}
+
+function subtreeRows(loads: readonly PathLoad[], hasRates: boolean): SubtreeRow[] {
+  const rate = (value: number): number | null => (hasRates ? perSecond(value, 1) : null);
+  return heavySubtrees(loads)
+    .map(({ path, share, load: [requests = 0, writes = 0, bytes = 0, count = 0] }) => ({
+      path,
+      share: Math.round(share * 1000) / 1000,
+      requestsPerSecond: rate(requests),
+      writesPerSecond: rate(writes),
+      bytesPerSecond: rate(bytes),
+      requestsInLastMinute: Math.round(count),
+    }))
+    .sort(byTraffic);
+}
+
+function readingOf({ name }: Member, { readings }: Sample): Reading | null {
+  return readings.find((it) => it.member.name === name) ?? null;
+}
+
+/** Returns a client's address without its port. */
+function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
 type EntriesOf = (slice: TrafficSlice) => readonly (readonly [key: string, TrafficReport])[];

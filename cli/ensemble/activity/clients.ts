@@ -1,3 +1,4 @@
+import { SESSION_DETAIL } from '../../../health/activity/blame-report.ts';
 import { absentLine, type Member, shortNameOf } from '../../../health/activity/member-sampler.ts';
 import {
   type MemberSession,
@@ -6,6 +7,7 @@ import {
   sessionsOf,
   withCounts,
 } from '../../../health/activity/member-sessions.ts';
+import { subtreeCounts } from '../../../health/activity/subtrees.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
@@ -18,6 +20,8 @@ import { countText } from './top-text.ts';
 import { usersText } from './users-text.ts';
 
 const MEASURED_MS = 1000;
+/** Number of sessions whose watches are looked up. */
+const LOCATED_COUNT = 5;
 
 const TEXT = {
   name: 'clients',
@@ -26,23 +30,47 @@ const TEXT = {
     'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
     'Members that do not respond are reported on standard error.\n\n' +
     `${NEEDS_ADMIN}`,
-  options: SERVER_OPTIONS,
+  options: {
+    sort: {
+      value: 'key',
+      choices: ['traffic', 'watches', 'ephemerals'],
+      describe: `order, highest first; default traffic. With watches, the first ${LOCATED_COUNT} rows name the subtree with the most`,
+    },
+    limit: { value: 'count', isCount: true, describe: 'maximum number of sessions' },
+    ...SERVER_OPTIONS,
+  },
   examples: [
     ['clients -s zk1', 'all sessions in zk1’s ensemble'],
+    ['clients --sort watches --limit 5', 'find a watch leak'],
     ['clients | grep 10.0.0.7', 'sessions from one machine'],
   ],
 } as const satisfies Declaration;
 
-type Row = MemberSession & { readonly rate: number | null };
+type Row = MemberSession & {
+  readonly rate: number | null;
+  /** The subtrees with the most watches, if they were looked up. */
+  readonly watchesBelow?: ReturnType<typeof subtreeCounts>;
+};
+
+const SORT_FIELDS = {
+  traffic: 'rate',
+  watches: 'watchCount',
+  ephemerals: 'ephemeralCount',
+} as const;
 
 export const clients = defineCommand(TEXT, async (args, context) => {
   const { out } = context;
   const sampler = new TargetSampler(await openTargetPorts(args, context));
   const { serving, absent } = await sampler.findServing();
   const lists = await Promise.all(serving.map((member) => measure(sampler, member, context)));
+  const field = SORT_FIELDS[args.sort ?? 'traffic'];
   const rows = lists
     .flatMap((list) => list ?? [])
-    .sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0) || b.requestCount - a.requestCount);
+    .sort((a, b) => (b[field] ?? 0) - (a[field] ?? 0) || b.requestCount - a.requestCount)
+    .slice(0, args.limit ?? Infinity);
+  for (const [at, row] of rows.slice(0, args.sort === 'watches' ? LOCATED_COUNT : 0).entries()) {
+    rows[at] = await withWatchedSubtrees(sampler, row);
+  }
   if (args.json) for (const row of rows) out.json(jsonOf(row, context));
   else if (lists.some((list) => list !== null)) out.line(tableOf(rows, context).join('\n'));
   const notes = absent.map(absentLine);
@@ -79,6 +107,14 @@ async function measure(
   return sessions?.map((it) => ({ ...it, rate: rates.get(it.session) ?? null })) ?? null;
 }
 
+async function withWatchedSubtrees(sampler: TargetSampler, row: Row): Promise<Row> {
+  if (!row.watchCount) return row;
+  const path = `/top?view=session&id=${row.session}`;
+  const detail = await sampler.askReport(row.member, path, SESSION_DETAIL);
+  if (!detail?.watches) return row;
+  return { ...row, watchesBelow: subtreeCounts(detail.watches, row.watchCount) };
+}
+
 function countLine(server: string, count: number | null): string {
   return `${server} has ${count === null ? 'an unknown number of clients' : toPlural(count, 'client')}`;
 }
@@ -92,11 +128,18 @@ function jsonOf(row: Row, { time }: Context): object {
     users: row.users,
     ephemerals: row.ephemeralCount,
     watches: row.watchCount,
+    watchesBelow: row.watchesBelow,
     requestsPerSecond: row.rate,
     requests: row.requestCount,
     timeoutMs: row.timeoutMs,
     connectedAt: time.format(row.connectedAtMs),
   };
+}
+
+/** Names the deepest subtree that has most of the watches, or else the largest. */
+function subtreeText({ watchesBelow = [], watchCount }: Row): string {
+  const most = watchesBelow.findLast(({ count }) => count > watchCount! / 2) ?? watchesBelow[0];
+  return most === undefined ? '' : `${visibleLine(most.path)} (${countText(most.count)})`;
 }
 
 function tableOf(rows: readonly Row[], { style, time }: Context): readonly string[] {
@@ -109,14 +152,16 @@ function tableOf(rows: readonly Row[], { style, time }: Context): readonly strin
     'watches',
     'connected',
     'users',
+    ...(rows.some((it) => it.watchesBelow) ? ['most watches below'] : []),
   ];
   const cells = rows.map((it) => [
     ...[it.session, shortNameOf(it.member), plainAddress(it.address)].map(visibleLine),
     ...[it.rate, it.ephemeralCount, it.watchCount].map(countText),
     time.formatLocal(it.connectedAtMs),
     usersText(it.users),
+    ...(it.watchesBelow ? [subtreeText(it)] : []),
   ]);
-  const layout = { right: [3, 4, 5], optional: [6, 1], elastic: 7 };
+  const layout = { right: [3, 4, 5], optional: [6, 1], elastic: titles.length - 1 };
   const [head = '', ...lines] = fittedTable([titles, ...cells], { ...layout, style });
   return [paint(head, 'bold', style), ...lines];
 }

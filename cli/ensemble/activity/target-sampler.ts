@@ -29,7 +29,7 @@ export class TargetSampler extends MemberSampler {
       servers: target.servers,
       askReport: (member, path) => askReport(target, member, path),
     });
-    this.#hints = { named: parseConnectString(target.connectString ?? DEFAULT_SERVER).endpoints };
+    this.#hints = hintsOf(target);
   }
 
   override findMembers(): Promise<Members> {
@@ -43,6 +43,11 @@ export class TargetSampler extends MemberSampler {
     const problems = members.absent.map(({ name, problem }) => `${name}: ${problem}`);
     throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
   }
+}
+
+/** Returns the servers that a command names. */
+export function hintsOf({ connectString }: Pick<Target, 'connectString'>): EnsembleHints {
+  return { named: parseConnectString(connectString ?? DEFAULT_SERVER).endpoints };
 }
 
 /** @throws InvocationError if the credentials cannot be read */

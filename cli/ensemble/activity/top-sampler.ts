@@ -1,12 +1,11 @@
-import { COUNTERS } from '../../../health/activity/blame-report.ts';
 import type { AbsentMember, Member, Members } from '../../../health/activity/member-sampler.ts';
 import {
+  askTraffic,
   type Reading,
   type Sample,
   type TopView,
   topView,
 } from '../../../health/activity/top-report.ts';
-import { parseCons } from '../../../health/activity/word-replies.ts';
 import type { WallClock } from '../../output/output.ts';
 import type { TargetSampler } from './target-sampler.ts';
 
@@ -75,9 +74,7 @@ export class TopSampler {
     const answer = await sampler.examine(member);
     if (answer.kind !== 'serves') return { name: member.name, id: member.id, problem: answer.why };
     const examined = { atMs: this.#time.nowMs(), wordCount: sampler.wordCountOf(member) };
-    const counters = await sampler.askReport(member, '/top?view=counters', COUNTERS);
-    const cons = counters === null ? await sampler.askWord(member, 'cons') : null;
-    const connections = cons === null ? null : parseCons(cons);
-    return { member, ...examined, facts: answer.facts, counters, connections };
+    const traffic = await askTraffic(sampler, member, this.#last);
+    return { member, ...examined, facts: answer.facts, ...traffic };
   }
 }

@@ -1,5 +1,11 @@
 import { absentLine, shortNameOf } from '../../../health/activity/member-sampler.ts';
-import { type Rates, sumOf, type TopView } from '../../../health/activity/top-report.ts';
+import {
+  limited,
+  type Rankings,
+  type Rates,
+  sumOf,
+  type TopView,
+} from '../../../health/activity/top-report.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { fittedTable, shortened, type TableLayout, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
@@ -10,7 +16,7 @@ export type TopLayout = {
   readonly style: TextStyle;
   /** Local time of the view. */
   readonly time: string;
-  /** Most rows of paths, and of clients. */
+  /** Most rows of each ranking; see `limited`. */
   readonly limit: number;
   /** Lines of the screen; null for a report of any length. */
   readonly height: number | null;
@@ -46,41 +52,53 @@ export function topLines(view: TopView, layout: TopLayout): string[] {
       { right: [1, 3, 4, 5, 6, 7], optional: [7, 6], elastic: 0 },
     ),
   ];
-  const tableCount = [view.paths, view.clients].filter((it) => it !== null).length;
-  const room = Math.max(0, (height ?? Infinity) - head.length - tableCount * TABLE_HEAD_LINES);
-  const clientCount = Math.min(limit, view.clients?.length ?? 0);
-  // Each table has half of the room, and what the other one does not need.
-  const pathCount = Math.min(
-    limit,
-    view.paths?.length ?? 0,
-    Math.max(Math.ceil(room / 2), room - clientCount),
-  );
-  const paths = view.paths
-    ?.slice(0, pathCount)
-    .map((it) => [...rateCells(it), visibleLine(it.path)]);
-  const clients = view.clients
-    ?.slice(0, Math.min(clientCount, room - pathCount))
-    .map((it) =>
-      [
-        ...rateCells(it),
-        it.session,
-        shortNameOf({ id: it.serverId, name: it.server }),
-        it.address ?? '?',
-      ]
-        .map(visibleLine)
-        .concat(usersText(it.users)),
-    );
+  const rankings = rankingsOf(limited(view, limit), style).filter((it) => it.length > 0);
+  // The rankings take turns at the lines of a screen: the subtrees and the sessions first.
+  const turns = [0, rankings.length - 1, ...rankings.keys()].slice(0, -1);
+  const lengths = rankings.map(() => 0);
+  let room = (height ?? Infinity) - head.length;
+  for (let round = 0; rankings.some((it) => round < it.length); round += 1) {
+    for (const at of turns) {
+      const step = lengths[at] === 0 ? TABLE_HEAD_LINES + 1 : 1;
+      if (step > room || lengths[at]! >= rankings[at]!.length) continue;
+      lengths[at]! += step;
+      room -= step;
+    }
+  }
+  const lines = [...head, ...rankings.flatMap((it, at) => it.slice(0, lengths[at]))];
+  return height === null ? lines : lines.slice(0, height).map((it) => shortened(it, style.width));
+}
+
+function rankingsOf(
+  { subtrees, users, addresses, clients }: Rankings,
+  style: TextStyle,
+): string[][] {
   const right = [0, 1, 2, 3];
-  const lines = [
-    ...head,
-    ...table([...RATE_TITLES, 'path'], paths, style, { right, optional: [], elastic: 4 }),
-    ...table([...RATE_TITLES, 'session', 'server', 'address', 'users'], clients, style, {
+  const ranking = <T extends Rates>(
+    title: string,
+    rows: readonly T[] | null,
+    nameOf: (row: T) => string,
+  ): string[] => {
+    const cells = rows?.map((it) => [...rateCells(it), visibleLine(nameOf(it))]);
+    return table([...RATE_TITLES, title], cells, style, { right, elastic: 4, keepsEnd: true });
+  };
+  const sessions = clients?.map((it) => [
+    ...rateCells(it),
+    ...[it.session, shortNameOf({ id: it.serverId, name: it.server }), it.address ?? '?'].map(
+      visibleLine,
+    ),
+    usersText(it.users),
+  ]);
+  return [
+    ranking('subtree', subtrees, (it) => it.path),
+    ranking('user', users, (it) => it.user || '-'),
+    ranking('address', addresses, (it) => it.address),
+    table([...RATE_TITLES, 'session', 'server', 'address', 'users'], sessions, style, {
       right,
       optional: [2, 5, 3, 1],
       elastic: 7,
     }),
   ];
-  return height === null ? lines : lines.slice(0, height).map((it) => shortened(it, style.width));
 }
 
 /** Formats a count or a rate; `?` if it is unknown. */

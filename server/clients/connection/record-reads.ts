@@ -44,7 +44,7 @@ export function recordReads(
   stats.packetsSent += count;
   connection.stats.packetsReceived += count;
   connection.stats.packetsSent += count;
-  connection.lastFrameBytes = replyBytes;
+  connection.lastFrameBytes = reads.sampleReplyBytes;
   metrics.bytes_received_count.add(reads.requestBytes + 4 * count);
   metrics.response_bytes.add(reads.replyBytes);
   metrics.requestBytes.add(requestBytes);

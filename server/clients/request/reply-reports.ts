@@ -1,27 +1,15 @@
-import { OpCode } from '../../../protocol/op-code.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { ReplySampler } from './reply-sampler.ts';
 import type { Requester } from './request.ts';
+import { loadedPaths, pathOfRequest } from './request-paths.ts';
 import type { SlowRequestLog } from './slow-request-log.ts';
 
-/** Operations whose requests do not begin with a path. */
-const WITHOUT_PATH: ReadonlySet<number> = new Set([
-  OpCode.multi,
-  OpCode.multiRead,
-  OpCode.raisingMulti,
-  OpCode.keeperMulti,
-  OpCode.getLifetimes,
-  OpCode.setWatches,
-  OpCode.setWatches2,
-  OpCode.ping,
-  OpCode.closeSession,
-  OpCode.createSession,
-  OpCode.reconfig,
-  OpCode.whoAmI,
-]);
-
-/** Longest part of a path that is returned. */
-const MAX_PATH_BYTES = 1024;
+/** The replies of each second that are all in the sample. */
+const COUNTED_REPLIES = 1000;
+/** Of further ones, none stands for more than this part of the replies of its second. */
+const MAX_WEIGHT_PART = 1 / 256;
+/** The paths that share the weight of a multi. */
+const MULTI_PATHS = 8;
 
 /** Selects the replies that the sampler and the log of slow requests receive. */
 export class ReplyReports {
@@ -29,6 +17,12 @@ export class ReplyReports {
   readonly #slowRequests: SlowRequestLog;
   /** Number of replies until the next one of the sample. */
   #untilSample = 1;
+  /** Number of replies for which that one stands. */
+  #weight = 1;
+  /** The end of the present second, and the number of its replies. */
+  #secondEndMs = 0;
+  #count = 0;
+  #randomState = 1;
 
   constructor(sampler: ReplySampler, slowRequests: SlowRequestLog) {
     this.#sampler = sampler;
@@ -54,24 +48,40 @@ export class ReplyReports {
     txn: EncodedTxn | null,
   ): void {
     this.#untilSample -= 1;
-    if (this.#untilSample === 0) {
-      const path = pathOfRequest(type, buffer, start, end);
-      const nowMs = receivedMs + latencyMs;
-      this.#untilSample = this.#sampler.add(connection, type, path, end - start, nowMs);
+    const nowMs = receivedMs + latencyMs;
+    if (this.#untilSample === 0 || nowMs >= this.#secondEndMs) {
+      const weight = this.#takeWeight(nowMs);
+      const choice = { maxCount: Math.ceil(MULTI_PATHS / weight), random: this.#random };
+      const paths = loadedPaths(type, buffer, start, end, choice);
+      const bytes = end - start + connection.lastFrameBytes;
+      this.#sampler.add({ connection, type, paths, bytes, weight, nowMs });
     }
     if (latencyMs < this.#slowRequests.thresholdMs) return;
     const path = pathOfRequest(type, buffer, start, end);
     this.#slowRequests.add({ connection, type, path, receivedMs, readMs, txn });
   }
-}
 
-/**
- * Returns the path in the body of a request, `buffer[start, end)`; null if the operation has none,
- * or the request is malformed. A long path is cut, so that logs and reports stay small.
- */
-function pathOfRequest(type: number, buffer: Buffer, start: number, end: number): string | null {
-  if (WITHOUT_PATH.has(type) || end - start < 4) return null;
-  const length = buffer.readInt32BE(start);
-  if (length <= 0 || length > end - start - 4) return null;
-  return buffer.toString('utf8', start + 4, start + 4 + Math.min(length, MAX_PATH_BYTES));
+  /**
+   * Returns the weight of a reply of the sample, and chooses the next one. The gaps are random,
+   * because fixed ones can meet the same request of a client's pattern each time.
+   */
+  #takeWeight(nowMs: number): number {
+    if (nowMs >= this.#secondEndMs) {
+      this.#secondEndMs = nowMs + 1000;
+      this.#count = 0;
+      this.#weight = 1;
+    }
+    const weight = this.#weight;
+    this.#count += weight;
+    const maxGap = this.#count < COUNTED_REPLIES ? 0 : this.#count * MAX_WEIGHT_PART;
+    this.#weight = 1 + Math.floor(this.#random() * maxGap);
+    this.#untilSample = this.#weight;
+    return weight;
+  }
+
+  /** A linear congruential generator, which leaves the server's own sequence alone. */
+  readonly #random = (): number => {
+    this.#randomState = (Math.imul(this.#randomState, 1_664_525) + 1_013_904_223) | 0;
+    return (this.#randomState >>> 0) / 2 ** 32;
+  };
 }

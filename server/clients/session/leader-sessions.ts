@@ -568,7 +568,7 @@ export class RestoreWait {
     this.#held = [];
     log.warn(
       { waitMs, session: session.hex },
-      'opening no sessions yet: the data was restored, and an earlier client may still trust its lock; if all are stopped, end_session with this session and force=true ends the wait',
+      'opening no sessions yet: the data was restored, and an earlier client may still trust its lock; if all are stopped, okapi clients end --force with this session ends the wait',
     );
     session.onRemoved.push(() => {
       this.#timer?.cancel();

@@ -127,18 +127,21 @@ export class WatchTable<W extends object> {
     return this.#addRecursiveWatchers(path, own);
   }
 
-  /** Returns up to `limit` of the paths that a watcher watches. */
-  pathsOf(watcher: W, limit: number): string[] {
+  /** Returns the paths that a watcher watches; with a `share` below 1, an evenly spread sample. */
+  pathsOf(watcher: W, share: number = 1): string[] {
     const paths: string[] = [];
+    let index = 0;
     for (const watch of this.#watchesOf(watcher)) {
-      if (paths.push(this.#paths.pathOf(this.#records.get(watch, PATH))) >= limit) break;
+      // Multiples of an irrational number do not fall in step with a client's pattern.
+      if ((index++ * Math.SQRT2) % 1 >= share) continue;
+      paths.push(this.#paths.pathOf(this.#records.get(watch, PATH)));
     }
     return paths;
   }
 
   /** Yields paths by watcher, for `wchc`. */
   *watchersWithPaths(): Iterable<[W, readonly string[]]> {
-    for (const watcher of this.#owners.keys()) yield [watcher, this.pathsOf(watcher, Infinity)];
+    for (const watcher of this.#owners.keys()) yield [watcher, this.pathsOf(watcher)];
   }
 
   /** Yields watchers by path, for `wchp`. The table must not change before the end. */

@@ -1,7 +1,7 @@
 import { readInt32, writeInt32 } from '../../../lib/int32.ts';
 import type { AnsweredReads } from '../../ports.ts';
 
-const HEAD_BYTES = 28;
+const HEAD_BYTES = 32;
 
 /** Returns the length of the longest request with which the record READS is not divided. */
 export function longestReportedRequest(maxRecordBytes: number): number {
@@ -12,7 +12,7 @@ export function longestReportedRequest(maxRecordBytes: number): number {
  * Content of the record READS, which a socket thread sends to the main thread:
  *
  *   reads = int32 count, int32 requestBytes, int32 replyBytes, int32 xid, int32 type,
- *           int32 dataCount, int32 existsCount, a request
+ *           int32 dataCount, int32 existsCount, int32 sampleReplyBytes, a request
  */
 export function encodeReads(reads: AnsweredReads): Buffer {
   const { count, requestBytes, replyBytes, xid, type, dataCount, existsCount, request } = reads;
@@ -20,6 +20,7 @@ export function encodeReads(reads: AnsweredReads): Buffer {
   [count, requestBytes, replyBytes, xid, type, dataCount, existsCount].forEach((value, index) => {
     writeInt32(bytes, 4 * index, value);
   });
+  writeInt32(bytes, 28, reads.sampleReplyBytes);
   request.copy(bytes, HEAD_BYTES);
   return bytes;
 }
@@ -33,6 +34,7 @@ export function decodeReads(bytes: Buffer): AnsweredReads {
     type: readInt32(bytes, 16),
     dataCount: readInt32(bytes, 20),
     existsCount: readInt32(bytes, 24),
+    sampleReplyBytes: readInt32(bytes, 28),
     request: bytes.subarray(HEAD_BYTES),
   };
 }

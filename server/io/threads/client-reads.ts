@@ -42,8 +42,11 @@ export class ClientReads implements GrantedClient {
   #replyBytes = 0;
   #lastXid = 0;
   #lastType = 0;
-  /** The first of these reads, from its xid on. */
+  /** One of these reads, from its xid on, with the length of its reply. */
   #sample: Buffer = NOTHING;
+  #sampleReplyBytes = 0;
+  /** The read that replaces it. Each has the same chance to remain (reservoir sampling). */
+  #nextSample = 1;
 
   /** @param onSent called when the system has accepted replies of this thread */
   constructor(id: number, transport: TcpTransport, thread: ThreadReads, onSent: () => void) {
@@ -135,17 +138,20 @@ export class ClientReads implements GrantedClient {
   }
 
   #note(chunk: Buffer, start: number, end: number, replyBytes: number): void {
-    if (this.#count === 0) {
-      this.#sample = Buffer.from(chunk.subarray(start, end));
-      this.#thread.reportLater(this);
-    }
+    if (this.#count === 0) this.#thread.reportLater(this);
     this.#count += 1;
+    if (this.#count >= this.#nextSample) {
+      this.#sample = Buffer.from(chunk.subarray(start, end));
+      this.#sampleReplyBytes = replyBytes;
+      this.#nextSample = Math.floor(this.#count / (1 - Math.random())) + 1;
+    }
     this.#requestBytes += end - start;
     this.#replyBytes += replyBytes;
     this.#lastXid = readInt32(chunk, start);
     this.#lastType = readInt32(chunk, start + 4);
     if (this.#lastType === OpCode.getData) this.#dataCount += 1;
     else if (this.#lastType === OpCode.exists) this.#existsCount += 1;
+    if (this.#count >= this.#thread.reportLimit) this.#thread.reportNow(this);
   }
 
   /** Returns the reads since the last call. */
@@ -159,6 +165,7 @@ export class ClientReads implements GrantedClient {
       xid: this.#lastXid,
       type: this.#lastType,
       request: this.#sample,
+      sampleReplyBytes: this.#sampleReplyBytes,
     };
     this.#count = 0;
     this.#dataCount = 0;
@@ -166,6 +173,7 @@ export class ClientReads implements GrantedClient {
     this.#requestBytes = 0;
     this.#replyBytes = 0;
     this.#sample = NOTHING;
+    this.#nextSample = 1;
     return reads;
   }
 }

@@ -16,6 +16,8 @@ import type { ThreadLink } from './thread-link.ts';
  * statistics are about longer times.
  */
 const REPORT_MS = 25;
+/** A report names one path, so none stands for more than this part of the reads of its second. */
+const MAX_REPORT_PART = 1 / 128;
 /** Longest time for which a grant is stored, in ms. Idle connections then take no memory. */
 const GRANT_MS = 60_000;
 
@@ -37,6 +39,11 @@ export class ThreadReads {
   /** Clients with reads that the main thread does not know yet. */
   readonly #unreported = new Set<ReadingClient>();
   #hasReportTimer = false;
+  /** The end of the present second, and the number of its reads that are reported. */
+  #secondEndMs = 0;
+  #reportedCount = 0;
+  /** Number of reads of a client that are reported without waiting. */
+  reportLimit = 1;
 
   /** @param maxRequestBytes length above which the main thread rejects a request */
   constructor(link: ThreadLink, maxRequestBytes: number, garbage: GarbagePolicy) {
@@ -130,6 +137,12 @@ export class ThreadReads {
     this.#unreported.add(client);
     if (this.#hasReportTimer) return;
     this.#hasReportTimer = true;
+    const nowMs = performance.now();
+    if (nowMs >= this.#secondEndMs) {
+      this.#secondEndMs = nowMs + 1000;
+      this.#reportedCount = 0;
+      this.reportLimit = 1;
+    }
     setTimeout(() => {
       this.#hasReportTimer = false;
       this.report();
@@ -139,7 +152,10 @@ export class ThreadReads {
   /** Reports the reads of one client, if it has any. */
   reportNow(client: ReadingClient): void {
     if (!this.#unreported.delete(client)) return;
-    this.#link.send(client.id, RecordKind.READS, encodeReads(client.takeReport()));
+    const reads = client.takeReport();
+    this.#reportedCount += reads.count;
+    this.reportLimit = Math.ceil(this.#reportedCount * MAX_REPORT_PART);
+    this.#link.send(client.id, RecordKind.READS, encodeReads(reads));
   }
 
   /** Reports all reads. */

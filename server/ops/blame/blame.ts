@@ -27,7 +27,7 @@ import type { TreePort } from '../../../subtree/tree/tree-port.ts';
 import { explainAccess, unauthenticatedReport } from '../../clients/auth/explain-access.ts';
 import { meetsRequirement } from '../../clients/connection/authenticator.ts';
 import type { ClientConnection } from '../../clients/connection/client-connection.ts';
-import type { ReplySampler } from '../../clients/request/reply-sampler.ts';
+import type { ReplySampler, SampledReply } from '../../clients/request/reply-sampler.ts';
 import type {
   Request,
   Requester,
@@ -48,7 +48,7 @@ const TOP_SECONDS = 60;
 
 /**
  * Answers who holds a znode, who watches it, who has written it last, and which clients and paths
- * are busiest. It always records, in about 5 MB at most; see `LastWriters`, `KnownClients` and
+ * are busiest. It always records, in bounded memory; see `LastWriters`, `KnownClients` and
  * `TrafficSample`. `AuthorRecorder` stores the clients that write.
  */
 export class Blame implements RequestObserver, ReplySampler {
@@ -138,19 +138,12 @@ export class Blame implements RequestObserver, ReplySampler {
     // The transaction has the session.
   }
 
-  add(
-    connection: Requester,
-    type: number,
-    path: string | null,
-    requestBytes: number,
-    nowMs: number,
-  ): number {
-    const { session, ids, transport } = connection;
+  add(reply: SampledReply): void {
+    const { session, ids, transport } = reply.connection;
     if (session !== null) {
       this.#clients.note(session.key, transport.remoteAddress, transport.remotePort, ids);
     }
-    const bytes = requestBytes + connection.lastFrameBytes;
-    return this.#traffic.add(connection, type, path, bytes, nowMs);
+    this.#traffic.add(reply, (session && this.#clients.get(session.key)?.users) ?? []);
   }
 
   #noteClient({ origin }: Request): void {
@@ -195,7 +188,9 @@ export class Blame implements RequestObserver, ReplySampler {
 
   /** Returns the clients and paths of this server with the most requests in the last minute. */
   top(limit: number = 10): TopReport {
-    const { clients, paths } = this.#traffic.busiest(limit, this.#peer.shared.clock.monotonicMs());
+    const nowMs = this.#peer.shared.clock.monotonicMs();
+    const clients = this.#traffic.busiest('clients', nowMs).slice(0, limit);
+    const paths = this.#traffic.busiest('paths', nowMs).slice(0, limit);
     return {
       seconds: TOP_SECONDS,
       clients: clients.map((entry) => ({
@@ -206,8 +201,12 @@ export class Blame implements RequestObserver, ReplySampler {
     };
   }
 
-  /** Returns the counters behind {@link top}, from which a caller computes present rates. */
-  counters(): CountersReport {
+  /**
+   * Returns the counters behind {@link top}, from which a caller computes present rates.
+   *
+   * @param sinceMs `nowMs` of the caller's previous report
+   */
+  counters(sinceMs: number = Infinity): CountersReport {
     const nowMs = this.#peer.shared.clock.monotonicMs();
     const clients = new Map<string, ClientReport>();
     const sessionOf = (key: string): string => {
@@ -221,7 +220,8 @@ export class Blame implements RequestObserver, ReplySampler {
     let sessionCount = 0;
     for (const { session } of this.#peer.clients.connections)
       if (session !== null) sessionCount += 1;
-    return { nowMs, sessionCount, slices, clients: [...clients.values()] };
+    const subtrees = this.#traffic.subtrees(sinceMs, nowMs);
+    return { nowMs, sessionCount, slices, clients: [...clients.values()], subtrees };
   }
 
   /** Returns the sessions whose clients are connected to this server. */
@@ -268,13 +268,14 @@ export class Blame implements RequestObserver, ReplySampler {
     if (!service || !connection)
       return { ...detail, isConnected: false, watches: null, watchCount: null };
     const tables = [service.watches.data, service.watches.children];
-    const paths = new Set(tables.flatMap((it) => it.pathsOf(connection, MAX_PATHS)));
+    const watchCount = tables.reduce((count, it) => count + it.watchCountOf(connection), 0);
+    const paths = new Set(tables.flatMap((it) => it.pathsOf(connection, MAX_PATHS / watchCount)));
     return {
       ...detail,
       exists: true,
       isConnected: true,
       watches: [...paths].sort().slice(0, MAX_PATHS),
-      watchCount: tables.reduce((count, it) => count + it.watchCountOf(connection), 0),
+      watchCount,
     };
   }
 

@@ -1,95 +1,91 @@
-import type { TrafficSlice } from '../../../health/activity/blame-report.ts';
+import type { CountersReport, TrafficSlice } from '../../../health/activity/blame-report.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import type { ReplySampler } from '../../clients/request/reply-sampler.ts';
-import type { Requester } from '../../clients/request/request.ts';
+import type { SampledReply } from '../../clients/request/reply-sampler.ts';
 import { KEEPER_OPERATIONS } from '../../clients/request/table.ts';
 import { type BusiestEntry, SpaceSaving, type Traffic } from './space-saving.ts';
+import { SubtreeTraffic } from './subtree-traffic.ts';
 
 /** Length of a slice, and number of slices that a report covers: the last minute. */
 const SLICE_MS = 10_000;
 const SLICE_COUNT = 6;
-/** Number of clients, and of paths, that a slice has entries for. */
+const KEPT_MS = SLICE_COUNT * SLICE_MS;
+/** Number of entries in each ranking of a slice. */
 const CAPACITY = 128;
-/**
- * Requests of a slice that are all counted. Of further ones, one in 17 is, and later one in 101,
- * with that weight. The intervals are primes, so that they do not meet the same request of a
- * client's pattern.
- */
-const COUNTED_REQUESTS = 10_000;
-const SAMPLED_REQUESTS = 100_000;
-const INTERVALS = [17, 101] as const;
+const ANONYMOUS = [''];
 
-type Slice = {
+/** `clients` are by the keys of their sessions. */
+type Ranking = 'clients' | 'users' | 'addresses' | 'paths';
+
+type Slice = Readonly<Record<Ranking, SpaceSaving>> & {
   readonly startMs: number;
-  readonly clients: SpaceSaving;
-  readonly paths: SpaceSaving;
-  count: number;
   /** Sums over all clients, without pings. */
   reads: number;
   writes: number;
   bytes: number;
 };
 
-/** The busiest clients and paths of the last minute, the busiest first. */
-export type Busiest = {
-  /** By the key of their sessions. */
-  readonly clients: readonly BusiestEntry[];
-  readonly paths: readonly BusiestEntry[];
-};
-
-/**
- * Estimates the traffic of the busiest clients and paths. It has at most 768 entries for clients
- * and as many for paths, with at most 1 KiB of each path.
- */
-export class TrafficSample implements ReplySampler {
+/** Estimates the traffic of the busiest sessions, users, addresses, paths and subtrees. */
+export class TrafficSample {
   #slices: Slice[] = [];
-  /** Number of requests for which the next one of the sample stands. */
-  #weight = 1;
+  readonly #subtrees = new SubtreeTraffic(KEPT_MS);
 
-  add(
-    connection: Requester,
-    type: number,
-    path: string | null,
-    bytes: number,
-    nowMs: number,
-  ): number {
+  /** @param users those of the connection; a request counts for each of them */
+  add(reply: SampledReply, users: readonly string[]): void {
+    const { connection, type, paths, weight, nowMs } = reply;
+    if (type === OpCode.ping) return;
     const slice = this.#sliceAt(nowMs);
-    const weight = this.#weight;
-    slice.count += weight;
-    this.#weight = intervalAfter(slice.count);
-    if (type === OpCode.ping) return this.#weight;
     const isWrite = KEEPER_OPERATIONS.get(type)?.kind === 'write';
-    const traffic: Traffic = {
-      reads: isWrite ? 0 : weight,
-      writes: isWrite ? weight : 0,
-      bytes: bytes * weight,
-    };
+    const trafficOfCount = (count: number): Traffic => ({
+      reads: isWrite ? 0 : count,
+      writes: isWrite ? count : 0,
+      bytes: reply.bytes * count,
+    });
+    const traffic = trafficOfCount(weight);
     slice.reads += traffic.reads;
     slice.writes += traffic.writes;
     slice.bytes += traffic.bytes;
     if (connection.session !== null) slice.clients.add(connection.session.key, traffic);
-    if (path !== null) slice.paths.add(path, traffic);
-    return this.#weight;
+    for (const user of users.length === 0 ? ANONYMOUS : new Set(users)) {
+      slice.users.add(user, traffic);
+    }
+    slice.addresses.add(connection.transport.remoteAddress, traffic);
+    if (paths.length === 1) slice.paths.add(paths[0]!, traffic);
+    for (const path of paths) {
+      this.#subtrees.add(path, trafficOfCount(weight / paths.length), nowMs);
+    }
   }
 
-  /** Returns up to `limit` clients and paths. @param nowMs monotonic */
-  busiest(limit: number, nowMs: number): Busiest {
+  /** Returns a ranking of the last minute, the busiest first. @param nowMs monotonic */
+  busiest(ranking: Ranking, nowMs: number): BusiestEntry[] {
     this.#forgetBefore(nowMs);
-    return {
-      clients: merged(this.#slices.map(({ clients }) => clients)).slice(0, limit),
-      paths: merged(this.#slices.map(({ paths }) => paths)).slice(0, limit),
-    };
+    return merged(this.#slices.map((slice) => slice[ranking]));
   }
 
   /** Returns the slices of the last minute, with sessions by their keys. @param nowMs monotonic */
   slices(nowMs: number): TrafficSlice[] {
     this.#forgetBefore(nowMs);
-    return this.#slices.map((slice) => ({
-      startMs: slice.startMs,
-      ...trafficOf(slice),
-      clients: [...slice.clients.entries()].map((it) => ({ session: it.key, ...trafficOf(it) })),
-      paths: [...slice.paths.entries()].map((it) => ({ path: it.key, ...trafficOf(it) })),
-    }));
+    return this.#slices.map((slice) => {
+      const { startMs, clients, users, addresses, paths } = slice;
+      return {
+        startMs,
+        ...trafficOf(slice),
+        clients: [...clients.entries()].map((it) => ({ session: it.key, ...trafficOf(it) })),
+        users: [...users.entries()].map((it) => ({ user: it.key, ...trafficOf(it) })),
+        addresses: [...addresses.entries()].map((it) => ({ address: it.key, ...trafficOf(it) })),
+        paths: [...paths.entries()].map((it) => ({ path: it.key, ...trafficOf(it) })),
+      };
+    });
+  }
+
+  /** Returns the traffic of the tree. Times are monotonic. */
+  subtrees(sinceMs: number, nowMs: number): NonNullable<CountersReport['subtrees']> {
+    // It covers the same time as the slices, so that no subtree exceeds their sum.
+    this.#forgetBefore(nowMs);
+    const firstMs = this.#slices[0]?.startMs ?? nowMs;
+    return {
+      recent: this.#subtrees.since(Math.max(sinceMs, firstMs), nowMs),
+      lastMinute: this.#subtrees.since(firstMs, nowMs),
+    };
   }
 
   #sliceAt(nowMs: number): Slice {
@@ -99,8 +95,9 @@ export class TrafficSample implements ReplySampler {
     const slice = {
       startMs: nowMs,
       clients: new SpaceSaving(CAPACITY),
+      users: new SpaceSaving(CAPACITY),
+      addresses: new SpaceSaving(CAPACITY),
       paths: new SpaceSaving(CAPACITY),
-      count: 0,
       reads: 0,
       writes: 0,
       bytes: 0,
@@ -110,19 +107,13 @@ export class TrafficSample implements ReplySampler {
   }
 
   #forgetBefore(nowMs: number): void {
-    const oldestMs = nowMs - SLICE_COUNT * SLICE_MS;
-    this.#slices = this.#slices.filter(({ startMs }) => startMs > oldestMs);
+    this.#slices = this.#slices.filter(({ startMs }) => startMs > nowMs - KEPT_MS);
   }
 }
 
 /** Returns the traffic of an entry, without its other fields. */
 export function trafficOf({ reads, writes, bytes }: Traffic): Traffic {
   return { reads, writes, bytes };
-}
-
-function intervalAfter(count: number): number {
-  if (count < COUNTED_REQUESTS) return 1;
-  return INTERVALS[count < SAMPLED_REQUESTS ? 0 : 1];
 }
 
 /** Returns the sums of several sketches, the entry with the most requests first. */

@@ -15,7 +15,11 @@ const MAX_LIMIT = 200;
 export function topReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): HttpReply {
   const view = query.get('view');
   // These replies can be long, and are for programs.
-  if (view === 'counters') return jsonReply(blame.counters());
+  if (view === 'counters') {
+    const sinceMs = Number(query.get('since') ?? Infinity);
+    if (Number.isNaN(sinceMs)) return textReply(400, 'since must be nowMs of an earlier reply\n');
+    return jsonReply(blame.counters(sinceMs));
+  }
   if (view === 'sessions') return jsonReply(blame.sessions());
   if (view === 'session') {
     const digits = /^0x([0-9a-f]{1,16})$/i.exec(query.get('id') ?? '')?.[1];

@@ -79,5 +79,26 @@ describe('with Apache ZooKeeper', { skip: skipWithoutApache() }, () => {
     assert.match(list.out, new RegExp(`^${second} +[\\d.]+ +1 +\\? `, 'm'));
     assert.match(list.err, /^not shown: users, watches; .* add wchc to 4lw.commands.whitelist$/);
     assert.match(top.out, new RegExp(`^ *[1-9][\\d.]* .*${second}`, 'm'));
+    assert.match(top.out, /^ *[1-9][\d.]* .* 127\.0\.0\.1$/m);
+  });
+
+  it('clients end says that an Apache leader cannot end a session', async (t) => {
+    const ensemble = await Ensemble.make({ 1: { kind: 'okapi' }, 2: { kind: 'apache' } });
+    t.after(() => ensemble.remove());
+    await ensemble.startAll();
+    assert.equal((await ensemble.leader()).sid, 2);
+    const { address } = ensemble.member(1);
+    const client = await connect({ servers: address });
+    t.after(() => client.close());
+    const { exitCode, stderr } = await runOkapi([
+      'clients',
+      'end',
+      sessionOf(client),
+      '-s',
+      address,
+    ]);
+    assert.match(stderr, /: the leader \(\S+\) is not an Okapi server, .*; stop the client/);
+    assert.equal(exitCode, 1);
+    await client.sync('/');
   });
 });

@@ -1,6 +1,6 @@
 /** Okapi and Apache ZooKeeper on the result of `okapi restore`, while old clients still run. */
 import assert from 'node:assert/strict';
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { it, type TestContext } from 'node:test';
 import { connect, openClient } from '../../../client/index.ts';
 import { Lock } from '../../../client/recipes/index.ts';
@@ -199,13 +199,10 @@ it("a restored leader holds the sessions of Apache's followers", {
   await until(async () =>
     /^Outstanding: 1$/m.test(await fourLetterWord(ensemble.member(1).ports.client, 'srvr')),
   );
-  const headers = { authorization: `Bearer ${(await readFile(tokenFile, 'utf8')).trim()}` };
   assert.notEqual(client.state, 'connected');
 
-  const path = 'commands/end_session?session=0x726573746f7265&force=true';
-  const ends = [2, 3].map((sid) =>
-    fetch(`http://${ensemble.member(sid).address}/${path}`, { method: 'POST', headers }),
-  );
-  assert.deepEqual((await Promise.all(ends)).map(({ status }) => status).sort(), [200, 409]);
+  const line = ['clients', 'end', '0x726573746f7265', '--force', '--token-file', tokenFile];
+  const ended = await runOkapi([...line, '-s', ensemble.member(2).address]);
+  assert.equal(ended.exitCode, 0, ended.stderr);
   await client.create('/new');
 });

@@ -48,7 +48,8 @@ describe('three members', { skip }, () => {
     const dialog = page.getByRole('dialog');
     const queue = page.getByRole('list', { name: 'Holder and waiters' }).getByRole('listitem');
     const session = page.getByRole('region', { name: 'Session', exact: true });
-    const rows = page.getByRole('rowgroup').getByRole('row');
+    const table = page.getByRole('table', { name: 'Sessions' });
+    const rows = table.getByRole('rowgroup').getByRole('row');
 
     await t.test('the path of a lock shows its queue, here and on the data screen', async () => {
       await page.goto(servers.url(`#/data?${new URLSearchParams({ path: LOCK })}`));
@@ -98,7 +99,7 @@ describe('three members', { skip }, () => {
       await Promise.all(Array.from({ length: 230 }, () => servers.connect()));
       await page.getByText(/^2\d\d of 231 sessions|^231 sessions$/).waitFor();
       assert((await rows.count()) < 100);
-      await page.getByRole('rowgroup').evaluate((list) => list.scrollTo(0, 1e6));
+      await table.getByRole('rowgroup').evaluate((list) => list.scrollTo(0, 1e6));
       await page.getByText(/^231 sessions$/).waitFor();
     });
 
@@ -107,9 +108,9 @@ describe('three members', { skip }, () => {
       const flood = setInterval(() => void flooder.exists('/').catch(() => {}), 10);
       t.after(() => clearInterval(flood));
       await page.mouse.move(0, 0);
-      await page.getByRole('rowgroup').evaluate((list) => list.scrollTo(0, 0));
+      await table.getByRole('rowgroup').evaluate((list) => list.scrollTo(0, 0));
       await page.locator('[aria-rowindex="2"]').getByText(HOLDER).waitFor();
-      await press(page.getByRole('table'), 'Ephemerals');
+      await press(table, 'Ephemerals');
       await page.locator('[aria-rowindex="2"]').getByText('waiter').waitFor();
 
       await page.getByLabel('Filter sessions').fill('<b>HOLD');

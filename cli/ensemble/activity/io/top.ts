@@ -1,3 +1,4 @@
+import { limited } from '../../../../health/activity/top-report.ts';
 import { type Declaration, defineCommand } from '../../../command/command.ts';
 import { type Context, openTargetPorts } from '../../../command/context.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
@@ -28,8 +29,10 @@ const MAX_SECONDS = 30;
 const TEXT = {
   name: 'top',
   description:
-    'Shows requests per second for all members, and their busiest paths and clients. On a ' +
-    'terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
+    'Shows requests per second for all members, and the busiest subtrees, users, addresses ' +
+    'and sessions. A subtree with 20% of the requests, writes or bytes is always shown, unless ' +
+    'one subtree below it explains its load. A row includes the rows below its path.\n\n' +
+    'On a terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
     '--json, it samples for one second and prints one report. The "last min" column counts ' +
     'requests in the last minute. The command’s own requests are excluded.\n\n' +
     `${NEEDS_ADMIN}`,
@@ -43,7 +46,7 @@ const TEXT = {
     limit: {
       value: 'count',
       isCount: true,
-      describe: `maximum number of paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
+      describe: `rows in each table, besides such subtrees; default ${DEFAULT_LIMIT}, or what fits the screen`,
     },
     ...SERVER_OPTIONS,
   },
@@ -74,9 +77,7 @@ export const top = defineCommand(TEXT, async (args, context) => {
   const { view, missingLine, atMs } = sampler;
   const limit = args.limit ?? DEFAULT_LIMIT;
   if (args.json) {
-    const paths = view.paths?.slice(0, limit) ?? null;
-    const clients = view.clients?.slice(0, limit) ?? null;
-    out.json({ time: time.format(atMs), ...view, paths, clients, note: missingLine });
+    out.json({ time: time.format(atMs), ...view, ...limited(view, limit), note: missingLine });
   } else {
     const layout = { style, time: time.formatLocal(atMs), limit, height: null, missingLine };
     for (const line of topLines(view, layout)) out.line(line);

@@ -131,7 +131,15 @@ export type ApiEnsembleEvent = {
 /** The busiest paths and clients of all members, the busiest first. */
 export type ApiTop = ApiPartial & {
   readonly paths: readonly (ApiRates & { readonly path: string })[] | null;
+  /** `share` is the highest share of requests, writes or bytes. Large ones can exceed the limit. */
+  readonly subtrees:
+    | readonly (ApiRates & { readonly path: string; readonly share: number })[]
+    | null;
   readonly clients: readonly (ApiRates & ApiClient)[] | null;
+  /** A client counts for each of its users, and without one for the empty name. */
+  readonly users: readonly (ApiRates & { readonly user: string })[] | null;
+  /** Without ports. */
+  readonly addresses: readonly (ApiRates & { readonly address: string })[] | null;
 };
 
 /** The rates are those since the previous request, and can be null in a first reply. */
@@ -215,6 +223,8 @@ export type ApiSessionDetail = ApiPartial & {
   /** Watched paths, sorted; 1,000 at most. */
   readonly watches: readonly string[] | null;
   readonly watchCount: number | null;
+  /** The subtrees with the most watches first. The counts are estimates above 1,000 watches. */
+  readonly watchesBelow: readonly { readonly path: string; readonly count: number }[] | null;
 };
 
 // -- GET blame?path&recursive ---------------------------------------------------------------------

@@ -4,7 +4,7 @@ import {
   completeOwners,
   joinBlame,
 } from '../../../../../health/activity/blame-facts.ts';
-import { COUNTERS, SESSION_DETAIL } from '../../../../../health/activity/blame-report.ts';
+import { SESSION_DETAIL } from '../../../../../health/activity/blame-report.ts';
 import { type Member, membersOf } from '../../../../../health/activity/member-sampler.ts';
 import {
   type MemberSession,
@@ -14,8 +14,16 @@ import {
   withCounts,
 } from '../../../../../health/activity/member-sessions.ts';
 import { MAX_EXAMINED, readOwners } from '../../../../../health/activity/read-owners.ts';
-import { type Reading, type Sample, topView } from '../../../../../health/activity/top-report.ts';
-import { parseCons, parseGroups } from '../../../../../health/activity/word-replies.ts';
+import { subtreeCounts } from '../../../../../health/activity/subtrees.ts';
+import {
+  askTraffic,
+  limited,
+  type Rankings,
+  type Reading,
+  type Sample,
+  topView,
+} from '../../../../../health/activity/top-report.ts';
+import { parseGroups } from '../../../../../health/activity/word-replies.ts';
 import { ACL_REMEDY } from '../../../../../lib/text/acl-remedy.ts';
 import { NO_FACTS } from '../../../../../protocol/word-replies.ts';
 import { ApiError } from '../../../../../subtree/api/api-error.ts';
@@ -69,7 +77,7 @@ export class ClientReports {
   readonly #source: EnsembleSource;
   #sampler: { readonly value: CallerSampler; readonly sinceMs: number } | null = null;
   readonly #listings: SingleFlight<Listing>;
-  readonly #tops: SingleFlight<ApiTop>;
+  readonly #tops: SingleFlight<ApiPartial & Rankings>;
   readonly #facts: SingleFlight<BlameFacts>;
   #lastListing: Listing | null = null;
   #lastSample: { readonly sample: Sample; readonly atMs: number } | null = null;
@@ -90,12 +98,7 @@ export class ClientReports {
 
   async top(round: Round, caller: EnsembleCaller, limit: number): Promise<ApiTop> {
     const top = await this.#tops.get('', () => this.#sample(round, this.#samplerOf(caller)));
-    const { paths, clients } = top;
-    return {
-      ...top,
-      paths: paths?.slice(0, limit) ?? null,
-      clients: clients?.slice(0, limit) ?? null,
-    };
+    return { ...top, ...limited(top, limit) };
   }
 
   async sessions(round: Round, caller: EnsembleCaller, query: SessionQuery): Promise<ApiSessions> {
@@ -128,6 +131,7 @@ export class ClientReports {
         ephemeralCount,
         watches,
         watchCount,
+        watchesBelow: watches && subtreeCounts(watches, watchCount ?? 0),
         hidden: null,
         absent,
       };
@@ -153,6 +157,7 @@ export class ClientReports {
       ephemeralCount: ephemerals?.length ?? null,
       watches: watches?.slice(0, MAX_PATHS) ?? null,
       watchCount: watches?.length ?? null,
+      watchesBelow: watches && subtreeCounts(watches, watches.length),
       hidden: sampler.hidden([
         'users',
         ...(ephemerals ? [] : ['ephemerals']),
@@ -264,28 +269,18 @@ export class ClientReports {
     return this.#lastListing;
   }
 
-  async #sample({ ensemble }: Round, sampler: CallerSampler): Promise<ApiTop> {
+  async #sample({ ensemble }: Round, sampler: CallerSampler): Promise<ApiPartial & Rankings> {
     const { serving, absent } = membersOf(ensemble);
+    const last = this.#lastSample;
+    const isRecent = last !== null && this.#source.nowMs() - last.atMs < RATE_MS;
+    const before = isRecent ? last.sample : { readings: [], absent };
     const read = async (member: Member): Promise<Reading> => {
-      const counters = await sampler.askReport(member, '/top?view=counters', COUNTERS);
-      const cons = counters === null ? await sampler.askWord(member, 'cons') : null;
-      const connections = cons === null ? null : parseCons(cons);
-      return {
-        member,
-        atMs: this.#source.nowMs(),
-        wordCount: 0,
-        facts: NO_FACTS,
-        counters,
-        connections,
-      };
+      const traffic = await askTraffic(sampler, member, before);
+      return { member, atMs: this.#source.nowMs(), wordCount: 0, facts: NO_FACTS, ...traffic };
     };
     const sample = { readings: await Promise.all(serving.map(read)), absent };
-    const atMs = this.#source.nowMs();
-    const last = this.#lastSample;
-    const before =
-      last !== null && atMs - last.atMs < RATE_MS ? last.sample : { readings: [], absent };
-    this.#lastSample = { sample, atMs };
-    const { paths, clients } = topView(before, sample);
+    this.#lastSample = { sample, atMs: this.#source.nowMs() };
+    const { paths, subtrees, clients, users, addresses } = topView(before, sample);
     const partial = sample.readings.filter(({ counters }) => counters === null);
     const lacksClients = partial.some(({ connections }) => connections === null);
     const hidden = sampler.hidden(
@@ -294,6 +289,9 @@ export class ClientReports {
     const own = this.#source.ownSession?.();
     return {
       paths,
+      subtrees,
+      users,
+      addresses,
       clients: clients?.filter(({ session }) => session !== own) ?? null,
       hidden,
       absent,

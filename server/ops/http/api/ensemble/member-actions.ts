@@ -1,4 +1,8 @@
-import { type Member, membersOf } from '../../../../../health/activity/member-sampler.ts';
+import {
+  creatorOf,
+  type Member,
+  membersOf,
+} from '../../../../../health/activity/member-sampler.ts';
 import { addressText } from '../../../../../health/address.ts';
 import { isLastForClients } from '../../../../../health/status-rows.ts';
 import {
@@ -64,12 +68,8 @@ async function runForSession(
 ): Promise<Reply> {
   const leader = leaderOf(round);
   const reply = await run(call, leader, admin);
-  // A local session exists only on the member that has created it, whose id is its first byte.
-  const creator = membersOf(round.ensemble).serving.find(
-    ({ id, name, isOkapi }) =>
-      isOkapi && name !== leader.name && id !== null && BigInt(id % 256) === BigInt(session) >> 56n,
-  );
-  if (reply.status !== 404 || creator === undefined) return reply;
+  const creator = creatorOf(session, membersOf(round.ensemble).serving);
+  if (reply.status !== 404 || !creator?.isOkapi || creator.name === leader.name) return reply;
   const local = await run(call, creator, admin);
   return local.status === 409 ? reply : local;
 }

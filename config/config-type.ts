@@ -14,8 +14,8 @@ import type { Fields } from './keys/keys.ts';
 import type { StoredMembers } from './stored-members.ts';
 
 /**
- * What a server is told: one flat, read-only value, made from zoo.cfg, `-D` properties and
- * arguments.
+ * What a server is told: one flat value, made from zoo.cfg, `-D` properties and arguments. Only
+ * `RunningConfig` changes it, in place, and only the fields of keys that reload.
  *
  * Names carry their unit; ticks are converted to ms and KiB to bytes when the text is read, so that
  * nothing behind this type knows how zoo.cfg spells a value. `null` says "switched off" or "not
@@ -72,6 +72,8 @@ export type Config = Fields<''> & {
   // -- limits -----------------------------------------------------------------------------------
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
+  /** The highest `maxSessionTimeoutMs` since the start, if a reload has lowered it. */
+  readonly earlierMaxSessionTimeoutMs?: number;
   /**
    * Bytes by which a transaction, or a request that a learner passes on, may exceed
    * `juteMaxBufferBytes`. Apache's servers read no longer ones from their logs and their leader.

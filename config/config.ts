@@ -8,6 +8,7 @@ import { warningsOfMember, withMyid } from './myid.ts';
 import { type NamedDirectory, namedDirectories } from './named-directory.ts';
 import { parseFile } from './properties-file.ts';
 import { buildConfig } from './sections/build-config.ts';
+import type { Setting } from './setting.ts';
 import { type SettingSources, Settings } from './settings.ts';
 
 export type { Config };
@@ -24,6 +25,14 @@ export type ParsedConfig = {
   readonly notApplicable: readonly string[];
   /** Directories that the file names, for `checkDirectories`. */
   readonly directories: readonly NamedDirectory[];
+  /** What `config` is made from, for `RunningConfig`. */
+  readonly settings: Settings;
+  /**
+   * Returns this configuration with other settings for the keys that reload.
+   *
+   * @throws ConfigError if they conflict with the remaining ones
+   */
+  readonly withReloaded: (reloaded: readonly Setting[]) => ParsedConfig;
 };
 
 /** Arguments that can replace the file, like those of Apache's ZooKeeperServerMain. */
@@ -39,8 +48,10 @@ export type ConfigTextOptions = {
   /** Name of the file, for messages. */
   readonly file: string;
   readonly systemProperties: SystemProperties;
-  /** Text of the file that `dynamicConfigFileOf` names; null or absent if there is none. */
+  /** Text of the file that `dynamicConfigFile` names; null or absent if there is none. */
   readonly dynamicText?: string | null;
+  /** The file that `liveConfigFile` names; absent if there is none. */
+  readonly liveFile?: { readonly file: string; readonly text: string };
   /** Text of `nextFileOf` the file; null or absent if there is none. */
   readonly proposedText?: string | null;
   /** The members that are stored with the data; null or absent if there are none. */
@@ -54,14 +65,16 @@ export type ConfigTextOptions = {
 /** JVM flags, as `findJvmFlags` has found them. */
 export type FoundFlags = Pick<ConfigTextOptions, 'jvmFlags' | 'flagFindings'>;
 
-/**
- * Returns the file with the server lines, from `dynamicConfigFile`; null if they are in zoo.cfg.
- */
-export function dynamicConfigFileOf(text: string, options: ConfigTextOptions): string | null {
+/** Returns the further file that a key of zoo.cfg names; null if there is none. */
+export function fileNamedBy(
+  key: 'dynamicConfigFile' | 'liveConfigFile',
+  text: string,
+  options: ConfigTextOptions,
+): string | null {
   const findings = new Findings();
   const { file, systemProperties } = options;
   const properties = parseFile(text, file, findings);
-  return new Settings({ file, properties, systemProperties }, findings).value('dynamicConfigFile');
+  return new Settings({ file, properties, systemProperties }, findings).value(key);
 }
 
 /**
@@ -97,10 +110,14 @@ export function parseConfigOfData(
 }
 
 function parsedText(text: string, options: ConfigTextOptions, findings: Findings): ParsedConfig {
-  const { dynamicText = null, proposedText = null, ...sources } = options;
+  const { dynamicText = null, proposedText = null, liveFile, ...sources } = options;
   const properties = parseFile(text, options.file, findings);
   const texts = { dynamicText, proposedText, membersFile: options.membersFile ?? null };
-  return parsed({ ...sources, properties, ...texts }, findings);
+  const live = liveFile && {
+    ...liveFile,
+    properties: parseFile(liveFile.text, liveFile.file, findings),
+  };
+  return parsed({ ...sources, properties, ...texts, ...(live && { live }) }, findings);
 }
 
 /**
@@ -185,5 +202,12 @@ function parsed(
   const config = buildConfig({ ...sources, settings, given });
   const directories = file === null ? [] : namedDirectories(settings);
   const { notApplicable } = settings;
-  return { config, warnings: findings.warnings, notApplicable, directories };
+  const withReloaded = (reloaded: readonly Setting[]): ParsedConfig => {
+    const own = new Findings();
+    const result = parsed({ ...sources, reloaded }, own);
+    own.throwIfAny();
+    return result;
+  };
+  const { warnings } = findings;
+  return { config, warnings, notApplicable, directories, settings, withReloaded };
 }

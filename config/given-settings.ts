@@ -20,10 +20,12 @@ const SECRET_NAME = /pass?w(or)?d$|passphrase$|secret|token$|superdigest|credent
 /** Returns all settings in their order, without the values of secrets. */
 export function givenSettings(sources: {
   readonly properties: readonly Property[];
+  readonly live?: { readonly properties: readonly Property[] };
   readonly systemProperties: ReadonlyMap<string, string>;
 }): readonly GivenSetting[] {
+  const lines = [...sources.properties, ...(sources.live?.properties ?? [])];
   return [
-    ...sources.properties.map(({ key, raw }) => given(key, raw, true)),
+    ...lines.map(({ key, raw }) => given(key, raw, true)),
     ...[...sources.systemProperties].map(([name, value]) => given(name, value, false)),
   ];
 }

@@ -6,8 +6,8 @@ import type { MembersFile } from './choose-members.ts';
 import {
   ConfigError,
   type ConfigTextOptions,
-  dynamicConfigFileOf,
   type FoundFlags,
+  fileNamedBy,
   type ParsedConfig,
   parseConfigOfData,
   type SystemProperties,
@@ -39,7 +39,9 @@ export async function loadConfig<T extends ParsedConfig>(
   parse: (text: string, options: ConfigTextOptions) => T,
 ): Promise<T> {
   const { file, text, systemProperties } = source;
-  const options = { file, systemProperties };
+  const live = fileNamedBy('liveConfigFile', text, source);
+  const liveFile = live && (await readLiveFile(live, file, ports));
+  const options = { file, systemProperties, ...(liveFile && { liveFile }) };
   const flagFindings = new Findings();
   const jvmFlags = await findJvmFlags(file, ports, flagFindings);
   const membersFile = await readMembersFile(text, { ...options, jvmFlags }, ports);
@@ -48,7 +50,7 @@ export async function loadConfig<T extends ParsedConfig>(
     if (membersFile === null) throw error;
     return null;
   };
-  const dynamicFile = dynamicConfigFileOf(text, options);
+  const dynamicFile = fileNamedBy('dynamicConfigFile', text, options);
   const dynamicText =
     dynamicFile === null
       ? null
@@ -78,6 +80,21 @@ export async function protectionsOfEnvironment(ports: EnvironmentPorts): Promise
     return key === undefined || (key.protects ?? false) !== false;
   };
   return { jvmFlags: jvmFlags.filter(isWanted), flagFindings };
+}
+
+/** A missing file is an error, because it may have protections. */
+async function readLiveFile(
+  path: string,
+  file: string,
+  { readText }: ConfigPorts,
+): Promise<NonNullable<ConfigTextOptions['liveFile']>> {
+  const text = await readText(path).catch((error: Error) => error);
+  if (typeof text === 'string') return { file: path, text };
+  const why = text?.message ?? 'it does not exist';
+  throw unreadableConfig(
+    path,
+    `cannot read ${path}: ${why}; create it, or remove liveConfigFile from ${file}`,
+  );
 }
 
 /** Returns null if the file does not exist, which the parser reports. */

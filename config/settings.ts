@@ -14,6 +14,7 @@ import {
   KEYS,
   type KeyName,
   type KeyValues,
+  type KnownKey,
   unknownTrustKey,
 } from './keys/keys.ts';
 import type { Value } from './keys/value-types.ts';
@@ -30,6 +31,10 @@ export type SettingSources = {
   readonly properties: readonly Property[];
   /** `-D` properties, with or without `zookeeper.` before the key. */
   readonly systemProperties: ReadonlyMap<string, string>;
+  /** The lines of `liveConfigFile`; absent if there is none. */
+  readonly live?: { readonly file: string; readonly properties: readonly Property[] };
+  /** Settings that replace those of all keys that reload; absent at the start. */
+  readonly reloaded?: readonly Setting[];
   /** JVM flags of Apache ZooKeeper; absent if there are none. */
   readonly jvmFlags?: readonly JvmFlag[];
   /** The members that are stored with the data; null or absent if there are none. */
@@ -68,6 +73,8 @@ export class Settings {
   readonly #values: Map<Setting, Value | undefined> = new Map();
   readonly #lost: LostSetting[] = [];
   readonly #sources: SettingSources;
+  /** Keys for which it can matter that they are set, even to their default. */
+  readonly #asked: Set<string> = new Set();
 
   constructor(sources: SettingSources, findings: Findings) {
     this.findings = findings;
@@ -79,7 +86,12 @@ export class Settings {
     for (const { key: name, value, raw, line } of properties) {
       this.#add({ source: file, line }, name, { text: value, raw });
     }
+    if (sources.live !== undefined) this.#addLive(sources.live);
     for (const flag of jvmFlags) this.#addFlag(flag);
+    if (sources.reloaded !== undefined) {
+      for (const setting of this.reloadable) this.#byName.delete(setting.key.name);
+      for (const setting of sources.reloaded) this.#byName.set(setting.key.name, setting);
+    }
     for (const lost of this.#lost) this.#reportLost(lost);
     const all = [...this.#byName.values()];
     this.notApplicable = all
@@ -98,7 +110,28 @@ export class Settings {
     return this.#byName.get(name);
   }
 
+  /** The settings of the keys that reload. */
+  get reloadable(): readonly Setting[] {
+    return [...this.#byName.values()].filter(({ key }) => key.reloads);
+  }
+
+  /**
+   * The settings that have an effect, with their values in one spelling, by the name of the key or
+   * of the member of a family. It is complete once a Config has been built.
+   */
+  get effective(): ReadonlyMap<string, { readonly key: KnownKey; readonly text: string }> {
+    const entries = [...this.#byName].flatMap(([name, setting]) => {
+      const { key } = setting;
+      if (key.status.kind !== 'used') return [];
+      const value = this.#read(setting) ?? key.type.default;
+      if (value === key.type.default && !this.#asked.has(name)) return [];
+      return [[name, { key, text: `${value ?? ''}` }] as const];
+    });
+    return new Map(entries);
+  }
+
   has(name: KeyName): boolean {
+    this.#asked.add(name);
     return this.#byName.has(name);
   }
 
@@ -197,6 +230,21 @@ export class Settings {
       this.#warnTwice(wins ? setting : earlier, wins ? earlier : setting);
     }
     if (wins) this.#byName.set(slot, setting);
+  }
+
+  /** Adds the lines of `liveConfigFile`. Replacing other settings is their purpose. */
+  #addLive({ file, properties }: NonNullable<SettingSources['live']>): void {
+    for (const { key: written, value, raw, line } of properties) {
+      const place = { source: file, line };
+      const key = findKey(written.replace(/^zookeeper\./, ''));
+      if (key !== undefined && !key.reloads) {
+        const text = `${written} is not accepted in liveConfigFile: it needs a restart; move it to zoo.cfg`;
+        this.findings.error('CONFLICT', place, written, text);
+        continue;
+      }
+      if (key && this.#byName.get(key.name)?.source !== file) this.#byName.delete(key.name);
+      this.#add(place, written, { text: value, raw });
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   type Shaped,
   TEXT,
 } from '../lib/json-shape.ts';
+import type { UnappliedConfig } from '../protocol/word-replies.ts';
 
 const TRUE = (value: unknown): value is true => value === true;
 
@@ -82,6 +83,12 @@ const MEMBER_REPORT = objectOf(
     stall: TEXT,
     /** As in `srvr`, which a leader without clients does not answer; absent if there are none. */
     refusalCauses: listOf(TEXT),
+    /** As in `srvr`, which a member without clients does not answer. */
+    unappliedConfig: objectOf<UnappliedConfig>({
+      isInvalid: BOOLEAN,
+      needsReload: listOf(TEXT),
+      needsRestart: listOf(TEXT),
+    }),
     /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
     withholdsKeeperFlags: TRUE,
     /** Why it does not serve, or not with the declared members, with a remedy. */

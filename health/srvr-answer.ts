@@ -4,6 +4,7 @@ import {
   parseSrvr,
   restoreWaitText,
   type SrvrReply,
+  type UnappliedConfig,
 } from '../protocol/word-replies.ts';
 import { judgeRefusals, type Refusals } from './refusals.ts';
 
@@ -81,13 +82,19 @@ export function statusReport(
     failure(`The server at ${address} runs, but does not serve clients: ${why}`);
   switch (answer.kind) {
     case 'serving': {
-      const { role, stall, restoreWaitSeconds: wait } = answer.facts;
+      const { role, stall, restoreWaitSeconds: wait, unappliedConfig } = answer.facts;
       if (stall !== undefined) {
         return failure(`Mode: ${role}\nThe server at ${address} is stalled: ${stall}.`);
       }
       const refusals = judgeRefusals([{ name: address, facts: answer.facts }]);
       const waits = wait === undefined ? [] : [`Restored: ${restoreWaitText(wait)}`];
-      const text = [`Mode: ${role}`, ...waits, ...refusals.errors, ...refusals.warnings].join('\n');
+      const text = [
+        `Mode: ${role}`,
+        ...waits,
+        ...refusals.errors,
+        ...refusals.warnings,
+        ...unappliedWarnings(address, unappliedConfig),
+      ].join('\n');
       if (role === 'read-only') return failure(text);
       // The wait after a restore is no failure, because a restart would begin it again.
       return { text, exitCode: withRefusals(StatusExit.ALL_SERVE, refusals) };
@@ -121,4 +128,24 @@ export function statusReport(
     case 'failed':
       return failure(`The server at ${address} cannot be asked: ${answer.reason}`);
   }
+}
+
+/** Returns a line for each way in which the configuration files of a server are not in use. */
+export function unappliedWarnings(
+  name: string,
+  unapplied: UnappliedConfig | undefined,
+): readonly string[] {
+  if (unapplied === undefined) return [];
+  const file = `warning: the zoo.cfg of ${name}`;
+  if (unapplied.isInvalid) {
+    return [`${file} is invalid, and the server would not start again; its log has the reason.`];
+  }
+  const differs = (keys: readonly string[], remedy: string): readonly string[] =>
+    keys.length === 0
+      ? []
+      : [`${file} differs from what it runs in ${keys.join(', ')}; ${remedy}.`];
+  return [
+    ...differs(unapplied.needsReload, 'reload it with systemctl reload or SIGHUP'),
+    ...differs(unapplied.needsRestart, 'restart it'),
+  ];
 }

@@ -31,6 +31,8 @@ export type StatusRow = {
   /** Why it does not serve, with the remedy. Absent during an ordinary election. */
   readonly reason?: { readonly kind: string; readonly text: string };
   readonly repairs?: NonNullable<MemberReport['repairs']>;
+  /** From its report. A standalone server has it in `facts`. */
+  readonly unappliedConfig?: NonNullable<MemberReport['unappliedConfig']>;
 };
 
 /** Returns a row for each server: first the named ones in their order, then the others by id. */
@@ -103,9 +105,15 @@ function rowOfOther(
 }
 
 /** Returns what only the server itself knows, whichever ensemble it belongs to. */
-export function toldIn(report: MemberReport | null): Pick<StatusRow, 'reason' | 'repairs'> {
-  const { reason: kind, waitsFor: text, repairs } = report ?? {};
-  return { ...(kind && text && { reason: { kind, text } }), ...(repairs && { repairs }) };
+export function toldIn(
+  report: MemberReport | null,
+): Pick<StatusRow, 'reason' | 'repairs' | 'unappliedConfig'> {
+  const { reason: kind, waitsFor: text, repairs, unappliedConfig } = report ?? {};
+  return {
+    ...(kind && text && { reason: { kind, text } }),
+    ...(repairs && { repairs }),
+    ...(unappliedConfig && { unappliedConfig }),
+  };
 }
 
 /** An answer counts if it is the problem of the row, and not that of another server. */

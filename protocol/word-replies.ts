@@ -28,12 +28,23 @@ export type MemberFacts = {
   readonly restoreWaitSeconds?: number;
   /** Keys of `CAUSES` in health/refusals.ts, or of a later release; absent if it has none. */
   readonly refusalCauses?: readonly string[];
+  /** Absent if it runs what its configuration files say. */
+  readonly unappliedConfig?: UnappliedConfig;
   /** Why it makes no progress; absent if it does. */
   readonly stall?: string;
   /** Number of packets that it has received since it took its role, or since `srst`. */
   readonly receivedCount: number | null;
   /** False if `srvr` is not in its `4lw.commands.whitelist`; then all other fields are null. */
   readonly permitsSrvr: boolean;
+};
+
+/** How the configuration files of a server differ from what it runs. It never has a value. */
+export type UnappliedConfig = {
+  /** If true, the lists are empty. */
+  readonly isInvalid: boolean;
+  /** The keys that a reload would change, and those that only a restart would. */
+  readonly needsReload: readonly string[];
+  readonly needsRestart: readonly string[];
 };
 
 /** The facts of a server that tells nothing. */
@@ -59,6 +70,19 @@ export const LOG_WORKS = 'its transaction log works, but ';
 /** Words the wait after a restore. In the reply to `srvr`, callers read its number. */
 export function restoreWaitText(seconds: number): string {
   return `no sessions for about ${seconds} s, because a client from before the restore may still trust its lock`;
+}
+
+/** Returns the lines of `srvr` about the configuration files. */
+export function unappliedLines({
+  isInvalid,
+  needsReload,
+  needsRestart,
+}: UnappliedConfig): readonly string[] {
+  return [
+    ...(isInvalid ? ['Configuration: invalid'] : []),
+    ...(needsReload.length > 0 ? [`Needs reload: ${needsReload.join(', ')}`] : []),
+    ...(needsRestart.length > 0 ? [`Needs restart: ${needsRestart.join(', ')}`] : []),
+  ];
 }
 
 /** Parses the reply to `srvr`, of Okapi, Apache ZooKeeper or ClickHouse Keeper. */
@@ -98,8 +122,14 @@ function parseFacts(text: string): MemberFacts {
   const stall = line('Stalled');
   const refusalCauses = line('Refusal causes')?.split(', ');
   const wait = /\d+/.exec(line('Restored') ?? '')?.[0];
+  const unappliedConfig = {
+    isInvalid: line('Configuration') === 'invalid',
+    needsReload: line('Needs reload')?.split(', ') ?? [],
+    needsRestart: line('Needs restart')?.split(', ') ?? [],
+  };
   return {
     ...NO_FACTS,
+    ...(unappliedLines(unappliedConfig).length > 0 && { unappliedConfig }),
     ...(stall !== undefined && { stall }),
     ...(refusalCauses && { refusalCauses }),
     ...(wait !== undefined && { restoreWaitSeconds: Number(wait) }),

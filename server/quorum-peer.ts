@@ -24,6 +24,7 @@ import { MemoryGuard, type TreeMemory } from './clients/memory/memory-guard.ts';
 import type { MemorySource } from './clients/memory/memory-levels.ts';
 import { RequestIds } from './clients/request/request-ids.ts';
 import { CombinedGrowthLimits } from './clients/request/write/combined-growth-limits.ts';
+import { isSharedToken } from './clients/secrets/admin-token.ts';
 import type { SecretStore } from './clients/secrets/secret-store.ts';
 import { ConnectionThrottle } from './clients/session/connection-throttle.ts';
 import { SessionIdentities } from './clients/session/session-identities.ts';
@@ -268,6 +269,15 @@ export class QuorumPeer {
 
   get reachedLimits(): ClientPort['listener']['reachedLimits'] {
     return this.#clientPort.listener.reachedLimits;
+  }
+
+  /** Acts on a reload of `config`, where reading the new values is not enough. */
+  async onReloaded(): Promise<void> {
+    const { member, secrets } = this;
+    member?.role?.onSettingsChanged();
+    await secrets.followConfig(this.config);
+    if (secrets.usesToken && !isSharedToken(secrets.value.token)) void member?.rotateToken();
+    await new Promise<void>((resolve) => secrets.whenTokenTried(resolve));
   }
 
   /** Runs `step`, and accepts sessions only from this process until it has succeeded. */

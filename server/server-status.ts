@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { ServerLine } from '../election/membership/server-line.ts';
+import type { UnappliedConfig } from '../protocol/word-replies.ts';
 import type { BufferStats } from './metrics/buffer-stats.ts';
 import type { ServerMetrics } from './metrics/server-metrics.ts';
 import type { ServerStats } from './metrics/server-stats.ts';
@@ -40,6 +41,7 @@ export type ServingStatus = {
   readonly isDraining: boolean;
   /** See `StatusReporter`. */
   readonly refusalCauses: readonly string[];
+  readonly unappliedConfig: UnappliedConfig | null;
   /** See `Service`. */
   readonly restoreWaitSeconds: number;
   /** Why the server makes no progress; null if it does. */

@@ -19,6 +19,11 @@ type Columns<Field, Other> = {
    * - `minor`: any other key.
    */
   readonly shared?: 'critical' | 'secret' | 'minor' | 'access';
+  /**
+   * A running server applies a new value; see `running-config.ts`. Its code must read the fields of
+   * such a key from `Config` at each use, and keep no copy.
+   */
+  readonly reloads?: true;
   /** Pattern of the names of a family; absent for a single key. */
   readonly family?: RegExp;
   /**

@@ -65,6 +65,7 @@ export const CORE_KEYS = [
   used('maxSessionTimeout', integer(-1, { min: -1 }), {
     meaning: 'maximum session timeout in ms; -1: 20 ticks',
     shared: 'minor',
+    reloads: true,
   }),
   own('apacheSessionPasswords', boolean(false), {
     meaning:
@@ -75,10 +76,12 @@ export const CORE_KEYS = [
   used('maxClientCnxns', atLeastZero(integer(60)), {
     meaning: 'maximum number of connections from one address; 0: unlimited',
     field: 'maxClientCnxns',
+    reloads: true,
   }),
   used('maxCnxns', atLeastZero(integer(0)), {
     meaning: 'maximum number of connections; 0: unlimited',
     field: 'maxCnxns',
+    reloads: true,
   }),
   used('autopurge.snapRetainCount', integer(3, { floor: 3 }), {
     meaning: 'number of snapshots to keep, along with all logs since the oldest one',
@@ -144,6 +147,7 @@ export const CORE_KEYS = [
   used('fsync.warningthresholdms', integer(1000, { floor: 0 }), {
     meaning: 'log any fsync that takes longer than this many ms',
     field: 'fsyncWarningMs',
+    reloads: true,
   }),
   used('forceSync', yesNo(true), {
     meaning:
@@ -163,6 +167,7 @@ export const CORE_KEYS = [
   used('globalOutstandingLimit', integer(1000, { min: 0 }), {
     meaning: 'number of pending requests above which the server stops reading from clients',
     field: 'globalOutstandingLimit',
+    reloads: true,
   }),
   used('skipACL', yesNo(false), {
     meaning: 'yes: skip all ACL checks',
@@ -173,6 +178,7 @@ export const CORE_KEYS = [
     meaning: 'reject writes that exceed a hard quota, and log those that exceed a soft one',
     field: 'enforceQuota',
     shared: 'critical',
+    reloads: true,
   }),
   used('extendedTypesEnabled', boolean(false), {
     meaning: 'enable TTL znodes; with clickhouse.enabled, the default is true',
@@ -197,6 +203,7 @@ export const CORE_KEYS = [
     meaning:
       'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, isro, wchs, dirs, and stat without its list of clients',
     shared: 'access',
+    reloads: true,
   }),
   used('standaloneEnabled', boolean(true), {
     meaning: 'false: run a single server as a one-member ensemble',

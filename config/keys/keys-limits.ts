@@ -11,6 +11,7 @@ export const LIMIT_KEYS = [
       'number of pending requests above which new ones wait in the throttle queue; 0: no throttling',
     field: 'requestThrottle.maxRequests',
     aliases: ['requestThrottleLimit'],
+    reloads: true,
   }),
   notApplicable(
     'request_throttle_stall_time',
@@ -21,11 +22,13 @@ export const LIMIT_KEYS = [
     meaning: 'drop a stale request from the throttle queue and close its connection',
     field: 'requestThrottle.dropStale',
     aliases: ['requestThrottleDropStale'],
+    reloads: true,
   }),
   used('request_stale_latency_check', boolean(false), {
     meaning: 'treat a request as stale if it waits longer than its session timeout',
     field: 'requestThrottle.staleLatencyCheck',
     aliases: ['requestStaleLatencyCheck'],
+    reloads: true,
   }),
   notApplicable(
     'request_stale_connection_check',
@@ -37,75 +40,92 @@ export const LIMIT_KEYS = [
     meaning: 'time in ms in the throttle queue after which a request is rejected; 0: never',
     field: 'throttledOpWaitMs',
     aliases: ['throttledOpWaitTime'],
+    reloads: true,
   }),
   used('connection_throttle_tokens', limit(integer(0)), {
     meaning: 'token bucket size (burst) of the connection rate limit; 0: no limit',
     aliases: ['connectionMaxTokens'],
+    reloads: true,
   }),
   used('connection_throttle_fill_time', integer(1, { min: 1 }), {
     meaning: 'refill interval of the token bucket in ms',
     field: 'connectionThrottle.fillTimeMs',
     aliases: ['connectionTokenFillTime'],
+    reloads: true,
   }),
   used('connection_throttle_fill_count', integer(1, { min: 0 }), {
     meaning: 'number of tokens added at each refill',
     aliases: ['connectionTokenFillCount'],
+    reloads: true,
   }),
   used('connection_throttle_freeze_time', limit(integer(-1)), {
     meaning: 'interval in ms between adjustments of the connection drop rate; -1: never adjust',
     field: 'connectionThrottle.freezeTimeMs',
     aliases: ['connectionFreezeTime'],
+    reloads: true,
   }),
   used('connection_throttle_drop_increase', decimal(0.02, 0, 1), {
     meaning: 'amount added to the drop rate when the token bucket is empty',
     field: 'connectionThrottle.dropIncrease',
     aliases: ['connectionDropIncrease'],
+    reloads: true,
   }),
   used('connection_throttle_drop_decrease', decimal(0.002, 0, 1), {
     meaning: 'amount subtracted from the drop rate when enough tokens are left',
     field: 'connectionThrottle.dropDecrease',
     aliases: ['connectionDropDecrease'],
+    reloads: true,
   }),
   used('connection_throttle_decrease_ratio', decimal(0, 0, 1), {
     meaning: 'fraction of the tokens that must be left for the drop rate to decrease',
     field: 'connectionThrottle.decreaseRatio',
     aliases: ['connectionDecreaseRatio'],
+    reloads: true,
   }),
   used('connection_throttle_weight_enabled', boolean(false), {
     meaning: 'weight new and resumed sessions differently in the connection rate limit',
     field: 'connectionThrottle.weightEnabled',
+    reloads: true,
   }),
   used('connection_throttle_global_session_weight', integer(3, { min: 1 }), {
     meaning: 'weight of a new session',
+    reloads: true,
   }),
   used('connection_throttle_local_session_weight', integer(1, { min: 1 }), {
     meaning:
       'lower bound for the global and renew weights; a new local session has the global weight',
+    reloads: true,
   }),
   used('connection_throttle_renew_session_weight', integer(2, { min: 1 }), {
     meaning: 'weight of a resumed session',
+    reloads: true,
   }),
   used('largeRequestMaxBytes', integer(104_857_600, { min: 1 }), {
     meaning: 'maximum total size of pending large requests in bytes',
     field: 'largeRequestMaxBytes',
+    reloads: true,
   }),
   used('largeRequestThreshold', limit(integer(-1)), {
     meaning: 'size in bytes above which a request is considered large; -1: disabled',
     field: 'largeRequestThresholdBytes',
+    reloads: true,
   }),
   used('multiRead.maxOps', limit(integer(1000)), {
     meaning:
       'maximum number of reads in a multiRead; 0: no limit, which is the default with clickhouse.enabled',
+    reloads: true,
   }),
   used('multiRead.maxResponseBytes', limit(integer(67_108_864, { max: 2 ** 63 })), {
     meaning:
       'maximum bytes of data and names that a multiRead returns; 0: only the fixed limit of 512 MiB; with clickhouse.enabled, the default is 256 MiB',
+    reloads: true,
   }),
   own('maxChildrenReplyBytes', integer(null, { min: 1 }), {
     meaning:
       'size of the getChildren reply in bytes above which creating another child is rejected; default: no limit',
     field: 'maxChildrenReplyBytes',
     shared: 'minor',
+    reloads: true,
   }),
   own('diskLowWaterInKb', kib(unlessNegative(integer(-1, { min: -1, max: MAX_KIB }))), {
     meaning:
@@ -125,14 +145,17 @@ export const LIMIT_KEYS = [
   used('flushDelay', integer(0, { floor: 0 }), {
     meaning: 'group commit delay: time in ms that a batch waits for more writes',
     field: 'flushDelayMs',
+    reloads: true,
   }),
   used('maxWriteQueuePollTime', integer(null, { min: 0 }), {
     meaning: 'time in ms that a batch waits for the next write; default: a third of flushDelay',
+    reloads: true,
   }),
   used('maxBatchSize', limit(integer(1000)), {
     meaning:
       'maximum number of transactions in one write to the log; a full batch does not wait; 0: unlimited',
     field: 'maxBatchCount',
+    reloads: true,
   }),
   notApplicable('maxResponseCacheSize', 'size of the getData response cache'),
   notApplicable('maxGetChildrenResponseCacheSize', 'size of the getChildren response cache'),
@@ -162,6 +185,7 @@ export const LIMIT_KEYS = [
     meaning:
       'log any request that takes longer than this many ms from arrival to reply, with the time spent in each stage; 0: disabled',
     field: 'slowRequestMs',
+    reloads: true,
   }),
   notApplicable('serverCnxnFactory', 'Java class of the connection factory'),
   notApplicable('watchManagerName', 'Java class of the watch manager'),

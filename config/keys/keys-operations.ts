@@ -23,6 +23,12 @@ const ADMIN_PORT_KEYS = [
 
 /** Keys of operations, and flags that the scripts of Apache ZooKeeper pass to the JVM. */
 export const OPERATION_KEYS = [
+  own('liveConfigFile', text(), {
+    meaning:
+      'file with further keys, which must be reloadable and take precedence; the server reloads when it changes',
+    field: 'liveConfigFile',
+    protects: true,
+  }),
   own('readyDelayMs', integer(0, { min: 0, max: 3_600_000 }), {
     meaning:
       'time in ms after startup during which a follower or observer fails /readyz, so that DNS picks up its new address before the next member restarts; skipped if the ensemble has no znodes',
@@ -48,17 +54,20 @@ export const OPERATION_KEYS = [
       'additional names accepted in the Host header, separated by commas; .example.org: any subdomain; *: any name',
     field: 'http.allowedHosts',
     shared: 'access',
+    reloads: true,
   }),
   own('http.anonymous', boolean(false), {
     meaning:
       'true: world:anyone ACL entries also apply to HTTP callers without credentials, and to old and deleted values',
     field: 'http.isAnonymous',
     shared: 'access',
+    reloads: true,
   }),
   own('http.ipAcls', boolean(false), {
     meaning: 'apply ip ACL entries to the source address of an HTTP request, even if it is a proxy',
     field: 'http.hasIpAcls',
     shared: 'access',
+    reloads: true,
   }),
   own('http.history', boolean(true), {
     meaning:
@@ -66,6 +75,7 @@ export const OPERATION_KEYS = [
     field: 'http.hasHistory',
     shared: 'access',
     protects: 'ifFalse',
+    reloads: true,
   }),
   own('http.console', named('true', { true: 'on', readOnly: 'readOnly', false: 'off' }), {
     meaning:
@@ -73,12 +83,14 @@ export const OPERATION_KEYS = [
     field: 'http.console',
     shared: 'access',
     protects: true,
+    reloads: true,
   }),
   own('http.tokenFile', text(), {
     meaning: 'file containing the bearer token for administrative HTTP requests',
     field: 'http.tokenFile',
     shared: 'access',
     protects: true,
+    reloads: true,
   }),
   used('admin.enableServer', boolean(true), {
     meaning:
@@ -128,12 +140,14 @@ export const OPERATION_KEYS = [
     field: 'http.snapshotEnabled',
     shared: 'access',
     protects: 'ifFalse',
+    reloads: true,
   }),
   used('admin.restore.enabled', boolean(true), {
     meaning: 'allow restores over HTTP',
     field: 'http.restoreEnabled',
     shared: 'access',
     protects: 'ifFalse',
+    reloads: true,
   }),
   used(
     'metricsProvider.className',

@@ -36,11 +36,13 @@ export const QUORUM_KEYS = [
     meaning: 'maximum number of followers that receive a snapshot at the same time',
     field: 'ensemble.maxConcurrentSnapSyncs',
     aliases: ['maxConcurrentSnapSyncs'],
+    reloads: true,
   }),
   used('leader.maxConcurrentDiffSyncs', integer(100, { min: 1 }), {
     meaning: 'maximum number of followers that receive transactions from the log at the same time',
     field: 'ensemble.maxConcurrentDiffSyncs',
     aliases: ['maxConcurrentDiffSyncs'],
+    reloads: true,
   }),
   notApplicable('leader.ackLoggingFrequency', 'sampling frequency for acknowledgement latency'),
   used('leaderConnectDelayDuringRetryMs', integer(100, { min: 0 }), {
@@ -81,10 +83,12 @@ export const QUORUM_KEYS = [
   used('observer.reconnectDelayMs', integer(0, { floor: 0 }), {
     meaning: 'delay in ms before an observer reconnects',
     field: 'ensemble.observerReconnectDelayMs',
+    reloads: true,
   }),
   used('observer.election.DelayMs', integer(200, { min: 0 }), {
     meaning: 'maximum delay in ms before an observer looks for a leader',
     field: 'ensemble.observerElectionDelayMs',
+    reloads: true,
   }),
   used('observerMasterPort', limit(integer(0, { max: 65_535 })), {
     meaning: 'port on which a follower serves observers; 0: none',
@@ -94,6 +98,7 @@ export const QUORUM_KEYS = [
   used('observerMaster.sizeLimit', integer(33_554_432, { min: 1 }), {
     meaning: 'send queue size in bytes above which a follower disconnects an observer',
     field: 'ensemble.observerMasterLimitBytes',
+    reloads: true,
   }),
   used('oraclePath', text(), {
     meaning:

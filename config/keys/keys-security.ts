@@ -119,6 +119,7 @@ export const SECURITY_KEYS = [
     meaning: 'trust X-Forwarded-For for the ip scheme in AdminServer requests',
     field: 'http.trustsForwardedFor',
     shared: 'access',
+    reloads: true,
   }),
   used('sasl.serverconfig', text('Server'), {
     meaning: 'JAAS section used to authenticate clients',

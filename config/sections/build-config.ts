@@ -53,7 +53,7 @@ const EVERY_IPV6_ADDRESS = /^\[?[0:]*:[0:]*\]?$/;
 const CLOSED: AdminPort = { admin: null, adminTls: null };
 
 /** `*`, a host name with or without a dot before it, or an IPv6 address. */
-const ALLOWED_HOST = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
+export const ALLOWED_HOST: RegExp = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 
 /** Apache ZooKeeper's own classes, whose lines Okapi writes. */
 const OWN_CLASS = /^org\.apache\.zookeeper\.audit\.(Slf4j|Log4j)AuditLogger$/;

@@ -52,6 +52,19 @@ specific to Okapi, or if the value would weaken a [security setting](#security-s
 ZooKeeper. For example, \`skipACL=true\` leaves ACL checks enabled, because only \`skipACL=yes\`
 disables them.
 
+## Reloading
+
+On SIGHUP, a server reads its configuration again, and applies the keys marked in the column
+*Reload*. Its log names what has changed, and what needs a restart. If the server would refuse to
+start with the file, nothing changes; \`okapi server zoo.cfg --check\` tests that beforehand.
+
+- A lower connection limit closes no connection, and a lower \`maxSessionTimeout\` applies only to
+  new sessions.
+- Tighter HTTP access cuts the streams and downloads that lose a right. \`http.console=false\` ends
+  all logins, and another token file ends those with the old token.
+- The leader enforces quotas, so reload \`enforceQuota\` on every member.
+- \`liveConfigFile\` needs no signal: the server reloads one second after that file's last change.
+
 ## JVM flags
 
 Apache ZooKeeper reads some settings, such as \`jute.maxbuffer\`, only from JVM \`-D\` flags. If such a
@@ -134,8 +147,10 @@ function hasEffect({ status }: ConfigKey): boolean {
 
 function section(heading: string, keys: readonly ConfigKey[]): string {
   const cellsOf = (key: ConfigKey): string =>
-    [rangeOf(key.type), defaultOf(key), key.meaning + note(key)].map(cell).join(' | ');
-  const head = '| Key | Values | Default | Description |\n| --- | --- | --- | --- |';
+    [rangeOf(key.type), defaultOf(key), key.reloads ? 'yes' : '', key.meaning + note(key)]
+      .map(cell)
+      .join(' | ');
+  const head = '| Key | Values | Default | Reload | Description |\n| --- | --- | --- | --- | --- |';
   return `### ${heading}\n\n${head}\n${rows(keys, cellsOf)}`;
 }
 

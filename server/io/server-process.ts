@@ -5,6 +5,7 @@ import { possibleClientTls } from '../../config/secure-port.ts';
 import { type FirstRun, recordFirstRun } from '../../history/files/first-run.ts';
 import type { Log } from '../../lib/log.ts';
 import { MEMBERS } from '../../protocol/admin-words.ts';
+import type { UnappliedConfig } from '../../protocol/word-replies.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { ReplayCache } from '../../security/kerberos/replay-cache.ts';
 import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
@@ -96,6 +97,13 @@ export type RunningServer = {
   readonly openPorts: readonly number[];
   /** Returns the present state, as fields of a line in the log. */
   readonly describe: () => Readonly<Record<string, string | number>>;
+  /**
+   * Calls `change`, which changes the configuration in place, and acts on it. Resolves with the
+   * number of HTTP requests that have lost their access.
+   */
+  reconfigure(change: () => void): Promise<number>;
+  /** Sets what the status says about the configuration files; null if they are in use. */
+  showUnapplied(unapplied: UnappliedConfig | null): void;
   /** Resolves when the server may stop; see `QuorumPeer.leave`. */
   leave(): Promise<void>;
   /** Writes what was proposed, and closes the server. Sessions remain in the log. */
@@ -165,7 +173,7 @@ export async function startServer(
     garbage,
     log,
     accept: (transport) => accept(transport),
-    onHttp: http === null ? null : (socket, bytes) => http.take(socket, bytes),
+    onHttp: http === null ? null : (socket, bytes) => http.port.take(socket, bytes),
     readers,
     maxRequestBytes: config.juteMaxBufferBytes,
     onHandshakeFailed: (client, reason) => {
@@ -290,11 +298,9 @@ export async function startServer(
     log.warn({ reason }, 'cannot open the local socket for backups of the data directory');
     return null;
   });
-  const hasConsole = config.http !== null && config.http.console !== 'off';
-  if (hasConsole) ops.sampleTraffic();
-  const sampler = hasConsole
-    ? setInterval(() => ops.sampleTraffic(), SAMPLE_MS).unref()
-    : undefined;
+  if (http !== null) ops.sampleTraffic();
+  const sampler =
+    http === null ? undefined : setInterval(() => ops.sampleTraffic(), SAMPLE_MS).unref();
   if (prepare !== null) void peer.reserveFor(() => prepare(accept, log));
   auditSelf('serverStart', 'success');
   if (peer.mode === null) onState({ kind: 'looking' });
@@ -322,6 +328,17 @@ export async function startServer(
         outstandingRequests: status.outstandingRequestCount,
       };
     },
+    reconfigure: async (change) => {
+      const tokenFile = config.http?.tokenFile;
+      const endedCount = (http === null ? change() : http.changeAccess(change)) ?? 0;
+      ports.applyLimits();
+      await peer.onReloaded();
+      if (config.http?.tokenFile !== tokenFile) await offerToken();
+      return endedCount;
+    },
+    showUnapplied: (unapplied) => {
+      ops.reporter.unappliedConfig = unapplied;
+    },
     leave: () => peer.leave(),
     stop: async (limit) => {
       auditSelf('serverStop', 'invoked');
@@ -334,7 +351,7 @@ export async function startServer(
       await offerToken();
       await peer.stop(limit);
       (await answering)?.();
-      http?.close();
+      http?.port.close();
       limit.waitingFor = threadCount > 0 ? 'the socket threads' : 'the sockets of clients';
       await sockets.end();
       clearInterval(sampler);

@@ -52,11 +52,11 @@ export class ServerOps {
   /** Reports who has to do with a znode, and who is busiest. */
   readonly blame: Blame;
   readonly backups: ServerBackups;
+  readonly reporter: StatusReporter;
   readonly #peer: QuorumPeer;
   readonly #ports: ServerOpsPorts;
   readonly #commands: ServerCommands;
   readonly #prometheus: PrometheusExposition;
-  readonly #reporter: StatusReporter;
   readonly #traffic = new RecentTraffic();
   readonly #readyDelay: ReadyDelay;
 
@@ -75,10 +75,10 @@ export class ServerOps {
     this.backups = new ServerBackups({ ...ports, config, replica, clients, member, audit });
     this.#readyDelay = new ReadyDelay(config.readyDelayMs, clock);
     this.#prometheus = this.#makeExposition(version, start.checkpoint?.zxid ?? INT64_ZERO);
-    this.#reporter = new StatusReporter(peer, version, ports);
+    this.reporter = new StatusReporter(peer, version, ports);
     const standalone = member === null ? peer.restorable : null;
     this.#commands = new ServerCommands(peer, {
-      reporter: this.#reporter,
+      reporter: this.reporter,
       users: this.#users,
       transfers: new ServerTransfers({ ...ports, config, replica, guard, standalone, metrics }),
       audit,
@@ -114,7 +114,7 @@ export class ServerOps {
           isStopping: peer.isStopping,
           isDraining: clients.moves.isDraining,
           mode: peer.mode,
-          refusalCauses: this.#reporter.refusalCauses,
+          refusalCauses: this.reporter.refusalCauses,
           acceptsClients: clients.serving,
           memberProblem: peer.member?.joining.readinessProblem ?? null,
           diskProblem: progress.logProblem,
@@ -130,7 +130,7 @@ export class ServerOps {
         wallMs: () => this.#ports.clock.wallMs(),
         loaded: {
           traffic: this.#traffic,
-          usedBytes: () => this.#reporter.usedBytes(),
+          usedBytes: () => this.reporter.usedBytes(),
           resources: () => ({
             freeBytes: replica.diskSpace.monitor.tightest?.freeBytes ?? null,
             isDiskLow: replica.diskSpace.isLow,

@@ -143,7 +143,6 @@ export class TxnLog {
   readonly #disk: Disk;
   readonly #clock: LogClock;
   readonly #events: TxnLogEvents;
-  readonly #maxBatchCount: number;
   readonly #hold: DiskFullRetry;
 
   /** Full batches in order. The batch that is being filled comes after them. */
@@ -173,9 +172,12 @@ export class TxnLog {
     this.#disk = ports.disk;
     this.#clock = ports.clock;
     this.#events = ports.events;
-    this.#maxBatchCount = options.maxBatchCount ?? Number.POSITIVE_INFINITY;
     this.#lastFlushMs = ports.clock.monotonicMs();
     this.#hold = new DiskFullRetry(ports.clock, ports.events);
+  }
+
+  get #maxBatchCount(): number {
+    return this.#options.maxBatchCount ?? Number.POSITIVE_INFINITY;
   }
 
   /** Size of the entries that are not durable yet, in bytes. */

@@ -10,7 +10,7 @@ import { dataIfReadable } from './warnings.ts';
 /** Why limits have no effect, or may have none, with the remedy. */
 export type Unenforced = { readonly isCertain: boolean; readonly text: string };
 
-const REMEDY = 'set enforceQuota=true in the zoo.cfg of every member, and restart them';
+const REMEDY = 'set enforceQuota=true in the zoo.cfg of every member, and reload them';
 
 /**
  * Resolves with null if hard limits hold whichever member leads. It needs no credentials: the

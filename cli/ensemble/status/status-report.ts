@@ -23,7 +23,7 @@ import { anonymousProbeResult, roleOf } from '../../../health/probe-result.ts';
 import { ProbeSet } from '../../../health/probe-set.ts';
 import { causesOf, causesText } from '../../../health/refusals.ts';
 import { areDifferentLines } from '../../../health/same-ensemble.ts';
-import { type Ask, NOT_RUNNING } from '../../../health/srvr-answer.ts';
+import { type Ask, NOT_RUNNING, unappliedWarnings } from '../../../health/srvr-answer.ts';
 import { rowsOf, type StatusRow, toldIn } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { isoUtcTime } from '../../../lib/utc-time.ts';
@@ -126,7 +126,7 @@ export function reportText(report: StatusReport, style?: TextStyle): readonly st
   const isSingle = report.rows.length === 1 && report.hints.possible === undefined;
   const [row] = report.rows;
   const isPlain = !row?.reason && !report.verdict.waitsFor && !causesText(row?.facts ?? null);
-  if (lines.length > 0 && isSingle && isPlain) return [...lines, ...repairLines(report)];
+  if (lines.length > 0 && isSingle && isPlain) return [...lines, ...serverLines(report)];
   const table = membersTable(report.rows, { hasHeading: true, style });
   return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
 }
@@ -170,16 +170,18 @@ export function differenceLines(ensemble: LearnedEnsemble): readonly string[] {
 function resultLines(report: StatusReport): readonly string[] {
   const { ensemble, verdict } = report;
   // A reason can quote a damaged file.
-  return [...differenceLines(ensemble), ...repairLines(report), visibleLine(verdict.text)];
+  return [...differenceLines(ensemble), ...serverLines(report), visibleLine(verdict.text)];
 }
 
-function repairLines({ rows }: StatusReport): readonly string[] {
-  return rows.flatMap(({ name, repairs = [] }) =>
-    repairs.map(
+/** Returns the warnings about what only each server itself knows. */
+function serverLines({ rows }: StatusReport): readonly string[] {
+  return rows.flatMap(({ name, facts, repairs = [], unappliedConfig = facts?.unappliedConfig }) => [
+    ...unappliedWarnings(name, unappliedConfig).map(visibleLine),
+    ...repairs.map(
       ({ atMs, problem }) =>
         `warning: ${name} repaired its data at ${isoUtcTime(atMs)}; check its disk (the damage: ${visibleLine(problem)}).`,
     ),
-  );
+  ]);
 }
 
 /** Returns what zkServer.sh prints of its server, and the reason if that does not serve. */
@@ -237,7 +239,17 @@ function cellsOf({ name, state, facts, lag, problem }: StatusRow): readonly stri
 
 /** Returns the object of `--json` for a server. */
 function rowJson(row: StatusRow): object {
-  const { name, id, state, facts, lag, problem, reason, repairs } = row;
+  const {
+    name,
+    id,
+    state,
+    facts,
+    lag,
+    problem,
+    reason,
+    repairs,
+    unappliedConfig = facts?.unappliedConfig,
+  } = row;
   const head = {
     server: name,
     id,
@@ -245,6 +257,7 @@ function rowJson(row: StatusRow): object {
     serves: state === 'serves',
     ...(problem === null ? {} : { problem }),
     ...(reason && { reason: reason.kind, waitsFor: reason.text }),
+    ...(unappliedConfig && { unappliedConfig }),
     ...(repairs && {
       repairs: repairs.map((it) => ({ time: isoUtcTime(it.atMs), problem: it.problem })),
     }),

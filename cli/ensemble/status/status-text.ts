@@ -23,6 +23,8 @@ export const statusText = {
     '--own. A drain is only noted while another member accepts clients. The output names the ' +
     'cause and the remedy; with --json, a server has refusalCauses, and the result has refuses. ' +
     'A single follower reports only its own limits.\n\n' +
+    'A warning, or unappliedConfig with --json, names each server whose zoo.cfg is invalid or ' +
+    'differs from what it runs. That does not change the exit code.\n\n' +
     'With declaredSize, the table is followed by that size and by what the ensemble is waiting ' +
     'for. While it is serving but still waiting, as also after a restore, the exit code is 3.\n\n' +
     'The table is also followed by the reason of each member that is not serving, and by the ' +

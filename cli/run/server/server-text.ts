@@ -7,7 +7,7 @@ export const serverText = {
     'server listens on 127.0.0.1:2181, keeps its data in ./data, and prints a link that logs a ' +
     'browser in to its console; -DclientPortAddress=0.0.0.0 lets other machines connect, and omits ' +
     'that link. ' +
-    'zoo.cfg.example explains the configuration file.\n\n' +
+    'zoo.cfg.example explains the configuration file, and SIGHUP reloads it.\n\n' +
     'With --temporary, it runs a throwaway server or ensemble, on 127.0.0.1 and in a temporary ' +
     'directory, and removes both on Ctrl-C. It prints a line that you can paste into another ' +
     'terminal to use these servers as the super user.',
@@ -23,6 +23,9 @@ export const serverText = {
       value: 'format',
       describe: 'log format; default: text on a terminal and for npm start, otherwise json',
       choices: ['json', 'text'],
+    },
+    check: {
+      describe: 'only check the configuration, as a reload does; exit with 2 if it is invalid',
     },
     temporary: { describe: 'run throwaway servers, and remove them on exit' },
     members: {

@@ -36,6 +36,9 @@ Type=notify
 # The program systemd-notify sends the messages of the server.
 NotifyAccess=all
 ExecStart=${unitCommand(command)}
+# The check makes systemctl reload fail if the server would refuse the file.
+ExecReload=${unitCommand(command)} --check
+ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 User=${withoutSpecifiers(user)}
 ${workingDirectory === null ? '' : `WorkingDirectory=${withoutSpecifiers(workingDirectory)}\n`}Restart=on-failure
 RestartSec=5

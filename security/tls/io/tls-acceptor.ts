@@ -20,6 +20,8 @@ export type AcceptedTls = {
   readonly handshakeTimeoutMs: number;
   /** Handshakes of this acceptor above which the oldest is ended. Default `HANDSHAKE_QUOTA`. */
   readonly handshakeQuota?: ConnectionQuotaLimits;
+  /** Replaces `perAddress` of that quota by a value that can change: one float64, shared. */
+  readonly handshakesPerAddress?: Float64Array;
   /**
    * Handshakes at one time, above which new clients are disconnected, unless another address has at
    * least two handshakes more and makes room; absent: no limit.
@@ -78,7 +80,13 @@ export class TlsAcceptor {
     this.#verifier = verifier ?? new PeerVerifier(tls.context);
     this.#tls = tls;
     this.#events = events;
-    this.#quota = new ConnectionQuota(tls.handshakeQuota ?? HANDSHAKE_QUOTA);
+    const { perAddress, total } = tls.handshakeQuota ?? HANDSHAKE_QUOTA;
+    this.#quota = new ConnectionQuota({
+      get perAddress() {
+        return tls.handshakesPerAddress?.[0] ?? perAddress;
+      },
+      total,
+    });
     this.#handshakeCount = new Int32Array(tls.handshakeCount ?? new SharedArrayBuffer(4));
     // This server does not listen. It only creates the sockets for TLS.
     this.#server = createServer({

@@ -186,10 +186,14 @@ export class AdmissionControl {
 
   /** Releases the bytes that `reserve` has reserved for a request of this size. */
   release(connection: Requester, requestBytes: number): void {
-    if (!this.#isLarge(requestBytes)) return;
     // A closed connection has already released all of its bytes, including those of writes that
     // continue.
-    this.#release(connection, Math.min(requestBytes, connection.largeBytes));
+    const { largeBytes } = connection;
+    if (largeBytes === 0) return;
+    // After a reload, a request that was large when it arrived may no longer count as large.
+    if (connection.queue.isEmpty) this.#release(connection, largeBytes);
+    else if (this.#isLarge(requestBytes))
+      this.#release(connection, Math.min(requestBytes, largeBytes));
   }
 
   /**

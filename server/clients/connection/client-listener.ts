@@ -1,3 +1,4 @@
+import type { Config } from '../../../config/config-type.ts';
 import { argumentBytesOf, fourLetterWordOfCode } from '../../../config/four-letter-words.ts';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../../lib/connection-quota.ts';
 import type { Clock, Transport, TransportHandler } from '../../ports.ts';
@@ -5,12 +6,9 @@ import type { ClientConnection } from './client-connection.ts';
 import { ExcessConnection } from './excess-connection.ts';
 
 export type ClientListenerOptions = {
-  /** Largest number of connections; 0 if there is no limit. */
-  readonly maxCnxns: number;
+  readonly limits: Pick<Config, 'maxCnxns' | 'maxClientCnxns'>;
   /** Largest number of connections within the limit on open files; null if there is no limit. */
   readonly maxOpenCnxns: number | null;
-  /** Largest number of connections from one address; 0 if there is no limit. */
-  readonly maxClientCnxns: number;
   readonly clock: Clock;
   /** Creates and registers the connection. */
   readonly open: (transport: Transport) => ClientConnection;
@@ -66,7 +64,8 @@ export class ClientListener {
 
   /** The limits that clients alone have reached. Probes send no handshake, and give way to them. */
   get reachedLimits(): Record<'maxCnxns' | 'openFiles' | 'maxClientCnxns', boolean> {
-    const { maxCnxns, maxOpenCnxns, maxClientCnxns } = this.#options;
+    const { maxOpenCnxns, limits } = this.#options;
+    const { maxCnxns, maxClientCnxns } = limits;
     const count = this.#count - this.#withoutHandshake.size;
     const isFull = ([address, all]: [string, number]): boolean =>
       all - this.#withoutHandshake.countOf(address) >= maxClientCnxns;
@@ -122,7 +121,8 @@ export class ClientListener {
   }
 
   #whyFull(): string | null {
-    const { maxCnxns, maxOpenCnxns } = this.#options;
+    const { maxOpenCnxns, limits } = this.#options;
+    const { maxCnxns } = limits;
     if (maxCnxns > 0 && this.#count >= maxCnxns) {
       return `there are ${maxCnxns} connections already (maxCnxns)`;
     }
@@ -133,7 +133,7 @@ export class ClientListener {
   }
 
   #whyAddressFull(address: string): string | null {
-    const { maxClientCnxns } = this.#options;
+    const { maxClientCnxns } = this.#options.limits;
     return maxClientCnxns > 0 && (this.#countByAddress.get(address) ?? 0) >= maxClientCnxns
       ? `there are ${maxClientCnxns} connections from this address already (maxClientCnxns)`
       : null;

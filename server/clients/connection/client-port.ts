@@ -89,9 +89,8 @@ export class ClientPort {
       backpressured_connections: () => this.clients.backpressuredCount,
     });
     this.listener = new ClientListener({
-      maxCnxns: config.maxCnxns,
+      limits: config,
       maxOpenCnxns: openFileLimit <= 0 ? null : clientsWithin(openFileLimit),
-      maxClientCnxns: config.maxClientCnxns,
       clock,
       open: (transport) => this.#open(transport),
       onRejected: (client, reason) => {

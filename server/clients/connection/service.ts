@@ -104,9 +104,8 @@ export class Service implements PipelineOwner {
       confirmsSyncs: role.mode !== 'standalone',
       read: new ReadContext(database.tree, this.watches, access, {
         maxBufferBytes,
-        multiRead: config.multiRead,
+        config,
         canRaise: role.canRaise,
-        enforcesQuota: config.enforceQuota,
         keeper: parts.keeper,
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,
@@ -119,7 +118,7 @@ export class Service implements PipelineOwner {
       replies: new ReplyReports(
         parts.sampler,
         new SlowRequestLog({
-          thresholdMs: config.slowRequestMs,
+          config,
           syncTimes: stats.syncTimes,
           clock,
           log,
@@ -207,8 +206,16 @@ export class Service implements PipelineOwner {
   }
 }
 
+/**
+ * Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server has
+ * none: its sessions own ephemeral nodes and survive its restart.
+ */
+export function hasLocalSessions(config: Config, mode: ServerMode): boolean {
+  return config.localSessionsEnabled && mode !== 'standalone';
+}
+
 function withLocalSessions(config: Config, { mode, sessions, writes }: ServiceRole): WritePath {
-  if (!config.localSessionsEnabled || mode === 'read-only') return writes;
+  if (!hasLocalSessions(config, mode) || mode === 'read-only') return writes;
   const mayUpgrade = config.localSessionsUpgradingEnabled;
   return new LocalSessionWrites({ next: writes, mayUpgrade, sessions });
 }
@@ -216,18 +223,7 @@ function withLocalSessions(config: Config, { mode, sessions, writes }: ServiceRo
 /** Returns the parts for the check of a client's first message. */
 export function handshakeParts(parts: ServiceParts): HandshakeParts {
   const { config, database, sessionIds: ids, throttle, expiries, clock, log, metrics } = parts;
-  const { minSessionTimeoutMs, maxSessionTimeoutMs } = config;
-  return {
-    minSessionTimeoutMs,
-    maxSessionTimeoutMs,
-    database,
-    ids,
-    throttle,
-    expiries,
-    clock,
-    log,
-    metrics,
-  };
+  return { config, database, ids, throttle, expiries, clock, log, metrics };
 }
 
 export function newLocalSessions(parts: ServiceParts): LocalSessions {

@@ -1,3 +1,4 @@
+import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
 import { LogRateLimiter } from '../../../lib/log-rate-limiter.ts';
 import { int64ToNumber } from '../../../protocol/int64.ts';
@@ -8,8 +9,7 @@ import type { Clock } from '../../ports.ts';
 import type { Requester } from './request.ts';
 
 export type SlowRequestLogParts = {
-  /** Time from the arrival of a request to its reply, from which it is logged; null: never. */
-  readonly thresholdMs: number | null;
+  readonly config: Pick<Config, 'slowRequestMs'>;
   readonly syncTimes: SyncTimes;
   readonly clock: Clock;
   readonly log: Log;
@@ -37,14 +37,16 @@ const MAX_LINES = 10;
  * that is fast costs one comparison.
  */
 export class SlowRequestLog {
-  /** As in SlowRequestLogParts; infinite for null. */
-  readonly thresholdMs: number;
   readonly #parts: SlowRequestLogParts;
   readonly #limit = new LogRateLimiter({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
 
   constructor(parts: SlowRequestLogParts) {
-    this.thresholdMs = parts.thresholdMs ?? Number.POSITIVE_INFINITY;
     this.#parts = parts;
+  }
+
+  /** Time from the arrival of a request to its reply, from which it is logged. */
+  get thresholdMs(): number {
+    return this.#parts.config.slowRequestMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Logs a request whose reply was just written. */

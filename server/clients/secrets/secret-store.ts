@@ -61,7 +61,8 @@ export class SecretStore {
   /** Called when `storedToken` may have changed. */
   onStored: () => void = () => {};
   readonly #ports: SecretStorePorts;
-  readonly #tokenFile: string | null;
+  /** Null while the server has `http.tokenFile`. */
+  #tokenFile: string | null = null;
   readonly #keysFile: string;
   #value: Secrets;
   #storedToken: string | null = null;
@@ -80,7 +81,6 @@ export class SecretStore {
 
   constructor(config: SecretStoreConfig, found: Secrets, ports: SecretStorePorts) {
     this.#ports = ports;
-    this.#tokenFile = generatedTokenFile(config);
     this.#keysFile = keysFileOf(config);
     this.#value = found;
     this.#storedKeys = found.keys;
@@ -93,11 +93,12 @@ export class SecretStore {
    * @throws if the session keys are of a later format, or the user may not read them
    */
   static async open(config: SecretStoreConfig, ports: SecretStorePorts): Promise<SecretStore> {
-    const tokenFile = generatedTokenFile(config);
-    const token = tokenFile === null ? null : await readToken(tokenFile, ports);
-    const store = new SecretStore(config, { ...(await readKeys(config, ports)), token }, ports);
-    // A token that was found is written again, because a volume's mount can have widened its mode.
-    if (tokenFile !== null) store.#setToken(token ?? tokenAfter(null, 0, ports.newNonce()));
+    const store = new SecretStore(
+      config,
+      { ...(await readKeys(config, ports)), token: null },
+      ports,
+    );
+    await store.followConfig(config);
     if (config.ensemble === null) store.#setKeys(store.#keysOrNew, true);
     await new Promise<void>((resolve) => {
       // A server also starts on a full disk, with Apache's passwords until the key is stored.
@@ -106,6 +107,19 @@ export class SecretStore {
     });
     await store.#tokenAttempt;
     return store;
+  }
+
+  /** Begins or ends the use of the generated token, as `http.tokenFile` says. */
+  async followConfig(config: SecretStoreConfig): Promise<void> {
+    const file = generatedTokenFile(config);
+    if (file === this.#tokenFile) return;
+    const found = file === null ? null : await readToken(file, this.#ports);
+    this.#tokenFile = file;
+    if (file === null) return;
+    const { token } = this.#value;
+    const latest = supersedes(token, found) ? token : found;
+    // A token that was found is written again, because a volume's mount can have widened its mode.
+    this.#setToken(latest ?? tokenAfter(null, 0, this.#ports.newNonce()));
   }
 
   get value(): Secrets {

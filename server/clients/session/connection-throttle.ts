@@ -10,7 +10,8 @@ import type { ConnectionThrottleConfig } from '../../../config/config-type.ts';
 export class ConnectionThrottle {
   readonly #config: ConnectionThrottleConfig;
   readonly #random: () => number;
-  #tokens: number;
+  /** Tokens that are missing from a full bucket, whose size a reload can change. */
+  #spent = 0;
   #filledAtMs: number;
   #frozenAtMs: number;
   #dropProbability = 0;
@@ -19,33 +20,34 @@ export class ConnectionThrottle {
   constructor(config: ConnectionThrottleConfig, nowMs: number, random: () => number) {
     this.#config = config;
     this.#random = random;
-    this.#tokens = config.tokens ?? 0;
     this.#filledAtMs = nowMs;
     this.#frozenAtMs = nowMs;
   }
 
   /** Probability with which a connection is rejected, from 0 to 1. */
   get dropProbability(): number {
-    return this.#dropProbability;
+    const { tokens, freezeTimeMs } = this.#config;
+    return tokens === null || freezeTimeMs === null ? 0 : this.#dropProbability;
   }
 
   /** Number of tokens that are missing from a full bucket. */
   get deficit(): number {
-    return this.#config.tokens === null ? 0 : this.#config.tokens - this.#tokens;
+    return Math.min(this.#spent, this.#config.tokens ?? 0);
   }
 
   /** Whether a connection is accepted. If so, its tokens are taken. */
   admit(kind: 'new' | 'renew', nowMs: number): boolean {
     const { tokens, freezeTimeMs } = this.#config;
     if (tokens === null) return true;
-    this.#fill(tokens, nowMs);
+    this.#spent = this.deficit;
+    this.#fill(nowMs);
     if (freezeTimeMs !== null) {
       this.#adjust(tokens, freezeTimeMs, nowMs);
       if (this.#random() < this.#dropProbability) return false;
     }
     const cost = this.#costOf(kind);
-    if (this.#tokens < cost) return false;
-    this.#tokens -= cost;
+    if (this.#spent + cost > tokens) return false;
+    this.#spent += cost;
     return true;
   }
 
@@ -55,12 +57,12 @@ export class ConnectionThrottle {
     return kind === 'new' ? globalSessionWeight : renewSessionWeight;
   }
 
-  #fill(capacity: number, nowMs: number): void {
+  #fill(nowMs: number): void {
     const { fillTimeMs, fillCount } = this.#config;
     const passedMs = nowMs - this.#filledAtMs;
     if (passedMs <= fillTimeMs) return;
     const refill = Math.floor((passedMs * fillCount) / fillTimeMs);
-    this.#tokens = Math.min(this.#tokens + refill, capacity);
+    this.#spent = Math.max(0, this.#spent - refill);
     this.#filledAtMs = nowMs;
   }
 
@@ -68,7 +70,7 @@ export class ConnectionThrottle {
     if (nowMs - this.#frozenAtMs <= freezeTimeMs) return;
     this.#frozenAtMs = nowMs;
     const { decreaseRatio, dropIncrease, dropDecrease } = this.#config;
-    if (this.#tokens <= 0) {
+    if (this.#spent >= capacity) {
       this.#dropProbability = Math.min(1, this.#dropProbability + dropIncrease);
     } else if (this.deficit <= Math.round(capacity * decreaseRatio)) {
       this.#dropProbability = Math.max(0, this.#dropProbability - dropDecrease);

@@ -1,6 +1,7 @@
+import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { ConnectRequest } from '../../../protocol/client-codec.ts';
-import { compareInt64 } from '../../../protocol/int64.ts';
+import { compareInt64, int64Key } from '../../../protocol/int64.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
@@ -11,8 +12,10 @@ import type { ExpiryLog } from './expiry-log.ts';
 import type { SessionIdentities } from './session-identities.ts';
 
 export type HandshakeParts = {
-  readonly minSessionTimeoutMs: number;
-  readonly maxSessionTimeoutMs: number;
+  readonly config: Pick<
+    Config,
+    'minSessionTimeoutMs' | 'maxSessionTimeoutMs' | 'earlierMaxSessionTimeoutMs'
+  >;
   readonly database: Database;
   readonly ids: SessionIdentities;
   readonly throttle: ConnectionThrottle;
@@ -74,8 +77,11 @@ export function shakeHands(
     connection.close();
     return null;
   }
-  const { minSessionTimeoutMs, maxSessionTimeoutMs } = parts;
-  const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
+  const { minSessionTimeoutMs, maxSessionTimeoutMs, earlierMaxSessionTimeoutMs = 0 } = parts.config;
+  // A reload limits only new sessions. A client that misses this reply relies on its old timeout.
+  const grantedMs = database.sessions.get(int64Key(request.sessionId))?.timeoutMs ?? 0;
+  const maxMs = Math.max(maxSessionTimeoutMs, Math.min(grantedMs, earlierMaxSessionTimeoutMs));
+  const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxMs);
   connection.idleTimeoutMs = timeoutMs;
   return { isNew, timeoutMs };
 }

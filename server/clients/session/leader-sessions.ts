@@ -560,7 +560,7 @@ export class RestoreWait {
   /** @param end ends the session, which an operator can also do */
   start(session: Session, end: () => void): void {
     const { database, clock, log } = this.#parts;
-    const waitMs = restoreWaitMs(database, this.#parts) ?? 0;
+    const waitMs = restoreWaitMs(database, this.#parts.config) ?? 0;
     // The tracker knows only its stored timeout.
     session.minExpiryMs = Number.POSITIVE_INFINITY;
     this.#timer = clock.setTimer(waitMs, end);

@@ -68,7 +68,12 @@ export class LearnerSessions implements Sessions {
 
   constructor(parts: LearnerSessionsParts) {
     this.#parts = parts;
-    this.lease = new LearnerLease({ ...parts, ask: () => parts.leader.askForLease() });
+    const { minSessionTimeoutMs } = parts.config;
+    this.lease = new LearnerLease({
+      ...parts,
+      minSessionTimeoutMs,
+      ask: () => parts.leader.askForLease(),
+    });
   }
 
   get globalCount(): number {

@@ -153,7 +153,7 @@ export function openOrResume(
     refuseSession(connection, request, log);
   } else if (!isNew) {
     if (local?.resume(connection, request, timeoutMs) !== true) global.resume(timeoutMs);
-  } else if ((restoreWaitMs(database, parts) ?? 0) > 0) {
+  } else if ((restoreWaitMs(database, parts.config) ?? 0) > 0) {
     connection.close('the data was restored, and an earlier client may still trust its lock');
   } else if (local !== null) {
     local.create(connection, timeoutMs);

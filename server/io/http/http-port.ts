@@ -44,6 +44,14 @@ const MAX_HEAD_BYTES = 16 * 1024;
 /** Time in which the headers of the first request on a connection must arrive. */
 const HEADERS_TIMEOUT_MS = 10_000;
 
+/** A request whose reply is not complete. */
+export type RunningRequest = {
+  readonly request: HttpRequest;
+  readonly kind: HttpListenerKind;
+  /** Cuts its connection, so that no client takes the reply for complete. */
+  readonly end: () => void;
+};
+
 type Connection = {
   /** Closes the connection unless its first request arrives. */
   readonly deadline: NodeJS.Timeout;
@@ -61,9 +69,14 @@ export class HttpPort {
   readonly #secured: SecureHttp[] = [];
   readonly #connections = new Map<Duplex, Connection>();
   readonly #quota = new ConnectionQuota<Duplex>(CONNECTIONS);
+  readonly #running = new Set<RunningRequest>();
 
   constructor(options: HttpPortOptions) {
     this.#options = options;
+  }
+
+  get running(): readonly RunningRequest[] {
+    return [...this.#running];
   }
 
   /** Handles a connection to the client port, whose first bytes were read already. */
@@ -203,6 +216,9 @@ export class HttpPort {
     // Statistics include each read that a client has seen answered.
     const reported = message.method === 'GET' ? this.#options.whenReported?.() : null;
     const request = requestOf(message, signal);
+    const running = { request, kind, end: () => void socket.destroy() };
+    if (!signal.aborted) this.#running.add(running);
+    signal.addEventListener('abort', () => this.#running.delete(running));
     const answer = (): Promise<HttpReply> => this.#options.answer(request, kind);
     const answered = reported
       ? reported.then(() => (socket.destroyed ? null : answer()))

@@ -19,16 +19,13 @@ export type TokenOffersPorts = {
 
 /** Lets the commands on this machine find the admin token; see `token-offer.ts`. */
 export class TokenOffers {
-  readonly #tokenFile: string;
-  readonly #saltFile: string | null;
+  readonly #config: Pick<Config, 'dataDir' | 'http'>;
   readonly #ports: TokenOffersPorts;
   /** Resolves with the function that closes the socket. */
   #open: Promise<(() => void) | undefined> = Promise.resolve(undefined);
 
-  constructor({ dataDir, http }: Pick<Config, 'dataDir' | 'http'>, ports: TokenOffersPorts) {
-    const configured = http?.tokenFile ?? null;
-    this.#tokenFile = resolve(adminTokenFile({ dataDir, http }));
-    this.#saltFile = configured === null ? null : resolve(dataDir, METADATA.dataDir.adminSalt);
+  constructor(config: Pick<Config, 'dataDir' | 'http'>, ports: TokenOffersPorts) {
+    this.#config = config;
     this.#ports = ports;
   }
 
@@ -43,7 +40,10 @@ export class TokenOffers {
 
   async #serve(own: readonly ListeningPort[]): Promise<(() => void) | undefined> {
     const { memberReport, log } = this.#ports;
-    const [tokenFile, saltFile] = [this.#tokenFile, this.#saltFile];
+    const { dataDir, http } = this.#config;
+    const tokenFile = resolve(adminTokenFile(this.#config));
+    const saltFile =
+      (http?.tokenFile ?? null) === null ? null : resolve(dataDir, METADATA.dataDir.adminSalt);
     const sinceMs = machineMs();
     try {
       const salt = saltFile === null ? '' : keptSalt(saltFile);

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../../config/four-letter-words.ts';
+import { longestSessionTimeoutMs } from '../../../config/running-config.ts';
 import { possibleClientTls } from '../../../config/secure-port.ts';
 import { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
@@ -175,7 +176,7 @@ export class ServerEnsemble implements EnsembleSource {
     let reply: MemberReply = LOADING;
     if (!this.#isOwn(address)) {
       // The leader waits for the leases of a session.
-      const waitMs = actionOf(call.name).target === 'session' ? config.maxSessionTimeoutMs : 0;
+      const waitMs = actionOf(call.name).target === 'session' ? longestSessionTimeoutMs(config) : 0;
       const path = actionUrl(call);
       reply = await this.#passOn(caller, { method: 'POST', path, waitMs }, address);
     } else if (backend().blame !== null) {

@@ -29,7 +29,7 @@ import type { TlsFamilies } from '../../ops/prometheus/tls-families.ts';
 import { SystemClock } from '../system-clock.ts';
 import { consoleFiles } from './console-files.ts';
 import { HISTORY_THREAD_TIMES, HistoryThread } from './history-thread.ts';
-import { HttpPort, type HttpPortOptions } from './http-port.ts';
+import { HttpPort, type HttpPortOptions, type RunningRequest } from './http-port.ts';
 import type { ServerEnsembleParts } from './server-ensemble.ts';
 import { readTokenFile } from './token-file.ts';
 
@@ -37,6 +37,16 @@ import { readTokenFile } from './token-file.ts';
 const HISTORY_HEAP_MEGABYTES = { min: 64, max: 512 } as const;
 const SECRET_BYTES = 24;
 const HOUR_MS = 3_600_000;
+
+/** The HTTP side of a running server. */
+export type HttpService = {
+  readonly port: HttpPort;
+  /**
+   * Calls `change`, which changes the configuration, and ends the logins and running requests that
+   * lose a right by it. Returns the number of those requests.
+   */
+  readonly changeAccess: (change: () => void) => number;
+};
 
 /**
  * Starts to answer HTTP requests: on connections that the client port hands over, and on the ports
@@ -61,7 +71,7 @@ export async function startHttp(
     /** Needs a server that has begun to serve. */
     readonly firstRun: () => Promise<FirstRun>;
   },
-): Promise<HttpPort> {
+): Promise<HttpService> {
   const clock = new SystemClock();
   // Log for what clients can cause.
   const clientLog = limitedLog(log, clock);
@@ -79,7 +89,9 @@ export async function startHttp(
         ...[config.clientPortAddress, config.secureClient?.address].flatMap((it) => it ?? []),
         ...config.servers.flatMap(({ addresses }) => addresses.map(({ host }) => host)),
       ],
-      allowed: http.allowedHosts,
+      get allowed() {
+        return http.allowedHosts;
+      },
     },
     token: () => readToken(adminTokenFile(config), clientLog),
     backend,
@@ -120,7 +132,19 @@ export async function startHttp(
   if (metrics !== null) {
     await port.listen('metrics', metrics, { key: 'metricsProvider.httpPort', tls: null });
   }
-  return port;
+  const changeAccess: HttpService['changeAccess'] = (change) => {
+    const rightsOf = ({ request, kind }: RunningRequest) => router.rightsOf(request, kind);
+    const before = port.running.map((it) => [it, rightsOf(it)] as const);
+    change();
+    router.endRefusedLogins();
+    const ended = before.filter(([it, rights]) => {
+      const kept = new Set(rightsOf(it));
+      return !rights.every((right) => kept.has(right));
+    });
+    for (const [{ end }] of ended) end();
+    return ended.length;
+  };
+  return { port, changeAccess };
 }
 
 function historyThread(config: Config, log: Log, horizon: () => Promise<Horizon>): HistoryThread {

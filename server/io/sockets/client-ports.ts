@@ -79,8 +79,18 @@ export class ClientPorts {
       throw new StartError(`cannot use TLS for clients: ${error.message}`);
     });
     families.set('client', context);
-    this.#tls = listenerTls(clientTls, context, this.#config.maxClientCnxns);
+    this.#tls = listenerTls(clientTls, context);
     this.#endWatch = endWatch;
+    this.applyLimits();
+  }
+
+  /** Passes `maxClientCnxns` to the TLS acceptors of all threads. */
+  applyLimits(): void {
+    const { maxClientCnxns } = this.#config;
+    // Thousands of clients can connect at once, and probes share the port with them.
+    this.#tls?.handshakesPerAddress?.fill(
+      Math.max(maxClientCnxns || Number.POSITIVE_INFINITY, HANDSHAKE_QUOTA.perAddress),
+    );
   }
 
   /** Number of clients whose TLS handshake is not complete. */
@@ -127,7 +137,7 @@ export class ClientPorts {
   }
 }
 
-function listenerTls(tls: ClientTls, context: TlsContext, maxClientCnxns: number): ListenerTls {
+function listenerTls(tls: ClientTls, context: TlsContext): ListenerTls {
   const { clientAuth, checksAddresses, looksUpNames, handshakeTimeoutMs, maxHandshakes } = tls;
   return {
     context,
@@ -136,14 +146,8 @@ function listenerTls(tls: ClientTls, context: TlsContext, maxClientCnxns: number
     looksUpNames,
     handshakeTimeoutMs,
     acceptsPlainText: false,
-    // Thousands of clients can connect at once, and probes share the port with them.
-    handshakeQuota: {
-      perAddress:
-        maxClientCnxns === 0
-          ? Number.POSITIVE_INFINITY
-          : Math.max(maxClientCnxns, HANDSHAKE_QUOTA.perAddress),
-      total: Number.POSITIVE_INFINITY,
-    },
+    handshakeQuota: { ...HANDSHAKE_QUOTA, total: Number.POSITIVE_INFINITY },
+    handshakesPerAddress: new Float64Array(new SharedArrayBuffer(8)),
     // All ports and threads count together.
     handshakeCount: new SharedArrayBuffer(4),
     ...(maxHandshakes === null ? {} : { maxHandshakes }),

@@ -3,7 +3,7 @@ import type { FourLetterWord } from '../../../config/four-letter-words.ts';
 import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { NOT_SERVING } from '../../../protocol/admin-words.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
-import { restoreWaitText } from '../../../protocol/word-replies.ts';
+import { restoreWaitText, unappliedLines } from '../../../protocol/word-replies.ts';
 import { ALL_NAMES, type ShownNames } from '../../metrics/shown-names.ts';
 import type {
   ConfStatus,
@@ -307,6 +307,7 @@ function body(status: ServingStatus): string {
   // `Mode:` shows a read-only server, whose reply remains that of Apache's server.
   const causes = status.refusalCauses.filter((cause) => cause !== 'readOnly');
   if (causes.length > 0) lines.push(`Refusal causes: ${causes.join(', ')}`);
+  if (status.unappliedConfig !== null) lines.push(...unappliedLines(status.unappliedConfig));
   return `${lines.join('\n')}\n`;
 }
 

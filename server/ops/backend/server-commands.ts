@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { FourLetterWord } from '../../../config/four-letter-words.ts';
+import { longestSessionTimeoutMs } from '../../../config/running-config.ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
 import { addressText } from '../../../health/address.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
@@ -38,16 +39,18 @@ const END_SESSION_MS = 5000;
 
 /** Executes four-letter words and commands by HTTP. */
 export class ServerCommands implements CommandHost {
-  readonly settings: CommandHost['settings'];
   readonly transfers: DatabaseTransfers;
   readonly #peer: QuorumPeer;
   readonly #parts: ServerCommandsParts;
 
   constructor(peer: QuorumPeer, parts: ServerCommandsParts) {
-    this.settings = peer.config.given;
     this.transfers = parts.transfers;
     this.#peer = peer;
     this.#parts = parts;
+  }
+
+  get settings(): CommandHost['settings'] {
+    return this.#peer.config.given;
   }
 
   /**
@@ -59,8 +62,12 @@ export class ServerCommands implements CommandHost {
     const report = word === MEMBERS ? reportMember(this.#peer) : null;
     const { reporter, users } = this.#parts;
     if (report !== null) {
-      const { refusalCauses } = reporter;
-      return `${JSON.stringify({ ...report, ...(refusalCauses.length > 0 && { refusalCauses }) })}\n`;
+      const { refusalCauses, unappliedConfig } = reporter;
+      const told = {
+        ...(refusalCauses.length > 0 && { refusalCauses }),
+        ...(unappliedConfig && { unappliedConfig }),
+      };
+      return `${JSON.stringify({ ...report, ...told })}\n`;
     }
     if (word === 'srst') this.resetStats();
     if (word === 'crst') this.resetConnectionStats();
@@ -146,7 +153,7 @@ export class ServerCommands implements CommandHost {
     const ended = new Promise<void>((resolve) => (onEnded = resolve));
     if (service?.sessions.end(id, onEnded, wait) !== true) return decides ? 'unknown' : 'notLeader';
     const hasLeases = !force && service?.mode === 'leader';
-    const leaseMs = hasLeases ? config.maxSessionTimeoutMs + config.tickTimeMs : 0;
+    const leaseMs = hasLeases ? longestSessionTimeoutMs(config) + config.tickTimeMs : 0;
     const hasEnded = await settledInTime(ended, leaseMs + END_SESSION_MS, clock);
     const result = hasEnded ? 'ended' : 'unconfirmed';
     const session = `0x${int64ToHex(id)}`;

@@ -4,6 +4,7 @@ import { toServerId } from '../../../election/membership/server-id.ts';
 import { ALL_CAUSES, CAUSES, type RefusalCause, refusedFor } from '../../../health/refusals.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
+import type { UnappliedConfig } from '../../../protocol/word-replies.ts';
 import { isOutOfFiles } from '../../../storage/disk/disk-full.ts';
 import { ClientConnection } from '../../clients/connection/client-connection.ts';
 import type { Service } from '../../clients/connection/service.ts';
@@ -50,6 +51,8 @@ export const DEFAULT_TRACE_MASK: Int64 = { hi: 0, lo: 306 };
 
 /** Collects the status of a server, for four-letter words and gauges. */
 export class StatusReporter {
+  /** Null if the server runs what its configuration files say. */
+  unappliedConfig: UnappliedConfig | null = null;
   readonly #peer: QuorumPeer;
   readonly #version: string;
   readonly #ports: StatusPorts;
@@ -125,6 +128,7 @@ export class StatusReporter {
         return self.refusalCauses;
       },
       restoreWaitSeconds: service.restoreWaitSeconds,
+      unappliedConfig: this.unappliedConfig,
       member: mode === 'read-only' ? null : (member?.status ?? null),
       get quorum() {
         return mode === 'read-only' ? null : (member?.quorumStatus ?? null);

@@ -191,6 +191,15 @@ export class Authorizer {
     this.#ports.logins.delete(headers[TICKET_HEADER] ?? '');
   }
 
+  /** Ends the logins that the configuration no longer permits, so that none can work again later. */
+  endRefusedLogins(): void {
+    this.#ports.logins.endIf(({ token }) => {
+      if (this.#config.http?.console === 'off') return true;
+      const credentials = token === null ? null : parseCredentials(token);
+      return credentials?.kind === 'token' && this.#verifyToken(credentials.token) !== null;
+    });
+  }
+
   /** Returns which names the metrics in the reply to a permitted request may contain. */
   namesFor(listener: HttpListenerKind, request: HttpRequest): ShownNames {
     const names = publicNames(listener, this.#config, this.#ports.users());

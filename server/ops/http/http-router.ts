@@ -162,6 +162,33 @@ export class HttpRouter {
     }
   }
 
+  /**
+   * Returns what a request would be granted now, as names without a further meaning. A running
+   * request must end if a reload takes one of them away.
+   */
+  rightsOf(request: HttpRequest, listener: HttpListenerKind): readonly string[] {
+    if (!this.#isStatus(request) && this.#whyHostRefused(request) !== null) return [];
+    const { path } = request;
+    const ofApi = rowsOf(API_ROUTES, path, listener);
+    if (ofApi.length > 0) return this.#api.rightsOf(request, ofApi);
+    const [command = ''] = ADMIN_COMMANDS.get(this.#commandNameOf(path) ?? '')?.names ?? [];
+    const rows = [
+      ...rowsOf(PATH_ROUTES, path, listener),
+      ...rowsOf(COMMAND_ROUTES, command, listener),
+    ];
+    const { snapshotEnabled, restoreEnabled } = this.#options.config.http ?? {};
+    const sendsData = command === 'snapshot' || path.startsWith(BACKUP_PATH);
+    const isEnabled = sendsData ? snapshotEnabled : command !== 'restore' || restoreEnabled;
+    return isEnabled && rows.length > 0 && this.#refusal(rows, request, listener) === null
+      ? ['route']
+      : [];
+  }
+
+  /** Ends the logins that a reload has made invalid. */
+  endRefusedLogins(): void {
+    this.#authorizer.endRefusedLogins();
+  }
+
   /** Returns whether a request is for the files of the console, and this port has them. */
   #isPage(request: HttpRequest, listener: HttpListenerKind): boolean {
     return (

@@ -6,6 +6,9 @@ export type TokenFacts = { readonly token: string } | { readonly problem: string
 /** Largest file of a token. The token must fit into the head of a request, with other headers. */
 export const MAX_TOKEN_FILE_BYTES = 8192;
 
+/** How to make a token, for messages. */
+export const TOKEN_FORM = 'as openssl rand -hex 32 prints it';
+
 /** Returns the token in the content of a token file: its one line, without blanks around it. */
 export function tokenIn(bytes: Uint8Array): TokenFacts {
   const token = decodeText(bytes).trim();

@@ -8,6 +8,7 @@ import { pendingRestore } from '../../../storage/metadata/restore-record.ts';
 import { isWitnessFile } from '../../../storage/metadata/witness-files.ts';
 import { clientsWithin } from '../../clients/connection/open-file-limit.ts';
 import { AUDIT_FILE_NAME } from '../audit/audit-event.ts';
+import { TOKEN_FORM } from '../http/token.ts';
 import { checkAddresses } from './check-addresses.ts';
 import { checkDataLocation } from './check-data-location.ts';
 import { checkDirectories, nearestAbove } from './check-directories.ts';
@@ -20,7 +21,6 @@ import type { StartMachine } from './start-machine.ts';
 const TOKEN_TOPIC = 'HTTP';
 /** Guesses are not limited, and 16 random hexadecimal digits already have 64 bits. */
 const MIN_TOKEN_LENGTH = 16;
-const TOKEN_FORM = 'as openssl rand -hex 32 prints it';
 
 /** Number of clients below which there is a warning. */
 const MIN_CLIENT_COUNT = 900;

@@ -224,7 +224,7 @@ export class MemberDirectory {
         { server, key, value, valueOfLeader: expected },
         Object.values<string>(REVOCATION_KEYS).includes(key)
           ? 'the revocation lists differ from those of the leader; unless that is in progress, copy the newest file to all members'
-          : 'a setting that must be equal on all members differs from that of the leader; unless a rolling change is in progress, correct it and restart that server',
+          : 'a setting that must be equal on all members differs from that of the leader; unless a rolling change is in progress, correct it, and reload or restart that server',
       );
     }
   }

@@ -276,10 +276,18 @@ export class ReplicaLog {
         preAllocBytes: config.preAllocBytes,
         sizeLimitBytes: config.txnLogSizeLimitBytes,
         forceSync: config.forceSync,
-        fsyncWarningMs: config.fsyncWarningMs,
-        maxBatchCount: config.maxBatchCount,
-        flushDelayMs: config.flushDelayMs,
-        maxWriteQueuePollMs: config.maxWriteQueuePollMs,
+        get fsyncWarningMs() {
+          return config.fsyncWarningMs;
+        },
+        get maxBatchCount() {
+          return config.maxBatchCount;
+        },
+        get flushDelayMs() {
+          return config.flushDelayMs;
+        },
+        get maxWriteQueuePollMs() {
+          return config.maxWriteQueuePollMs;
+        },
       },
       {
         disk,

@@ -1,7 +1,8 @@
 import { equal, match } from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { appendFile, chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -9,6 +10,7 @@ import { fourLetterWord } from '../../support/four-letter-word.ts';
 import { freePort } from '../../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+import { until } from '../../support/until.ts';
 
 const TERMINAL = path.resolve(import.meta.dirname, '../../../../test/system/fault/terminal.py');
 const PATIENCE_MS = 20_000;
@@ -22,14 +24,19 @@ type Server = {
   /** Resolves with the answer to a four-letter word. Empty if the server does not answer. */
   ask(word: string): Promise<string>;
   signal(name: NodeJS.Signals): void;
+  readonly config: string;
   readonly ended: Promise<number | null>;
 };
 
 async function start(
   t: TestContext,
-  options: { readonly user?: number; readonly program?: readonly string[] } = {},
+  options: {
+    readonly user?: number;
+    readonly program?: readonly string[];
+    readonly hasFile?: boolean;
+  } = {},
 ): Promise<Server> {
-  const { user, program: before = [] } = options;
+  const { user, program: before = [], hasFile = true } = options;
   const temp = await makeTempDir('surroundings');
   const directory = path.join(temp.path, 'here');
   await mkdir(directory);
@@ -38,7 +45,8 @@ async function start(
   const config = path.join(temp.path, 'zoo.cfg');
   const lines = [`dataDir=${temp.path}/data`, `clientPort=${port}`, '4lw.commands.whitelist=*'];
   await writeFile(config, lines.join('\n'));
-  const [program, ...args] = [...before, process.execPath, OKAPI_MAIN, 'server', config];
+  const operands = hasFile ? [config] : [`${port}`, `${temp.path}/data`];
+  const [program, ...args] = [...before, process.execPath, OKAPI_MAIN, 'server', ...operands];
   const child = spawn(program!, args, {
     cwd: directory,
     stdio: 'ignore',
@@ -57,7 +65,7 @@ async function start(
     if (child.exitCode !== null || performance.now() > end) throw new Error('it does not serve');
     await delay(20);
   }
-  return { directory, ask, signal: (name) => child.kill(name), ended };
+  return { directory, config, ask, signal: (name) => child.kill(name), ended };
 }
 
 async function expectWords(server: Server): Promise<void> {
@@ -94,11 +102,44 @@ test('okapi server continues after SIGHUP when nohup started it without a termin
   equal(await server.ended, 0);
 });
 
-test('okapi server stops cleanly after SIGHUP when it has a terminal', {
+const NEEDS_TERMINAL = {
   skip:
     spawnSync('python3', ['--version']).error === undefined ? skipWithoutOkapi() : 'needs Python',
-}, async (t) => {
-  const server = await start(t, { program: ['python3', TERMINAL, 'closed'] });
-  server.signal('SIGHUP');
-  equal(await server.ended, 0);
-});
+};
+
+test(
+  'okapi server without a file stops cleanly after SIGHUP when it has a terminal',
+  NEEDS_TERMINAL,
+  async (t) => {
+    const server = await start(t, { program: ['python3', TERMINAL, 'closed'], hasFile: false });
+    server.signal('SIGHUP');
+    equal(await server.ended, 0);
+  },
+);
+
+test(
+  'okapi server reloads in a terminal, and neither stops nor reloads when that is closed',
+  NEEDS_TERMINAL,
+  async (t) => {
+    const server = await start(t, { program: ['python3', TERMINAL, 'controlling'] });
+    const limit = async () => /^maxClientCnxns=(\d+)$/m.exec(await server.ask('conf'))?.[1];
+    await appendFile(server.config, '\nmaxClientCnxns=11');
+    server.signal('SIGHUP');
+    await until(async () => (await limit()) === '11');
+
+    await appendFile(server.config, '\nmaxClientCnxns=12');
+    server.signal('SIGUSR1');
+    await until(() => existsSync(path.join(server.directory, 'closed')));
+    await appendFile(server.config, '\nmaxCnxns=100');
+    await until(async () => /Needs reload: .*maxCnxns/.test(await server.ask('srvr')));
+    equal(await limit(), '11');
+
+    // For a moment, a signal still counts as a report of the closed terminal.
+    await until(async () => {
+      server.signal('SIGHUP');
+      return (await limit()) === '12';
+    });
+    server.signal('SIGTERM');
+    equal(await server.ended, 0);
+  },
+);

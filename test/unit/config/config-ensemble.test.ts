@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import {
   type Config,
   ConfigError,
-  dynamicConfigFileOf,
+  fileNamedBy,
   type ParsedConfig,
   parseConfig,
   parseConfigOfData,
@@ -176,9 +176,9 @@ const POINTER = 'dynamicConfigFile=/etc/zoo.cfg.dynamic.10000001f\n';
 
 test('parseConfig reads server lines from dynamicConfigFile, and the version from its name', () => {
   const options = { file: 'zoo.cfg', systemProperties: new Map<string, string>() };
-  assert.equal(dynamicConfigFileOf(STATIC, options), null);
+  assert.equal(fileNamedBy('dynamicConfigFile', STATIC, options), null);
   const file = '/etc/zoo.cfg.dynamic.10000001f';
-  assert.equal(dynamicConfigFileOf(STATIC + POINTER, options), file);
+  assert.equal(fileNamedBy('dynamicConfigFile', STATIC + POINTER, options), file);
   const { config, warnings } = parse(STATIC + POINTER, SERVERS);
   assert.deepEqual(warnings, []);
   assert.deepEqual(config.ensemble?.quorum.version, { hi: 1, lo: 0x1f });

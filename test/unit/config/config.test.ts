@@ -71,6 +71,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
     tickTimeMs: 3000,
     minSessionTimeoutMs: 6000,
     maxSessionTimeoutMs: 60_000,
+    liveConfigFile: null,
     keepsApachePasswords: false,
     localSessionsEnabled: false,
     localSessionsUpgradingEnabled: false,

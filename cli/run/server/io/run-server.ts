@@ -1,6 +1,6 @@
+import { existsSync, statSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isatty } from 'node:tty';
 import { ConfigError } from '../../../../config/config.ts';
 import type { Config } from '../../../../config/config-type.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
@@ -8,9 +8,11 @@ import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
 import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import { adminTokenFile } from '../../../../server/clients/secrets/secret-store.ts';
+import { ConfigReloader } from '../../../../server/io/config-reloader.ts';
 import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import { limitExit } from '../../../../server/io/limit-exit.ts';
 import { openLog, type ServerLog } from '../../../../server/io/log/log.ts';
+import { onReloadSignal, usesTerminal } from '../../../../server/io/reload-signal.ts';
 import {
   ExitCode,
   type Preparation,
@@ -34,7 +36,7 @@ import { serverVersion } from '../../../io/version.ts';
 import { printError } from '../../../output/io/print-error.ts';
 import type { ServerOptions } from '../server-arguments.ts';
 import { loginLink } from './login-link.ts';
-import { readServerConfig } from './server-config.ts';
+import { readReloadedConfig, readServerConfig } from './server-config.ts';
 import { stateListener } from './state-listener.ts';
 
 const DEFAULT_PORT = 2181;
@@ -113,11 +115,21 @@ async function serve(
     );
     process.exit(ExitCode.UNEXPECTED_ERROR);
   });
-  // Node.js undoes what `nohup` does: without a listener the end of a login would end the server.
-  // Asked once: the terminal may be closed before the server serves.
-  const hasTerminal = [0, 1, 2].some((fd) => isatty(fd));
-  if (hasTerminal) process.removeAllListeners('SIGHUP');
-  else process.on('SIGHUP', (signal) => log.info({ signal }, 'signal ignored'));
+  let reloader: ConfigReloader | null = null;
+  let isReloadDue = false;
+  const reload = (): void => {
+    isReloadDue = true;
+    reloader?.reload();
+  };
+  // A pipe cannot be read again.
+  const hasFile =
+    source.kind === 'file' && existsSync(source.path) && statSync(source.path).isFile();
+  // A server without a file is one for a trial, which must not outlive its terminal. That is asked
+  // once, because the terminal may be closed before the server serves.
+  const endsWithTerminal = !hasFile && usesTerminal();
+  if (hasFile) onReloadSignal(reload, log);
+  else if (endsWithTerminal) process.removeAllListeners('SIGHUP');
+  else process.on('SIGHUP', (signal) => log.info({ signal }, 'there is no file to reload'));
   // The first process of a container ignores signals that it does not handle. Until the server
   // serves, there is nothing to write.
   const stopEarly = (signal: NodeJS.Signals): void => {
@@ -126,7 +138,8 @@ async function serve(
   };
   if (process.pid === 1) for (const signal of STOP_SIGNALS) process.on(signal, stopEarly);
   try {
-    const { config, warnings, notApplicable } = await readServerConfig(source, systemProperties);
+    const parsed = await readServerConfig(source, systemProperties);
+    const { config, warnings, notApplicable } = parsed;
     for (const { message } of warnings) log.warn({}, message);
     if (notApplicable.length > 0) {
       log.info({ keys: notApplicable }, 'ignoring keys that do not apply to Okapi');
@@ -148,11 +161,17 @@ async function serve(
       warnings.map(({ message }) => message),
     );
     describe = server.describe;
+    if (hasFile) {
+      const read = () => readReloadedConfig(source, systemProperties);
+      reloader = new ConfigReloader(parsed, { read, server, log });
+      if (isReloadDue) reloader.reload();
+    }
     let isStopping = false;
     const stop = async (signal: NodeJS.Signals): Promise<void> => {
       if (isStopping) return;
       isStopping = true;
       log.info({ signal }, 'stopping');
+      reloader?.stop();
       // No time limit: without this server, the others may have no quorum.
       await server.leave();
       const limit = new ShutdownDeadline(shutdownDeadlineMsOf(config), clock);
@@ -176,7 +195,7 @@ async function serve(
       process.off(signal, stopEarly);
       onceSignal(signal, stop);
     }
-    if (hasTerminal) process.once('SIGHUP', stop);
+    if (endsWithTerminal) process.once('SIGHUP', stop);
     if (logFormat === 'text') await welcome(server, { config, options }, serverLog);
   } catch (error) {
     const { message } = error as Error;

@@ -12,7 +12,9 @@ import { unreadableConfig } from '../../../../config/config-error.ts';
 import { loadConfig, protectionsOfEnvironment } from '../../../../config/load-config.ts';
 import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
 import { decodeText } from '../../../../lib/decode-text.ts';
+import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
+import { TOKEN_FORM } from '../../../../server/ops/http/token.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import type { ConfigSource } from '../server-arguments.ts';
 
@@ -36,6 +38,23 @@ export async function readServerConfig(
   const myid = await readTextFile(`${dataDir}/myid`);
   const config = withMyid(parsed.config, myid);
   return { ...parsed, config, warnings: [...parsed.warnings, ...warningsOfMember(config, myid)] };
+}
+
+/**
+ * As `readServerConfig`, with the one check of a start that concerns a key that reloads.
+ *
+ * @throws ConfigError
+ */
+export async function readReloadedConfig(
+  source: ConfigSource,
+  systemProperties: SystemProperties,
+): Promise<ParsedConfig> {
+  const parsed = await readServerConfig(source, systemProperties);
+  const file = parsed.config.http?.tokenFile ?? null;
+  const facts = file === null ? null : readTokenFile(file);
+  if (facts === null || 'token' in facts) return parsed;
+  const remedy = `give the server's user a readable file with one line, ${TOKEN_FORM}`;
+  throw unreadableConfig(file!, `cannot use http.tokenFile=${file}: ${facts.problem}; ${remedy}`);
 }
 
 async function readConfig(

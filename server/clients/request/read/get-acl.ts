@@ -22,7 +22,8 @@ export function getACL(read: ReadContext): ErrorCode {
   return ErrorCode.OK;
 }
 
-function getFeatures({ writer, canRaise, enforcesQuota }: ReadContext): ErrorCode {
+function getFeatures({ writer, canRaise, config }: ReadContext): ErrorCode {
+  const enforcesQuota = config.enforceQuota;
   const entries = featuresToAcl({ canRaise, hasLifetimes: true, enforcesQuota });
   writer.writeCount(entries.length);
   for (const entry of entries) writeACL(writer, entry);

@@ -28,7 +28,7 @@ const MAX_REPLY_BYTES = 512 << 20;
  */
 export function multiRead(read: ReadContext): ErrorCode {
   const multi = readMultiRequest(read.reader);
-  if (multi.ops.length > (read.multiRead.maxOps ?? Infinity)) return ErrorCode.BADARGUMENTS;
+  if (multi.ops.length > (read.config.multiRead.maxOps ?? Infinity)) return ErrorCode.BADARGUMENTS;
   const error = multi.kind === 'write' ? ErrorCode.MARSHALLINGERROR : answerAll(read, multi.ops);
   writeMultiEnd(read.writer);
   return error;
@@ -37,7 +37,7 @@ export function multiRead(read: ReadContext): ErrorCode {
 function answerAll(read: ReadContext, ops: readonly MultiReadOp[]): ErrorCode {
   const { writer } = read;
   const maxOffset = writer.offset + MAX_REPLY_BYTES;
-  let bytesLeft = read.multiRead.maxResponseBytes ?? Infinity;
+  let bytesLeft = read.config.multiRead.maxResponseBytes ?? Infinity;
   for (const { type, request } of ops) {
     if (request.path === null) return ErrorCode.MARSHALLINGERROR;
     const start = writer.offset;

@@ -1,4 +1,4 @@
-import type { MultiReadLimits } from '../../../../config/config-type.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import type { Id } from '../../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import type { NamespaceTraffic } from '../../../metrics/namespace-traffic.ts';
@@ -39,10 +39,9 @@ export class ReadContext extends NodeRead {
   readonly traffic: NamespaceTraffic;
   /** Null if the server answers no HTTP requests. */
   readonly tickets: ConnectionTickets | null;
-  readonly multiRead: MultiReadLimits;
+  readonly config: Pick<Config, 'multiRead' | 'enforceQuota'>;
   /** As in Features. */
   readonly canRaise: boolean;
-  readonly enforcesQuota: boolean;
   /** Null without `clickhouse.enabled`. */
   readonly keeper: KeeperReads | null;
   watcher!: Watcher & Pick<Requester, 'shareBody'>;
@@ -55,9 +54,8 @@ export class ReadContext extends NodeRead {
     access: AccessControl,
     options: {
       readonly maxBufferBytes: number;
-      readonly multiRead: MultiReadLimits;
+      readonly config: ReadContext['config'];
       readonly canRaise: boolean;
-      readonly enforcesQuota: boolean;
       readonly keeper: KeeperReads | null;
       /** Counts the reads. */
       readonly traffic: NamespaceTraffic;
@@ -68,9 +66,8 @@ export class ReadContext extends NodeRead {
     this.tree = tree;
     this.watches = watches;
     this.access = access;
-    this.multiRead = options.multiRead;
+    this.config = options.config;
     this.canRaise = options.canRaise;
-    this.enforcesQuota = options.enforcesQuota;
     this.keeper = options.keeper;
     this.traffic = options.traffic;
     this.tickets = options.tickets;

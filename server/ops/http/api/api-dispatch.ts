@@ -106,6 +106,16 @@ export class ApiDispatch {
     }
   }
 
+  /** Returns as whom a request would be answered now; null if it would be refused. */
+  callerOf(request: HttpRequest, rows: readonly ApiRoute[]): Caller | null {
+    try {
+      return this.#ports.admit(this.#routeOf(request, rows), request);
+    } catch (error) {
+      if (error instanceof ApiError) return null;
+      throw error;
+    }
+  }
+
   async #answer(request: HttpRequest, rows: readonly ApiRoute[]): Promise<HttpReply> {
     const { admit, handlerOf } = this.#ports;
     const { path } = request;

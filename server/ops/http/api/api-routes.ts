@@ -3,7 +3,12 @@ import { allowsWord } from '../../../../config/four-letter-words.ts';
 import type { Log } from '../../../../lib/log.ts';
 import { ApiError } from '../../../../subtree/api/api-error.ts';
 import { type HistoryCall, parseCall } from '../../../../subtree/api/api-query.ts';
-import type { ApiConsoleMode, ApiLogin, ApiMe } from '../../../../subtree/api/api-types.ts';
+import type {
+  ApiAccess,
+  ApiConsoleMode,
+  ApiLogin,
+  ApiMe,
+} from '../../../../subtree/api/api-types.ts';
 import type { Clock } from '../../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import { type Authorizer, LOADING_DATA } from '../authorization.ts';
@@ -30,16 +35,16 @@ export type ApiRoutesParts = {
 /** Answers a server's requests below `/api/v1/`. */
 export class ApiRoutes {
   readonly #parts: ApiRoutesParts;
-  readonly #mode: ApiConsoleMode;
   readonly #dispatch: ApiDispatch;
 
   constructor(parts: ApiRoutesParts) {
     const { config, clock, log } = parts;
     this.#parts = parts;
-    this.#mode = config.http?.console ?? 'off';
     this.#dispatch = new ApiDispatch(
       {
-        mode: this.#mode,
+        get mode() {
+          return config.http?.console ?? 'off';
+        },
         readOnlyReason: 'the server has http.console=readOnly',
         maxRequestBytes: config.juteMaxBufferBytes,
       },
@@ -56,6 +61,29 @@ export class ApiRoutes {
   /** @param rows the rows for the path on this port */
   answer(request: HttpRequest, rows: readonly ApiRoute[]): Promise<HttpReply> {
     return this.#dispatch.answer(request, rows);
+  }
+
+  /** Returns what a request would be granted now; see `HttpRouter.rightsOf`. */
+  rightsOf(request: HttpRequest, rows: readonly ApiRoute[]): readonly string[] {
+    const caller = this.#dispatch.callerOf(request, rows);
+    if (caller === null) return [];
+    const { config } = this.#parts;
+    const { query } = request;
+    const levels = (what: string, access: ApiAccess): string[] =>
+      ({ none: [], named: [what], acls: [what, `open ${what}`] })[access];
+    const showsStatus = query.has('ensemble') || rows.some(({ word }) => word !== null);
+    return [
+      'route',
+      ...caller.ids.map(({ scheme, id }) => `${scheme}:${id}`),
+      ...levels('znodes', caller.znodeAccess),
+      ...levels('history', caller.historyAccess),
+      ...(query.has('at') && config.http?.hasHistory ? ['past'] : []),
+      ...(caller.isAdmin ? ['admin'] : showsStatus ? config.fourLetterWords : []),
+    ];
+  }
+
+  get #mode(): ApiConsoleMode {
+    return this.#parts.config.http?.console ?? 'off';
   }
 
   /** While the data is loaded, nobody has an identity, and only what is open to everybody works. */

@@ -81,6 +81,11 @@ export class Logins {
     this.#entries.delete(ticket);
   }
 
+  /** Ends the logins that `isEnded` selects. */
+  endIf(isEnded: (login: Login) => boolean): void {
+    for (const [ticket, { login }] of this.#entries) if (isEnded(login)) this.delete(ticket);
+  }
+
   /**
    * Returns the oldest ticket of the address with the most logins. Any password gives a login, so
    * those with the token go last.

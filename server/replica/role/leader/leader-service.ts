@@ -10,6 +10,7 @@ import type { LearnerRequest } from '../../../../protocol/quorum-bodies.ts';
 import { TxnWriter } from '../../../../storage/txn/txn-writer.ts';
 import {
   handshakeParts,
+  hasLocalSessions,
   newLocalSessions,
   Service,
   type ServiceParts,
@@ -63,7 +64,7 @@ export class LeaderService {
       ids: parts.sessionIds,
       nowMs: clock.monotonicMs(),
     });
-    const local = config.localSessionsEnabled ? newLocalSessions(parts) : null;
+    const local = hasLocalSessions(config, mode) ? newLocalSessions(parts) : null;
     const learnerTickMs = mode === 'leader' ? config.tickTimeMs : null;
     this.sessions = new LeaderSessions({
       ...handshakeParts(parts),
@@ -186,10 +187,14 @@ function prepareOptionsOf(config: Config): PrepareOptions {
   return {
     extendedTypesEnabled: config.extendedTypesEnabled,
     emulate353TtlNodes: config.emulate353TtlNodes,
-    enforceQuota: config.enforceQuota,
+    get enforceQuota() {
+      return config.enforceQuota;
+    },
     closeSessionTxnEnabled: config.closeSessionTxnEnabled,
     reconfigEnabled: config.reconfigEnabled,
     maxNeverUsedMs: config.container.maxNeverUsedMs,
-    maxChildrenReplyBytes: config.maxChildrenReplyBytes,
+    get maxChildrenReplyBytes() {
+      return config.maxChildrenReplyBytes;
+    },
   };
 }

@@ -162,8 +162,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
         silenceLimitMs: silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs }),
         startLimitMs: parts.startLimitMs,
         maxPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, config.minSessionTimeoutMs / 4),
-        maxConcurrentSnapSyncs: ensemble.maxConcurrentSnapSyncs,
-        maxConcurrentDiffSyncs: ensemble.maxConcurrentDiffSyncs,
+        get maxConcurrentSnapSyncs() {
+          return ensemble.maxConcurrentSnapSyncs;
+        },
+        get maxConcurrentDiffSyncs() {
+          return ensemble.maxConcurrentDiffSyncs;
+        },
         learnerQueueLimitBytes:
           ensemble.learnerQueueLimitBytes ?? Math.min(LEARNER_QUEUE_BYTES, peerLimitBytes),
         maxLearners: MAX_LEARNERS,

@@ -22,22 +22,16 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
 
   constructor(parts: ServiceParts, replica: ReplicaStore) {
     this.#replica = replica;
-    // Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server
-    // has none: its sessions own ephemeral nodes and survive its restart.
-    const config = { ...parts.config, localSessionsEnabled: false };
     parts.keeper?.follow({ keeper: 'announced', largeMultis: 'announced' });
-    this.leader = new LeaderService(
-      { ...parts, config },
-      {
-        mode: 'standalone',
-        live: replica.live,
-        // On restored data, the database has begun an epoch that the log does not have yet.
-        lastZxid: replica.database.lastProcessedZxid,
-        quorum: this,
-        confirmedMs: null,
-        ensemble: null,
-      },
-    );
+    this.leader = new LeaderService(parts, {
+      mode: 'standalone',
+      live: replica.live,
+      // On restored data, the database has begun an epoch that the log does not have yet.
+      lastZxid: replica.database.lastProcessedZxid,
+      quorum: this,
+      confirmedMs: null,
+      ensemble: null,
+    });
     replica.subscribe(this);
   }
 

@@ -101,11 +101,17 @@ export class ObserverMasterPort {
         tickTimeMs: config.tickTimeMs,
         initLimitTicks: ensemble.initLimitTicks,
         syncLimitTicks: ensemble.syncLimitTicks,
-        maxConcurrentSnapSyncs: ensemble.maxConcurrentSnapSyncs,
-        maxConcurrentDiffSyncs: ensemble.maxConcurrentDiffSyncs,
+        get maxConcurrentSnapSyncs() {
+          return ensemble.maxConcurrentSnapSyncs;
+        },
+        get maxConcurrentDiffSyncs() {
+          return ensemble.maxConcurrentDiffSyncs;
+        },
         maxLearners: MAX_OBSERVERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
-        queueLimitBytes: ensemble.observerMasterLimitBytes,
+        get queueLimitBytes() {
+          return ensemble.observerMasterLimitBytes;
+        },
       },
       replica.live.window,
       replica.database.lastTxnZxid,

@@ -35,7 +35,7 @@ export function* keeperMultiRead(read: ListRead): Generator<void, ErrorCode> {
   const { reader, writer, context } = read;
   const { count, watchCount, isApaches } = summarize(reader);
   const watchesTooMuch = watchCount > (reader.remaining > MAX_WATCHING_BYTES ? 0 : MAX_WATCHES);
-  if (count > Math.min(context.multiRead.maxOps ?? MAX_READS, MAX_READS) || watchesTooMuch) {
+  if (count > Math.min(context.config.multiRead.maxOps ?? MAX_READS, MAX_READS) || watchesTooMuch) {
     context.keeper?.onLongList(context.session, '', 'too many', read.requestBytes);
     return ErrorCode.BADARGUMENTS;
   }

@@ -70,7 +70,7 @@ export class ListRead extends NodeRead<ReadView> {
     this.#dueCount = firstStepCount;
     this.#ids = context.ids;
     this.#watcher = context.watcher;
-    this.#leftBytes = Math.min(context.multiRead.maxResponseBytes ?? MAX_BYTES, MAX_BYTES);
+    this.#leftBytes = Math.min(context.config.multiRead.maxResponseBytes ?? MAX_BYTES, MAX_BYTES);
   }
 
   override readNode(field: string): number {

@@ -25,6 +25,13 @@ test('systemdUnit lets the server write to its data directories only', () => {
   assert.deepEqual(valuesOf('PrivateTmp', { dataDirectories: ['/tmp/data'] }), []);
 });
 
+test('systemctl reload checks the file before it sends the signal', () => {
+  assert.deepEqual(valuesOf('ExecReload', { command: ['/okapi', 'server', '/zoo.cfg'] }), [
+    '/okapi server /zoo.cfg --check',
+    "/bin/sh -c 'kill -HUP $MAINPID'",
+  ]);
+});
+
 test('systemdUnit escapes paths as systemd reads them', () => {
   const command = ['/opt/my node', '/opt/100%.js', 'server', '/etc/a "b"\\$c.cfg'];
   assert.deepEqual(valuesOf('ExecStart', { command }), [

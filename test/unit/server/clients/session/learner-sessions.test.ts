@@ -20,6 +20,7 @@ async function start() {
   const done: string[] = [];
   const sessions = new LearnerSessions({
     ...server.config,
+    config: server.config,
     database: server.peer.replica.database,
     clock: server.clock,
     log: server.log,

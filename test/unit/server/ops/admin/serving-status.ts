@@ -90,6 +90,7 @@ export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
     isDraining: false,
     refusalCauses: [],
     restoreWaitSeconds: 0,
+    unappliedConfig: null,
     stall: null,
     stats: new ServerStats(new ServerMetrics()),
     metrics,

@@ -45,9 +45,8 @@ export class ReadFixture implements Watcher {
     ]);
     this.#read = new ReadContext(this.tree, this.watches, access, {
       canRaise: true,
-      enforcesQuota: false,
       keeper: null,
-      multiRead: { maxOps: null, maxResponseBytes: null },
+      config: { enforceQuota: false, multiRead: { maxOps: null, maxResponseBytes: null } },
       maxBufferBytes: 0xfffff,
       traffic: new ServerMetrics().namespaceTraffic,
       tickets: null,

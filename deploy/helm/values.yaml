@@ -35,6 +35,7 @@ image:
   pullSecrets: []
 
 # zoo.cfg keys; see docs/reference/configuration.md. They override those that the chart sets.
+# A change restarts the pods, unless the key reloads.
 config:
   tickTime: 2000
   initLimit: 10

@@ -14,6 +14,16 @@ spec:
   ports:
     - { name: client, port: 2181, targetPort: client }
 ---
+# Keys that reload. The members apply a change without a restart; okapi status shows a mistake.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: zookeeper-settings
+  labels: { app: zookeeper }
+data:
+  zoo.cfg: |
+    # maxClientCnxns=60
+---
 # Gives each member a name, such as zookeeper-0.zookeeper-members.
 apiVersion: v1
 kind: Service
@@ -132,6 +142,9 @@ spec:
                 server.9=zookeeper-8.zookeeper-members:2888:3888
             - { name: ZOO_CFG_clientPort, value: "2181" }
             - { name: ZOO_CFG_declaredSize, value: statefulset/zookeeper }
+            - { name: ZOO_CFG_liveConfigFile, value: /okapi-settings/zoo.cfg }
+            # An earlier image would ignore that file. It refuses this value.
+            - { name: ZOO_CFG_electionAlg, value: needs-an-image-with-liveConfigFile }
             - { name: ZOO_DATA_LOG_DIR, value: /data }
             - { name: ZOO_INIT_LIMIT, value: "10" }
             - { name: ZOO_SYNC_LIMIT, value: "5" }
@@ -172,12 +185,15 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: conf, mountPath: /conf }
+            - { name: okapi-settings, mountPath: /okapi-settings, readOnly: true }
             - name: okapi-api
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
       volumes:
         - name: conf
           emptyDir: {}
+        - name: okapi-settings
+          configMap: { name: zookeeper-settings }
         - name: okapi-api
           projected:
             sources:

@@ -17,8 +17,11 @@ const DEFAULT_SERVER = 'server.1=localhost:2888:3888;2181';
  */
 const ON_CLIENT_PORT = 'client-port';
 
-/** A value of `ZOO_CFG_electionAlg` that sets nothing. The chart and manifest of 0.5.0 have it. */
-const IMAGE_MARK = 'needs-an-image-with-declaredSize';
+/**
+ * Values of `ZOO_CFG_electionAlg` that set nothing. An image that would ignore the named key refuses
+ * them, so a chart fails with it instead of losing settings.
+ */
+const IMAGE_MARK = /^needs-an-image-with-(declaredSize|liveConfigFile)$/;
 
 /**
  * Returns the zoo.cfg that an image writes for these variables.
@@ -107,7 +110,7 @@ export function freeLinesOf(variables: Variables): readonly ZooCfgLine[] {
     // authProvider.1 would replace the provider that a flag or another variable has under that key.
     if (number !== undefined) lines.push({ key: `authProvider.env${number}`, value, variable });
     if (!variable.startsWith(KEY_PREFIX) || variable === EXTRA_LINES) continue;
-    if (value === IMAGE_MARK) continue;
+    if (IMAGE_MARK.test(value)) continue;
     lines.push({ key: keyOfVariable(variable), value, variable });
   }
   return lines;

@@ -57,12 +57,39 @@ standaloneEnabled: false
 {{- end }}
 {{- end }}
 
-{{- /* The variables of a member. */}}
+{{- /*
+Adds the keys of zoo.cfg to the values, by the names of their variables: `liveKeys` for those that
+reload, and `startKeys` for the others. Takes the root and the values.
+*/}}
+{{- define "okapi.sortKeys" -}}
+{{- $v := last . }}
+{{- $reloads := (first .).Files.Get "live-keys.yaml" | fromYaml }}
+{{- /* A zoo.cfg of the user's own would not name the file. */}}
+{{- $hasOwnFile := list $v.extraVolumeMounts $v.extraEnvVars | toJson | regexMatch "\"(/conf/zoo\\.cfg|ZOO_CONF_DIR|ZOOCFGDIR)\"" }}
+{{- $_ := merge $v (dict "hasLiveKeys" (not $hasOwnFile) "liveKeys" dict "startKeys" dict) }}
+{{- range $at, $keys := list (include "okapi.config" $v | fromYaml) $v.config }}
+{{- range $key, $value := $keys }}
+{{- $name := regexReplaceAll "[.-]" $key "_" | print "ZOO_CFG_" }}
+{{- /* Helm would write 4194304 as 4.194304e+06. */}}
+{{- $text := kindIs "string" $value | ternary $value (toJson $value) }}
+{{- /* The chart's own token comes with a volume, which running pods lack. */}}
+{{- $isLive := and $v.hasLiveKeys (hasKey $reloads $name) (or $at (ne $key "http.tokenFile")) }}
+{{- if and $isLive (trim $text) }}{{ $_ := set $v.liveKeys $name (trim $text) }}
+{{- else if $isLive }}{{ $_ := unset $v.liveKeys $name }}
+{{- else }}{{ $_ := set $v.startKeys $name $text }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range $v.extraEnvVars }}{{ $_ := unset $v.liveKeys .name }}{{ end }}
+{{- end }}
+
+{{- /* The variables of a member. Helm 4 refuses a pod that has one twice. */}}
 {{- define "okapi.variables" -}}
-{{- /* Helm 4 refuses a pod that has a variable twice. */}}
-{{- $config := dict }}
-{{- range list (include "okapi.config" . | fromYaml) .config }}
-{{- range $key, $value := . }}{{ $_ := set $config (regexReplaceAll "[.-]" $key "_" | print "ZOO_CFG_") $value }}{{ end }}
+{{- $config := deepCopy .startKeys }}
+{{- if .hasLiveKeys }}
+{{- $_ := set $config "ZOO_CFG_liveConfigFile" "/okapi-settings/zoo.cfg" }}
+{{- /* An earlier image would ignore that file, and the protections in it. It refuses this value. */}}
+{{- $_ := set $config "ZOO_CFG_electionAlg" "needs-an-image-with-liveConfigFile" }}
 {{- end }}
 {{- if .jaas.secret }}
 {{- $_ := set $config "SERVER_JVMFLAGS" (print "-Djava.security.auth.login.config=/secrets/jaas/" .jaas.key) }}
@@ -98,8 +125,7 @@ standaloneEnabled: false
 - { name: ZOO_ADMINSERVER_ENABLED, value: {{ ternary "false" "client-port" $hasAdminKey | quote }} }
 {{- range $name, $value := $config }}
 - name: {{ $name }}
-  {{- /* Helm would write 4194304 as 4.194304e+06. */}}
-  value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+  value: {{ quote $value }}
 {{- end }}
 {{- end }}
 

@@ -170,6 +170,7 @@ and with what follows from them, such as `name`.
 {{- if not $v.enabled }}
 {{- fail (printf "enabled=false has no effect: only a chart that depends on this one can omit it; write `condition: %s.enabled` into its Chart.yaml" .Chart.Name) }}
 {{- end }}
+{{- include "okapi.sortKeys" (list . $v) }}
 {{- toJson $v }}
 {{- end }}
 

@@ -93,6 +93,9 @@ spec:
           volumeMounts:
             {{- toYaml $mounts | nindent 12 }}
             {{- include "okapi.mounts" $secrets | nindent 12 }}
+            {{- if $v.hasLiveKeys }}
+            - { name: okapi-settings, mountPath: /okapi-settings, readOnly: true }
+            {{- end }}
             {{- if not (or $v.staticBy (contains "/secrets/kubernetes.io/serviceaccount" (toJson $v.extraVolumeMounts))) }}
             {{- include "okapi.apiMount" . | nindent 12 }}
             {{- end }}
@@ -107,6 +110,9 @@ spec:
         {{- include "okapi.clientVolume" . | nindent 8 }}
         {{- end }}
         {{- include "okapi.volumes" $secrets | nindent 8 }}
+        {{- if $v.hasLiveKeys }}
+        - { name: okapi-settings, configMap: { name: {{ $v.name }}-settings } }
+        {{- end }}
         {{- if not $v.persistence.enabled }}
         {{- range $mounts }}
         - { name: {{ .name }}, emptyDir: {} }

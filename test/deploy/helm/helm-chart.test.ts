@@ -79,7 +79,8 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
     for (const values of ['replicaCount=3', 'tls=null,jaas=null,token=null,metrics=null']) {
       const { all, pod, container } = await render(values);
       const lasting = all.filter(
-        (it) => it.kind !== 'ConfigMap' && !it.metadata.annotations?.['helm.sh/hook'],
+        ({ metadata }) =>
+          metadata.name !== 'zookeeper-ensemble' && !metadata.annotations?.['helm.sh/hook'],
       );
       assert.equal(lasting.length, plain.all.length);
       const { name: _name, env: _env, ...expected } = plain.container;
@@ -150,7 +151,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
       );
     await writeUsers('bob');
 
-    const { pod, container, named } = await render(
+    const { pod, container, named, liveConfig } = await render(
       `${SECURE},replicaCount=2,config.stopDelayMs=0,backup.enabled=true,backup.keep=2`,
     );
     const sources: Record<string, string> = { zk: `${made}/server-1`, users: `${temp.path}/users` };
@@ -165,6 +166,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
       }
     };
     await mountAll(1);
+    await writeFile(`${temp.path}/zoo.cfg`, liveConfig);
 
     // The pods become processes on loopback, each with ports and a root of its own.
     const members = [];
@@ -183,6 +185,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
             (_line, at) => all[at]?.peers ?? `127.0.0.${at}:${absent}:${absent + 1}`,
           )
           .replace('statefulset/zookeeper', '2')
+          .replace('/okapi-settings/', `${temp.path}/`)
           .replace('/secrets/', `${temp.path}/secrets/`)
           .replace(/^\/data$/, `${root}/data`)
           .replace(/^2281$/, `${secure}`)

@@ -289,9 +289,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
 
   test('only backup.enabled allows backups regardless of the AdminServer', async () => {
     const allows = async (values: object): Promise<string | undefined> =>
-      (await render(values)).container.env.find(
-        (it: Manifest) => it.name === 'ZOO_CFG_admin_snapshot_enabled',
-      )?.value;
+      /^admin\.snapshot\.enabled=(.*)/m.exec((await render(values)).liveConfig)?.[1];
     assert.deepEqual([await allows({}), await allows({ backup: ON })], [undefined, 'true']);
   });
 

@@ -19,6 +19,8 @@ export type Manifests = {
   readonly set: Manifest;
   readonly pod: Manifest;
   readonly container: Manifest;
+  /** The text of the members' `liveConfigFile`; empty if they have none. */
+  readonly liveConfig: string;
 };
 export type HelmOptions = { chart?: string; release?: string; args?: readonly string[] };
 
@@ -49,7 +51,8 @@ export function manifestsOf(text: string): Manifests {
     all.find((it) => it.kind === kind && it.metadata.name === name);
   const set = all.find((it) => it.kind === 'StatefulSet');
   const pod = set.spec.template.spec;
-  return { all, named, set, pod, container: pod.containers[0] };
+  const liveConfig = named('ConfigMap', `${set.metadata.name}-settings`)?.data['zoo.cfg'] ?? '';
+  return { all, named, set, pod, container: pod.containers[0], liveConfig };
 }
 
 export async function render(values: string | object, options?: HelmOptions): Promise<Manifests> {

@@ -94,6 +94,9 @@ async function keysOfImage(variables: Keys): Promise<Keys> {
 }
 
 async function keysOfChart(): Promise<Keys> {
-  const { env } = (await render({})).container;
-  return keysOfImage(Object.fromEntries(env.map(({ name, value }: Keys) => [name, value])));
+  const { container, liveConfig } = await render({});
+  const liveConfigFile = `${makeFolder('live')}/zoo.cfg`;
+  await writeFile(liveConfigFile, liveConfig);
+  const variables = Object.fromEntries(container.env.map(({ name, value }: Keys) => [name, value]));
+  return { ...(await keysOfImage(variables)), liveConfigFile };
 }

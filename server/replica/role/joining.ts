@@ -155,13 +155,18 @@ export class Joining {
     // A vote for this server can be from before it lost its disk, and name a history that it lacks.
     const isOther = ({ leader }: Candidate): boolean => leader !== serverId;
     if (decided.kind === 'catch up') {
-      const { floor, leaders, isCandidate } = decided;
-      const votesFor = (it: Candidate): boolean =>
+      const { members, floor, leaders, isCandidate } = decided;
+      const hasAllData = (it: Candidate): boolean =>
         isOther(it) && floor !== null && compareHistories(it, floor) >= 0;
+      // A voter that lacks a pending change ignores each vote for a server that the change adds.
+      const canWin = ({ leader }: Candidate): boolean =>
+        leaders.includes(leader) ||
+        members.committed.voters.has(leader) ||
+        !members.proposed.voters.has(leader);
       return {
         isCandidate,
-        votesFor,
-        follows: (it) => leaders.includes(it.leader) || votesFor(it),
+        votesFor: (it) => hasAllData(it) && canWin(it),
+        follows: (it) => leaders.includes(it.leader) || hasAllData(it),
       };
     }
     if (decided.kind !== 'vote' && decided.kind !== 'served') return null;

@@ -153,11 +153,12 @@ test('a new voter that has missed the commit of its vote leads if the only other
   await cluster.settle();
 });
 
-for (const [knows, next] of [
-  ['lacks', 'second'],
-  ['knows', 'third'],
+for (const [knows, next, lateMs] of [
+  ['lacks', 'second', 0],
+  ['lacks', 'second', 4000],
+  ['knows', 'third', 0],
 ] as const) {
-  test(`if the leader of two loses its volume while it adds a third, and the second ${knows} the change, the ${next} leads`, async () => {
+  test(`if the leader of two loses its volume while it adds a third, and the second ${knows} the change, the ${next} leads${lateMs ? ', also if the vote for it is late' : ''}`, async () => {
     const cluster = await bootstrapped(2);
     const { set, ensemble, world, checkers } = cluster;
     const { network } = ensemble;
@@ -191,6 +192,13 @@ for (const [knows, next] of [
     await cluster.until('an election', () => second.peer!.member!.role === null);
     network.unblock(second.name, leader.name);
     network.unblock(leader.name, second.name);
+    if (lateMs > 0) {
+      // Meanwhile, the third fails to follow the second, and becomes a candidate itself.
+      await cluster.until('a vote', () => leader.peer?.member?.joining.limits != null);
+      network.block(leader.name, second.name);
+      await world.run(lateMs);
+      network.unblock(leader.name, second.name);
+    }
     await cluster.until('a leader', () => cluster.leader !== undefined);
     equal(cluster.leader!.sid, { second, third }[next].sid);
     await cluster.settle();

@@ -58,7 +58,13 @@ groups:
           runbook: docs/troubleshooting.md#refused-writes-or-clients
 
       - alert: OkapiVoterMissing
-        expr: synced_followers{job="okapi"} < quorum_size{job="okapi"} - 1
+        # In a rolling restart, one voter after another is missing. Each that returns is synchronized,
+        # which restarts the two minutes, unless no scrape has seen all voters for a quarter of an hour.
+        expr: >-
+          synced_followers{job="okapi"} < quorum_size{job="okapi"} - 1
+          unless (diff_count{job="okapi"} + snap_count{job="okapi"}
+          > diff_count{job="okapi"} offset 1m + snap_count{job="okapi"} offset 1m
+          and max_over_time(synced_followers{job="okapi"}[15m]) >= quorum_size{job="okapi"} - 1)
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -101,7 +107,12 @@ groups:
           runbook: docs/troubleshooting.md#damaged-member
 
       - alert: OkapiElections
-        expr: increase(looking_count{job="okapi"}[15m]) > 2
+        # Three losses, which Prometheus extrapolates to a little more or less. Okapi 0.5.0 and Apache
+        # ZooKeeper have only looking_count, which also counts starts and handovers.
+        expr: >-
+          increase(okapi_leader_loss_count{job="okapi"}[15m]) > 2.5
+          or (increase(looking_count{job="okapi"}[15m]) - resets(looking_count{job="okapi"}[15m]) > 4.5
+          unless okapi_leader_loss_count{job="okapi"})
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has had repeated leader elections'
@@ -109,6 +120,20 @@ groups:
             Clients wait during each election. The log has the cause: lost connections, a slow disk
             or server pauses. Fix that, or raise syncLimit.
           runbook: docs/troubleshooting.md#frequent-elections
+
+      - alert: OkapiSessionsExpiring
+        # At least ten, and three times the rate of the hour before.
+        expr: >-
+          sum by (job) (increase(stale_sessions_expired{job="okapi"}[5m])) >= 10
+          unless sum by (job) (increase(stale_sessions_expired{job="okapi"}[5m]))
+          < sum by (job) (increase(stale_sessions_expired{job="okapi"}[1h] offset 5m)) / 4
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanize }} sessions of {{ $labels.job }} have expired in 5 minutes'
+          description: >-
+            Their clients have lost their locks and ephemeral znodes. The log line `session expired`
+            names each client and the cause.
+          runbook: docs/troubleshooting.md#session-expirations
 
       - alert: OkapiDiskFull
         expr: okapi_disk_usable_bytes{job="okapi"} <= 0
@@ -181,7 +206,7 @@ groups:
         expr: >-
           increase(okapi_event_loop_stall_seconds_count{job="okapi"}[10m])
           - sum without (le)
-          (increase(okapi_event_loop_stall_seconds_bucket{job="okapi",le=~"1|1\\.0"}[10m])) > 0
+          (increase(okapi_event_loop_stall_seconds_bucket{job="okapi",le=~"1|1\\.0"}[10m])) > 0.5
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has paused for more than a second'

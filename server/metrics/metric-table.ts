@@ -135,6 +135,9 @@ export class ApacheMetrics {
   // The quorum
   readonly election_time = summary('Time of elections, in ms.');
   readonly looking_count = counter('Searches for a leader.');
+  readonly okapi_leader_loss_count = counter(
+    'Times that this server has lost its leader or its quorum, other than by a handover or a reconfig.',
+  );
   readonly unavailable_time = summary('Time without a leader, in ms.');
   readonly leader_unavailable_time = summary(
     'Time from the loss of a leader until this server leads, in ms.',

@@ -193,7 +193,7 @@ function explainDenial(error: unknown): never {
   const path = (isOfClient ? error.path : details.path) ?? QUOTA_PATH;
   if (!path.startsWith(QUOTA_PATH)) throw error;
   throw new CommandError(
-    `cannot change the quota: not permitted by the ACL of ${QUOTA_PATH}, or of a znode below it; log in with --auth, or see why with okapi auth explain ${pastedWord(path)}; ${LOCKED_OUT}`,
+    `cannot change the quota: not permitted by the ACL of ${QUOTA_PATH}, or of a znode below it; log in with --auth as a user that it names, or see why with okapi auth explain ${pastedWord(path)}; ${LOCKED_OUT}`,
   );
 }
 

@@ -662,7 +662,11 @@ function sessionEndOf(
   const exists = session.isLocal
     ? service.sessions.connectionOf(session.id) !== null
     : service.database.sessions.has(session.key);
-  if (exists) return { isOver: false, reason: 'the client has moved to another connection' };
+  // The leader's notice to a learner is the same for both.
+  const isLearner = service.mode === 'follower' || service.mode === 'observer';
+  const orEnded = isLearner ? ', or an operator ends its session' : '';
+  if (exists)
+    return { isOver: false, reason: `the client has moved to another connection${orEnded}` };
   if (hasClosedSession) return { isOver: true, reason: CLIENT_CLOSED };
   const isEarly = nowMs < Math.min(heardMs + session.timeoutMs, session.leaseEndMs);
   return { isOver: true, reason: isEarly ? 'ended by an operator' : 'expired' };

@@ -13,13 +13,14 @@ import { Ensemble } from '../../support/ensemble.ts';
 import { keepConnection } from '../../support/kept-connection.ts';
 import { startOkapi } from '../../support/okapi-server.ts';
 import { issue, keyStoreOf, listOf } from '../../support/pki.ts';
+import { runOkapi } from '../../support/run-okapi.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import type { ServerOptions, TestServer } from '../../support/test-server.ts';
 import { until } from '../../support/until.ts';
 import { hangingDisk } from '../../system/fault/hanging-disk.ts';
 import { SmallDisk } from '../../system/fault/small-disk.ts';
 import { RULES, scrape, skipWithoutPrometheus as skip } from './prometheus-program.ts';
-import { fires, testRules } from './rule-test.ts';
+import { fires, type Round, staysQuiet, testRules } from './rule-test.ts';
 
 /** Alerts that a test of this file provokes. */
 const PROVOKED = {
@@ -31,6 +32,7 @@ const PROVOKED = {
   disk: ['OkapiLogWaits'],
   commits: ['OkapiWritesStalled'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
+  sessions: ['OkapiSessionsExpiring'],
   backup: ['OkapiBackupStale'],
   repair: ['OkapiRepairPending', 'OkapiDataRepaired'],
   time: [
@@ -115,6 +117,129 @@ test('alerts report elections, a missing voter, and members without a leader', {
   );
   await assertFires([notServing], healthy, await readLeader());
   await assertFires([down], healthy, null);
+});
+
+test('routine work fires no alert', { skip }, async (t) => {
+  const temp = await makeTempDir('routine');
+  t.after(temp.remove);
+  const token = `${temp.path}/token`;
+  const env = { OKAPI_TOKEN: 'token-of-this-test' };
+  await writeFile(token, env.OKAPI_TOKEN, { mode: 0o600 });
+  const ensemble = await Ensemble.make(
+    { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'okapi' } },
+    {
+      config: {
+        'http.tokenFile': token,
+        'admin.snapshot.enabled': 'true',
+        reconfigEnabled: 'true',
+        skipACL: 'yes',
+      },
+    },
+  );
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const members = [...ensemble.members.values()];
+  const rounds: Round[] = [];
+  const record = async (): Promise<void> => {
+    const texts = members.map(async (it) => {
+      const text = it.isRunning ? await scrape(it.ports.client) : null;
+      // Other tests can keep this machine busy.
+      return [it.sid, text?.replace(/^okapi_(event_loop_stall|fsync)_.*$/gm, '') ?? null];
+    });
+    rounds.push(Object.fromEntries(await Promise.all(texts)));
+  };
+  const run = async (...line: string[]): Promise<void> => {
+    const { address } = await ensemble.leader();
+    const { exitCode, stderr } = await runOkapi([...line, '-s', address], { env });
+    assert.equal(exitCode, 0, stderr);
+    await ensemble.leader();
+    await record();
+  };
+  await record();
+  for (let restarts = 0; restarts < 3; restarts++) {
+    const leader = await ensemble.leader();
+    for (const member of [...members.filter((it) => it !== leader), leader]) {
+      await member.end('SIGTERM');
+      await record();
+      await ensemble.start(member.sid);
+      await record();
+    }
+  }
+  for (let count = 0; count < 5; count++) await run('handover');
+  await run('drain');
+  for (const { address } of members) await runOkapi(['drain', '--undo', '-s', address], { env });
+  await run('backup', `${temp.path}/backup`);
+  for (let count = 0; count < 3; count++) {
+    const leader = await ensemble.leader();
+    const client = await connect(members.find((it) => it !== leader)!.address);
+    const { quorum, election } = leader.ports;
+    const joining = `server.${leader.sid}=127.0.0.1:${quorum}:${election}:observer;${leader.address}`;
+    // The reply can be lost with the leader.
+    await client.reconfig({ joining }).catch((error) => assert.equal(error.name, 'CONNECTIONLOSS'));
+    await until(async () => (await leader.figure('zk_server_state')) === 'observer');
+    await client.close();
+    await record();
+    await run('member', 'promote', String(leader.sid));
+  }
+  for (const round of rounds) {
+    for (const text of Object.values(round))
+      if (text !== null) assert.equal(metricOf(text, 'okapi_leader_loss_count'), 0);
+  }
+  assert.equal(await staysQuiet(rounds), '');
+});
+
+/** Values at intervals of 15 s, as promtool reads them, by the name of the metric. */
+const SERIES: readonly [alert: string, fires: boolean, when: string, Record<string, string>][] = [
+  ['Elections', true, 'three leaders are lost', { okapi_leader_loss_count: '0x80 1 2 3x60' }],
+  ['Elections', false, 'two leaders are lost', { okapi_leader_loss_count: '0x80 1 2x60' }],
+  ['Elections', true, 'an older server sees five', { looking_count: '2x80 3 4 5 6 7x60' }],
+  ['Elections', false, 'an older server restarts twice', { looking_count: '2x80 1 2 1 2x60' }],
+  ['SessionsExpiring', true, 'many expire at once', { stale_sessions_expired: '3x80 33x60' }],
+  ['SessionsExpiring', false, 'a few expire', { stale_sessions_expired: '3x80 8x60' }],
+  ['SessionsExpiring', false, 'a server restarts', { stale_sessions_expired: '500x80 0x60' }],
+  ...(
+    [
+      [false, 'each returns before the next stops', '4x80 3x16 4x60', '4x84 5x3 6x3 7x3 8x60'],
+      [true, 'it stays away', '4x80 3x80', '4x160'],
+      [true, 'it stays away while another flaps', '4x80 3x80', '4+1x160'],
+    ] as const
+  ).map(([fires, when, synced_followers, diff_count]): (typeof SERIES)[number] => [
+    'VoterMissing',
+    fires,
+    when,
+    { synced_followers, diff_count, snap_count: '0x160', quorum_size: '5x160' },
+  ]),
+];
+
+for (const [alert, isFiring, when, metrics] of SERIES) {
+  test(`Okapi${alert} ${isFiring ? 'fires' : 'is silent'} if ${when}`, { skip }, async () => {
+    const input_series = Object.entries(metrics).map(([name, values]) => ({
+      series: `${name}{job="okapi",instance="zk1"}`,
+      values,
+    }));
+    const check = {
+      expr: `count(count_over_time(ALERTS{alertname="Okapi${alert}",alertstate="firing"}[1h]))`,
+      eval_time: '40m',
+      exp_samples: isFiring ? [{ labels: '{}', value: 1 }] : [],
+    };
+    assert.equal(
+      await testRules([{ interval: '15s', input_series, promql_expr_test: [check] }]),
+      '',
+    );
+  });
+}
+
+test('a steady rate of expiries is no burst', { skip }, async () => {
+  const series = { series: 'stale_sessions_expired{job="okapi"}', values: '0+20x120 2900+20x9' };
+  const checks = [[], [{ labels: '{}', value: 1 }]].map((exp_samples, at) => ({
+    expr: `count(ALERTS{alertname="${PROVOKED.sessions[0]}"})`,
+    eval_time: at === 0 ? '120m' : '123m',
+    exp_samples,
+  }));
+  assert.equal(
+    await testRules([{ interval: '1m', input_series: [series], promql_expr_test: checks }]),
+    '',
+  );
 });
 
 test('alerts report pauses, sizes near the limit, rejected connections and descriptors', {

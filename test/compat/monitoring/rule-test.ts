@@ -31,6 +31,29 @@ export async function fires(alert: string, { before, after }: Scrapes): Promise<
   );
 }
 
+/** The /metrics of each member, by its name; null if it is down. */
+export type Round = Readonly<Record<string, string | null>>;
+
+/** Returns what is wrong; an empty string if no alert fires over rounds of scrapes 15 s apart. */
+export async function staysQuiet(rounds: readonly Round[]): Promise<string> {
+  const rules = await readFile(RULES, 'utf8');
+  const input_series = Object.keys(rounds[0]!).flatMap((instance) => {
+    const scrapes = rounds.map(({ [instance]: text }) =>
+      valuesOf(`up ${text ? 1 : 0}\n${text ?? ''}`),
+    );
+    return [...new Set(scrapes.flatMap((it) => [...it.keys()]))].flatMap((key) => {
+      const [, name = '', labels = ''] = /^(\w+)(?:\{(.*)\})?$/.exec(key) ?? [];
+      if (!new RegExp(`\\b${name}\\b`).test(rules)) return [];
+      const values = scrapes.map((it) => String(it.get(key) ?? 'stale').replace('Infinity', 'Inf'));
+      const padded = [...Array(80).fill(values[0]), ...values, ...Array(80).fill(values.at(-1))];
+      return { series: withLabels(name, labels, instance), values: padded.join(' ') };
+    });
+  });
+  const fired = 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2h]))';
+  const check = { expr: fired, eval_time: `${(rounds.length + 159) * 15}s`, exp_samples: [] };
+  return testRules([{ interval: '15s', input_series, promql_expr_test: [check] }]);
+}
+
 /** Runs test groups of promtool. Returns what is wrong; an empty string if they pass. */
 export async function testRules(tests: readonly object[]): Promise<string> {
   const temp = await makeTempDir('rules');
@@ -85,9 +108,9 @@ function constant(value: number | undefined, count: number): string {
   return value === undefined ? `_x${count}` : `${value}+0x${count - 1}`;
 }
 
-function withLabels(name: string, labels: string): string {
+function withLabels(name: string, labels: string, instance: string = INSTANCE): string {
   const own = labels === '' ? '' : `,${labels}`;
-  return `${name}{job="okapi",instance="${INSTANCE}"${own}}`;
+  return `${name}{job="okapi",instance="${instance}"${own}}`;
 }
 
 function valuesOf(text: string): ReadonlyMap<string, number> {

@@ -1,5 +1,6 @@
 import type { Bucket, Currency } from '../../backup/ports.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts';
+import type { JavaProcess } from '../../config/flags/apache-settings.ts';
 import type { Network } from '../../election/ports.ts';
 import type { MemberSettings } from '../../health/member-report.ts';
 import type { SrvrAnswer } from '../../health/srvr-answer.ts';
@@ -89,6 +90,15 @@ export interface ToolMachine extends StartMachine {
   passQuorum(place: ClientEndpoint): Promise<Zxid | null>;
   /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
   askWord(place: ClientEndpoint, word: string): Promise<string | null>;
+  /** Returns the server process that listens at an IP address; null if none is seen. */
+  listener(place: ClientEndpoint): number | null;
+  /** Resolves with null if a process is hidden, or is no JVM. */
+  javaProcess(pid: number): Promise<JavaProcess | null>;
+  /** Resolves with the reply of Apache's AdminServer to a command; null if there is none. */
+  askAdminServer(
+    address: { readonly host: string; readonly port: number },
+    path: string,
+  ): Promise<Readonly<Record<string, unknown>> | null>;
   /** Asks a member with the token of a server on this machine. Resolves with null if that fails. */
   askSettings(place: ClientEndpoint): Promise<MemberSettings | null>;
   /**

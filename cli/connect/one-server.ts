@@ -19,10 +19,7 @@ export async function firstServer(
 }
 
 /** Resolves with the first of these servers that serves clients, or else the first of all. */
-export async function firstServing(
-  servers: readonly Address[],
-  ports: ProbePorts,
-): Promise<Address> {
+async function firstServing(servers: readonly Address[], ports: ProbePorts): Promise<Address> {
   for (const address of servers.length > 1 ? servers : []) {
     const { kind } = await examineMember((word) => ports.askWord(address, word));
     if (kind === 'serves') return address;

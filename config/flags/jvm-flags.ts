@@ -146,7 +146,7 @@ export async function findJvmFlags(
 }
 
 /** The arguments of an agent can contain secrets, so the message omits them. */
-function warnOfAgent(source: string, script: string, findings: Findings): void {
+export function warnOfAgent(source: string, script: string, findings: Findings): void {
   const agents = new Set(codeOf(script).match(/-javaagent:[^\s"'=]*/g));
   for (const agent of agents) {
     const text = `${agent} has no effect: there is no JVM, so a JMX exporter's port and metrics are gone; scrape /metrics on the client port, or set metricsProvider.httpPort (docs/migration.md)`;
@@ -168,7 +168,7 @@ function wordsOfVariable(name: string, value: string): readonly string[] {
 }
 
 /** Splits the value of a variable. The JVM removes the quotes in its own variables. */
-function splitWords(name: string, value: string): readonly string[] {
+export function splitWords(name: string, value: string): readonly string[] {
   if (!name.endsWith('_OPTIONS')) return value.split(/\s+/);
   const words = value.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
   return words.map((word) => word.replace(/(["'])(.*?)\1/g, '$2'));
@@ -194,7 +194,7 @@ async function flagsOfAssignment(
 }
 
 /** Returns all properties among the words. Of several with one name, the JVM uses the last. */
-function flagsOfWords(words: readonly string[], source: string): readonly JvmFlag[] {
+export function flagsOfWords(words: readonly string[], source: string): readonly JvmFlag[] {
   return lastOfEach(
     words.flatMap((word) => {
       const text = unquoted(word.replaceAll(UNKNOWN, ''));
@@ -216,7 +216,8 @@ function lastOfEach(flags: readonly JvmFlag[]): readonly JvmFlag[] {
   return [...byName.values()];
 }
 
-function setsKey({ name }: JvmFlag): boolean {
+/** Whether Apache ZooKeeper reads a property, and it applies to Okapi. */
+export function setsKey({ name }: Pick<JvmFlag, 'name'>): boolean {
   const key = findKey(name.replace(/^zookeeper\./, ''));
   if (key === undefined || !isSetByProperty(key, name)) return false;
   return key.status.kind !== 'notApplicable';

@@ -4,7 +4,7 @@ import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import { zxidOfLogFile } from '../files/log-file-name.ts';
 
 /** The program of a process; the kernel marks one that an upgrade has replaced. */
-const JAVA = /\/java( \(deleted\))?$/;
+export const JAVA: RegExp = /\/java( \(deleted\))?$/;
 /** In the mode of a descriptor's link: it is open for writing. */
 const WRITES = 0o200;
 

@@ -20,6 +20,7 @@ import type { Login } from '../../connect/login/login.ts';
 import { nullIf } from '../../connect/null-if.ts';
 import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
 import { ask } from '../../connect/words/io/status-client.ts';
+import { findServerProcess, type ServerProcess } from '../../io/server-process.ts';
 import {
   CREATED,
   GROUP_SIZE,
@@ -38,7 +39,6 @@ import type { BenchCase } from '../cases.ts';
 import { findOtherUse } from '../guards.ts';
 import { hasInsertFlags, tableOps, tablePath } from '../insert-source.ts';
 import type { LoadAddress } from './load-connection.ts';
-import { findServerProcess, type ServerProcess } from './server-process.ts';
 
 const ASK_TIMEOUT_MS = 3000;
 const REQUEST_TIMEOUT_MS = 60_000;

@@ -1,7 +1,7 @@
+import type { ServerProcess } from '../../io/server-process.ts';
 import type { TimeWindow } from '../measurement.ts';
 import { SkippedCaseError } from '../skipped-case-error.ts';
 import { type LoadAddress, LoadConnection, SessionRefusedError } from './load-connection.ts';
-import type { ServerProcess } from './server-process.ts';
 
 /** What all kinds of load need. */
 export type LoadContext = {

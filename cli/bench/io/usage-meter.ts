@@ -3,6 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { cpuTimeMs } from '../../../lib/cpu-time.ts';
 import { hasCode } from '../../../lib/error-code.ts';
 import { CommandError } from '../../command/exit.ts';
+import type { ServerProcess } from '../../io/server-process.ts';
 import type { TimeWindow } from '../measurement.ts';
 import {
   type ThreadTimes,
@@ -11,7 +12,6 @@ import {
   type Unavailable,
   unavailable,
 } from '../thread-usage.ts';
-import type { ServerProcess } from './server-process.ts';
 
 export type Usage = {
   /** CPU time of the server for each ms; null without a pid, or if the time was too short. */

@@ -21,6 +21,8 @@ const NAMED_COUNT = 5;
 const TOPIC = 'limits';
 /** Part of the limit from which on a znode is reported. */
 const NEAR = 0.8;
+/** Header, lengths of path and data, and version: what setData has beside its path and data. */
+const SET_DATA_OVERHEAD = 8 + 4 + 4 + 4;
 
 type Limit = {
   readonly bytes: number;
@@ -31,7 +33,7 @@ type Limit = {
   largestPath: string;
 };
 
-/** Finds the znodes that Java clients cannot read, and those below which creates are rejected. */
+/** Finds the znodes that Java clients cannot read, and those for which writes are rejected. */
 export function examineLimits(
   { tree }: Database,
   config: Config | null,
@@ -40,11 +42,13 @@ export function examineLimits(
   const maxReplyBytes = config?.juteMaxBufferBytes ?? DEFAULT_MAX_REPLY_BYTES;
   const maxChildrenBytes = config?.maxChildrenReplyBytes ?? null;
   const data = limitOf(maxReplyBytes);
+  const writes = limitOf(maxReplyBytes);
   const children = limitOf(maxReplyBytes);
   const full = limitOf(maxChildrenBytes ?? Number.POSITIVE_INFINITY);
   const counters = new TopList<string>(NAMED_COUNT);
   visitNodes(tree, (image, slot) => {
     measure(data, dataReplyBytes(Math.max(image.dataBytes, 0)), () => treePathOf(image));
+    measure(writes, SET_DATA_OVERHEAD + image.pathBytes + image.dataBytes, () => treePathOf(image));
     const created = tree.cversion(slot);
     if (created >= NEAR_MAX_CVERSION && counters.accepts(created)) {
       counters.add(created, treePathOf(image));
@@ -54,10 +58,22 @@ export function examineLimits(
     measure(children, replyBytes, () => treePathOf(image));
     measure(full, replyBytes, () => treePathOf(image));
   });
+  reportWrites(writes, config, diagnosis);
   reportReplies(data, 'getData', diagnosis);
   reportReplies(children, 'getChildren', diagnosis);
   if (maxChildrenBytes !== null) reportCreates(full, diagnosis);
   reportCounters(counters, diagnosis);
+}
+
+/** Reports data that a server with a larger limit has accepted, so that a flag is probably lost. */
+function reportWrites(limit: Limit, config: Config | null, diagnosis: Diagnosis): void {
+  if (limit.aboveCount === 0) return;
+  // Without zoo.cfg, the limit of the server is unknown.
+  diagnosis[config === null ? 'warn' : 'error']({
+    topic: TOPIC,
+    what: `with jute.maxbuffer=${limit.bytes}, this server would refuse to write these znodes again: ${namesOf(limit)}`,
+    remedy: `set jute.maxbuffer in the zoo.cfg of all servers to its earlier value, at least ${limit.above.items[0]!.number}`,
+  });
 }
 
 /** Reports parents whose counter of sequential nodes is near its limit, or has reached it. */

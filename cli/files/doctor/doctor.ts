@@ -19,6 +19,7 @@ import { dataDirectoriesOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
 import { readReplacedFacts } from '../replaced-facts.ts';
 import { Diagnosis } from './diagnosis.ts';
+import { examineApache } from './doctor-apache.ts';
 import { type ExaminedConfig, examineConfig } from './doctor-config.ts';
 import { examineFiles, examineRunning } from './doctor-directories.ts';
 import { examineMembers } from './doctor-members.ts';
@@ -38,7 +39,8 @@ const TEXT = {
     'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.10, and its server can be running. ' +
     'The command does not change the data. For an ensemble member, it also checks the settings ' +
     'that must match against the running members, and tests TLS connections to them. It lists ' +
-    'what is open to everyone.\n\n' +
+    'what is open to everyone. If Apache ZooKeeper runs there, a JVM flag or other setting of ' +
+    'it that zoo.cfg lacks is an error, and so are flags that cannot be read.\n\n' +
     'Run it as the server’s user. The exit code is 1 if the start would fail, or if there is ' +
     'an error to fix first.',
   operands: {
@@ -47,9 +49,12 @@ const TEXT = {
       required: false,
     },
   },
-  options: { ...JSON_OPTION },
+  options: {
+    'from-apache': { describe: 'fail unless a running Apache ZooKeeper is compared with zoo.cfg' },
+    ...JSON_OPTION,
+  },
   examples: [
-    ['doctor /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],
+    ['doctor --from-apache /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],
     ['doctor /var/lib/zookeeper', 'a data directory, with default settings'],
   ],
 } as const satisfies Declaration;
@@ -59,9 +64,11 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
   const diagnosis = new Diagnosis();
   const config = await examineConfig(args, ports, diagnosis);
   let state: ExaminedState | null = null;
+  let apache: string | null = null;
   if (config !== null) {
     const { source } = config;
     const isRunning = await examineRunning(source, ports, diagnosis);
+    apache = await examineApache(source, args, ports, diagnosis);
     diagnosis.add(await checkStart({ ...source, isRunning }, ports));
     await examineFiles(source, ports, diagnosis);
     await examineReplaced(source, ports, diagnosis);
@@ -75,9 +82,10 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
     for (const { severity, topic, what, remedy, preventsStart } of diagnosis.findings) {
       out.json({ severity, topic, what, remedy, preventsStart });
     }
-    out.json(totalJson(diagnosis, config, state, ports));
+    out.json({ ...totalJson(diagnosis, config, state, ports), apache });
   } else {
     const facts = config === null ? [] : await factRows(config, state, ports);
+    if (apache !== null) facts.push(['apache', apache]);
     for (const line of fittedTable(facts)) out.line(line);
     if (facts.length > 0 && diagnosis.findings.length > 0) out.line('');
     for (const finding of diagnosis.findings) out.line(findingText(finding));

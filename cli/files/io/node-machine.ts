@@ -23,6 +23,8 @@ import { probePlace } from '../../../storage/io/lmdb-probe.ts';
 import type { ClientEndpoint, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { askServerAt, askSettingsAt, askWordAt } from '../../connect/words/io/ask-endpoint.ts';
+import { findServerProcess } from '../../io/server-process.ts';
+import { askAdminServer, readJavaProcess } from './java-process.ts';
 
 /** A running server replies at once. */
 const ANSWER_TIMEOUT_MS = 2000;
@@ -31,6 +33,13 @@ const NONCE_BYTES = 30;
 
 /** This machine, and the permissions of this process on it. */
 export class NodeMachine extends SystemMachine implements ToolMachine {
+  readonly javaProcess: ToolMachine['javaProcess'] = readJavaProcess;
+  readonly askAdminServer: ToolMachine['askAdminServer'] = askAdminServer;
+
+  listener({ host, port }: ClientEndpoint): number | null {
+    return findServerProcess({ host: host ?? '127.0.0.1', port }, null).pid;
+  }
+
   get memoryBytes(): number {
     // Without a limit the value is 0, or larger than any memory.
     const limit = process.constrainedMemory?.() ?? 0;

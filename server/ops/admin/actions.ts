@@ -282,6 +282,8 @@ export interface Maintenance {
   }> | null;
   /** Returns null if this server leads, or has no leader. The address is null if it is unknown. */
   otherLeader(): { readonly leader_id: number; readonly leader_address: string | null } | null;
+  /** Whether this server is known to follow Apache ZooKeeper. */
+  followsApache(): boolean;
 }
 
 /** An action with its arguments, for code that treats all actions alike. */
@@ -325,7 +327,17 @@ export async function perform(
   const outcome = await run(args, host, by);
   if (outcome.audited !== undefined) host.audit({ name, args }, by, outcome.audited);
   const isMisdirected = leader && 'status' in outcome && outcome.status === CONFLICT;
-  return isMisdirected ? { ...outcome, fields: leader } : outcome;
+  if (!isMisdirected) return outcome;
+  if (!maintenance!.followsApache()) return { ...outcome, fields: leader };
+  return {
+    status: CONFLICT,
+    error: needsOkapiText(name, `the leader, server ${leader.leader_id},`),
+  };
+}
+
+/** Returns why the leader, or a `server` that was named for it, cannot execute an action. */
+export function needsOkapiText(name: ActionName, server: string): string {
+  return `cannot execute ${name}: ${server} runs Apache ZooKeeper, which lacks that command; migrate it first, or, to move its clients or its leadership, restart it (docs/migration.md)`;
 }
 
 /** Infers the types of a row. */

@@ -99,6 +99,13 @@ export class ServerCommands implements CommandHost {
       },
       rebalance: () => member.balanceClients(),
       otherLeader: () => this.#otherLeader(),
+      followsApache: () => {
+        const status = this.status();
+        const masterId =
+          (status.serving ? status.member?.observerMasterId : null) ?? member.leaderId;
+        // Each leader of Okapi has this capability, but an observer master can hide it.
+        return masterId === member.leaderId && clients.withQuorum?.canRaise === false;
+      },
     };
   }
 

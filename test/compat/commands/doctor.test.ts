@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../client/io/connect.ts';
@@ -37,10 +37,7 @@ test('okapi doctor reports before a takeover what the server will serve', {
   const apache = await startApache({ dataDir, config: CONFIG });
   t.after(() => apache.stop());
   const zooCfg = path.join(temp.path, 'zoo.cfg');
-  await writeFile(
-    zooCfg,
-    `dataDir=${dataDir}\nclientPort=${apache.port}\nclientPortAddress=127.0.0.1\nextendedTypesEnabled=true\n`,
-  );
+  await copyFile(apache.configFile, zooCfg);
   const zk = await connect({ servers: `127.0.0.1:${apache.port}`, sessionTimeoutMs: 40_000 });
   for (let i = 0; i < 30; i++) await zk.create(`/n${i}`, Buffer.from(`${i}`));
   await zk.create('/eph', null, { mode: CreateMode.EPHEMERAL });
@@ -49,7 +46,8 @@ test('okapi doctor reports before a takeover what the server will serve', {
   const beside = await runOkapiTool(['doctor', zooCfg]);
   assert.equal(beside.exitCode, 0, beside.out.join('\n'));
   assert.match(beside.out.join('\n'), /^warning {2}running server: a server answers at 127/m);
-  assert.match(beside.out.at(-1)!, /^okapi server would start: 1 warning$/);
+  assert.match(beside.out.join('\n'), /^warning {2}Apache ZooKeeper: javax.net.ssl.trustStore is/m);
+  assert.match(beside.out.at(-1)!, /^okapi server would start: 2 warnings$/);
 
   await apache.kill('SIGKILL');
   const before = await fingerprintOf(dataDir);

@@ -3,13 +3,14 @@
  * clients write and hold sessions.
  */
 import assert from 'node:assert/strict';
-import { chmod, mkdir, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { connect } from '../../../client/io/connect.ts';
 import { skipWithoutApache } from '../../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberKind } from '../../support/ensemble.ts';
 import { OKAPI_MAIN } from '../../support/okapi-server.ts';
-import { runProgram } from '../../support/program.ts';
+import { type ProgramResult, runProgram } from '../../support/program.ts';
 import { SessionHolder, SteadyWriter } from '../../support/steady-clients.ts';
 import { makeTempDir, type TempDir } from '../../support/temp-dir.ts';
 import { commandsOf } from '../ensemble/guide.ts';
@@ -21,7 +22,7 @@ import {
 } from '../ensemble/members-agree.ts';
 
 const GUIDE = 'migration.md';
-const SIDS = [1, 2, 3] as const;
+const FLAGS = { 'jute.maxbuffer': '4194304' };
 const WRITERS = 3;
 /** Number of writes between two steps. */
 const WRITES_A_STEP = 50;
@@ -36,6 +37,7 @@ socket.pipe(process.stdout);
 describe('the rolling migration', { skip: skipWithoutApache() }, () => {
   let temp: TempDir;
   let ensemble: Ensemble;
+  const carriedOver: Record<string, string> = {};
   const writers: SteadyWriter[] = [];
   const holders: SessionHolder[] = [];
 
@@ -47,7 +49,7 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
       { 1: apache, 2: apache, 3: apache },
       {
         config: { ...COMPARABLE_CONFIG, apacheSessionPasswords: 'true' },
-        properties: { 'jute.maxbuffer': '4194304' },
+        properties: FLAGS,
       },
     );
     await ensemble.startAll();
@@ -64,69 +66,106 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
     await temp?.remove();
   });
 
-  /** Runs a command of the guide for `zk1`, which stands for `member`. Resolves with its output. */
-  async function run(command: string, member: EnsembleMember): Promise<string> {
-    const service = /^systemctl (stop|start) (zookeeper|okapi)$/.exec(command);
-    if (service !== null) {
-      const kind: MemberKind = service[2] === 'okapi' ? 'okapi' : 'apache';
-      if (service[1] === 'start') {
-        await ensemble.start(member.sid, { kind });
-      } else {
-        assert.equal(member.kind, kind);
-        await member.end('SIGTERM');
-      }
-      return '';
-    }
-    const configFile = await writeConfig(ensemble, member, temp.path);
+  /** Runs a command of the guide for `zk1`, which stands for `member`. */
+  async function attempt(command: string, member: EnsembleMember): Promise<ProgramResult> {
+    const names = [member, ...ensemble.running.filter((it) => it !== member)];
     const here = command
-      .replace('/etc/zookeeper/zoo.cfg', configFile)
-      .replace('$(systemctl show --property MainPID --value zookeeper)', `${member.server.pid}`)
-      .replace(/zk(\d)([: ])2181/, (_all, name: string, between: string) => {
-        const { ports } = name === '1' ? member : ensemble.member(Number(name));
-        return `127.0.0.1${between}${ports.client}`;
+      .replace('/etc/zookeeper/zoo.cfg', () => member.server.configFile)
+      .replace(/zk(\d)([: ])2181/g, (_all, name: string, between: string) => {
+        return `127.0.0.1${between}${names[Number(name) - 1]!.ports.client}`;
       });
-    const result = await runProgram({
+    return runProgram({
       command: 'bash',
-      args: ['-o', 'pipefail', '-c', here],
+      args: ['-c', here],
       env: { PATH: `${temp.path}/bin:${process.env['PATH']}` },
       timeoutMs: COMMAND_TIMEOUT_MS,
     });
-    const isExcused =
-      command.includes('digest_mismatches') && (await countsFalseAlarms(ensemble, member));
-    if (isExcused) return '';
-    assert.equal(result.exitCode, 0, `${here}\n${result.stdout}${result.stderr}`);
-    return result.stdout;
   }
 
-  /** Replaces each server, the leader last. */
-  async function replaceAll(heading: string): Promise<void> {
-    const leader = await ensemble.leader();
-    const others = SIDS.map((sid) => ensemble.member(sid)).filter((each) => each !== leader);
-    for (const member of [...others, leader]) {
+  async function run(command: string, member: EnsembleMember): Promise<void> {
+    const [, verb, name] = /^systemctl (\w+) (?:--now )?(zookeeper|okapi)$/.exec(command) ?? [];
+    if (verb !== undefined) {
+      const kind: MemberKind = name === 'okapi' ? 'okapi' : 'apache';
+      if (verb !== 'enable') {
+        assert.equal(member.kind, kind);
+        await member.end('SIGTERM');
+        await untilClientsWork();
+      }
+      if (verb === 'disable') return;
+      // A flag reaches Okapi only through the line that the doctor has asked for.
+      member.properties = kind === 'apache' ? FLAGS : {};
+      await ensemble.start(member.sid, { kind, config: carriedOver });
+      return;
+    }
+    const { exitCode, stdout, stderr } = await attempt(command, member);
+    if (command.includes('digest_mismatches') && (await countsFalseAlarms(ensemble, member)))
+      return;
+    assert.equal(exitCode, 0, `${command}\n${stdout}${stderr}`);
+  }
+
+  async function untilClientsWork(): Promise<void> {
+    await Promise.all(writers.map((writer) => writer.untilWritten(WRITES_A_STEP)));
+    for (const holder of holders) await holder.check();
+  }
+
+  async function replace(heading: string, members: readonly EnsembleMember[]): Promise<void> {
+    for (const member of members) {
       for (const command of await commandsOf(GUIDE, heading)) await run(command, member);
-      await Promise.all(writers.map((writer) => writer.untilWritten(WRITES_A_STEP)));
-      for (const holder of holders) await holder.check();
+      await untilClientsWork();
     }
     await assertNoDigestMismatch(ensemble);
   }
 
-  test('before: okapi doctor finds no error on any running server, and lists their flags', async () => {
+  async function leaderLast(): Promise<readonly [EnsembleMember, EnsembleMember, EnsembleMember]> {
+    const leader = await ensemble.leader();
+    const [first, second] = ensemble.running.filter((each) => each !== leader);
+    return [first!, second!, leader];
+  }
+
+  test('before: the check fails on each server until its flag is carried over', async () => {
+    const [check] = await commandsOf(GUIDE, 'Checking the servers');
     for (const member of ensemble.running) {
-      const [withFlags = '', ...others] = await commandsOf(GUIDE, 'Before you begin');
-      const found = await run(withFlags, member);
-      assert.match(
-        found,
-        /-Djute\.maxbuffer=4194304 is used, .*; write jute\.maxbuffer=4194304 to/,
-      );
-      for (const command of others) await run(command, member);
+      const { exitCode, stdout } = await attempt(check!, member);
+      assert.equal(exitCode, 1, stdout);
+      const [, key, value] = /-> write (\S+)=(\S+) to/.exec(stdout) ?? assert.fail(stdout);
+      carriedOver[key!] = value!;
+      await appendFile(member.server.configFile, `\n${key}=${value}\n`);
+      await run(check!, member);
     }
-    for (const command of await commandsOf(GUIDE, 'Migration order')) {
-      await run(command, ensemble.member(1));
-    }
+    assert.deepEqual(carriedOver, FLAGS);
   });
 
-  test('there: Okapi replaces three servers of Apache ZooKeeper, one by one', async () => {
-    await replaceAll('Migrating a server');
+  test('the first server has no clients until a follower restarts, and then takes large writes', async (t) => {
+    const [first, second, leader] = await leaderLast();
+    const address = ({ ports }: EnsembleMember): string => `127.0.0.1:${ports.client}`;
+    // In the order of this client, as of half of all, the first server comes after the second.
+    const holder = await SessionHolder.begin(`${address(first)},${address(second)}`, '/moved');
+    holders.push(holder);
+    const steps = await commandsOf(GUIDE, 'Migrating a server');
+    const isOkapi = steps.find((it) => it.includes('grep okapi'))!;
+    assert.equal((await attempt(isOkapi, first)).exitCode, 1);
+    await replace('Migrating a server', [first]);
+
+    const [restart, hasClients] = await commandsOf(GUIDE, 'Trying the first server');
+    assert.equal((await attempt(hasClients!, first)).exitCode, 1);
+    for (const named of [[first], [first, second, leader], [second, first], [leader], [second]]) {
+      const options = `-s ${named.map(address)} --token-file ${first.dataDir}/admin.token`;
+      const { exitCode, stderr } = await attempt(`okapi rebalance ${options}`, first);
+      assert.equal(exitCode, 1);
+      assert.match(stderr, /cannot execute rebalance: .* runs Apache ZooKeeper/);
+    }
+    await run(restart!, second);
+    await run(hasClients!, first);
+    assert.equal(holder.client.endpoint?.port, first.ports.client);
+    const client = await connect({ servers: address(first), maxFrameBytes: 4_000_000 });
+    t.after(() => client.close());
+    await client.create('/large', Buffer.alloc(2_000_000));
+    await client.delete('/large');
+  });
+
+  test('there: Okapi replaces the other servers of Apache ZooKeeper, one by one', async () => {
+    const rest = (await leaderLast()).filter(({ kind }) => kind === 'apache');
+    await replace('Migrating a server', rest);
     assert.deepEqual(
       ensemble.running.map(({ kind }) => kind),
       ['okapi', 'okapi', 'okapi'],
@@ -135,7 +174,7 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
 
   test('back: Apache ZooKeeper replaces the three servers again', async () => {
     holders.push(await SessionHolder.begin(ensemble.connectString, '/worker-of-okapi'));
-    await replaceAll('Rolling back');
+    await replace('Rolling back', await leaderLast());
     assert.deepEqual(
       ensemble.running.map(({ kind }) => kind),
       ['apache', 'apache', 'apache'],
@@ -166,17 +205,4 @@ async function makePrograms(folder: string): Promise<void> {
     await writeFile(file, `#!/bin/sh\nexec '${process.execPath}' '${script}' "$@"\n`);
     await chmod(file, 0o755);
   }
-}
-
-/** Writes the zoo.cfg of a member to the path that the commands of the guide use. */
-async function writeConfig(
-  ensemble: Ensemble,
-  { sid, dataDir, ports }: EnsembleMember,
-  folder: string,
-): Promise<string> {
-  const lines = { dataDir, clientPort: ports.client, ...ensemble.configOf(sid) };
-  const file = path.join(folder, `zoo-${sid}.cfg`);
-  const text = Object.entries(lines).map(([key, value]) => `${key}=${value}\n`);
-  await writeFile(file, text.join(''));
-  return file;
 }

@@ -339,6 +339,17 @@ const CASES: readonly Case[] = [
     verdict: START,
   },
   {
+    name: 'a znode that the server would not write again',
+    config: ['jute.maxbuffer=110'],
+    says: [
+      /^warning {2}configuration: .*jute\.maxbuffer works here/,
+      /^error {4}limits: with jute\.maxbuffer=110, this server would refuse to write these znodes again: \S+_limits \(111 B\)$/,
+      /-> set jute\.maxbuffer in the zoo\.cfg of all servers to its earlier value, at least 111$/,
+      ...Array<RegExp>(6).fill(/the reply to get|on the clients/),
+    ],
+    verdict: BUT,
+  },
+  {
     name: 'lists of children above the limit of the operator',
     config: ['maxChildrenReplyBytes=130'],
     says: [
@@ -491,6 +502,7 @@ test('okapi doctor reports a running server', async () => {
     findings(unlocked)[0]!,
     /^warning {2}running server: a server answers at 127\.0\.0\.1:\d+ \(Mode: standalone\) and does not lock/,
   );
+  assert.match(findings(unlocked)[2]!, /^error {4}Apache ZooKeeper: cannot see all its JVM flags/);
   await new Promise((resolve) => listening.close(resolve));
 });
 

@@ -47,6 +47,7 @@ export class SimCommandHost implements CommandHost {
     },
     rebalance: async () => ({ servers: [{ id: 1, clients: 4 }], target: 2, moving: 2 }),
     otherLeader: () => null,
+    followsApache: () => false,
     endDrain: () => {
       this.done.push('accept clients');
     },

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { after, test } from 'node:test';
-import { findServerProcess } from '../../../../../cli/bench/io/server-process.ts';
-import { needsLinux } from '../../../../support/platform.ts';
-import { makeTempDir } from '../../../../support/temp-dir.ts';
+import { findServerProcess } from '../../../../cli/io/server-process.ts';
+import { needsLinux } from '../../../support/platform.ts';
+import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const skip = needsLinux('/proc');
 const temp = await makeTempDir('proc');

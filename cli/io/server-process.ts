@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { BlockList, isIPv6 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
-import type { Endpoint } from '../../../client/connect-string.ts';
+import type { Endpoint } from '../../client/connect-string.ts';
 
 /** What is measured of the process of a server. */
 export type ServerProcess = {

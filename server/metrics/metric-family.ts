@@ -1,5 +1,5 @@
 /** Type of a metric for Prometheus. */
-export type MetricType = 'counter' | 'gauge' | 'summary' | 'histogram';
+export type MetricType = 'counter' | 'gauge' | 'summary' | 'histogram' | 'untyped';
 
 /** Labels of a value by name. */
 export type Labels = Readonly<Record<string, string>>;

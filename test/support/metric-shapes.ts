@@ -10,7 +10,7 @@ export function metricShapes(text: string): ReadonlyMap<string, ReadonlySet<stri
   for (const block of text.split('# TYPE ').slice(1)) {
     const [head = '', ...lines] = block.split('\n');
     const [name = '', type = ''] = head.split(' ');
-    const shape = new Set([type]);
+    const shape = new Set([typeOf(name, type, text)]);
     for (const line of lines.filter((it) => it.startsWith(name))) {
       shape.add(/^\w*/.exec(line.slice(name.length))![0] || 'value');
       for (const [, label = '', value] of line.matchAll(/(\w+)="([^"]*)"/g)) {
@@ -20,4 +20,10 @@ export function metricShapes(text: string): ReadonlyMap<string, ReadonlySet<stri
     shapes.set(name, shape);
   }
   return shapes;
+}
+
+/** Returns the type that queries see: a name without one has that of its twin with `_total`. */
+export function typeOf(name: string, declared: string, text: string): string {
+  const isTwin = declared === 'untyped' && text.includes(`# TYPE ${name}_total counter\n`);
+  return isTwin ? 'counter' : declared;
 }

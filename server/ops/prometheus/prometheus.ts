@@ -111,7 +111,10 @@ function withNewerName(family: MetricFamily): readonly MetricFamily[] {
     type === 'counter'
       ? name.replace(/(_total)?$/, '_total')
       : name.replace(/^(jvm_memory\w*)_bytes(_[a-z]+)$/, '$1$2_bytes');
-  return newer === name ? [family] : [family, { ...family, name: newer }];
+  if (newer === name) return [family];
+  // Collectors append `_total` to a counter that lacks it, and would then have that series twice.
+  const older = type === 'counter' ? ({ ...family, type: 'untyped' } as const) : family;
+  return [older, { ...family, name: newer }];
 }
 
 /**

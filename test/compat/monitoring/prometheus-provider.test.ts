@@ -6,6 +6,7 @@ import { connect } from '../../../client/index.ts';
 import { findApache39 } from '../../support/apache-releases.ts';
 import { skipWithout, startApache } from '../../support/apache-server.ts';
 import { freePort } from '../../support/free-port.ts';
+import { typeOf } from '../../support/metric-shapes.ts';
 import { startOkapi } from '../../support/okapi-server.ts';
 import { scrape } from './prometheus-program.ts';
 
@@ -33,7 +34,7 @@ function shapeOf(text: string): ReadonlyMap<string, string> {
   const shape = new Map<string, string>();
   for (const line of text.split('\n')) {
     const [, name = '', type = ''] = /^# TYPE (\S+) (\S+)$/.exec(line) ?? [];
-    if (name !== '') shape.set(`type of ${name}`, type);
+    if (name !== '') shape.set(`type of ${name}`, typeOf(name, type, text));
     const [, sample = '', labels = ''] = /^(\w+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
     // That quantile is of 3.10.
     if (sample === '' || labels.includes('quantile="0.95"')) continue;

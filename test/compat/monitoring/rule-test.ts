@@ -80,7 +80,7 @@ async function seriesOf(
   const rules = await readFile(RULES, 'utf8');
   const [old, now] = [before, after].map((text) => valuesOf(text ?? ''));
   const counters = new Set(
-    [...`${before}\n${after}`.matchAll(/^# TYPE (\S+) (?:counter|histogram)$/gm)].map(
+    [...`${before}\n${after}`.matchAll(/^# TYPE (\S+) (?:counter|untyped|histogram)$/gm)].map(
       ([, name]) => name,
     ),
   );

@@ -41,14 +41,14 @@ test('the exposition gives each kind of metric the type and labels of Apache Zoo
   const text = await exposition(new Map(names.map((name) => [name, metrics[name]]))).text();
   const types = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]);
   assert.deepEqual(types, [
-    ['commit_count', 'counter'],
+    ['commit_count', 'untyped'],
     ['commit_count_total', 'counter'],
     ['uptime', 'gauge'],
     ['quota_bytes_usage_per_namespace', 'gauge'],
     ['fsynctime', 'summary'],
     ['readlatency', 'summary'],
     ['ack_latency', 'summary'],
-    ['quota_exceeded_error_per_namespace', 'counter'],
+    ['quota_exceeded_error_per_namespace', 'untyped'],
     ['quota_exceeded_error_per_namespace_total', 'counter'],
   ]);
   assert.deepEqual(

@@ -24,9 +24,24 @@ async function scrape(port: number): Promise<string> {
   return reply.text();
 }
 
+/** Asserts that no two families share a series, also after a collector has appended `_total`. */
+function assertNoCollision(text: string): void {
+  const names = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].flatMap(([, name = '', type]) => {
+    if (type === 'counter') return name.replace(/(_total)?$/, '_total');
+    const suffixes =
+      type === 'summary' || type === 'histogram' ? ['_count', '_sum', '_bucket'] : [];
+    return [name, ...suffixes.map((it) => name + it)];
+  });
+  assert.deepEqual(
+    names.filter((name, at) => names.indexOf(name) < at),
+    [],
+  );
+}
+
 /** Asserts each released name, type, label, bucket, quantile and key of `mntr`. */
 async function assertReleasedMetrics(port: number, role: string): Promise<void> {
   await useServer(port, role === 'follower' ? '/other' : '/app');
+  assertNoCollision(await scrape(port));
   for (const { file } of versionsWith(`metrics-${role}.txt`)) {
     const released = parseFacts(readFileSync(file, 'utf8'));
     assert.ok(released.size > 150);

@@ -29,10 +29,22 @@ export async function whenResolverReady(host?: string): Promise<void> {
   await (dns.lookup as Partial<IsolatedLookup>).whenReady?.(host);
 }
 
-/** Returns a resolver for SRV records. It needs no thread, and ignores the search path. */
+/**
+ * The default resolver reads resolv.conf only once, so it differs from a new one now only if the
+ * program has called `setServers`. A later call replaces this function.
+ */
+const OF_SYSTEM =
+  `${dns.promises.getServers()}` === `${new dns.Resolver().getServers()}`
+    ? dns.promises.getServers
+    : null;
+
+/**
+ * Returns a resolver for SRV records, which reads resolv.conf anew. It needs no thread, and ignores
+ * the search path.
+ */
 export function recordResolver(): dns.promises.Resolver {
   const resolver = new dns.promises.Resolver({ timeout: 2000, tries: 2 });
   // A program that uses the client can have chosen its own name servers.
-  resolver.setServers(dns.promises.getServers());
+  if (dns.promises.getServers !== OF_SYSTEM) resolver.setServers(dns.promises.getServers());
   return resolver;
 }

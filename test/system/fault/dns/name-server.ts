@@ -7,7 +7,7 @@ const [A, SRV] = [1, 33];
 type Entry = string | readonly (readonly [host: string, port: number])[] | null;
 
 /** Serves DNS on loopback. It drops the queries for all names that are not in `zone`. */
-export async function startNameServer(): Promise<{
+export async function startNameServer(address = '127.0.0.1'): Promise<{
   readonly zone: Map<string, Entry>;
   readonly dropped: Set<string>;
 }> {
@@ -31,7 +31,7 @@ export async function startNameServer(): Promise<{
     const reply = [...header, ...query.subarray(12, at + 5), ...records.flat()];
     socket.send(Buffer.from(reply), from.port, from.address);
   });
-  await once(socket.bind(53, '127.0.0.1'), 'listening');
+  await once(socket.bind(53, address), 'listening');
   socket.unref();
   return { zone, dropped };
 }

@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import dns from 'node:dns';
 import { once } from 'node:events';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../../../client/io/connect.ts';
+import { lookUp } from '../../../../client/io/resolve.ts';
 import { isolateLookups } from '../../../../lib/io/dns/isolate-lookups.ts';
 import { lookUpAddress, lookUpHost } from '../../../../lib/io/dns/system-lookup.ts';
 import { OKAPI_MAIN } from '../../../support/okapi-server.ts';
+import { runProgram } from '../../../support/program.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 import { okapiOutput, runOkapi } from '../../../support/run-okapi.ts';
 import { until } from '../../../support/until.ts';
 import { startNameServer } from './name-server.ts';
@@ -150,6 +153,31 @@ test('clients and commands find their servers in SRV records', async (t) => {
   await first!.exited;
   assert.deepEqual(await client.getChildren('/'), ['a']);
   assert.equal(client.endpoint?.host, 'zk2.test');
+});
+
+test('SRV look-ups follow a changed resolv.conf, unless the program has chosen its servers', async (t) => {
+  const name = 'dns-srv://_moved._tcp.test';
+  const other = await startNameServer('127.0.0.2');
+  zone.set('_moved._tcp.test', [['old.test', 2181]]);
+  other.zone.set('_moved._tcp.test', [['new.test', 2181]]);
+  assert.deepEqual(await lookUp(name), ['old.test:2181']);
+
+  // dns.test.ts has mounted this file of the working directory over that of the system.
+  const usual = readFileSync('resolv.conf');
+  t.after(() => writeFileSync('resolv.conf', usual));
+  writeFileSync('resolv.conf', 'nameserver 127.0.0.2\n');
+  assert.deepEqual(await lookUp(name), ['new.test:2181']);
+
+  const module = JSON.stringify(moduleUrl('client/io/resolve'));
+  const [choose, load] = ["dns.setServers(['127.0.0.1'])", `m = await import(${module})`];
+  for (const steps of [`${choose}; ${load}`, `${load}; ${choose}`]) {
+    const script = `import dns from 'node:dns'; let m; ${steps}; console.log(await m.lookUp('${name}'))`;
+    const args = ['--input-type=module', '-e', script];
+    assert.match(
+      (await runProgram({ command: process.execPath, args, ...LIMIT })).stdout,
+      /old\.test/,
+    );
+  }
 });
 
 function isolate(t: TestContext): () => Promise<void> {

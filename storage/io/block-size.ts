@@ -1,6 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import type { StatsFs } from 'node:fs';
 import { promisify } from 'node:util';
+import { withoutNativeFiles } from '../../lib/io/native-files.ts';
 
 /**
  * `f_type` of local file systems on Linux (linux/magic.h). They count in the block size that they
@@ -50,7 +51,9 @@ export function blockBytesOfSync(path: string, stats: StatsFs): number {
   const known = knownBlockBytes(path, stats);
   if (known !== null) return known;
   const [program, args] = statCommand(path);
-  const { stdout } = spawnSync(program, args, { timeout: TIMEOUT_MS, encoding: 'utf8' });
+  const { stdout } = withoutNativeFiles('pipe', (stdio) =>
+    spawnSync(program, args, { stdio, timeout: TIMEOUT_MS, encoding: 'utf8' }),
+  );
   return keep(path, stats, stdout ?? '');
 }
 

@@ -6,6 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { nullIfMissing } from '../../lib/error-code.ts';
 import { exists } from '../../lib/io/exists.ts';
+import { withholdNativeFiles } from '../../lib/io/native-files.ts';
 import { siblingModule } from '../../lib/io/sibling-module.ts';
 import {
   putBytes,
@@ -82,6 +83,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
   constructor(directory: string, access: LmdbAccess = 'write') {
     this.path = directory;
     this.#access = access;
+    withholdNativeFiles();
   }
 
   get unavailable(): CheckpointsUnavailableError | null {

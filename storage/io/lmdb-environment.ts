@@ -2,6 +2,7 @@ import { closeSync, openSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
+import { openNativeFiles } from '../../lib/io/native-files.ts';
 import { FILE_MODE } from './file-access.ts';
 import { systemCodeOf } from './lmdb-error.ts';
 import { readMetaPage } from './lmdb-file.ts';
@@ -104,18 +105,20 @@ export class LmdbEnvironment {
   }
 
   #open(mapSize: number): LmdbDatabase {
-    return open<Buffer, Buffer>({
-      // The types of the package lack this option, which applies to the data and the lock file.
-      ...{ permissionsMode: FILE_MODE },
-      path: this.#directory,
-      encoding: 'binary',
-      keyEncoding: 'binary',
-      mapSize,
-      maxDbs: 1,
-      // A commit must be on disk when it returns, as in plain LMDB.
-      overlappingSync: false,
-      readOnly: this.#readOnly,
-    });
+    return openNativeFiles(() =>
+      open<Buffer, Buffer>({
+        // The types of the package lack this option, which applies to the data and the lock file.
+        ...{ permissionsMode: FILE_MODE },
+        path: this.#directory,
+        encoding: 'binary',
+        keyEncoding: 'binary',
+        mapSize,
+        maxDbs: 1,
+        // A commit must be on disk when it returns, as in plain LMDB.
+        overlappingSync: false,
+        readOnly: this.#readOnly,
+      }),
+    );
   }
 }
 

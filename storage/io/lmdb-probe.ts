@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { withoutNativeFiles } from '../../lib/io/native-files.ts';
 import { siblingModule } from '../../lib/io/sibling-module.ts';
 
 /** Reason why LMDB cannot be used. */
@@ -19,10 +20,10 @@ const PROGRAM = fileURLToPath(siblingModule('./lmdb-probe-process', import.meta.
  * content. Returns null if that works. The checkpoint must not be written to meanwhile.
  */
 export function probeCheckpoint(directory: string): LmdbProblem | null {
-  const { error, status, signal, stdout } = spawnSync(process.execPath, [PROGRAM, directory], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-    encoding: 'utf8',
-  });
+  const { error, status, signal, stdout } = withoutNativeFiles(
+    ['ignore', 'pipe', 'ignore'],
+    (stdio) => spawnSync(process.execPath, [PROGRAM, directory], { stdio, encoding: 'utf8' }),
+  );
   if (error !== undefined) {
     const { code = null, message } = error as NodeJS.ErrnoException;
     return { problem: `LMDB could not be tested: ${message}`, code, isCrash: false };

@@ -121,6 +121,20 @@ test('no look-up bypasses isolateLookups', () => {
   );
 });
 
+test('no synchronous start of a process bypasses withoutNativeFiles', () => {
+  const found = SOURCES.filter(
+    ({ path: file, text }) =>
+      !/^(test|scripts|protocol)\//.test(file) &&
+      /\b(spawn|execFile)Sync\(/.test(text) &&
+      !text.includes('withoutNativeFiles('),
+  );
+  // The guard of `okapi lock` loads no native library.
+  assert.deepEqual(
+    found.map((file) => file.path),
+    ['cli/data/lock/io/process-tree.ts'],
+  );
+});
+
 /** One bad file each, and what must be said of it. */
 const BAD: readonly { readonly path: string; readonly text: string; readonly says: RegExp }[] = [
   {

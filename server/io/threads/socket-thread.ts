@@ -2,10 +2,12 @@
  * Entry file of a socket thread. It accepts clients and moves their bytes between their sockets and
  * the main thread, which alone knows what they mean.
  */
+
 import assert from 'node:assert';
 import type { Socket } from 'node:net';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { isolateLookups } from '../../../lib/io/dns/isolate-lookups.ts';
+import { withholdNativeFiles } from '../../../lib/io/native-files.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import { SocketListener, type SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { createSocketTurns } from '../sockets/socket-turns.ts';
@@ -165,5 +167,6 @@ class SocketThread {
 if (parentPort !== null) {
   // For the host checks and revocation lists of TLS.
   isolateLookups();
+  withholdNativeFiles();
   new SocketThread(parentPort, workerData as SocketThreadData).start();
 }

@@ -110,9 +110,9 @@ groups:
         # Three losses, which Prometheus extrapolates to a little more or less. Okapi 0.5.0 and Apache
         # ZooKeeper have only looking_count, which also counts starts and handovers.
         expr: >-
-          increase(okapi_leader_loss_count{job="okapi"}[15m]) > 2.5
+          increase(okapi_leader_losses_total{job="okapi"}[15m]) > 2.5
           or (increase(looking_count{job="okapi"}[15m]) - resets(looking_count{job="okapi"}[15m]) > 4.5
-          unless okapi_leader_loss_count{job="okapi"})
+          unless okapi_leader_losses_total{job="okapi"})
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has had repeated leader elections'

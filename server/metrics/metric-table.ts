@@ -135,7 +135,7 @@ export class ApacheMetrics {
   // The quorum
   readonly election_time = summary('Time of elections, in ms.');
   readonly looking_count = counter('Searches for a leader.');
-  readonly okapi_leader_loss_count = counter(
+  readonly okapi_leader_losses_total = counter(
     'Times that this server has lost its leader or its quorum, other than by a handover or a reconfig.',
   );
   readonly unavailable_time = summary('Time without a leader, in ms.');
@@ -238,7 +238,7 @@ export class MetricTable extends ApacheMetrics {
   readonly backpressure_wait_count = counter(
     'Requests that have waited until earlier ones were committed.',
   );
-  readonly okapi_flood_wait_count = counter(
+  readonly okapi_flood_waits_total = counter(
     'Rounds for which a flood of writes has yielded to other writers; normal during a bulk load.',
   );
   readonly backpressured_connections = gauge(

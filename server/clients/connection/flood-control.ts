@@ -79,7 +79,7 @@ export class FloodControl {
 
   /** Stops reading from a connection until it has a turn in a round. */
   wait(connection: ClientConnection): void {
-    this.#parts.metrics.okapi_flood_wait_count.add(1);
+    this.#parts.metrics.okapi_flood_waits_total.add(1);
     connection.input.pauseFor(PauseReason.ROUND);
     this.#waiting.add(connection);
     this.#scheduleRound();

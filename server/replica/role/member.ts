@@ -529,7 +529,7 @@ export class Member implements RoleHost, JoiningMember {
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
     // An observer cannot tell the restart of the follower that serves it from a failure.
     if (state.kind === 'established' && this.#designated === null && this.#masterPort === null)
-      this.#parts.metrics.okapi_leader_loss_count.add(1);
+      this.#parts.metrics.okapi_leader_losses_total.add(1);
     const search = searchAfter(state, failure !== undefined);
     if (state.kind !== 'synchronizing') state.hideGauges();
     this.joining.onLooking(state.kind !== 'synchronizing');

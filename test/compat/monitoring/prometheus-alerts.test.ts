@@ -183,15 +183,15 @@ test('routine work fires no alert', { skip }, async (t) => {
   }
   for (const round of rounds) {
     for (const text of Object.values(round))
-      if (text !== null) assert.equal(metricOf(text, 'okapi_leader_loss_count'), 0);
+      if (text !== null) assert.equal(metricOf(text, 'okapi_leader_losses_total'), 0);
   }
   assert.equal(await staysQuiet(rounds), '');
 });
 
 /** Values at intervals of 15 s, as promtool reads them, by the name of the metric. */
 const SERIES: readonly [alert: string, fires: boolean, when: string, Record<string, string>][] = [
-  ['Elections', true, 'three leaders are lost', { okapi_leader_loss_count: '0x80 1 2 3x60' }],
-  ['Elections', false, 'two leaders are lost', { okapi_leader_loss_count: '0x80 1 2x60' }],
+  ['Elections', true, 'three leaders are lost', { okapi_leader_losses_total: '0x80 1 2 3x60' }],
+  ['Elections', false, 'two leaders are lost', { okapi_leader_losses_total: '0x80 1 2x60' }],
   ['Elections', true, 'an older server sees five', { looking_count: '2x80 3 4 5 6 7x60' }],
   ['Elections', false, 'an older server restarts twice', { looking_count: '2x80 1 2 1 2x60' }],
   ['SessionsExpiring', true, 'many expire at once', { stale_sessions_expired: '3x80 33x60' }],

@@ -13,7 +13,7 @@ async function start(options = {}) {
   const [follower, other] = script.sids.filter((sid) => script.modeOf(sid) === 'follower');
   await (await script.session(leader)).ask(create('/a'));
   const waitsOf = (sid: number): number =>
-    script.ensemble.member(sid).peer!.metrics.okapi_flood_wait_count.value;
+    script.ensemble.member(sid).peer!.metrics.okapi_flood_waits_total.value;
   return { script, waitsOf, sids: { leader, follower: follower!, other: other!, observer: 4 } };
 }
 

@@ -86,7 +86,9 @@ export async function examineApache(
     diagnosis.warn({ topic: TOPIC, what });
   }
   const limit =
-    start.file?.hasChanged === false ? '' : '; not all lines that it has read are known';
+    start.file?.hasChanged === false
+      ? ''
+      : '; its zoo.cfg is unknown, or has changed since its start';
   return `compared with ${sources.join(', ')}${limit}`;
 }
 

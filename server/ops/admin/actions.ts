@@ -337,7 +337,7 @@ export async function perform(
 
 /** Returns why the leader, or a `server` that was named for it, cannot execute an action. */
 export function needsOkapiText(name: ActionName, server: string): string {
-  return `cannot execute ${name}: ${server} runs Apache ZooKeeper, which lacks that command; migrate it first, or, to move its clients or its leadership, restart it (docs/migration.md)`;
+  return `cannot execute ${name}: ${server} runs Apache ZooKeeper, which lacks that command; until it is migrated, move clients or the leadership by restarting servers (docs/migration.md)`;
 }
 
 /** Infers the types of a row. */

@@ -8,7 +8,8 @@
  * So one fold takes at most 2/parts of the whole load from a subtree, and adds none. The bound is a
  * share, so it also holds for the sum of many folded lists, such as those of all members. A server
  * folds a request at most three times, which costs a subtree at most 4.2 of its 20 points, and
- * `heavySubtrees` names everything above 5.
+ * `heavySubtrees` names everything above 5. The rest is the margin for a busy server's sample, whose
+ * standard error is about 2.4 points in one second.
  */
 
 /** The measures of a load, such as requests, writes and bytes. Each is judged on its own. */
@@ -29,12 +30,9 @@ export function fold(list: Iterable<PathLoad>, parts: number): PathLoad[] {
   const limits = sumOf(entries).map((total) => total / parts);
   const folded: PathLoad[] = [];
   for (let first = 0, end = 1; first < entries.length; first = end++) {
-    let { load } = entries[first]!;
-    for (; end < entries.length; end += 1) {
-      const more = plus(load, entries[end]!.load);
-      if (more.some((it, at) => it > limits[at]!)) break;
-      load = more;
-    }
+    const load = [...entries[first]!.load];
+    const fits = (more: number, at: number): boolean => load[at]! + more <= limits[at]!;
+    while (entries[end]?.load.every(fits)) addTo(load, entries[end++]!.load);
     folded.push({ path: pathOf(commonKey(entries[first]!.key, entries[end - 1]!.key)), load });
   }
   return folded;
@@ -95,7 +93,8 @@ function sorted(list: Iterable<PathLoad>): Entry[] {
   const loads = new Map<string, Load>();
   for (const { path, load } of list) {
     // An invalid path counts for the part before its first empty name.
-    const key = path.startsWith('/') ? `${path}//`.slice(0, `${path}//`.indexOf('//') + 1) : '/';
+    const ended = `${path}//`;
+    const key = path.startsWith('/') ? ended.slice(0, ended.indexOf('//') + 1) : '/';
     const known = loads.get(key);
     loads.set(key, known === undefined ? load : plus(known, load));
   }
@@ -118,6 +117,12 @@ function plus(a: Load, b: Load): Load {
   return a.map((it, at) => it + b[at]!);
 }
 
+function addTo(sum: number[], load: Load): void {
+  for (let at = 0; at < load.length; at += 1) sum[at] = (sum[at] ?? 0) + load[at]!;
+}
+
 function sumOf(entries: readonly Entry[]): Load {
-  return entries.length === 0 ? [] : entries.map(({ load }) => load).reduce(plus);
+  const sum: number[] = [];
+  for (const { load } of entries) addTo(sum, load);
+  return sum;
 }

@@ -5,9 +5,10 @@ import { loadedPaths, pathOfRequest } from './request-paths.ts';
 import type { SlowRequestLog } from './slow-request-log.ts';
 
 /** The replies of each second that are all in the sample. */
-const COUNTED_REPLIES = 1000;
+const COUNTED_REPLIES = 300;
 /** Of further ones, none stands for more than this part of the replies of its second. */
-const MAX_WEIGHT_PART = 1 / 256;
+const MAX_WEIGHT_PART = 1 / 96;
+const LARGE_BYTES = 4096;
 /** The paths that share the weight of a multi. */
 const MULTI_PATHS = 8;
 
@@ -15,14 +16,10 @@ const MULTI_PATHS = 8;
 export class ReplyReports {
   readonly #sampler: ReplySampler;
   readonly #slowRequests: SlowRequestLog;
-  /** Number of replies until the next one of the sample. */
-  #untilSample = 1;
-  /** Number of replies for which that one stands. */
-  #weight = 1;
-  /** The end of the present second, and the number of its replies. */
-  #secondEndMs = 0;
-  #count = 0;
-  #randomState = 1;
+  /** Sampled apart, so that many small reads do not hide where the writes and the bytes go. */
+  readonly #writes = new Selection();
+  readonly #largeReads = new Selection();
+  readonly #smallReads = new Selection();
 
   constructor(sampler: ReplySampler, slowRequests: SlowRequestLog) {
     this.#sampler = sampler;
@@ -47,40 +44,52 @@ export class ReplyReports {
     readMs: number,
     txn: EncodedTxn | null,
   ): void {
-    this.#untilSample -= 1;
     const nowMs = receivedMs + latencyMs;
-    if (this.#untilSample === 0 || nowMs >= this.#secondEndMs) {
-      const weight = this.#takeWeight(nowMs);
-      const choice = { maxCount: Math.ceil(MULTI_PATHS / weight), random: this.#random };
+    const bytes = end - start + connection.lastFrameBytes;
+    const reads = bytes < LARGE_BYTES ? this.#smallReads : this.#largeReads;
+    const selection = txn === null ? reads : this.#writes;
+    if (--selection.untilNext === 0 || nowMs >= selection.secondEndMs) {
+      const weight = selection.take(nowMs);
+      const choice = { maxCount: Math.ceil(MULTI_PATHS / weight), random: selection.random };
       const paths = loadedPaths(type, buffer, start, end, choice);
-      const bytes = end - start + connection.lastFrameBytes;
       this.#sampler.add({ connection, type, paths, bytes, weight, nowMs });
     }
     if (latencyMs < this.#slowRequests.thresholdMs) return;
     const path = pathOfRequest(type, buffer, start, end);
     this.#slowRequests.add({ connection, type, path, receivedMs, readMs, txn });
   }
+}
+
+/** Selects the sample from one kind of replies. */
+class Selection {
+  /** Number of replies until the next one of the sample, and for how many that one stands. */
+  untilNext = 1;
+  #weight = 1;
+  /** The end of the present second, and the number of its replies. */
+  secondEndMs = 0;
+  #count = 0;
+  #randomState = 1;
 
   /**
    * Returns the weight of a reply of the sample, and chooses the next one. The gaps are random,
    * because fixed ones can meet the same request of a client's pattern each time.
    */
-  #takeWeight(nowMs: number): number {
-    if (nowMs >= this.#secondEndMs) {
-      this.#secondEndMs = nowMs + 1000;
+  take(nowMs: number): number {
+    if (nowMs >= this.secondEndMs) {
+      this.secondEndMs = nowMs + 1000;
       this.#count = 0;
       this.#weight = 1;
     }
     const weight = this.#weight;
     this.#count += weight;
     const maxGap = this.#count < COUNTED_REPLIES ? 0 : this.#count * MAX_WEIGHT_PART;
-    this.#weight = 1 + Math.floor(this.#random() * maxGap);
-    this.#untilSample = this.#weight;
+    this.#weight = 1 + Math.floor(this.random() * maxGap);
+    this.untilNext = this.#weight;
     return weight;
   }
 
   /** A linear congruential generator, which leaves the server's own sequence alone. */
-  readonly #random = (): number => {
+  readonly random = (): number => {
     this.#randomState = (Math.imul(this.#randomState, 1_664_525) + 1_013_904_223) | 0;
     return (this.#randomState >>> 0) / 2 ** 32;
   };

@@ -12,7 +12,9 @@ import { ReplyReports } from '../../../../../server/clients/request/reply-report
 import type { Requester } from '../../../../../server/clients/request/request.ts';
 import { loadedPaths } from '../../../../../server/clients/request/request-paths.ts';
 import type { SlowRequestLog } from '../../../../../server/clients/request/slow-request-log.ts';
+import { KEEPER_OPERATIONS } from '../../../../../server/clients/request/table.ts';
 import { TrafficSample } from '../../../../../server/ops/blame/traffic-sample.ts';
+import type { EncodedTxn } from '../../../../../storage/txn/encoded-txn.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { Random } from '../../../../support/random.ts';
 import {
@@ -52,7 +54,8 @@ class Sampled {
   reply(operation: Operation, nowMs: number, lastFrameBytes = 2000): void {
     const client = { session: null, transport: { remoteAddress: '::1' }, lastFrameBytes };
     const body = bodyOf(operation);
-    this.#replies.add(client as Requester, operation.op, body, 0, body.length, 0, nowMs, 0, null);
+    const txn = KEEPER_OPERATIONS.get(operation.op)?.kind === 'write' ? ({} as EncodedTxn) : null;
+    this.#replies.add(client as Requester, operation.op, body, 0, body.length, 0, nowMs, 0, txn);
   }
 
   counters(sinceMs: number, nowMs: number): CountersReport {
@@ -176,7 +179,8 @@ test('a subtree with 20 % of the requests is named, for any tree, order and kind
     for (const [at, top] of hot.entries()) {
       const row = limited(view, 1).subtrees!.find(({ path }) => path === top);
       const error = Math.abs((row?.requestsPerSecond ?? 0) - counts[at]!) / count;
-      assert(error < 0.04, `seed ${seed}: ${row?.requestsPerSecond} of ${counts[at]} requests`);
+      // The sample has a standard error of 2.4 points.
+      assert(error < 0.08, `seed ${seed}: ${row?.requestsPerSecond} of ${counts[at]} requests`);
       // Only the first has siblings with requests.
       if (at === 0) continue;
       const above = top.slice(0, -'/a'.length);
@@ -202,7 +206,7 @@ test('the sample and the reports stay small, and the last minute keeps a past fl
   const member = new Sampled();
   const flood = read(getData, '/flood/x');
   for (let k = 0; k < 100_000; k += 1) member.reply(flood, k / 100);
-  assert(member.sampledCount < 4000, `${member.sampledCount}`);
+  assert(member.sampledCount < 1600, `${member.sampledCount}`);
   for (let k = 0; k < 20_000; k += 1) member.reply(read(getData, `/${k % 997}/${k}`), 1000 + 2 * k);
   const counters = member.counters(40_000, 41_000);
   assert(counters.subtrees!.lastMinute.length < 1000);
@@ -238,6 +242,7 @@ test('a request counts for paths that can be znodes, and a damaged one does no h
 test('short sessions add up by user and by address, across members and after their end', async () => {
   const servers = [await InProcessServer.start(), await InProcessServer.start()];
   for (let k = 0; k < 400; k += 1) {
+    servers[k % 2]!.advance(10);
     const client = servers[k % 2]!.session();
     client.send(auth('digest', 'cron:secret'), -4);
     client.request(read(getData, '/'));

@@ -280,9 +280,8 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await button(page, 'Export').click();
     const file = await (await download).path();
     await button(page, 'Import').click();
-    await page.getByLabel('Export file').setInputFiles(file);
     await page.getByLabel('Destination path').fill('/many-again');
-    await submit(page, 'Import');
+    await page.getByLabel('Export file').setInputFiles(file);
     await page.getByText('This takes several transactions').waitFor();
     await confirm(page, 'Import');
     assert.equal((await client.exists('/many-again'))?.numChildren, 20_000);

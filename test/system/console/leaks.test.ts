@@ -233,9 +233,9 @@ describe('leaks and lost input', { skip: skipWithoutChromium() }, () => {
     await button(page, 'Copy to…').click();
     await planned;
     await button(page.getByRole('dialog'), 'Copy').click();
-    const check = await held;
+    // The second waits for the first, which Cancel aborts.
     await confirm(page, 'Cancel');
-    await check.continue();
+    await (await held).continue();
     await page.getByText('“Copy” changed nothing').waitFor();
     assert.deepEqual(sent, [true, true]);
   });

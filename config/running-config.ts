@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ParsedConfig } from './config.ts';
+import { ConfigError, type ParsedConfig } from './config.ts';
 import type { Config } from './config-type.ts';
 import { isAboutMembers } from './dynamic-config.ts';
 import { type GivenSetting, HIDDEN, isSecretName } from './given-settings.ts';
 import { findKey, type KnownKey } from './keys/keys.ts';
+import type { Setting } from './setting.ts';
 
 /** A key whose value in the files is not the one in use. A value is null if it is the default. */
 export type SettingChange = {
@@ -12,6 +13,14 @@ export type SettingChange = {
   readonly name: string;
   readonly from: string | null;
   readonly to: string | null;
+  readonly needsRestart: boolean;
+};
+
+/** What a reload would do. */
+export type ReloadPlan = {
+  readonly changes: readonly SettingChange[];
+  /** Makes the changes that need no restart. */
+  readonly apply: () => void;
 };
 
 /** Keys that a server moves from zoo.cfg into its server line; see `withDynamicFile`. */
@@ -25,49 +34,58 @@ export class RunningConfig {
   readonly #config: Config;
   #current: ParsedConfig;
 
-  /** @param start its `config` is the object that the server uses, and that `prepare` changes */
+  /** @param start its `config` is the object that the server uses, and that a plan changes */
   constructor(start: ParsedConfig) {
     this.#config = start.config;
     // `start.config` also has what other files have added, such as `myid`.
     this.#current = start.withReloaded(start.settings.reloadable);
   }
 
-  /** Returns in which keys the files differ from the running server. */
-  changesIn(files: ParsedConfig): readonly SettingChange[] {
-    const [running, wanted] = [this.#current.settings.effective, files.settings.effective];
+  /** Compares valid files with the running server. An earlier plan must not be applied any more. */
+  plan(files: ParsedConfig): ReloadPlan {
+    const next = this.#nextFor(files);
+    const [running, reloaded] = [this.#current.settings.effective, next.settings.effective];
+    const wanted = files.settings.effective;
     const rewritesFile = this.#config.ensemble !== null && this.#config.reconfigEnabled;
-    return [...new Map([...running, ...wanted])].flatMap(([name, { key }]) => {
+    const changes = [...new Map([...running, ...wanted])].flatMap(([name, { key }]) => {
       const [from = null, to = null] = [running.get(name)?.text, wanted.get(name)?.text];
       const isOwnEdit = isAboutMembers(name) || (to === null && CLIENT_ADDRESS.test(name));
       if (from === to || (rewritesFile && isOwnEdit)) return [];
       const shown = (text: string | null): string | null =>
         text && (isSecretName(name) ? HIDDEN : text);
-      return { key, name, from: shown(from), to: shown(to) };
+      const needsRestart = (reloaded.get(name)?.text ?? null) !== to;
+      return { key, name, from: shown(from), to: shown(to), needsRestart };
     });
+    return { changes, apply: () => this.#apply(next, files) };
   }
 
-  /**
-   * Returns the function that applies the keys that reload. It must be called before the next
-   * `prepare`, or not at all.
-   *
-   * @throws ConfigError if a new value conflicts with a key that keeps its value until a restart
-   */
-  prepare(files: ParsedConfig): () => void {
-    const next = this.#current.withReloaded(files.settings.reloadable);
-    return () => {
-      const config = this.#config;
-      const longestMs = longestSessionTimeoutMs(config);
-      assignChanges(config, this.#current.config, next.config);
-      const given = [
-        ...config.given.filter((it) => !reloads(it)),
-        ...files.config.given.filter(reloads),
-      ];
-      Object.assign(config, { given } satisfies Partial<Config>);
-      if (longestMs > config.maxSessionTimeoutMs) {
-        Object.assign(config, { earlierMaxSessionTimeoutMs: longestMs } satisfies Partial<Config>);
-      }
-      this.#current = next;
-    };
+  #nextFor({ settings }: ParsedConfig): ParsedConfig {
+    try {
+      return this.#current.withReloaded(settings.reloadable);
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      // It is below the `minSessionTimeout` in use, so it waits for the restart, too.
+      const isHeld = ({ key }: Setting): boolean => key.name === 'maxSessionTimeout';
+      return this.#current.withReloaded([
+        ...settings.reloadable.filter((it) => !isHeld(it)),
+        ...this.#current.settings.reloadable.filter(isHeld),
+      ]);
+    }
+  }
+
+  #apply(next: ParsedConfig, files: ParsedConfig): void {
+    const config = this.#config;
+    const longestMs = longestSessionTimeoutMs(config);
+    assignChanges(config, this.#current.config, next.config);
+    const given = [
+      ...config.given.filter((it) => !reloads(it)),
+      ...files.config.given.filter(reloads),
+    ];
+    Object.assign(config, { given } satisfies Partial<Config>);
+    if (longestMs > config.maxSessionTimeoutMs) {
+      Object.assign(config, { earlierMaxSessionTimeoutMs: longestMs } satisfies Partial<Config>);
+    }
+    this.#current = next;
   }
 }
 

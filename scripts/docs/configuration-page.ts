@@ -55,13 +55,14 @@ disables them.
 ## Reloading
 
 On SIGHUP, a server reads its configuration again, and applies the keys marked in the column
-*Reload*. Its log names what has changed, and what needs a restart. If the server would refuse to
-start with the file, nothing changes; \`okapi server zoo.cfg --check\` tests that beforehand.
+*Reload*. Its log names what has changed, and what needs a restart. If the file is invalid,
+nothing changes; \`okapi server zoo.cfg --check\` tests that beforehand. Before a restart, also run
+\`okapi doctor\`, which checks key stores and directories.
 
 - A lower connection limit closes no connection, and a lower \`maxSessionTimeout\` applies only to
   new sessions.
 - Tighter HTTP access cuts the streams and downloads that lose a right. \`http.console=false\` ends
-  all logins, and another token file ends those with the old token.
+  all logins, and a changed token ends those with the old one.
 - The leader enforces quotas, so reload \`enforceQuota\` on every member.
 - \`liveConfigFile\` needs no signal: the server reloads one second after that file's last change.
 

@@ -1,6 +1,6 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import type { ParsedConfig } from '../../config/config.ts';
-import { RunningConfig, type SettingChange } from '../../config/running-config.ts';
+import { type ReloadPlan, RunningConfig, type SettingChange } from '../../config/running-config.ts';
 import type { Log } from '../../lib/log.ts';
 import type { RunningServer } from './server-process.ts';
 
@@ -28,7 +28,8 @@ export class ConfigReloader {
   #problem: string | null = null;
   #loggedProblem: string | null = null;
   #settling: NodeJS.Timeout | undefined;
-  #hasLiveChange = false;
+  /** Changes of `liveConfigFile` that have not been applied. */
+  #liveChangeCount = 0;
   #isStopped = false;
 
   /** @param start what the server has started with */
@@ -66,7 +67,7 @@ export class ConfigReloader {
 
   #onChange(isLive: boolean): void {
     this.#enqueue(async () => void (await this.#examine()));
-    this.#hasLiveChange ||= isLive && this.#files.length > 1;
+    if (isLive && this.#files.length > 1) this.#liveChangeCount += 1;
     this.#awaitRest();
   }
 
@@ -76,6 +77,7 @@ export class ConfigReloader {
   }
 
   async #onSettled(): Promise<void> {
+    const changeCount = this.#liveChangeCount;
     const found = await this.#examine();
     const reason = this.#problem;
     if (reason !== null && reason !== this.#loggedProblem) {
@@ -86,20 +88,17 @@ export class ConfigReloader {
     this.#loggedProblem = reason;
     // The cause can be in a file that is not watched, or a lack of descriptors.
     if (found === null) return this.#awaitRest();
-    const isDue = this.#hasLiveChange && found.changes.some(({ key }) => key.reloads);
-    this.#hasLiveChange = false;
-    if (isDue) await this.#apply(found);
+    // After a change during the read, this is called again.
+    if (changeCount === 0 || changeCount !== this.#liveChangeCount) return;
+    this.#liveChangeCount = 0;
+    if (found.changes.some(({ needsRestart }) => !needsRestart)) await this.#apply(found);
   }
 
   /** Reads the files, and shows how they differ. Returns null if they are invalid. */
   async #examine(): Promise<Examined | null> {
     try {
       const files = await this.#parts.read();
-      const found = {
-        files,
-        changes: this.#running.changesIn(files),
-        apply: this.#running.prepare(files),
-      };
+      const found = { files, ...this.#running.plan(files) };
       this.#problem = null;
       this.#show(found.changes);
       return found;
@@ -116,10 +115,10 @@ export class ConfigReloader {
     const warnings = files.warnings.map(({ message }) => message);
     for (const message of warnings) if (!this.#warnings.includes(message)) log.warn({}, message);
     this.#warnings = warnings;
-    const remaining = changes.filter(({ key }) => !key.reloads);
+    const remaining = changes.filter(({ needsRestart }) => needsRestart);
     this.#show(remaining);
-    const endedRequests = await server.reconfigure(apply);
-    const changed = changes.filter(({ key }) => key.reloads).map(changeText);
+    const endedRequests = await server.reconfigure(apply, warnings);
+    const changed = changes.filter(({ needsRestart }) => !needsRestart).map(changeText);
     log.info(
       { changed, ...(endedRequests > 0 && { endedRequests }) },
       'reloaded the configuration',
@@ -133,15 +132,13 @@ export class ConfigReloader {
 
   #show(changes: readonly SettingChange[]): void {
     // Everybody can see the status, so it has the names of the table, and no text of the files.
-    const namesOf = (reloads: boolean): readonly string[] => [
-      ...new Set(
-        changes.flatMap(({ key }) => ((key.reloads ?? false) === reloads ? key.name : [])),
-      ),
+    const namesOf = (needsRestart: boolean): readonly string[] => [
+      ...new Set(changes.flatMap((it) => (it.needsRestart === needsRestart ? it.key.name : []))),
     ];
     const unapplied = {
       isInvalid: false,
-      needsReload: namesOf(true),
-      needsRestart: namesOf(false),
+      needsReload: namesOf(false),
+      needsRestart: namesOf(true),
     };
     this.#parts.server.showUnapplied(changes.length === 0 ? null : unapplied);
   }
@@ -152,11 +149,7 @@ export class ConfigReloader {
 }
 
 /** Valid files, and what applies them. */
-type Examined = {
-  readonly files: ParsedConfig;
-  readonly changes: readonly SettingChange[];
-  readonly apply: () => void;
-};
+type Examined = ReloadPlan & { readonly files: ParsedConfig };
 
 function changeText({ name, from, to }: SettingChange): string {
   return `${name}: ${from ?? 'default'} -> ${to ?? 'default'}`;

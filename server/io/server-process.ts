@@ -101,7 +101,7 @@ export type RunningServer = {
    * Calls `change`, which changes the configuration in place, and acts on it. Resolves with the
    * number of HTTP requests that have lost their access.
    */
-  reconfigure(change: () => void): Promise<number>;
+  reconfigure(change: () => void, warnings: readonly string[]): Promise<number>;
   /** Sets what the status says about the configuration files; null if they are in use. */
   showUnapplied(unapplied: UnappliedConfig | null): void;
   /** Resolves when the server may stop; see `QuorumPeer.leave`. */
@@ -161,7 +161,7 @@ export async function startServer(
           {
             parts: (): ConsoleParts => ops.consoleParts,
             firstRun,
-            warnings,
+            warnings: () => warnings,
             clientPort: () => (facts.port === NO_PORT ? (facts.securePort ?? NO_PORT) : facts.port),
           },
         );
@@ -328,7 +328,8 @@ export async function startServer(
         outstandingRequests: status.outstandingRequestCount,
       };
     },
-    reconfigure: async (change) => {
+    reconfigure: async (change, latest) => {
+      warnings = latest;
       const tokenFile = config.http?.tokenFile;
       const endedCount = (http === null ? change() : http.changeAccess(change)) ?? 0;
       ports.applyLimits();

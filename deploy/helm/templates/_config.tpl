@@ -66,14 +66,14 @@ reload, and `startKeys` for the others. Takes the root and the values.
 {{- $reloads := (first .).Files.Get "live-keys.yaml" | fromYaml }}
 {{- /* A zoo.cfg of the user's own would not name the file. */}}
 {{- $hasOwnFile := list $v.extraVolumeMounts $v.extraEnvVars | toJson | regexMatch "\"(/conf/zoo\\.cfg|ZOO_CONF_DIR|ZOOCFGDIR)\"" }}
+{{- $hasOwnFile = or $hasOwnFile (toJson $v.initContainers | contains "\"mountPath\":\"/conf\"") }}
 {{- $_ := merge $v (dict "hasLiveKeys" (not $hasOwnFile) "liveKeys" dict "startKeys" dict) }}
-{{- range $at, $keys := list (include "okapi.config" $v | fromYaml) $v.config }}
+{{- range $keys := list (include "okapi.config" $v | fromYaml) $v.config }}
 {{- range $key, $value := $keys }}
 {{- $name := regexReplaceAll "[.-]" $key "_" | print "ZOO_CFG_" }}
 {{- /* Helm would write 4194304 as 4.194304e+06. */}}
 {{- $text := kindIs "string" $value | ternary $value (toJson $value) }}
-{{- /* The chart's own token comes with a volume, which running pods lack. */}}
-{{- $isLive := and $v.hasLiveKeys (hasKey $reloads $name) (or $at (ne $key "http.tokenFile")) }}
+{{- $isLive := and $v.hasLiveKeys (hasKey $reloads $name) }}
 {{- if and $isLive (trim $text) }}{{ $_ := set $v.liveKeys $name (trim $text) }}
 {{- else if $isLive }}{{ $_ := unset $v.liveKeys $name }}
 {{- else }}{{ $_ := set $v.startKeys $name $text }}

@@ -19,10 +19,13 @@ data:
     {{- end }}
     {{ $key.name }}={{ $value }}
     {{- end }}
+{{- $tick := $v.config.tickTime | default 2000 | int }}
 {{- $min := $v.config.minSessionTimeout | default -1 | int }}
-{{- if lt $min 0 }}{{ $min = $v.config.tickTime | default 2000 | int | mul 2 }}{{ end }}
 {{- $max := $v.liveKeys.ZOO_CFG_maxSessionTimeout | default -1 | int }}
-{{- if and (ge $max 0) (lt $max $min) }}
-{{- fail (printf "config.maxSessionTimeout=%d is below the shortest timeout of %d ms; raise it, or lower config.minSessionTimeout" $max $min) }}
+{{- if lt $min 0 }}{{ $min = mul 2 $tick }}{{ end }}
+{{- if lt $max 0 }}{{ $max = mul 20 $tick }}{{ end }}
+{{- $mayBeReplaced := or $v.extraEnvVarsCM $v.extraEnvVarsSecret (toJson $v.extraEnvVars | regexMatch "(?i)tick_?time|session_?timeout") }}
+{{- if and (lt $max $min) (not $mayBeReplaced) }}
+{{- fail (printf "the longest session timeout of %d ms is below the shortest of %d ms; raise config.maxSessionTimeout, or lower config.minSessionTimeout" $max $min) }}
 {{- end }}
 {{- end }}

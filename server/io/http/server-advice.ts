@@ -23,11 +23,11 @@ const MAX_NAMED_ZNODES = 5;
 /** The findings of `okapi doctor` about this server that can be found while it runs. */
 export class ServerAdvice {
   readonly #config: Config;
-  readonly #warnings: readonly string[];
+  readonly #warnings: () => readonly string[];
   readonly #checks = new SingleFlight<readonly Finding[]>(Date.now, () => CHECK_AGAIN_MS);
 
-  /** @param warnings about the configuration, as they were logged at the start */
-  constructor(config: Config, warnings: readonly string[]) {
+  /** @param warnings returns those about the configuration in use */
+  constructor(config: Config, warnings: () => readonly string[]) {
     this.#config = config;
     this.#warnings = warnings;
   }
@@ -50,7 +50,9 @@ export class ServerAdvice {
         { machine: new SystemMachine(), disk: new FileDisk() },
       );
     const checked = tree === null ? [] : await this.#checks.get('', check);
-    const warnings = this.#warnings.map((what) => finding('warning', 'configuration', what, null));
+    const warnings = this.#warnings().map((what) =>
+      finding('warning', 'configuration', what, null),
+    );
     const all = [...checked, ...warnings].map(
       ({ severity, topic, what, remedy }): ApiFinding => ({
         severity,

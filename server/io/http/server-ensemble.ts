@@ -47,7 +47,7 @@ import { ServerAdvice } from './server-advice.ts';
 export type ServerEnsembleParts = {
   readonly config: Config;
   /** Warnings about the configuration. */
-  readonly warnings: readonly string[];
+  readonly warnings: () => readonly string[];
   /** Returns the port for clients that is open: the one without TLS, if there is one. */
   readonly clientPort: () => number;
   readonly backend: () => HttpBackend;

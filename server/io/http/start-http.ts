@@ -139,7 +139,8 @@ export async function startHttp(
     router.endRefusedLogins();
     const ended = before.filter(([it, rights]) => {
       const kept = new Set(rightsOf(it));
-      return !rights.every((right) => kept.has(right));
+      // A request can have lost its rights earlier, as when the content of the token file changed.
+      return kept.size === 0 || !rights.every((right) => kept.has(right));
     });
     for (const [{ end }] of ended) end();
     return ended.length;

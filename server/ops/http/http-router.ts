@@ -168,6 +168,7 @@ export class HttpRouter {
    */
   rightsOf(request: HttpRequest, listener: HttpListenerKind): readonly string[] {
     if (!this.#isStatus(request) && this.#whyHostRefused(request) !== null) return [];
+    if (this.#isPage(request, listener)) return ['route'];
     const { path } = request;
     const ofApi = rowsOf(API_ROUTES, path, listener);
     if (ofApi.length > 0) return this.#api.rightsOf(request, ofApi);

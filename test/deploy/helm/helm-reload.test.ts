@@ -14,7 +14,7 @@ function valueFor({ name, type }: KnownKey): string | number | boolean {
 
 describe('keys that reload', { skip: skipWithoutHelm() }, () => {
   test('change no pod, and reach the server without a warning', async () => {
-    const keys = KEYS.filter(({ reloads }) => reloads);
+    const keys = KEYS.filter(({ name, reloads }) => reloads && name !== 'http.tokenFile');
     const config = Object.fromEntries(keys.map((it) => [it.name, valueFor(it)]));
     const token = { secret: 'zk' };
     const [before, after] = [await render({ token }), await render({ token, config })];
@@ -40,7 +40,9 @@ describe('keys that reload', { skip: skipWithoutHelm() }, () => {
       [mount.subPath, volume.configMap],
       [undefined, { name: 'zookeeper-settings' }],
     );
-    assert.notDeepEqual((await render('config.tickTime=1000')).set, set);
+    for (const config of [{ tickTime: 1000 }, { 'http.tokenFile': '/a' }]) {
+      assert.notDeepEqual((await render({ config })).set, set);
+    }
   });
 
   test('yield to a variable, and stay variables beside a zoo.cfg of the user', async () => {
@@ -52,6 +54,10 @@ describe('keys that reload', { skip: skipWithoutHelm() }, () => {
     assert.equal(liveConfig, '');
     assert.match(JSON.stringify(container.env), /"ZOO_CFG_maxCnxns","value":"5"/);
     assert.doesNotMatch(JSON.stringify(container), /okapi-settings/);
+    const initContainers = [{ name: 'own', volumeMounts: [{ name: 'conf', mountPath: '/conf' }] }];
+    assert.equal((await render({ config, initContainers })).liveConfig, '');
+    const shortTicks = [{ name: 'ZOO_CFG_tickTime', value: '500' }];
+    await render({ config: { maxSessionTimeout: 3000 }, extraEnvVars: shortTicks });
   });
 
   test('are refused if the members would not start again with them', async () => {
@@ -61,8 +67,10 @@ describe('keys that reload', { skip: skipWithoutHelm() }, () => {
       [{ 'http.anonymous': 'yes' }, /write true or false/],
       [{ 'http.console': 'off' }, /write true or readOnly or false/],
       [{ 'http.allowedHosts': 'a, zk:2181' }, /write names without a port/],
-      [{ 'http.tokenFile': '/a\nskipACL=yes' }, /write one line/],
-      [{ maxSessionTimeout: 3000 }, /below the shortest timeout of 4000 ms/],
+      [{ '4lw.commands.whitelist': 'srvr\nskipACL=yes' }, /write one line/],
+      [{ maxSessionTimeout: 3000 }, /3000 ms is below the shortest of 4000 ms/],
+      [{ minSessionTimeout: 60_000 }, /40000 ms is below the shortest of 60000 ms/],
+      [{ slowRequestThresholdMs: '0500' }, /write a whole number/],
     ] as const) {
       assert.match((await helm({ config })).stderr, refusal);
     }

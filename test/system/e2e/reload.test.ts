@@ -1,7 +1,8 @@
 /** SIGHUP and `liveConfigFile` on real servers. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { appendFile, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { get } from 'node:http';
+import { get, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { adminHeaders, adminToken } from '../../support/admin-token.ts';
 import { ApiCaller } from '../../support/api-caller.ts';
@@ -166,6 +167,39 @@ test('a reload changes the token file and the allowed host names', async (t) => 
 
   await reload(server, { 'http.tokenFile': null });
   assert.deepEqual([await statusWith(await adminToken(port)), await statusWith(own)], [200, 401]);
+});
+
+test('a reload cuts a request whose token was replaced in its file', async (t) => {
+  const file = `${makeFolder('token')}/token`;
+  await writeFile(file, 'a'.repeat(64));
+  const server = await start(t, { 'http.tokenFile': file });
+  // A body that never ends keeps the request running, and nothing else checks it meanwhile.
+  const headers = {
+    ...(await adminHeaders(server.port)),
+    'content-type': 'application/json',
+    expect: '100-continue',
+  };
+  const upload = request({
+    host: '127.0.0.1',
+    port: server.port,
+    method: 'POST',
+    path: '/api/v1/import',
+    headers,
+  });
+  const ended = once(upload, 'error');
+  await once(upload, 'continue');
+  assert.doesNotMatch(await reload(server, {}), /endedRequests/);
+  await writeFile(file, 'b'.repeat(64));
+  assert.match(await reload(server, {}), /"endedRequests":1/);
+  await ended;
+});
+
+test('the advice of the console drops a warning that a reload has settled', async (t) => {
+  const server = await start(t, { '4lw.commands.whitelist': 'conff' });
+  const advice = async () => JSON.stringify(await new ApiCaller(server.port).get('advice', {}));
+  assert.match(await advice(), /conff/);
+  await reload(server, { '4lw.commands.whitelist': 'conf' });
+  await until(async () => !/conff/.test(await advice()));
 });
 
 test('members that give up http.tokenFile share a generated token', async (t) => {

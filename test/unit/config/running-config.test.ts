@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigError, parseConfig } from '../../../config/config.ts';
+import { parseConfig } from '../../../config/config.ts';
 import { KEYS, type KnownKey } from '../../../config/keys/keys.ts';
 import { RunningConfig } from '../../../config/running-config.ts';
 import { Random } from '../../support/random.ts';
@@ -19,9 +19,9 @@ function start(text: string) {
   const running = new RunningConfig(parsed);
   return {
     config: parsed.config,
-    reload: (next: string) => running.prepare(parse(next))(),
+    reload: (next: string) => running.plan(parse(next)).apply(),
     changes: (next: string) =>
-      running.changesIn(parse(next)).map(({ name, from, to }) => `${name}: ${from} -> ${to}`),
+      running.plan(parse(next)).changes.map(({ name, from, to }) => `${name}: ${from} -> ${to}`),
   };
 }
 
@@ -65,11 +65,16 @@ test('a key that needs a restart changes nothing, not even what is derived from 
   ]);
 });
 
-test('a value that conflicts with one that needs a restart is refused', () => {
+test('a value that conflicts with one that needs a restart waits, and the others do not', () => {
   const { config, reload } = start(BASE);
   const text = `${BASE}maxCnxns=1\nminSessionTimeout=100\nmaxSessionTimeout=200`;
-  assert.throws(() => reload(text), ConfigError);
-  assert.deepEqual(config, parse(BASE).config);
+  const plan = new RunningConfig(parse(BASE)).plan(parse(text));
+  assert.deepEqual(
+    plan.changes.map(({ needsRestart }) => needsRestart),
+    [false, true, true],
+  );
+  reload(text);
+  assert.deepEqual([config.maxCnxns, config.maxSessionTimeoutMs], [1, 60_000]);
 });
 
 test('only a difference in effect counts as a change, and no secret is shown', () => {

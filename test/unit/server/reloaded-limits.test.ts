@@ -17,7 +17,7 @@ async function start(lines: string) {
   const parsed = parse(lines);
   const server = await InProcessServer.start({ config: parsed.config });
   const running = new RunningConfig({ ...parsed, config: server.config });
-  return { server, reload: (next: string) => running.prepare(parse(next))() };
+  return { server, reload: (next: string) => running.plan(parse(next)).apply() };
 }
 
 type Probe = (server: InProcessServer, client: NetworkClient) => unknown;

@@ -86,6 +86,7 @@ const MEMBER_REPORT = objectOf(
     /** As in `srvr`, which a member without clients does not answer. */
     unappliedConfig: objectOf<UnappliedConfig>({
       isInvalid: BOOLEAN,
+      hasUnknownKey: BOOLEAN,
       needsReload: listOf(TEXT),
       needsRestart: listOf(TEXT),
     }),

@@ -137,14 +137,16 @@ export function unappliedWarnings(
 ): readonly string[] {
   if (unapplied === undefined) return [];
   const file = `warning: the zoo.cfg of ${name}`;
+  const check = 'run okapi server zoo.cfg --check there';
   if (unapplied.isInvalid) {
-    return [`${file} is invalid, and the server would not start again; its log has the reason.`];
+    return [`${file} is invalid, and the server would not start again; ${check}.`];
   }
   const differs = (keys: readonly string[], remedy: string): readonly string[] =>
     keys.length === 0
       ? []
       : [`${file} differs from what it runs in ${keys.join(', ')}; ${remedy}.`];
   return [
+    ...(unapplied.hasUnknownKey ? [`${file} has an unknown key; ${check}.`] : []),
     ...differs(unapplied.needsReload, 'reload it with systemctl reload or SIGHUP'),
     ...differs(unapplied.needsRestart, 'restart it'),
   ];

@@ -40,8 +40,10 @@ export type MemberFacts = {
 
 /** How the configuration files of a server differ from what it runs. It never has a value. */
 export type UnappliedConfig = {
-  /** If true, the lists are empty. */
+  /** If true, nothing else is known. */
   readonly isInvalid: boolean;
+  /** Whether they have gained an unknown key since the start, which may be a misspelled one. */
+  readonly hasUnknownKey: boolean;
   /** The keys that a reload would change, and those that only a restart would. */
   readonly needsReload: readonly string[];
   readonly needsRestart: readonly string[];
@@ -75,11 +77,13 @@ export function restoreWaitText(seconds: number): string {
 /** Returns the lines of `srvr` about the configuration files. */
 export function unappliedLines({
   isInvalid,
+  hasUnknownKey,
   needsReload,
   needsRestart,
 }: UnappliedConfig): readonly string[] {
   return [
     ...(isInvalid ? ['Configuration: invalid'] : []),
+    ...(hasUnknownKey ? ['Configuration: unknown key'] : []),
     ...(needsReload.length > 0 ? [`Needs reload: ${needsReload.join(', ')}`] : []),
     ...(needsRestart.length > 0 ? [`Needs restart: ${needsRestart.join(', ')}`] : []),
   ];
@@ -124,6 +128,7 @@ function parseFacts(text: string): MemberFacts {
   const wait = /\d+/.exec(line('Restored') ?? '')?.[0];
   const unappliedConfig = {
     isInvalid: line('Configuration') === 'invalid',
+    hasUnknownKey: line('Configuration') === 'unknown key',
     needsReload: line('Needs reload')?.split(', ') ?? [],
     needsRestart: line('Needs restart')?.split(', ') ?? [],
   };

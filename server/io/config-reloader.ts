@@ -21,6 +21,7 @@ export class ConfigReloader {
   readonly #running: RunningConfig;
   readonly #parts: ConfigReloaderParts;
   readonly #files: readonly string[];
+  readonly #unknownAtStart: readonly string[];
   /** Each step begins when the previous one has ended, so that no older file follows a newer one. */
   #steps: Promise<void> = Promise.resolve();
   #warnings: readonly string[];
@@ -36,6 +37,7 @@ export class ConfigReloader {
   constructor(start: ParsedConfig, parts: ConfigReloaderParts) {
     this.#running = new RunningConfig(start);
     this.#parts = parts;
+    this.#unknownAtStart = unknownKeysOf(start);
     this.#warnings = start.warnings.map(({ message }) => message);
     const { file, liveConfigFile } = start.config;
     this.#files = [file, liveConfigFile].flatMap((it) => it || []);
@@ -100,11 +102,16 @@ export class ConfigReloader {
       const files = await this.#parts.read();
       const found = { files, ...this.#running.plan(files) };
       this.#problem = null;
-      this.#show(found.changes);
+      this.#show(found.changes, files);
       return found;
     } catch (error) {
       this.#problem = (error as Error).message;
-      this.#parts.server.showUnapplied({ isInvalid: true, needsReload: [], needsRestart: [] });
+      this.#parts.server.showUnapplied({
+        isInvalid: true,
+        hasUnknownKey: false,
+        needsReload: [],
+        needsRestart: [],
+      });
       return null;
     }
   }
@@ -116,7 +123,7 @@ export class ConfigReloader {
     for (const message of warnings) if (!this.#warnings.includes(message)) log.warn({}, message);
     this.#warnings = warnings;
     const remaining = changes.filter(({ needsRestart }) => needsRestart);
-    this.#show(remaining);
+    this.#show(remaining, files);
     const endedRequests = await server.reconfigure(apply, warnings);
     const changed = changes.filter(({ needsRestart }) => !needsRestart).map(changeText);
     log.info(
@@ -130,17 +137,20 @@ export class ConfigReloader {
     );
   }
 
-  #show(changes: readonly SettingChange[]): void {
+  #show(changes: readonly SettingChange[], files: ParsedConfig): void {
     // Everybody can see the status, so it has the names of the table, and no text of the files.
     const namesOf = (needsRestart: boolean): readonly string[] => [
       ...new Set(changes.flatMap((it) => (it.needsRestart === needsRestart ? it.key.name : []))),
     ];
     const unapplied = {
       isInvalid: false,
+      hasUnknownKey: unknownKeysOf(files).some((key) => !this.#unknownAtStart.includes(key)),
       needsReload: namesOf(false),
       needsRestart: namesOf(true),
     };
-    this.#parts.server.showUnapplied(changes.length === 0 ? null : unapplied);
+    this.#parts.server.showUnapplied(
+      changes.length > 0 || unapplied.hasUnknownKey ? unapplied : null,
+    );
   }
 
   #enqueue(step: () => Promise<void>): void {
@@ -150,6 +160,10 @@ export class ConfigReloader {
 
 /** Valid files, and what applies them. */
 type Examined = ReloadPlan & { readonly files: ParsedConfig };
+
+function unknownKeysOf({ warnings }: ParsedConfig): readonly string[] {
+  return warnings.flatMap(({ code, key }) => (code === 'UNKNOWN_KEY' ? key : []));
+}
 
 function changeText({ name, from, to }: SettingChange): string {
   return `${name}: ${from ?? 'default'} -> ${to ?? 'default'}`;

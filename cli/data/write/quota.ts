@@ -143,7 +143,9 @@ async function set(args: Arguments<typeof QUOTA_SET_TEXT>, context: Context): Pr
   const other = related.find((it) => it !== path);
   if (other !== undefined) {
     throw new CommandError(
-      fail(`${lineText(other)} has one, and quotas cannot be nested; delete that first`),
+      fail(
+        `${lineText(other)} has one, and quotas cannot be nested; change that one, or delete it first`,
+      ),
     );
   }
   const isHard = given.countHardLimit !== undefined || given.byteHardLimit !== undefined;

@@ -96,7 +96,9 @@ test('a reload names what needs a restart, and an invalid file changes nothing',
   }
 
   assert.equal((await runOkapi(['server', server.configFile, '--check'])).exitCode, 0);
-  await reload(server, { tickTime: null, '4lw.commands.whitelist': 'ruok' });
+  await reload(server, { maxClientCnxs: '10' });
+  await untilStatus(address, /has an unknown key; run okapi server zoo\.cfg --check/);
+  await reload(server, { maxClientCnxs: null, tickTime: null, '4lw.commands.whitelist': 'ruok' });
   await untilStatus(address, null);
   assert.match(await conf(), /not executed/);
 });

@@ -80,7 +80,7 @@ export function prepareCreate(
   if (pending.find(op, op.hash) !== undefined) return ErrorCode.NODEEXISTS;
   if (isSessionNode(context, parent)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
   if (isMalformedQuota(op)) return ErrorCode.BADARGUMENTS;
-  if (exceedsQuota(context, op, op.dataLength, 1)) return ErrorCode.QUOTAEXCEEDED;
+  if (exceedsQuota(context, op, op.dataLength, 1, origin)) return ErrorCode.QUOTAEXCEEDED;
   const childrenBytes = parent.childrenBytes + listedBytes(op, parentPath);
   if (withTooManyChildren(context, parentPath, childrenBytes, origin)) {
     return ErrorCode.BADARGUMENTS;

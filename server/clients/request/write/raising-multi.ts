@@ -93,7 +93,7 @@ function createWithVersion(
   const type = request.type === OpCode.create2 ? OpCode.create : request.type;
   const created = prepareCreate(context, derive(request, type, pathText(request)), origin);
   if (isRefused(created)) return created;
-  if (exceedsQuota(context, created, Math.max(request.dataBytes, 0), 0))
+  if (exceedsQuota(context, created, Math.max(request.dataBytes, 0), 0, origin))
     return ErrorCode.QUOTAEXCEEDED;
   addFirst(context, created);
   creates.set(created.knownParent, created);

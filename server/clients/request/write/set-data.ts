@@ -31,7 +31,7 @@ export function prepareSetData(
   if (!permitsQuota(context, request, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
   if (isMalformedQuota(request) || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
   const dataBytes = Math.max(request.dataBytes, 0);
-  if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0)) {
+  if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0, origin)) {
     return ErrorCode.QUOTAEXCEEDED;
   }
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;

@@ -1,4 +1,4 @@
-import { int64ToNumber } from '../../../../protocol/int64.ts';
+import { int64ToHex, int64ToNumber } from '../../../../protocol/int64.ts';
 import { ZOOKEEPER_PATH } from '../../../../protocol/path.ts';
 import { type PathBytes, pathText } from '../../../../protocol/path-bytes.ts';
 import { type CounterName, canJumpTo } from '../../../../protocol/raising.ts';
@@ -16,12 +16,16 @@ export function exceedsQuota(
   node: PathBytes,
   bytesDiff: number,
   countDiff: number,
+  { sessionId, time }: WriteOrigin,
 ): boolean {
   if (!context.options.enforceQuota || !context.tree.hasQuotas) return false;
   const path = pathText(node);
   const verdict = checkQuota(context.tree, { path, bytesDiff, countDiff }, context.pending.usage);
   if (verdict.kind === 'within') return false;
-  context.log.warn({ path, ...verdict }, 'quota exceeded');
+  if (context.warnings.passes(`${verdict.kind} quota ${verdict.prefix}`, int64ToNumber(time))) {
+    const session = `0x${int64ToHex(sessionId)}`;
+    context.log.warn({ path, ...verdict, session }, 'quota exceeded');
+  }
   if (verdict.kind === 'soft') return false;
   context.onQuotaExceeded(path);
   return true;

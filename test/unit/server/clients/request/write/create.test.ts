@@ -436,9 +436,11 @@ test('a list of children may have any length when no limit is configured', () =>
   assert.deepEqual(f.log.lines, []);
 });
 
-test('a create is logged and counted when a quota rejects it', () => {
+test('each create that a quota rejects is counted, and the first is logged with its session', () => {
   const f = fixture();
-  f.prepare(create('/full/new'));
-  assert.deepEqual(f.quotaExceeded, ['/full/new']);
-  assert.equal(f.log.matching('quota exceeded')[0]?.fields['path'], '/full/new');
+  for (const path of ['/full/new', '/full/next']) f.prepare(create(path));
+  assert.deepEqual(f.quotaExceeded, ['/full/new', '/full/next']);
+  const [{ fields } = assert.fail(), ...others] = f.log.matching('quota exceeded');
+  assert.deepEqual([fields['path'], others], ['/full/new', []]);
+  assert.match(`${fields['session']}`, /^0x[\da-f]+$/);
 });

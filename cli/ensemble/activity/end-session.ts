@@ -82,5 +82,5 @@ async function end(
     const who = leader === undefined ? serving[0]!.name : `the leader (${leader.name})`;
     return `${who} is not an Okapi server, and cannot end sessions on request; stop the client, or make an Okapi server the leader`;
   }
-  return 'no leader was found, or it has just changed; check okapi status --all, and name all members with --server';
+  return 'no Okapi leader answers, and Apache ZooKeeper cannot end sessions on request; check okapi status --all, and name all members with --server';
 }

@@ -90,15 +90,15 @@ describe('with Apache ZooKeeper', { skip: skipWithoutApache() }, () => {
     const { address } = ensemble.member(1);
     const client = await connect({ servers: address });
     t.after(() => client.close());
-    const { exitCode, stderr } = await runOkapi([
-      'clients',
-      'end',
-      sessionOf(client),
-      '-s',
-      address,
-    ]);
-    assert.match(stderr, /: the leader \(\S+\) is not an Okapi server, .*; stop the client/);
-    assert.equal(exitCode, 1);
+    // The server lines have no client ports, so the leader is found only if it is named.
+    for (const [servers, why] of [
+      [address, /: no Okapi leader answers, and Apache ZooKeeper cannot end sessions/],
+      [ensemble.connectString, /: the leader \(\S+\) is not an Okapi server, .*; stop the client/],
+    ] as const) {
+      const result = await runOkapi(['clients', 'end', sessionOf(client), '-s', servers]);
+      assert.match(result.stderr, why);
+      assert.equal(result.exitCode, 1);
+    }
     await client.sync('/');
   });
 });

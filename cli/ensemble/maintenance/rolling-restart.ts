@@ -11,6 +11,7 @@ import {
   serverOf,
 } from '../../../health/learned-ensemble.ts';
 import { factsOf, type ProbeResult } from '../../../health/probe-result.ts';
+import { acceptsClients } from '../../../health/status-rows.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { parseSrvr } from '../../../protocol/word-replies.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
@@ -54,7 +55,7 @@ const PLAIN_TEXT = /^[\w.:-]+$/;
  * before the next one is restarted.
  *
  * @throws CommandError if a server is not proven to be a serving member, if the ensemble needs it
- * for its quorum, or if it does not return; the others are not restarted then
+ * for its quorum or its clients, or if it does not return; the others are not restarted then
  */
 export async function rollingRestart(
   options: RollingRestartOptions,
@@ -165,8 +166,16 @@ function nextTarget(left: readonly Target[], ensemble: LearnedEnsemble): Target 
       return whyNotRestarted(addressText(seen.address), problem);
     current.push({ id, seen: probeResult });
   }
-  const target = current.find(({ id }) => id !== ensemble.leader?.id) ?? current[0]!;
-  const { config, members } = ensemble;
+  const { config, members, leader } = ensemble;
+  const isDrained = (seen: ProbeResult | null): boolean => factsOf(seen)?.isDraining === true;
+  const followers = current.filter(({ id }) => id !== leader?.id);
+  // A restart ends a drain, which gives the clients of the other members a place to go.
+  const target = followers.find(({ seen }) => isDrained(seen)) ?? followers[0] ?? current[0]!;
+  const drained = members.find(({ probeResult }) => isDrained(probeResult));
+  const [last, another] = members.filter(acceptsClients);
+  if (drained && !another && !isDrained(target.seen) && left.some(({ id }) => id === last?.id)) {
+    return `cannot restart ${nameOf(last!)}: no other member accepts clients; run okapi drain --undo --server ${nameOf(drained)} first`;
+  }
   const absent = members.filter(({ id, state }) => state !== 'serves' && config?.voters.has(id));
   // An ensemble that cannot spare a voter although all of them serve has to stop for a restart.
   if (config === null || absent.length === 0 || !config.voters.has(target.id)) return target;

@@ -61,6 +61,7 @@ class Site {
       if (network.nowMs >= startedMs + 1000) server.state = 'down';
       if (network.nowMs < startedMs + 3000 || kind === 'stays down') return;
       Object.assign(server, { state: 'up', startedMs: network.nowMs, receivedCount: 0 });
+      delete server.remarks;
       network.onTime = () => {};
     };
     return 0;
@@ -163,6 +164,29 @@ test('the last server with data is not restarted beside witnesses', async () => 
   for (const id of [3, 4, 5]) site.ensemble.server(id).isWitness = true;
   site.ensemble.server(2).state = 'down';
   await assert.rejects(site.run('zk1'), /not known to be a quorum with the data/);
+});
+
+test('the last member that is not drained is restarted only after a drained one', async () => {
+  const drained = (...ids: number[]): Site => {
+    const site = new Site('okapi', [1, 2, 3]);
+    for (const id of ids) site.ensemble.server(id).remarks = 'Draining: yes\n';
+    return site;
+  };
+  for (const [site, servers, name] of [
+    [drained(2, 3), 'zk1', 'zk1'],
+    [drained(1, 3), 'zk1,zk2', 'zk2'],
+  ] as const) {
+    const message = `cannot restart ${name}:2181: no other member accepts clients; run okapi drain --undo --server`;
+    await assert.rejects(site.run(servers), new RegExp(message));
+    assert.deepEqual(site.restarted, []);
+  }
+  for (const site of [drained(1, 3), drained(3)]) {
+    await site.run('zk1,zk2,zk3');
+    assert.deepEqual(site.restarted, [3, 2, 1]);
+  }
+  const all = drained(1, 2, 3);
+  await all.run('zk1,zk2,zk3');
+  assert.deepEqual(all.restarted, [2, 3, 1]);
 });
 
 test('problemIn accepts members that never have clients', () => {

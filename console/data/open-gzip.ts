@@ -9,6 +9,8 @@ export const MAX_OPENED_BYTES: number = 8 * 1024 * 1024;
 const PART_BYTES = 4096;
 /** Each wrong guess of the end of a member decompresses that member once more. */
 const MAX_MISSES = 32;
+/** A value of 1 MB can have 50,000 empty members, which would keep the tab busy for seconds. */
+const MAX_MEMBERS = 1000;
 
 export type OpenedGzip = { readonly bytes: Uint8Array; readonly isCut: boolean };
 
@@ -32,6 +34,7 @@ export async function openGzip(gzip: Uint8Array): Promise<OpenedGzip | null> {
     }
     parts.push(member.bytes);
     if (member.isCut || end >= zerosAt) return { ...member, bytes: joinBytes(parts) };
+    if (parts.length === MAX_MEMBERS) return { bytes: joinBytes(parts), isCut: true };
     [start, room] = [end, room - member.bytes.length];
   }
   return null;

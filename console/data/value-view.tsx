@@ -12,7 +12,7 @@ import { Action } from './action.tsx';
 import { isNarrow } from './data-route.ts';
 import { hexDump } from './hex-dump.ts';
 import { formatJson, jsonSpans } from './json-format.ts';
-import { MAX_OPENED_BYTES, openGzip } from './open-gzip.ts';
+import { openGzip } from './open-gzip.ts';
 import { nameOf } from './paths.ts';
 import { isGzip, looksBinary } from './value-codec.ts';
 
@@ -95,7 +95,7 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
       )}
       {opened?.isCut && (
         <PartialList>
-          Only {formatBytes(MAX_OPENED_BYTES)} are decompressed; download the value for the rest
+          Only {formatBytes(content.length)} are decompressed; download the value for the rest
         </PartialList>
       )}
     </section>

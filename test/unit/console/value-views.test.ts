@@ -67,6 +67,8 @@ test('gzip of several members, padded or cut, is opened as zlib opens it', async
   const half = gzipSync(Buffer.alloc(MAX_OPENED_BYTES / 2 + 1), { level: 1 });
   const large = await openGzip(Buffer.concat([half, half, half]));
   assert.deepEqual([large?.bytes.length, large?.isCut], [MAX_OPENED_BYTES, true]);
+  const many = await openGzip(Buffer.concat(Array(2000).fill(gzipSync('x'))));
+  assert.deepEqual([many?.bytes.length, many?.isCut], [1000, true]);
 });
 
 test('changes of different lines are merged, and changes of one line are not', () => {

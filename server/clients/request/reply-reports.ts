@@ -8,7 +8,8 @@ import type { SlowRequestLog } from './slow-request-log.ts';
 const COUNTED_REPLIES = 300;
 /** Of further ones, none stands for more than this part of the replies of its second. */
 const MAX_WEIGHT_PART = 1 / 96;
-const LARGE_BYTES = 4096;
+/** Replies are grouped by size: below 256 bytes, and then by factors of eight. */
+const SIZE_COUNT = 9;
 /** The paths that share the weight of a multi. */
 const MULTI_PATHS = 8;
 
@@ -16,10 +17,8 @@ const MULTI_PATHS = 8;
 export class ReplyReports {
   readonly #sampler: ReplySampler;
   readonly #slowRequests: SlowRequestLog;
-  /** Sampled apart, so that many small reads do not hide where the writes and the bytes go. */
-  readonly #writes = new Selection();
-  readonly #largeReads = new Selection();
-  readonly #smallReads = new Selection();
+  /** By kind and size, so that many small requests do not hide where the writes and the bytes go. */
+  readonly #selections = Array.from({ length: 2 * SIZE_COUNT }, () => new Selection());
 
   constructor(sampler: ReplySampler, slowRequests: SlowRequestLog) {
     this.#sampler = sampler;
@@ -46,8 +45,8 @@ export class ReplyReports {
   ): void {
     const nowMs = receivedMs + latencyMs;
     const bytes = end - start + connection.lastFrameBytes;
-    const reads = bytes < LARGE_BYTES ? this.#smallReads : this.#largeReads;
-    const selection = txn === null ? reads : this.#writes;
+    const size = Math.floor(Math.clz32(bytes | 128) / 3);
+    const selection = this.#selections[txn === null ? size : SIZE_COUNT + size]!;
     if (--selection.untilNext === 0 || nowMs >= selection.secondEndMs) {
       const weight = selection.take(nowMs);
       const choice = { maxCount: Math.ceil(MULTI_PATHS / weight), random: selection.random };

@@ -202,6 +202,29 @@ test('a subtree with most of the writes or bytes is named, although it has few r
   );
 });
 
+test('a few large requests with 20 % of the bytes are named among many smaller ones', () => {
+  for (const [operationOf, small, large] of [
+    [(path: string) => setData(path, 'x'), 100, 250_000],
+    [(path: string) => read(getData, path), 5000, 1_000_000],
+    [(path: string) => read(getData, path), 20, 3900],
+  ] as const) {
+    const member = new Sampled();
+    const [common, rare] = [operationOf('/small'), operationOf('/large')];
+    const period = Math.floor((4 * large) / (small + 20));
+    for (let nowMs = 0; nowMs < 10_000; nowMs += 1000) {
+      const before = sampleOf([member.counters(Infinity, nowMs)]);
+      for (let k = 1; k <= 20_000; k += 1) {
+        const isRare = k % period === 0;
+        member.reply(isRare ? rare : common, nowMs + k / 25, isRare ? large : small);
+      }
+      const view = topView(before, sampleOf([member.counters(nowMs, nowMs + 1000)]));
+      const row = view.subtrees!.find(({ path }) => path === '/large');
+      const share = (row?.bytesPerSecond ?? 0) / view.members[0]!.bytesPerSecond!;
+      assert(share > 0.15 && share < 0.25, `${large} bytes at ${nowMs} ms: ${share}`);
+    }
+  }
+});
+
 test('the sample and the reports stay small, and the last minute keeps a past flood', () => {
   const member = new Sampled();
   const flood = read(getData, '/flood/x');

@@ -35,9 +35,13 @@ export async function runAction<N extends ActionName>(
   const answer = await (actionOf(name).target === 'member'
     ? send(member ?? (await addressedServer(ports)))
     : sendToLeader(ports, name, send));
-  const fields = fieldsOf(answer.text);
-  if (answer.status === 200 && (fields['error'] ?? null) === null) return fields as FieldsOf<N>;
+  if (isExecuted(answer)) return fieldsOf(answer.text) as FieldsOf<N>;
   throw new CommandError(refusalText(answer));
+}
+
+/** As in Apache ZooKeeper, the status is also 200 if the server does not serve. */
+export function isExecuted({ status, text }: HttpAnswer): boolean {
+  return status === 200 && (fieldsOf(text)['error'] ?? null) === null;
 }
 
 /** Returns the reason in the reply of a server that has not executed a command. */

@@ -176,7 +176,8 @@ export function shortNameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
   return id === null ? name : String(id);
 }
 
-function memberOf({ address, id, answer }: ProbeResult): Member {
-  const isOkapi = answer.kind === 'serves' && answer.facts.isOkapi === true;
+function memberOf({ address, id, answer, report }: ProbeResult): Member {
+  // A leader without clients does not tell its version, but only Okapi has a report.
+  const isOkapi = report !== null || (answer.kind === 'serves' && answer.facts.isOkapi === true);
   return { name: addressText(address), id, address, isOkapi };
 }

@@ -7,7 +7,7 @@ import { type Declaration, defineCommand } from '../../command/command.ts';
 import { type HttpAnswer, openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { refusalText } from '../../connect/server-command.ts';
+import { isExecuted, refusalText } from '../../connect/server-command.ts';
 import { hintsOf } from './target-sampler.ts';
 
 const TEXT = {
@@ -34,7 +34,9 @@ export const endSession = defineCommand(TEXT, async (args, context) => {
   let exit: Exit = Exit.FINE;
   for (const session of sessions) {
     const url = actionUrl(actionCall('end_session', { session, force: args.force }));
-    const problem = await end(session, ensemble, ({ name }) => ports.http('POST', url, name));
+    const problem = await endOnMembers(session, ensemble, ({ name }) =>
+      ports.http('POST', url, name),
+    );
     if (problem !== null) {
       ports.out.error(`cannot end ${session}: ${problem}`);
       exit = Exit.FOUND_PROBLEM;
@@ -50,7 +52,7 @@ function sessionIdOf(text: string): string {
 }
 
 /** Resolves with the reason why a session has not ended; null if it has. */
-async function end(
+export async function endOnMembers(
   session: string,
   ensemble: LearnedEnsemble,
   send: (to: Member) => Promise<HttpAnswer>,
@@ -68,7 +70,10 @@ async function end(
   for (const member of asked) {
     if (member === undefined || !member.isOkapi) continue;
     const answer = await send(member);
-    if (answer.status === 200) return null;
+    if (isExecuted(answer)) return null;
+    if (answer.status === 200) {
+      return `${member.name} has stopped serving, as during an election; try again`;
+    }
     if (answer.status !== 404 && answer.status !== 409) return refusalText(answer);
     isUnknown ||= answer.status === 404;
   }

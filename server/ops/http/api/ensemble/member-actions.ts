@@ -91,10 +91,7 @@ function leaderOf({ ensemble, rows }: Round): Member {
   const alone = rows.length === 1 && rows[0]!.facts?.role === 'standalone' ? rows[0]!.name : null;
   const name = leader === null ? alone : addressText(leader.address);
   const member = membersOf(ensemble).serving.find((it) => it.name === name);
-  if (member !== undefined) {
-    // A leader without clients does not tell its version.
-    return { ...member, isOkapi: member.isOkapi || (leader?.report ?? null) !== null };
-  }
+  if (member !== undefined) return member;
   const remedy = 'try again when there is a quorum, or use the leader’s console';
   throw new ApiError('UNAVAILABLE', 'no leader answers', remedy);
 }

@@ -121,13 +121,20 @@ export async function readOwners(
   const found = await (hasOwner(stat) ? readAround : readBelow)(tree, path, stat, limits);
   if (found === null) return null;
   const { owners, delays, isLock, skippedCount, deniedCount } = found;
+  // The `leases` of a semaphore do not show who waits; see `joinSemaphores`.
+  const { mode, lock = null } = owners[0] ?? {};
+  const gate =
+    mode === 'lease' && lock !== null && lock.length <= path.length && nameOf(lock) === 'leases'
+      ? await readOwners(tree, childPath(parentPath(lock), 'locks'), { ...limits, maxBelow: 0 })
+      : NOBODY;
+  const waiters = gate?.owners.filter((it) => it.lock !== null) ?? [];
   return {
     stat: { mtimeMs: int64ToNumber(stat.mtime), mzxid: toHex(stat.mzxid) },
-    owners: await withData(tree, joinSemaphores(owners)),
+    owners: await withData(tree, joinSemaphores([...owners, ...waiters])),
     delays,
     isLock,
-    skippedCount,
-    deniedCount,
+    skippedCount: skippedCount + (gate?.skippedCount ?? 0),
+    deniedCount: deniedCount + (gate?.deniedCount ?? 1),
   };
 }
 

@@ -117,9 +117,11 @@ export class ExpiryLog {
       return { ...facts, cause: CLIENT_SILENT, silentMs };
     if (reason !== CLIENT_CLOSED)
       return { ...facts, cause: 'this server closed the connection; it was not resumed', reason };
-    // A later expiry follows an election or a stall, during which the client could not return.
-    if (wasHeldUp || silentMs > timeoutMs + 3 * tickTimeMs)
+    if (wasHeldUp)
       return { ...facts, cause: 'the client disconnected while servers were slow or unavailable' };
+    // A later expiry follows an election or a stall, or a move, which an Apache leader does not tell.
+    if (silentMs > timeoutMs + 3 * tickTimeMs)
+      return { ...facts, cause: 'it moved to another server, or servers were slow or unavailable' };
     return { ...facts, cause: 'the client disconnected, and was silent since', silentMs };
   }
 

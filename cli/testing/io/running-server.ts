@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
 import type { Int64 } from '../../../client/index.ts';
 import { sendHttp } from '../../../lib/io/send-http.ts';
+import { NOT_SERVING } from '../../../protocol/admin-words.ts';
 import { actionCall, actionUrl } from '../../../server/ops/admin/actions.ts';
 import { TemporaryEnsemble } from '../../run/temporary/io/temporary-ensemble.ts';
 import type { TemporaryServer } from '../../run/temporary/temporary-layout.ts';
@@ -178,17 +179,21 @@ export class RunningServer implements TestServer {
   async #endSession(session: string): Promise<void> {
     // After `killLeader`, the next leader would wait for the leases of the killed one.
     const command = actionUrl(actionCall('end_session', { session: `0x${session}`, force: true }));
+    // As in Apache ZooKeeper, a member that has just stopped serving refuses with status 200.
+    const hasEnded = ({ status, error }: Reply): boolean =>
+      status === 200 && !error.includes(NOT_SERVING);
     for (let attempt = 1; ; attempt++) {
       const leader = await this.#leader('expireSession');
-      const { status, error } = await this.#post(leader.id, command);
+      const reply = await this.#post(leader.id, command);
+      const { status, error } = reply;
       // An earlier attempt may have ended the session.
-      if (status === 200 || (status === 404 && attempt > 1)) return;
+      if (hasEnded(reply) || (status === 404 && attempt > 1)) return;
       if (status === 404) break;
       if (attempt === MAX_ATTEMPTS) throw new Error(`expireSession failed: ${error}`);
     }
     // Only its own member knows a local session.
     for (const { id } of this.members) {
-      if (this.#modeOf(id) === 'follower' && (await this.#post(id, command)).status === 200) return;
+      if (this.#modeOf(id) === 'follower' && hasEnded(await this.#post(id, command))) return;
     }
     throw new Error(
       `expireSession failed: there is no session 0x${session}; pass an open session of this server`,

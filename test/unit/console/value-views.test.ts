@@ -67,8 +67,12 @@ test('gzip of several members, padded or cut, is opened as zlib opens it', async
   const half = gzipSync(Buffer.alloc(MAX_OPENED_BYTES / 2 + 1), { level: 1 });
   const large = await openGzip(Buffer.concat([half, half, half]));
   assert.deepEqual([large?.bytes.length, large?.isCut], [MAX_OPENED_BYTES, true]);
-  const many = await openGzip(Buffer.concat(Array(2000).fill(gzipSync('x'))));
-  assert.deepEqual([many?.bytes.length, many?.isCut], [1000, true]);
+  const members = Buffer.concat(Array(2000).fill(gzipSync('x')));
+  // Unlike a browser, Node.js 20 reads all members with one stream, so no search needs a limit.
+  const stream = new Blob([members]).stream().pipeThrough(new DecompressionStream('gzip'));
+  const readsAll = (await new Response(stream).text().catch(() => '')).length === 2000;
+  const many = await openGzip(members);
+  assert.deepEqual([many?.bytes.length, many?.isCut], readsAll ? [2000, false] : [1000, true]);
 });
 
 test('changes of different lines are merged, and changes of one line are not', () => {

@@ -49,6 +49,11 @@ export class SyncProgress implements Progress {
     this.#hasNews = true;
   }
 
+  /** Records a write of the snapshot's copy, which runs beside the other operations. */
+  onCopied(): void {
+    this.#hasNews = true;
+  }
+
   begin(what: string, totalBytes: number | null): void {
     this.#operation = { what, totalBytes };
   }

@@ -204,7 +204,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
           epochs: { leader: this.#learner.epoch, current: epochs.current },
           progress: this.#learner.progress,
           isRedundant: this.#learner.leaderHasCommittedWrites,
-          copy: replica.copySnapshot(() => this.#connection.complete(() => {})),
+          copy: replica.copySnapshot(() =>
+            this.#connection.complete(() => this.#learner.progress.onCopied()),
+          ),
         };
         if (memory !== null && !memory.hasSpaceForSecondTree) {
           replica.release(snapshot.epochs, () => memory.collectGarbage());

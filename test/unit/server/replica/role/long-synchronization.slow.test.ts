@@ -16,7 +16,7 @@ const GIVES_UP = /no quorum connected in time|nothing was received/;
 type Slowdown = (script: EnsembleScript, sid: number) => void;
 const slowLink: Slowdown = (script, sid) => script.ensemble.network.throttle(hostName(sid), 1500);
 const slowDisk: Slowdown = (script, sid) => {
-  script.ensemble.member(sid).diskMs = [100, 100];
+  Object.assign(script.ensemble.member(sid), { diskMs: [100, 100], diskBytesPerMs: 6000 });
 };
 
 const slowReads: Slowdown = (script, sid) => {
@@ -92,7 +92,7 @@ async function expectPatience(
 
 for (const [what, settings, slowdown, progress] of [
   ['receives a snapshot', SNAP, slowLink, /received [1-9]\d* MB"/],
-  ['writes a snapshot', SNAP, slowDisk, /received 20 MB; writing snapshot\.\w+, \d+ %/],
+  ['writes a snapshot', SNAP, slowDisk, /received 20 MB; writing the snapshot, \d+ %/],
   ['receives a DIFF', { snapshotSizeFactor: 0 }, slowLink, /received \d+ MB; logged 0x/],
 ] as const) {
   test(`a new leader waits for its only follower, which ${what}`, async () => {
@@ -165,7 +165,7 @@ test('a follower waits for its observer, which writes a snapshot', async () => {
   const settings = { ...SNAP, observerMasterPort: 2191 };
   const script = await fill([4], { observerCount: 1, settings });
   await startSlow(script, 4, slowDisk);
-  await expectPatience(script, [4], /writing snapshot/);
+  await expectPatience(script, [4], /writing the snapshot/);
 });
 
 for (const [what, stall] of [

@@ -65,7 +65,10 @@ for (const kind of ['okapi', 'apache'] as const) {
         () => `server 3 still serves: ${alone.stdout}`,
       );
       assert.match(alone.stdout, new RegExp(`^${three} .* runs, but has no leader yet$`, 'm'));
-      assert.match(alone.stdout, /^The ensemble has no quorum, .*; 3 of 3/m);
+      assert.match(
+        alone.stdout,
+        /^The ensemble has no quorum, .*; 2 of 3 .* is running without a leader/m,
+      );
     });
   });
 }

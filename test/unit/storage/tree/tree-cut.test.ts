@@ -56,7 +56,7 @@ class Collector implements CutSink {
     const { acl, contentCrc, digest } = image;
     const data = dataOf(image);
     const stat = statOf(image);
-    const bytes = Buffer.alloc(1000 + (data?.length ?? 0));
+    const bytes = Buffer.alloc(image.pathBytes + 8 + (data?.length ?? 0));
     const dataEnd = copyContent(image, bytes, viewOf(bytes), 0);
     assert.equal(bytes.toString('utf8', 0, image.pathBytes), pathOf(image));
     assert.equal(bytes.readInt32BE(image.pathBytes), data?.length ?? -1);

@@ -5,7 +5,7 @@ import { anyUser, install } from './install.ts';
 import { loseClaims } from './lost-claims.ts';
 import { recoverDeclared, recoverStatic } from './recover.ts';
 import { killDuringChange, reverseChange, scale, scaleDown, scaleThrough } from './scale.ts';
-import { changeSetting, upgradeAndRollBack, upgradeThree } from './upgrade.ts';
+import { changeSetting, reloadSetting, upgradeAndRollBack, upgradeThree } from './upgrade.ts';
 
 /** These run without and with TLS. */
 const PLAYS = Object.entries<Scenario['play']>({
@@ -27,6 +27,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'scale-reverse', play: reverseChange },
   { name: 'scale-down', play: scaleDown },
   { name: 'setting', play: changeSetting, hasTls: true },
+  { name: 'reload', play: reloadSetting },
   { name: 'upgrade', play: upgradeThree },
   { name: 'upgrade-rollback', play: upgradeAndRollBack, hasTls: true },
   { name: 'backup-s3', play: continuousBackup, hasTls: true },

@@ -21,16 +21,38 @@ export async function changeSetting(stage: Stage): Promise<void> {
   }
 }
 
-/** Goes back by the image alone, with the current chart. */
+/** A key that reloads reaches each member, and no pod or container restarts. */
+export async function reloadSetting(stage: Stage): Promise<void> {
+  const { namespace, release, current } = stage;
+  await stage.install();
+  const act = async (): Promise<void> => {
+    await release.upgrade(current, 'config.4lw\\.commands\\.whitelist=*', 'config.maxCnxns=500');
+    for (const { metadata } of await release.members()) {
+      await namespace.until(`${metadata.name} has reloaded`, async () =>
+        (await namespace.kubectl(['logs', metadata.name])).includes('maxCnxns: default -> 500'),
+      );
+    }
+  };
+  await stage.step('change keys that reload', act, { keptPods: 3 });
+}
+
+/** The earlier image would ignore the keys that reload, so the rollout stops at its first pod. */
 export async function upgradeThree(stage: Stage): Promise<void> {
-  const { release, current } = stage;
+  const { namespace, release, current } = stage;
   const old = await stage.loadRelease(LAST_RELEASE.commit);
   await stage.install(old);
   await roll(stage, 'upgrade chart and image', () => release.upgrade(current, FOR_ROLLBACK));
   await resize(stage, 5);
   await resize(stage, 3);
-  const goBack = (): Promise<void> => release.upgrade({ ...current, tag: old.tag });
-  await roll(stage, 'return to the earlier image', goBack, { to: old });
+  const tryOldImage = async (): Promise<void> => {
+    await release.beginUpgrade({ ...current, tag: old.tag });
+    await namespace.until('the earlier image is refused', async () => {
+      const log = await namespace.kubectl(['logs', `${NAME}-2`]).catch(() => '');
+      return log.includes('needs-an-image-with-liveConfigFile');
+    });
+    await release.upgrade(current);
+  };
+  await stage.step('try the earlier image with this chart', tryOldImage, { keptPods: 2 });
 }
 
 export async function upgradeAndRollBack(stage: Stage): Promise<void> {

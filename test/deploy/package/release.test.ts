@@ -224,7 +224,10 @@ describe('a release', { skip }, () => {
     assertHasDeployFiles(`${root}/usr/share/doc/okapi`);
     assertHasManual(`${root}/usr/share/doc/okapi`);
     const unit = await read(`${root}/lib/systemd/system/okapi.service`);
-    for (const it of unit.match(/(?<=^Exec\w+=)\S+/gm)!) assert(existsSync(root + it), it);
+    // The shell is part of the base system.
+    for (const it of unit.match(/(?<=^Exec\w+=)\S+/gm)!) {
+      assert(it === '/bin/sh' || existsSync(root + it), it);
+    }
     const [, data] = /^dataDir=(.*)/m.exec(await read(`${root}/etc/okapi/zoo_sample.cfg`))!;
     assert(unit.includes(`\nReadWritePaths=${data}\n`), unit);
 

@@ -311,8 +311,15 @@ for (const { name, usesTls, skip } of SECURITIES) {
     await writeFile(stallFile, '');
     const floods = clients.map((client, index) => new Flood(client, index > 0));
     const outstanding = (): Promise<number> => scene.metric('zk_outstanding_requests');
+    // If the healthy client has just met another writer, floods wait for a round instead of room.
+    const roundWaits = async (): Promise<number> => {
+      const text = await (await fetch(`http://127.0.0.1:${scene.server.port}/metrics`)).text();
+      return Number(/^okapi_flood_waits_total (\d+)/m.exec(text)![1]);
+    };
     await until(
-      async () => (await scene.metric('zk_backpressured_connections')) === clients.length,
+      async () =>
+        (await scene.metric('zk_backpressured_connections')) + (await roundWaits()) >=
+        clients.length,
       () => 'the server does not stop reading',
     );
     const acceptedBytes = await bytesAtStandstill(floods);

@@ -3,6 +3,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
+import http from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
@@ -14,6 +17,7 @@ import {
   type OkapiClient,
   type SessionState,
 } from '../../../../client/index.ts';
+import { NOT_SERVING } from '../../../../protocol/admin-words.ts';
 import { moduleUrl } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { until } from '../../../support/until.ts';
@@ -87,6 +91,36 @@ test('three members lose their leader, connections and a session on demand', asy
   await first.restart();
   await second.restart();
   assert([first, second].includes(await server.leader()));
+});
+
+test('a session is ended although the first attempt meets a member that does not serve', async (t) => {
+  await using server = await startServer();
+  const client = await open(t, server.address);
+  await client.create('/mine', null, { mode: CreateMode.EPHEMERAL });
+  const observer = await open(t, server.address);
+
+  const refuser = http.createServer((_, reply) =>
+    reply.end(JSON.stringify({ error: NOT_SERVING })),
+  );
+  await once(refuser.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => refuser.close());
+  const { port } = refuser.address() as net.AddressInfo;
+  const request = t.mock.method(
+    http,
+    'request',
+    (options: http.RequestOptions, onReply: () => void) => {
+      request.mock.restore();
+      syncBuiltinESMExports();
+      assert.match(options.path!, /end_session/);
+      const createConnection = () => net.connect(port, '127.0.0.1');
+      return http.request({ ...options, createConnection }, onReply);
+    },
+  );
+  syncBuiltinESMExports();
+
+  await server.expireSession(client.session!.id);
+  assert.equal(request.mock.callCount(), 1);
+  assert.equal(await observer.exists('/mine'), null);
 });
 
 test('a server that rejects a setting gives its reason', async () => {

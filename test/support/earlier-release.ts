@@ -6,9 +6,6 @@ import { promisify } from 'node:util';
 import { build } from 'rolldown';
 import { REPOSITORY } from './repository.ts';
 
-/** The only release from which a running ensemble is upgraded. */
-export const LAST_RELEASE = { version: '0.5.0', commit: '19ba6ce3' } as const;
-
 const run = promisify(execFile);
 
 /**

@@ -1,7 +1,8 @@
 /** The values of the last release's chart give objects with the same names, ports and volumes. */
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
-import { extractRelease, LAST_RELEASE } from '../../support/earlier-release.ts';
+import { extractRelease } from '../../support/earlier-release.ts';
+import { LAST_RELEASE } from '../../support/last-release.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
 import { type Manifest, type Manifests, render, skipWithoutHelm, writeParent } from './helm.ts';
 

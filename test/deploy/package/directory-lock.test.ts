@@ -6,8 +6,9 @@ import path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { connect } from '../../../client/io/connect.ts';
 import { ChildHandle } from '../../support/child-handle.ts';
-import { buildRelease, LAST_RELEASE } from '../../support/earlier-release.ts';
+import { buildRelease } from '../../support/earlier-release.ts';
 import { freePort } from '../../support/free-port.ts';
+import { LAST_RELEASE } from '../../support/last-release.ts';
 import { makeFolder, makeTempDir, type TempDir } from '../../support/temp-dir.ts';
 import { HAS_NODE_PACKAGES, installNode, REPOSITORY } from './installation.ts';
 

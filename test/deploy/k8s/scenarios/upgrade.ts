@@ -1,6 +1,6 @@
 /** Rolling updates, and upgrades in place from the last chart with its own image. */
 import assert from 'node:assert/strict';
-import { LAST_RELEASE } from '../../../support/earlier-release.ts';
+import { LAST_RELEASE } from '../../../support/last-release.ts';
 import { NAME, type Version } from '../stage/release.ts';
 import type { Stage, StepOptions } from '../stage/stage.ts';
 import { resize } from './scale.ts';

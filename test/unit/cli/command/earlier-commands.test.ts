@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runCommand } from '../../../../cli/command/run-command.ts';
-import { LAST_RELEASE } from '../../../support/earlier-release.ts';
+import { LAST_RELEASE } from '../../../support/last-release.ts';
 import { inRepository } from '../../../support/repository.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
 import { parseFacts } from '../../../support/vectors/public-interface.ts';

@@ -15,6 +15,7 @@ import { promisify } from 'node:util';
 import { connect } from '../../../client/io/connect.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { scrape } from '../../compat/monitoring/prometheus-program.ts';
 import {
   type Certificates,
   makeCertificates,
@@ -313,7 +314,7 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const outstanding = (): Promise<number> => scene.metric('zk_outstanding_requests');
     // If the healthy client has just met another writer, floods wait for a round instead of room.
     const roundWaits = async (): Promise<number> => {
-      const text = await (await fetch(`http://127.0.0.1:${scene.server.port}/metrics`)).text();
+      const text = await scrape(scene.server.port);
       return Number(/^okapi_flood_waits_total (\d+)/m.exec(text)![1]);
     };
     await until(

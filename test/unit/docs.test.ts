@@ -86,11 +86,12 @@ function anchorOf(title: string): string {
     .replaceAll(' ', '-');
 }
 
-test('README.md names every page of docs/', async () => {
-  const readme = await readFile(path.join(REPOSITORY, 'README.md'), 'utf8');
+test('docs/README.md names every other page of docs/', async () => {
+  const index = await readFile(path.join(REPOSITORY, 'docs/README.md'), 'utf8');
   const missing = (await readPages())
-    .map(({ name }) => name)
-    .filter((name) => name.startsWith('docs/') && !readme.includes(`](${name})`));
+    .filter(({ name }) => name.startsWith('docs/') && name !== 'docs/README.md')
+    .map(({ name }) => path.posix.relative('docs', name))
+    .filter((name) => !index.includes(`](${name})`));
   assert.deepEqual(missing, []);
 });
 

@@ -1,4 +1,4 @@
-/** README.md's installations from git. They have the last commit, without later changes. */
+/** Installs from git, as in docs/install.md. They have the last commit, without later changes. */
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';

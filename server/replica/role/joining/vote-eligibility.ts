@@ -60,7 +60,7 @@ const ONE_WAY = 'a server asks this one, and cannot be asked; check DNS and the 
 
 /**
  * Decides whether a member bootstraps, votes, catches up or waits. A member that serves continues
- * unless it must wait. docs/internals/invariants.md, "Joining", has the table and the argument.
+ * unless it must wait. docs/internals/invariants.md, "Joining", has the argument.
  */
 export function eligibilityOf(round: ProbeRound): VoteEligibility {
   const { own } = round;

@@ -13,24 +13,16 @@ export const benchText = {
     'while two others read and write. In crowd, sessions are opened and closed while 3,000 ' +
     'clients read and one writes. In clickhouse, 16 clients repeat the four multis, two lists ' +
     'and one read of an insert into a replicated table; each request counts as one operation. ' +
-    'They use ClickHouse Keeper requests if the server advertises them, and the report says ' +
-    'so.\n\n' +
-    'With --rate, requests are scheduled at fixed times and latency is measured from the ' +
-    'scheduled time, which avoids coordinated omission. Without it, each reply triggers the next ' +
-    'request, which measures peak throughput.\n\n' +
-    'With --against, the cases alternate between two servers. The table shows the median of all ' +
-    'rounds, and the ratio of the first server to the second, plus or minus half its range.\n\n' +
-    'For a local server on Linux, the report includes CPU time and, below each row, the busiest ' +
-    'thread: its kernel name, its CPU time per operation, and its share of one CPU. The main ' +
-    'thread, which executes all writes in Okapi, is called main, and is listed second if another ' +
-    'thread is busier. Single-threaded work limits throughput on any number of CPUs: 10 µs/op ' +
-    'allows 100,000 op/s. With --json, busiestThread contains these figures, threads lists every ' +
-    'thread that uses at least 1% of a CPU, and threadsUnavailable gives the reason if there are ' +
-    'no figures. The command must run as the server’s user or as root, and inside the server’s ' +
-    'container if it has one.\n\n' +
-    'To measure a secured server, connect over TLS with --client-configuration, log in with ' +
-    '--auth, and make the server check an ACL with --acl. These options apply to both servers in ' +
-    'a comparison. The parent znodes, which the children case reads, remain open.\n\n' +
+    'They use ClickHouse Keeper requests if the server advertises them.\n\n' +
+    'Each reply triggers the next request, which measures peak throughput. With --rate, latency ' +
+    'is measured from each request’s scheduled time, which avoids coordinated omission.\n\n' +
+    'With --against, the table shows the median of all rounds, and the ratio of the first server ' +
+    'to the second, plus or minus half its range. TLS, login and ACL options apply to both.\n\n' +
+    'For a local server on Linux, the report includes the CPU time of the process, its busiest ' +
+    'thread, and its main thread, which executes all writes in Okapi. One thread limits ' +
+    'throughput on any number of CPUs: 10 µs/op allows 100,000 op/s. Run the command as the ' +
+    'server’s user or as root, and inside its container. With --json, see busiestThread, threads ' +
+    '(all that use at least 1% of a CPU) and threadsUnavailable.\n\n' +
     'All znodes are created under /okapi-bench-…, which is deleted at the end, even after ' +
     'Ctrl-C; if the command is killed, the next run deletes it. Without --yes, the command ' +
     'refuses a server that has other clients or data, or is an ensemble member. Cases with 64 or ' +
@@ -72,9 +64,13 @@ export const benchText = {
     acl: {
       value: 'acl',
       describe:
-        'ACL of the data znodes instead of the root’s, in setAcl syntax; auth grants access only to your identities',
+        'ACL of the data znodes, not of the parents that the children case reads; default: the ' +
+        'root’s; auth admits only your identities',
     },
-    against: { value: 'host:port', describe: 'a second server to compare with' },
+    against: {
+      value: 'host:port',
+      describe: 'a second server to compare with; the cases alternate between the two',
+    },
     pid: {
       value: 'pid',
       isCount: true,

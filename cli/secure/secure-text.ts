@@ -21,13 +21,11 @@ const HOST =
 export const secureText = {
   name: 'secure',
   description:
-    'Generates everything an ensemble needs for mutual TLS (mTLS): CAs for members and clients, ' +
-    'a directory for each member with its key, token and zoo.cfg, and a directory for the ' +
-    'administrator, who is the super user. It does not contact any server, and prints the ' +
-    'commands to run next.\n\n' +
-    'Members on localhost use the files in place. Additional members on the same machine get the ' +
-    'next ports. Running it again creates missing files and applies the given options, but never ' +
-    'replaces an edited file.\n\n' +
+    'Generates what an ensemble needs for mutual TLS (mTLS): CAs for members and clients, a ' +
+    'directory for each member with its key, token and zoo.cfg, and one for the administrator, ' +
+    'who is the super user. It contacts no server, and prints the commands to run next.\n\n' +
+    'Members on localhost use the files in place, and get consecutive ports. Running it again ' +
+    'creates missing files and applies the given options, but never replaces an edited file.\n\n' +
     'For later changes, use okapi secure add-member, add-client, renew and revoke.',
   operands: { host: { describe: HOST, isRepeated: true } },
   options: {

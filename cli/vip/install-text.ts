@@ -8,8 +8,8 @@ export const vipInstallText = {
     'Installs okapi vip as a systemd service, and starts it in place of keepalived. The command ' +
     'first runs okapi vip --dry-run as the service would, with the options in ' +
     '/etc/default/keepalived and /etc/sysconfig/keepalived. If that fails, nothing is changed. ' +
-    'It then waits for every instance to report a state. If one does not, or if the command is ' +
-    'interrupted, it restores the units and restarts what was running before.\n\n' +
+    'If an instance then reports no state, or if the command is interrupted, it restores what ' +
+    'was running before.\n\n' +
     'Afterwards, systemctl start, stop, restart and reload keepalived act on this service. okapi ' +
     'service uninstall --name okapi-vip removes it, and starts keepalived again.',
   options: {

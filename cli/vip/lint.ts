@@ -20,10 +20,8 @@ const EXIT = { fine: 0, mistakes: 1, cannotStart: 2 } as const;
 const TEXT = {
   name: 'vip lint',
   description:
-    'Parses a keepalived.conf as okapi vip and keepalived 2.2 do. Prints each problem with its ' +
-    'file and line, how okapi vip and keepalived each handle it, and how to fix it. It then ' +
-    'shows which machine would hold each address in normal operation, if each machine fails, ' +
-    'and if each check fails.\n\n' +
+    'Parses a keepalived.conf as okapi vip and keepalived 2.2 do. It prints each problem with ' +
+    'its remedy, and which machine would hold each address, normally and after each failure.\n\n' +
     'Given files from several machines, it also compares them; each machine is named after its ' +
     'file. Given one file, it also inspects this machine: interfaces, scripts and their ' +
     'permissions, kernel settings, and whether nftables accepts the rules. The command changes ' +

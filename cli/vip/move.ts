@@ -18,10 +18,9 @@ const TEXT = {
   name: 'vip move',
   description:
     'Moves the addresses of an instance or a sync group to another machine, and waits until it ' +
-    'holds them. They stay there until that machine stops, fails or loses priority because of ' +
-    'a check. During the move, the addresses are unreachable for about a tenth of a second. If ' +
-    'that machine is down or in the fault state, the holder keeps the addresses, and the exit ' +
-    'code is 1.',
+    'holds them. They are unreachable for about 0.1 s, and then stay there until that machine ' +
+    'stops, fails or loses priority because of a check. If that machine is down or in the fault ' +
+    'state, the holder keeps the addresses, and the exit code is 1.',
   operands: { name: { describe: 'an instance, a sync group, or one of their addresses' } },
   options: {
     to: {

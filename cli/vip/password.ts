@@ -15,8 +15,8 @@ const TEXT = {
   name: 'vip password',
   description:
     'Restores the machines’ access to the ensemble after all of them were restarted with a new ' +
-    'auth_pass. In that case no machine knows the old password, and the log reports that ' +
-    'another auth_pass protects the addresses. This command is not needed after a reload.',
+    'auth_pass. The log then reports that another auth_pass protects the addresses. A reload ' +
+    'does not need this command.',
   operands: {
     old: { describe: 'the previous auth_pass; default: prompt for it', required: false },
   },

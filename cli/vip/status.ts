@@ -13,10 +13,9 @@ const EXIT = { allHeld: 0, notHeld: 1 } as const;
 const TEXT = {
   name: 'vip status',
   description:
-    'Prints which machine holds each virtual IP, since when and why, and the state of every ' +
-    'machine with its priority and problems: failed checks and configuration errors. It then ' +
-    'lists virtual servers and their real servers, as seen by the address holder. It works on ' +
-    'any machine that has the configuration.\n\n' +
+    'Prints which machine holds each virtual IP, since when and why; the state, priority and ' +
+    'problems of every machine; and the virtual and real servers, as the holder sees them. It ' +
+    'works on any machine that has the configuration.\n\n' +
     'The exit code is 0 if every address is held, and 1 if one is not.',
   options: { ...SITE_OPTIONS, ...JSON_OPTION },
   examples: [['vip status', 'the addresses of this machine’s ensemble']],

@@ -34,25 +34,20 @@ const HOST_COUNT = 3;
 const TEXT = {
   name: 'vip witness',
   description:
-    'In a network partition, two machines alone cannot tell which of them is isolated. A small ' +
-    'third machine, the witness, therefore joins the ensemble but holds no address. This ' +
-    'command prints shell commands that set up zoo.cfg and the systemd units on each of the ' +
-    'three. It changes nothing itself.\n\n' +
-    'The printed commands start the servers. When all three are running, run okapi vip install ' +
-    'on the two main machines, the backup first, to replace keepalived.\n\n' +
-    'Clients and servers must authenticate with a shared secret. The commands for the first ' +
-    `machine create ${SECRET_FILE}; copy it to the other two before you set them up. okapi vip ` +
-    `and its subcommands log in using ${VIP_CLIENT_FILE}.\n\n` +
+    'Prints the shell commands that set up and start an ensemble on two machines and a small ' +
+    'third one, the witness. The witness holds no address, but is a full server with data. It ' +
+    'has the highest ID, so it usually leads, and losing one of the other two causes no ' +
+    'election.\n\n' +
+    'Okapi must be installed at the same path on all three. The commands for the first machine ' +
+    `create the shared secret ${SECRET_FILE}; copy it to the other two before you set them up. ` +
+    'Then run okapi vip install on the two main machines, the backup first. okapi vip and its ' +
+    `subcommands log in using ${VIP_CLIENT_FILE}.\n\n` +
     `Firewalls must allow TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ` +
     `${CLIENT_PORT} (with TLS: ${SECURE_CLIENT_PORT}) from the two main machines to all three. ` +
     `on_ensemble_loss ask_peers needs UDP ${PEER_PORT} between the two.\n\n` +
-    'This witness is a full server with data, unlike one configured with the witness key in ' +
-    'zoo.cfg. It has the highest ID, so it wins an election among servers with the same data. ' +
-    'While it is the leader, losing one of the other two causes no election. Okapi must be ' +
-    'installed at the same path on all three.\n\n' +
-    'With --client-configuration, all connections use TLS, including those between servers. ' +
-    'Each machine needs that file, its own key store with a certificate for its host, and the ' +
-    'trust store, all at the same paths. The okapi user must be able to read the stores.',
+    'With --client-configuration, all connections use TLS, including those between servers. Each ' +
+    'machine needs that file, its own key store with a certificate for its host, and the trust ' +
+    'store, all at the same paths. The okapi user must be able to read the stores.',
   operands: {
     host: {
       describe: 'names or addresses of the two machines, followed by the witness',

@@ -38,13 +38,11 @@ const FOLD_FACTOR = 50;
 const TEXT = {
   name: 'history',
   description:
-    'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
-    'recursive delete or ACL change is one row. On a terminal, repeated changes to a znode by ' +
-    'one session are folded into one row. The last line shows how far back the logs reach.\n\n' +
-    'To see an old value, you need READ permission in both the ACL at that time and the ' +
-    'current ACL. An ACL in between can hide the value, too. Authors, and changes older than ' +
-    'history.retainHours, are shown only to an administrator, or with --from. A digest user ' +
-    'name is claimed by the client, not verified.',
+    'Shows when a znode was changed, by whom, and how, newest first. Each row is one action, ' +
+    'such as a multi or a recursive delete. On a terminal, repeated changes are folded into one ' +
+    'row. The last line shows how far back the logs reach.\n\n' +
+    'Old values need READ permission, both then and now. Authors, and changes older than ' +
+    'history.retainHours, are shown only to an administrator, or with --from.',
   operands: { path: PATH_OPERAND },
   options: {
     recursive: { short: 'rR', describe: 'include descendants' },

@@ -55,17 +55,13 @@ const PART = '; the row may be only a part, see above';
 const TEXT = {
   name: 'undo',
   description:
-    'With --missing-since, restores the znodes that existed at that time and are missing now. ' +
-    'With --to, rolls the subtree back to that time. Otherwise, reverts the last row of okapi ' +
-    'history. Data, ACLs and counters are restored. The command first shows its plan and what ' +
-    'will still be missing, and asks for confirmation. Stop the application first: if it sees ' +
-    'only part of its tree, it may delete its own data.\n\n' +
-    'An undo is a new write with your permissions, in a single multi if possible. Undoing a ' +
-    'delete keeps the new value of a znode that a client has recreated, unless --overwrite is ' +
-    'given. Undo stops rather than overwrite a change made after the plan. The one exception, ' +
-    'with --to or --overwrite, is a znode that a client keeps writing to; the plan lists ' +
-    'these. An interrupted undo can be run again. With --from, it also works on Apache ' +
-    'ZooKeeper.',
+    'Reverts the last row of okapi history, or what the options select, with data, ACLs and ' +
+    'counters. The command shows its plan, and asks for confirmation. Stop the application ' +
+    'first: if it sees only part of its tree, it may delete its own data.\n\n' +
+    'An undo is a new write with your permissions. It stops rather than overwrite a change made ' +
+    'after the plan. The one exception, with --to or --overwrite, is a znode that a client keeps ' +
+    'writing to; the plan lists these. An interrupted undo can be run again. With --from, it ' +
+    'also works on Apache ZooKeeper.',
   operands: { path: PATH_OPERAND },
   options: {
     ...TARGET_OPTIONS,

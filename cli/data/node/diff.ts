@@ -32,12 +32,9 @@ const TEXT = {
   name: 'diff',
   description:
     'Compares the names, data and ACLs of two subtrees, which can be on different ensembles. ' +
-    'With --at, the first is read as of that time, and the second defaults to the current ' +
-    'state of the same path. In the output, - marks a znode that is only in the first subtree, ' +
-    '+ one that is only in the second, and ~ one that differs.\n\n' +
-    'To verify a copy, add --counters. A znode then also differs if the second has a lower ' +
-    'counter (next sequence number, version or aversion) or a different type. Without the ' +
-    'option, these cause only a warning.\n\n' +
+    'With --at, the first is read as of that time, and the second defaults to the current state ' +
+    'of the same path. In the output, - marks a znode that is only in the first subtree, + one ' +
+    'that is only in the second, and ~ one that differs.\n\n' +
     'The exit code is 0 if the subtrees are equal, and 1 if they differ. It is also 1, with a ' +
     'message on standard error, if the comparison fails or is incomplete.',
   operands: {
@@ -47,7 +44,11 @@ const TEXT = {
   options: {
     brief: { short: 'q', describe: 'print only the paths' },
     'ignore-acl': { describe: 'do not compare ACLs' },
-    counters: { describe: 'also compare counters and znode types' },
+    counters: {
+      describe:
+        'to verify a copy: count a lower counter in the second subtree, or another znode type, ' +
+        'as a difference instead of a warning',
+    },
     ...ALWAYS_RECURSIVE,
     ...TREE_OPTIONS,
     ...SECOND_TARGET_OPTIONS,

@@ -11,9 +11,9 @@ import { TreeVisit } from './visit-tree.ts';
 const TEXT = {
   name: 'du',
   description:
-    'Prints the data size and znode count of each child’s subtree, followed by the total. On a ' +
-    'terminal, it shows the 20 largest. In a pipe, it prints all of them as tab-separated ' +
-    'bytes, znodes and path.',
+    'Prints the data size and znode count of each child’s subtree, followed by the total. A ' +
+    'terminal shows the 20 largest; a pipe gets all of them as tab-separated bytes, znodes and ' +
+    'path.',
   operands: { path: SUBTREE_OPERAND },
   options: {
     depth: {

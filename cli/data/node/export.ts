@@ -20,13 +20,10 @@ import { TreeVisit } from './visit-tree.ts';
 const TEXT = {
   name: 'export',
   description:
-    'Prints a subtree with its data, ACLs and counters as JSON Lines, for okapi import. The ' +
-    'first line contains the format version, and the last the znode count. Ephemeral, ' +
-    'container and TTL znodes are marked; with Apache ZooKeeper, the last two are detected ' +
-    'only with --from.\n\n' +
-    'The export shows one state of the subtree. With Apache ZooKeeper, or without HTTP, it ' +
-    'reads the znodes one by one, and says so. Exporting the digest hashes in an ACL requires ' +
-    'the ADMIN permission on the znode.',
+    'Prints a subtree with its data, ACLs and counters as JSON Lines, for okapi import. It warns ' +
+    'if it cannot read the subtree at one point in time. Exporting the digest hashes in an ACL ' +
+    'requires the ADMIN permission. With Apache ZooKeeper, container and TTL znodes are detected ' +
+    'only with --from.',
   operands: { path: SUBTREE_OPERAND },
   options: { ...PARTIAL_OPTION, ...TREE_OPTIONS },
   examples: [['export /app > app.jsonl', 'save a subtree']],

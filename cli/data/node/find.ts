@@ -34,8 +34,8 @@ const FIND_OPTIONS = {
 const TEXT = {
   name: 'find',
   description:
-    'Prints the paths of the znodes in a subtree that match all conditions. Options also ' +
-    'accept a single dash, as in -name. To search data, use okapi grep.',
+    'Prints the paths of the znodes in a subtree that match all conditions. Options also accept ' +
+    'a single dash, as in -name.',
   operands: { path: SUBTREE_OPERAND },
   options: {
     ...FIND_OPTIONS,

@@ -10,8 +10,8 @@ import { statJson } from './stat-text.ts';
 const TEXT = {
   name: 'get',
   description:
-    'Prints the data of a znode, byte for byte; on a terminal, control characters are ' +
-    'escaped. With --json it also prints the Stat, and encodes binary data as base64.',
+    'Prints the data of a znode unchanged, except on a terminal. With --json it also prints the ' +
+    'Stat, and encodes binary data as base64.',
   operands: { path: PATH_OPERAND },
   options: TREE_OPTIONS,
   examples: [

@@ -17,8 +17,8 @@ const TEXT = {
   name: 'grep',
   description:
     'Searches the data in subtrees, and prints each matching line after its znode path. On a ' +
-    'terminal, long lines are trimmed to the matching part. Gzip values are decompressed, up ' +
-    `to ${MAX_OPENED_BYTES >> 20} MiB each; other formats are not.\n\n` +
+    'terminal, long lines are trimmed to the matching part. Gzip values are decompressed, up to ' +
+    `${MAX_OPENED_BYTES >> 20} MiB each.\n\n` +
     'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
     'standard error, if the search fails or is incomplete.',
   operands: {

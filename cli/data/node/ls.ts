@@ -15,9 +15,7 @@ import { TreeVisit } from './visit-tree.ts';
 
 const TEXT = {
   name: 'ls',
-  description:
-    'Prints the children of a znode in alphabetical order, one per line. On a terminal, names ' +
-    'are quoted for the shell where necessary.',
+  description: 'Prints the children of a znode in alphabetical order, one per line.',
   operands: { path: SUBTREE_OPERAND },
   options: {
     recursive: { short: 'Rr', describe: 'print the paths of all descendants' },

@@ -16,11 +16,9 @@ const OPTIONS = {
 export const SHELL_TEXT = {
   name: 'shell',
   description:
-    'On a terminal, opens an interactive shell with a working directory, history and completion. ' +
-    'Okapi’s data commands and zkCli commands run in one session; help lists them.\n\n' +
-    'Given a command, or commands on standard input, it runs zkCli.sh scripts unchanged, with ' +
-    'the output and exit codes of zkCli 3.10. Options go before the command, and also accept a ' +
-    'single dash, as in -server.',
+    'On a terminal, opens an interactive shell for Okapi’s data commands and those of zkCli.\n\n' +
+    'Given a command, or commands on standard input, it behaves like zkCli.sh 3.10. Options go ' +
+    'before the command, and also accept a single dash, as in -server.',
   operands: {
     command: {
       describe: 'one command with its arguments, as in ls /',

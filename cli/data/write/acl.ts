@@ -20,7 +20,7 @@ const TEXT = {
     'Prints or replaces the ACLs of znodes. The permissions are c (create children), d (delete ' +
     'children), r (read), w (write) and a (change the ACL). ACLs are not inherited.\n\n' +
     'A digest ID consists of a user name and a password hash. On a terminal, the command warns ' +
-    'about an ACL that may lock you out. In okapi shell, it asks for confirmation.',
+    'about an ACL that may lock you out.',
   operands: { path: { ...PATH_OPERAND, isRepeated: true } },
   options: {
     set: { value: 'acl', describe: `the new ACL, ${ACL_FORM}` },

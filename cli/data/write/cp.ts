@@ -10,13 +10,9 @@ const TEXT = {
   name: 'cp',
   description:
     'Copies a znode or subtree with its data, ACLs and counters, within an ensemble or to ' +
-    'another one. It first compares source and destination, and writes nothing if a ' +
-    'destination znode differs or the source cannot be read completely. Identical znodes are ' +
-    'left untouched, so an interrupted copy can be run again.\n\n' +
-    'Sequence numbers and versions continue from their values in the source. If the ' +
-    'destination cannot preserve them, cp lists the affected znodes and writes nothing. ' +
-    'Ephemeral znodes are reported and skipped. Your credentials are sent to another ensemble ' +
-    'only with --same-login; use the --to-… options to give different ones.',
+    'another one. It writes nothing if a destination znode differs, the source cannot be read ' +
+    'completely, or counters cannot be preserved. It skips ephemeral znodes. An interrupted copy ' +
+    'can be run again.',
   operands: END_OPERANDS,
   options: {
     recursive: { short: 'rR', describe: 'also copy descendants' },

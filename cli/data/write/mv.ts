@@ -24,11 +24,9 @@ const TEXT = {
   name: 'mv',
   description:
     'Moves a znode with its descendants, data, ACLs and counters, within an ensemble or to ' +
-    'another one. Within an ensemble, a move of up to 1 MB is a single multi. Otherwise, mv ' +
-    'copies all znodes first, and does not delete any that have changed since.\n\n' +
-    'The destination must not exist unless --overwrite is given, which also resumes an ' +
-    'interrupted move. A subtree with ephemeral znodes cannot be moved. Your credentials are ' +
-    'sent to another ensemble only with --same-login.',
+    'another one. A move of up to 1 MB within an ensemble is atomic. The destination must not ' +
+    'exist unless --overwrite is given, which also resumes an interrupted move. A subtree with ' +
+    'ephemeral znodes cannot be moved.',
   operands: END_OPERANDS,
   options: {
     ...OVERWRITE_OPTION,

@@ -53,8 +53,7 @@ const QUOTA_TEXT = {
   name: 'quota',
   description:
     'Prints the limits and usage of quotas on, above and below a znode. Change them with okapi ' +
-    'quota set and okapi quota delete. These are the same quotas that zkCli manages with ' +
-    'setquota, listquota and delquota.',
+    'quota set and okapi quota delete, or with zkCli.',
   operands: { path: { ...PATH_OPERAND, describe: 'znode path; default /', required: false } },
   options: CLIENT_OPTIONS,
   examples: [

@@ -36,11 +36,11 @@ import { usersText } from './users-text.ts';
 const TEXT = {
   name: 'blame',
   description:
-    'Shows which clients use a path, across all members: who holds a lock and who is waiting ' +
-    'for it, in order, with their data and fencing tokens; who watches the znode; and who wrote ' +
-    'it last. A znode counts as a lock if its children follow the naming of a known recipe, such ' +
-    'as the Curator and kazoo locks and elections. For any other znode, it lists the ephemeral ' +
-    'children and the locks below it. The exit code is 1 if the holder cannot be determined.\n\n' +
+    'Shows which clients use a path, across all members: who holds a lock and who is waiting for ' +
+    'it, in order, with their data and fencing tokens; who watches the znode; and who wrote it ' +
+    'last. A znode counts as a lock if its children are named as in a known recipe, such as ' +
+    'those of Curator and kazoo. For any other znode, it lists the ephemeral children and the ' +
+    'locks below it. The exit code is 1 if the holder cannot be determined.\n\n' +
     `${NEEDS_ADMIN}`,
   operands: { path: PATH_OPERAND },
   options: SERVER_OPTIONS,

@@ -27,8 +27,7 @@ const TEXT = {
   name: 'clients',
   description:
     'Lists the sessions connected to all ensemble members, busiest first: address, users, ' +
-    'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
-    'Members that do not respond are reported on standard error.\n\n' +
+    'ephemeral znodes, watches, and requests (including pings) sampled over one second.\n\n' +
     `${NEEDS_ADMIN}`,
   options: {
     sort: {

@@ -14,9 +14,10 @@ const TEXT = {
   name: 'clients end',
   description:
     'Ends sessions as if they had expired. This removes their watches and ephemeral znodes, and ' +
-    'so releases their locks. A client usually opens a new session afterwards. --server can name ' +
-    'any member. If the client is not connected, this can take up to its session timeout. The ' +
-    `leader must be an Okapi server, except for a local session.\n\n${NEEDS_AUTHORIZATION}`,
+    'so releases their locks. A client usually opens a new one. --server can name any member. If ' +
+    'the client is not connected, this can take up to its session timeout. The leader must be an ' +
+    'Okapi server, except for a local session.\n\n' +
+    `${NEEDS_AUTHORIZATION}`,
   operands: {
     session: { describe: 'session ID, as okapi clients prints it', isRepeated: true },
   },

@@ -28,12 +28,11 @@ const TEXT = {
   name: 'auth explain',
   description:
     'Shows which operations on a znode are granted or denied to the given credentials, and the ' +
-    'ACL entry or setting responsible for each. It needs no permissions, changes nothing, and ' +
-    'shows an ACL only if these credentials can read it. The exit code is 0 even if operations ' +
-    'are denied.\n\n' +
-    'With --session, it explains the access of a client connected to one of the servers. This ' +
-    'requires Okapi servers, and the token or super user credentials.\n\n' +
-    'With Apache ZooKeeper 3.7 or later, it infers what it can and reports what is unknown.',
+    'ACL entry or setting responsible for each. It needs no permissions, and shows an ACL only ' +
+    'if these credentials can read it. The exit code is 0 even if operations are denied.\n\n' +
+    'With --session, it explains the access of a connected client, which needs Okapi servers and ' +
+    'admin credentials. With Apache ZooKeeper 3.7 or later, it infers what it can and reports ' +
+    'what is unknown.',
   operands: { path: PATH_OPERAND },
   options: {
     session: { value: 'id', describe: 'explain this session’s access, as in 0x100a3f20000' },

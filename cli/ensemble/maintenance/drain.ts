@@ -17,10 +17,10 @@ const PATIENCE_MS = 10_000;
 const TEXT = {
   name: 'drain',
   description:
-    'Moves a member’s clients to the other members, for example before maintenance. The member ' +
-    'stops accepting new clients and gradually closes its connections, each when it has no ' +
-    'pending request. Sessions continue on the other servers. The member stays drained until ' +
-    '--undo or a restart. Clients that know only this server lose their connection.\n\n' +
+    'Moves a member’s clients to the other members, for example before maintenance. Until --undo ' +
+    'or a restart, the member accepts no new clients. It gradually closes its connections, each ' +
+    'when it has no pending request, and their sessions continue elsewhere. Clients that know ' +
+    'only this server lose their connection.\n\n' +
     `${NEEDS_AUTHORIZATION}\n\n` +
     'During a graceful shutdown, a member drains itself within a second.',
   options: {

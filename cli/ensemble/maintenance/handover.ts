@@ -7,13 +7,12 @@ import { runAction } from '../../connect/server-command.ts';
 const TEXT = {
   name: 'handover',
   description:
-    'Transfers leadership to another ensemble member. Clients stay connected, and their ' +
-    'requests are delayed during the transfer, usually by less than 100 ms. Clients of ' +
-    'observers behind observerMasterPort reconnect. If any voter is an Apache server, a leader ' +
-    'election is held instead, clients may have to reconnect, and --to is rejected.\n\n' +
+    'Transfers leadership to another ensemble member. Requests are delayed, usually by less than ' +
+    '100 ms. Clients stay connected, except those of observers behind observerMasterPort. If any ' +
+    'voter is an Apache server, a leader election is held instead, clients may have to ' +
+    'reconnect, and --to is rejected.\n\n' +
     `${NEEDS_AUTHORIZATION}\n\n` +
-    'During a graceful shutdown, a leader transfers leadership automatically if all voters are ' +
-    'Okapi servers.',
+    'A graceful shutdown does this automatically if all voters are Okapi servers.',
   options: {
     ...SERVER_OPTIONS,
     to: {

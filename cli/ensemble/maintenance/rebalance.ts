@@ -9,11 +9,11 @@ import { fittedTable } from '../../output/fitted-table.ts';
 const TEXT = {
   name: 'rebalance',
   description:
-    'Distributes clients evenly across the ensemble members, for example after restarts. ' +
-    'Members with more clients than average close some connections within 5 s, each when it ' +
-    'has no pending request. Imbalances of up to 10% are left alone. With ' +
-    'rebalanceClients=true in zoo.cfg, the leader does this whenever a member starts. The ' +
-    'leader must run Okapi, and members that run Apache ZooKeeper take no part.\n\n' +
+    'Distributes clients evenly across the ensemble members, for example after restarts. Members ' +
+    'with more clients than average close some connections within 5 s, each when it has no ' +
+    'pending request. Imbalances of up to 10% are left alone. With rebalanceClients=true in ' +
+    'zoo.cfg, the leader does this whenever a member starts. Only Okapi members take part, and ' +
+    'the leader must be one.\n\n' +
     `${NEEDS_AUTHORIZATION}`,
   options: SERVER_OPTIONS,
   examples: [['rebalance --server zk1', 'distribute the clients evenly']],

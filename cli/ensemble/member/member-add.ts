@@ -11,11 +11,10 @@ import { Steps } from './steps.ts';
 const TEXT = {
   name: 'member add',
   description:
-    'Adds a server to a running Okapi or Apache ZooKeeper ensemble. If the server is not ' +
-    'running yet, the command prints what to run on its machine, and waits. The server joins ' +
-    'without a vote, and becomes a voter once it has caught up and the leader confirms that it ' +
-    'is following. It is rejected if a setting that must match the leader’s differs.\n\n' +
-    'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
+    'Adds a server to a running Okapi or Apache ZooKeeper ensemble. If the server is not running ' +
+    'yet, the command prints what to run on its machine, and waits. The server joins without a ' +
+    'vote, and becomes a voter once it has caught up. The ensemble needs reconfigEnabled=true. ' +
+    'If the command is interrupted, run it again.',
   operands: { address: ADDRESS_WORD },
   options: {
     observer: { describe: 'keep the server as a non-voting observer' },

@@ -24,9 +24,8 @@ const OPTIONAL_COLUMNS = [1] as const;
 const TEXT = {
   name: 'member list',
   description:
-    'Lists the ensemble members: ID, address with quorum and election ports, client address, ' +
-    'role and current state. The lag column shows how many transactions a member is behind the ' +
-    'leader.',
+    'Lists the ensemble members with their IDs, addresses, roles and states. Lag is the number ' +
+    'of transactions behind the leader.',
   options: CLIENT_OPTIONS,
   examples: [['member list --server zk1', 'the members of zk1’s ensemble']],
 } as const satisfies Declaration;

@@ -11,9 +11,8 @@ import { Steps } from './steps.ts';
 const TEXT = {
   name: 'member remove',
   description:
-    'Removes one or more members from a running ensemble in a single step. The command is ' +
-    'rejected if the remaining voters would have no quorum, or would no longer tolerate a ' +
-    'failure.\n\n' +
+    'Removes one or more members from a running ensemble in a single step. It refuses if the ' +
+    'remaining voters would have no quorum, or tolerate no failure.\n\n' +
     'A removed server keeps following the leader, without a vote, until you stop it. If the ' +
     'command is interrupted, run it again.',
   operands: { id: { ...ID_WORD, isRepeated: true } },

@@ -24,10 +24,9 @@ const TEXT = {
     'Replaces a member with a new server, which joins as with okapi member add. Once the new ' +
     'server has caught up, a single reconfiguration gives it the old server’s role and removes ' +
     'the old server, which need not be running.\n\n' +
-    'To reuse the old server’s ID, pass it with --id. The old server is then removed first, ' +
-    'and the command waits until you have stopped it. Until the new server is a voter, the ' +
-    'ensemble has one voter fewer.\n\n' +
-    'If the command is interrupted, run it again.',
+    'To reuse the old server’s ID, pass it with --id. The old server is then removed first, and ' +
+    'the command waits until you have stopped it. Until the new server votes, the ensemble has ' +
+    'one voter fewer. If the command is interrupted, run it again.',
   operands: { 'old-id': ID_WORD, address: ADDRESS_WORD },
   options: { ...JOIN_OPTIONS, ...CLIENT_OPTIONS },
   examples: [

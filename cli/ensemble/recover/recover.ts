@@ -43,15 +43,13 @@ import { MISSING_REASONS, probeSurvivors, type Survivor, type SurvivorProbe } fr
 const TEXT = {
   name: 'recover',
   description:
-    'Forms a new ensemble after permanent quorum loss, when so many servers have lost their ' +
-    'data that the rest cannot elect a leader. First start all servers that still have their ' +
-    'data.\n\n' +
-    'Run the command on the machine of a stopped survivor. It queries the other members on ' +
-    'their election ports, and refuses to continue if any has a leader. It shows which has the ' +
-    'newest data and what may be lost, and asks for confirmation. This server then becomes the ' +
-    'only member of a new ensemble. Add others with okapi member add; with declaredSize, they ' +
-    'join automatically. All previous files are kept in before-recovery-<time> directories. If ' +
-    'the command is interrupted, run it again.',
+    'Forms a new ensemble after permanent quorum loss, when so many servers have lost their data ' +
+    'that the rest cannot elect a leader. First start all servers that still have their data.\n\n' +
+    'Run the command on the machine of a stopped survivor. It refuses if any member has a ' +
+    'leader. Otherwise it shows which has the newest data and what may be lost, and after ' +
+    'confirmation makes this server the only member of a new ensemble. Add others with okapi ' +
+    'member add; with declaredSize, they join automatically. All previous files are kept in ' +
+    'before-recovery-<time> directories. If the command is interrupted, run it again.',
   operands: {
     'zoo.cfg': { describe: 'the configuration of the survivor on this machine' },
     survivor: {

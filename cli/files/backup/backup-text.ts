@@ -6,27 +6,23 @@ import { OWNER_VARIABLE } from './backup-claim.ts';
 export const backupText = {
   name: 'backup',
   description:
-    'Makes an incremental backup to a directory or S3: snapshots, and all transactions since ' +
-    'the last run. Run it on a schedule, or with --every. okapi restore can restore the state ' +
-    'after any of these transactions (point-in-time recovery). If the server is empty, behind, ' +
-    'or in another ensemble, the backup is left unchanged.\n\n' +
-    'The source is the data directory of an Okapi or Apache ZooKeeper server ' +
-    'or, with --server, a running Okapi ensemble. ' +
-    `${NEEDS_AUTHORIZATION.replace('It', 'That')} ` +
-    'A run fails if it cannot confirm that the source has all committed transactions, as when ' +
-    'a member is stopped or cut off.\n\n' +
+    'Makes an incremental backup to a directory or S3: snapshots, and all transactions since the ' +
+    'last run. If the server is empty, behind, or in another ensemble, the backup is left ' +
+    'unchanged.\n\n' +
+    'The source is the data directory of an Okapi or Apache ZooKeeper server or, with --server, ' +
+    `a running Okapi ensemble. ${NEEDS_AUTHORIZATION.replace('It', 'That')} A run fails if it ` +
+    'cannot confirm that the source has all committed transactions, as when a member is stopped ' +
+    'or cut off.\n\n' +
     'A backup belongs to the deployment that it was made from: the addresses of its servers, or ' +
-    `the host and path of its data, unless $${OWNER_VARIABLE} names it. A restored copy in ` +
-    'another place is refused without --take-over.\n\n' +
-    'For S3, the credentials, region and endpoint come from the standard AWS environment ' +
-    'variables and profiles.',
+    `the host and path of its data, unless $${OWNER_VARIABLE} names it. Any other needs ` +
+    '--take-over.\n\n' +
+    'S3 is configured by the standard AWS environment variables and profiles.',
   operands: {
     data: {
       describe: `${DATA_SOURCE_WORD}; with --server or --verify, the backup directory or URL`,
     },
     directory: {
-      describe:
-        'the backup directory, which is created if it does not exist, or s3://bucket/prefix',
+      describe: 'the backup directory, created if missing, or s3://bucket/prefix',
       required: false,
     },
   },

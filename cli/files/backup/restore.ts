@@ -33,15 +33,15 @@ import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 const TEXT = {
   name: 'restore',
   description:
-    'Writes a new data directory with the state after a given transaction, from a backup or ' +
-    'another data directory (point-in-time recovery). The state is verified against the digest ' +
-    'in the log. The result is a single snapshot file that both Okapi and Apache ZooKeeper can ' +
-    'start from. No existing file is changed.\n\n' +
+    'Writes a new data directory with a state from a backup or another data directory ' +
+    '(point-in-time recovery). Both Okapi and Apache ZooKeeper can start from it. The state is ' +
+    'verified against the digest in the log, and no existing file is changed.\n\n' +
     'A restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
-    'and zxids and sequence numbers jump ahead. Data versions are those of the restored state.\n\n' +
-    'In an ensemble, stop all servers, restore the same state on each, and only then start ' +
-    'them. Okapi then opens no session for one session timeout, because a client may still ' +
-    'believe that it holds a lock. Before starting Apache ZooKeeper, wait that long yourself.',
+    'and zxids and sequence numbers jump ahead. Data versions are those of the restored ' +
+    'state.\n\n' +
+    'In an ensemble, stop all servers, restore the same state on each, and only then start them. ' +
+    'Okapi then opens no session for one session timeout, because a client may still trust its ' +
+    'lock. Before starting Apache ZooKeeper, wait that long yourself.',
   operands: {
     backup: {
       describe: `the backup directory or s3://bucket/prefix; a version-2/replaced-<time> directory; or ${DATA_SOURCE_WORD}`,

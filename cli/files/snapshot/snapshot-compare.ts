@@ -25,9 +25,8 @@ const TEXT = {
   description:
     'Compares two snapshots, or the data of two servers. Prints the znodes and sessions that ' +
     'only one of them has, and for the others the differences in data, ACL, owner, versions, ' +
-    'zxids and times. The order of znodes, ACL list numbering and compression are ignored. The ' +
-    'exit code is 0 if there are no differences, otherwise 1.\n\n' +
-    'When comparing two files, only A is kept in memory.',
+    'zxids and times. The exit code is 0 if there are no differences, otherwise 1. When ' +
+    'comparing two files, only A is kept in memory.',
   operands: { A: { ...SNAPSHOT_WORD }, B: { ...SNAPSHOT_WORD } },
   options: {
     path: {

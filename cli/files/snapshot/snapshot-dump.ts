@@ -12,10 +12,9 @@ import { countsText, digestText, totalJson } from './snapshot-text.ts';
 const TEXT = {
   name: 'snapshot dump',
   description:
-    'Prints the sessions and znodes of a snapshot, one per line, with the Stat, and with the ' +
-    'ACL unless it is open to everyone. The snapshot can be from Okapi or Apache ZooKeeper 3.4 ' +
-    'to 3.10, plain, gz or snappy. For a data directory, the command prints the state that a ' +
-    'server would load; the server can be running.\n\n' +
+    'Prints the sessions and znodes of a snapshot, one per line, with the Stat, and with the ACL ' +
+    'unless it is open to everyone. The snapshot can be plain, gz or snappy, and from Okapi or ' +
+    'Apache ZooKeeper.\n\n' +
     'cversion is the stored value, the number of children ever created. The exit code is 1 if ' +
     'the snapshot is corrupt or its digest does not match its znodes.',
   operands: { snapshot: SNAPSHOT_WORD },

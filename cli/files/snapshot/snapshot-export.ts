@@ -15,10 +15,10 @@ const TEXT = {
   name: 'snapshot export',
   description:
     'Writes the state of a server, with its sessions, to a new data directory: one snapshot ' +
-    'file, and copies of myid, acceptedEpoch and currentEpoch. Okapi and Apache ZooKeeper 3.4 ' +
-    'or later can start from it. The original data does not change.\n\n' +
-    'If the server is running, the result is its state at one zxid, which is printed. To roll ' +
-    'back to Apache ZooKeeper without losing changes, stop the server first.',
+    'file, and copies of myid, acceptedEpoch and currentEpoch. Okapi and Apache ZooKeeper 3.4 or ' +
+    'later can start from it.\n\n' +
+    'If the server is running, the result is its state at one zxid. To roll back to Apache ' +
+    'ZooKeeper without losing changes, stop the server first.',
   operands: {
     data: { describe: DATA_SOURCE_WORD },
     directory: { describe: 'the new data directory; it must be empty or not exist' },

@@ -23,9 +23,8 @@ const TEXT = {
   name: 'snapshot save',
   description:
     'Copies the current state of a running Okapi server over the network into a new data ' +
-    'directory. It reads the copy back to verify its checksums and digest. Given several ' +
-    'servers, it uses the first that has a quorum. okapi restore accepts the directory as a ' +
-    'backup.\n\n' +
+    'directory, and verifies the copy. Given several servers, it uses the first that has a ' +
+    'quorum. okapi restore accepts the directory as a backup.\n\n' +
     `${NEEDS_AUTHORIZATION}`,
   operands: { directory: { describe: 'the new data directory; it must be empty or not exist' } },
   options: SERVER_OPTIONS,

@@ -31,11 +31,9 @@ const TEXT = {
   name: 'txnlog chop',
   description:
     'Writes a copy of a transaction log, truncated after a given zxid, which the log must ' +
-    'contain. The original is unchanged unless you use --in-place, which keeps a backup ' +
-    'copy.\n\n' +
-    'Servers ignore the new file under its default name. To use it, replace the log with it, ' +
-    'and remove later logs, later snapshots and the checkpoint. --in-place fails while an ' +
-    'Okapi server is running. Apache ZooKeeper does not lock its directory, so make sure that ' +
+    'contain. Servers ignore the new file under its default name. To use it, replace the log ' +
+    'with it, and remove later logs, later snapshots and the checkpoint. --in-place fails while ' +
+    'an Okapi server is running. Apache ZooKeeper does not lock its directory, so make sure that ' +
     'it is stopped.',
   operands: { log: { describe: 'a log file' } },
   options: {

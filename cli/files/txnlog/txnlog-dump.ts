@@ -41,9 +41,9 @@ const FILTER_OPTIONS = {
 const TEXT = {
   name: 'txnlog dump',
   description:
-    'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.10 transaction logs ' +
-    '(write-ahead logs), one per line: time, zxid, session, cxid, type and changes. It is safe ' +
-    'to run while a server is writing to the log. The exit code is 1 if a log is corrupt.',
+    'Prints the transactions in Okapi’s or Apache ZooKeeper’s logs, one per line: time, zxid, ' +
+    'session, cxid, type and changes. The server can be running. The exit code is 1 if a log is ' +
+    'corrupt.',
   operands: { log: LOG_WORD },
   options: {
     ...FILTER_OPTIONS,

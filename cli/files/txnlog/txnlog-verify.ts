@@ -11,10 +11,9 @@ import { scanLog } from './txnlog-scan.ts';
 const TEXT = {
   name: 'txnlog verify',
   description:
-    'Checks the header of each log file, the checksum of each transaction, that each ' +
-    'transaction can be decoded, and that no zxid is missing. An incomplete write at the end ' +
-    'of a log is normal after a crash. The exit code is 1 if there are problems, each of which ' +
-    'is printed with a suggested fix.',
+    'Checks the header of each log file, the checksum of each transaction, that each transaction ' +
+    'can be decoded, and that no zxid is missing. An incomplete write at the end of a log is ' +
+    'normal after a crash. The exit code is 1 if there are problems.',
   operands: { log: LOG_WORD },
   options: { ...JSON_OPTION },
   examples: [

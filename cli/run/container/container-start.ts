@@ -5,8 +5,8 @@ export const containerStartText = {
   description:
     'Starts a server in a container, configured by the environment variables of the official ' +
     'zookeeper image or the Bitnami or Confluent image. It writes zoo.cfg and myid unless they ' +
-    'exist, and runs the server as an unprivileged user. The image calls this command; ' +
-    'docs/reference/image.md lists the variables.',
+    'exist, and runs the server as an unprivileged user. docs/reference/image.md lists the ' +
+    'variables.',
   operands: {
     'zoo.cfg': {
       describe: 'path of the configuration file, or its name in $ZOOCFGDIR; default: the image’s',

@@ -16,8 +16,7 @@ export const startText = {
   name: 'start',
   description:
     'Starts a server in the background, like zkServer.sh start. The command returns when the ' +
-    'server has loaded its data; if startup fails, it prints the reason and exits with a nonzero ' +
-    'code.\n\n' +
+    'server has loaded its data, or fails with the reason.\n\n' +
     'The process ID is written to zookeeper_server.pid in dataDir, or to $ZOOPIDFILE. The log is ' +
     'appended to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
     '$ZOO_LOG_DIR or in the archive’s logs/. These variables can also be set in zookeeper-env.sh ' +
@@ -33,8 +32,8 @@ export const startText = {
 export const stopText = {
   name: 'stop',
   description:
-    'Stops the server that was started with this configuration by okapi start or zkServer.sh ' +
-    'start, and waits for its process to exit. The exit code is also 0 if no server is running.',
+    'Stops a server that okapi start or zkServer.sh start has started, and waits for it to exit. ' +
+    'The exit code is also 0 if no server is running.',
   operands: { 'zoo.cfg': CONFIG_OPERAND },
   examples: [['stop', 'the server with the default zoo.cfg']],
 } as const satisfies Declaration;
@@ -42,14 +41,10 @@ export const stopText = {
 export const restartText = {
   name: 'restart',
   description:
-    'Stops the server if it is running, and starts it again. See okapi start.\n\n' +
-    'With --rolling, it performs a rolling restart: one ensemble member at a time, the leader ' +
-    'last. Give the members as a list, such as zk1,zk2:2182, or as a zoo.cfg. Each must confirm ' +
-    'its ID, and is restarted only if the others still form a quorum. It must rejoin the ' +
-    'ensemble before the next one is restarted. If it does not, the remaining members are not ' +
-    'restarted.\n\n' +
-    'The --with command restarts one member. It runs in a local shell, with {host}, {port} and ' +
-    '{id} replaced by the member’s values.',
+    'Stops the server if it is running, and starts it like okapi start.\n\n' +
+    'With --rolling, it restarts the members in a list, such as zk1,zk2:2182, or in a zoo.cfg, ' +
+    'the leader last. Each must confirm its ID, and is restarted only if the others still form a ' +
+    'quorum. If one does not rejoin, the command stops.',
   usage: [
     'restart [zoo.cfg] [-D <key=value>]',
     'restart --rolling <servers> --with <command> [options]',
@@ -59,7 +54,11 @@ export const restartText = {
     ...KEY_OPTION,
     rolling: { describe: 'restart ensemble members one at a time' },
     all: { describe: 'with --rolling: include members that are not listed' },
-    with: { value: 'command', describe: 'command that restarts one member' },
+    with: {
+      value: 'command',
+      describe:
+        'local shell command that restarts one member; {host}, {port} and {id} are replaced',
+    },
     timeout: {
       value: 'seconds',
       isCount: true,

@@ -3,14 +3,12 @@ import type { Declaration } from '../../command/command.ts';
 export const serverText = {
   name: 'server',
   description:
-    'Runs a server in the foreground until it receives SIGTERM or SIGINT. Without arguments, the ' +
-    'server listens on 127.0.0.1:2181, keeps its data in ./data, and prints a link that logs a ' +
-    'browser in to its console; -DclientPortAddress=0.0.0.0 lets other machines connect, and omits ' +
-    'that link. ' +
-    'zoo.cfg.example explains the configuration file, and SIGHUP reloads it.\n\n' +
-    'With --temporary, it runs a throwaway server or ensemble, on 127.0.0.1 and in a temporary ' +
-    'directory, and removes both on Ctrl-C. It prints a line that you can paste into another ' +
-    'terminal to use these servers as the super user.',
+    'Runs a server in the foreground. Without arguments, it listens on 127.0.0.1:2181, keeps its ' +
+    'data in ./data, and prints a link that logs a browser in to its console; ' +
+    '-DclientPortAddress=0.0.0.0 lets other machines connect, and omits that link. SIGHUP ' +
+    'reloads zoo.cfg; SIGTERM or SIGINT stops the server.\n\n' +
+    'With --temporary, it prints a line that you can paste into another terminal to act as the ' +
+    'super user.',
   usage: [
     'server [zoo.cfg] [options]',
     'server <port> <dataDir> [tickTime [maxClientCnxns]] [options]',
@@ -27,12 +25,12 @@ export const serverText = {
     check: {
       describe: 'only check the configuration, as a reload does; exit with 2 if it is invalid',
     },
-    temporary: { describe: 'run throwaway servers, and remove them on exit' },
+    temporary: { describe: 'run throwaway servers on 127.0.0.1, and remove their data on exit' },
     members: {
       value: 'count',
       isCount: true,
       implies: 'temporary',
-      describe: 'with --temporary: an ensemble of 1 to 9 members instead of a standalone server',
+      describe: 'with --temporary: an ensemble of 1 to 9 members',
     },
     'first-port': {
       value: 'number',

@@ -10,11 +10,11 @@ const NAME_OPTION = {
 export const serviceInstallText = {
   name: 'service install',
   description:
-    'Installs a server as a systemd service, and starts it. The server starts at boot and ' +
-    'restarts after a crash, but not if its configuration is invalid. The command first runs ' +
-    'okapi doctor as the service user, and installs nothing if that finds an error.\n\n' +
-    'systemctl start returns when the server is serving clients. An ensemble member that finds ' +
-    'no leader for 30 seconds also counts as started.',
+    'Installs a server as a systemd service, and starts it, unless okapi doctor finds an error ' +
+    'as the service user. The server starts at boot and restarts after a crash, but not if its ' +
+    'configuration is invalid.\n\n' +
+    'systemctl start returns when the server is serving clients, or has found no leader for 30 ' +
+    'seconds.',
   operands: {
     'zoo.cfg': { describe: 'the configuration file, located as for okapi start', required: false },
   },
@@ -42,9 +42,8 @@ export const serviceUninstallText = {
 export const serviceCheckText = {
   name: 'service check',
   description:
-    'Prints a message and exits with 1 if a process is listening on a configured client port, or ' +
-    'if a server is known to be using the data. Otherwise it prints nothing. The Debian ' +
-    'package’s unit runs this before each start.',
+    'Exits with 1 if a process is listening on a configured client port, or if a server is known ' +
+    'to be using the data. The Debian package’s unit runs this before each start.',
   operands: serviceInstallText.operands,
   examples: [['service check /etc/okapi/zoo.cfg', 'check for a conflicting server']],
 } as const satisfies Declaration;

@@ -31,12 +31,11 @@ import { openRoutes } from './open-routes.ts';
 const TEXT = {
   name: 'console',
   description:
-    'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It connects ' +
-    'as a client with this command’s credentials, so it works with TLS, SASL, a single ' +
-    'forwarded port, and Apache ZooKeeper. With Apache ZooKeeper, history requires --from.\n\n' +
+    'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It connects as ' +
+    'a client with this command’s credentials, so it works with TLS, SASL, a single forwarded ' +
+    'port, and Apache ZooKeeper, whose history requires --from.\n\n' +
     `The printed link can be used once, within ${CODE_MINUTES} minutes; press Enter for a new ` +
-    'one. Other users of this machine have no access without a link. $BROWSER selects the ' +
-    'browser.',
+    'one. $BROWSER selects the browser.',
   options: {
     port: {
       value: 'number',

@@ -94,20 +94,17 @@ const TEXT = {
   name: 'lock',
   usage: ['lock <path> [options] -- <command> [arguments…]'],
   description:
-    'Acquires a distributed lock, runs a command, and releases the lock when the command and ' +
-    'all processes it started have exited, like flock on a single machine. The command ' +
-    'receives standard input, the terminal, signals sent to this process, and two environment ' +
-    'variables: OKAPI_FENCING_TOKEN, a number that increases with each holder, and ' +
-    'OKAPI_LOCK_SEQUENCER, this holder’s znode.\n\n' +
-    'If the servers stop confirming the session, the command and its descendants receive ' +
-    'SIGTERM, then SIGKILL an eighth of the session timeout later, before the session can ' +
-    'expire. They also receive SIGKILL if this process is killed, or is stopped for that long. ' +
-    'If the machine is suspended, or an operator deletes the znode or ends the session, ' +
-    'another process can acquire the lock before they exit; only the fencing token protects ' +
-    'against that.\n\n' +
-    'The exit code is the command’s, or 128 plus the number of the signal that terminated it; ' +
-    '1 if the lock was not acquired; 75 if it was lost; 126 if the command cannot be run; and ' +
-    '127 if it is not found.',
+    'Acquires a distributed lock, runs a command, and releases the lock when the command and its ' +
+    'descendants have exited, like flock. The command receives standard input, the terminal, ' +
+    'signals sent to this process, and two environment variables: OKAPI_FENCING_TOKEN, a number ' +
+    'that increases with each holder, and OKAPI_LOCK_SEQUENCER, this holder’s znode.\n\n' +
+    'If the servers stop confirming the session, the command and its descendants receive SIGTERM ' +
+    'and then SIGKILL, before the session can expire. If the machine is suspended, or an ' +
+    'operator deletes the znode or ends the session, only the fencing token protects against a ' +
+    'second holder.\n\n' +
+    'The exit code is the command’s, or 128 plus the number of the signal that terminated it; 1 ' +
+    'if the lock was not acquired; 75 if it was lost; 126 if the command cannot be run; and 127 ' +
+    'if it is not found.',
   operands: {
     path: { ...PATH_OPERAND, describe: 'lock path, such as /locks/report; created if missing' },
     command: { describe: 'the program and its arguments', isRepeated: true },

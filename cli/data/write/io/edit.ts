@@ -28,10 +28,10 @@ const TEXT = {
   name: 'edit',
   description:
     'Opens the data of a znode in $VISUAL or $EDITOR, which can include arguments, and stores ' +
-    'what you save. If the data had no final newline, one that the editor adds is removed. ' +
-    'Gzip data is decompressed for the editor, and compressed again.\n\n' +
-    'If another client has changed or replaced the znode in the meantime, edit stores nothing, ' +
-    'and prints the path of a file containing your text. Only you can read that file.',
+    'what you save. If the data had no final newline, one that the editor adds is removed. Gzip ' +
+    'data is decompressed for the editor, and compressed again.\n\n' +
+    'If the znode has changed in the meantime, edit stores nothing, and prints the path of a ' +
+    'private file with your text.',
   operands: { path: PATH_OPERAND },
   options: CLIENT_OPTIONS,
   examples: [['edit /app/config', 'edit without overwriting a concurrent change']],

@@ -27,11 +27,8 @@ const TEXT = {
   name: 'import',
   description:
     'Creates znodes from an okapi export file, with their data, ACLs, counters and any missing ' +
-    'parents. It first validates the whole file and compares it with the server, and writes ' +
-    'nothing if the file is corrupt or an existing znode differs. Identical znodes are left ' +
-    'untouched, so an interrupted import can be run again. Nothing is deleted. Ephemeral ' +
-    'znodes are reported and skipped.\n\n' +
-    'The file can be UTF-8, or UTF-16 with a BOM, with any line endings.',
+    'parents. It writes nothing if the file is corrupt or an existing znode differs. It skips ' +
+    'ephemeral znodes, and deletes nothing. An interrupted import can be run again.',
   operands: {
     file: { describe: 'the export file; default - (standard input)', required: false },
     path: {

@@ -23,11 +23,10 @@ const TEXT = {
   name: 'watch',
   description:
     'Prints a line for each change to a znode until Ctrl-C: created, changed, deleted, or ' +
-    'children if a child was created or deleted. The znode need not exist. The server must be ' +
-    'Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
-    'Servers do not report ACL changes, or changes to znodes that you cannot read. Events are ' +
-    'also lost while the connection is down. A "gap" line then shows the interval in which ' +
-    'events may be missing.',
+    'children if a child was created or deleted. The znode need not exist. Apache ZooKeeper must ' +
+    'be 3.6 or later.\n\n' +
+    'Servers do not report ACL changes, or changes to znodes that you cannot read. A "gap" line ' +
+    'shows when the connection was down, and events may be missing.',
   operands: { path: PATH_OPERAND },
   options: {
     recursive: { short: 'rR', describe: 'also watch all descendants' },

@@ -29,12 +29,12 @@ const MAX_SECONDS = 30;
 const TEXT = {
   name: 'top',
   description:
-    'Shows requests per second for all members, and the busiest subtrees, users, addresses ' +
-    'and sessions. A subtree with 20% of the requests, writes or bytes is shown, unless one ' +
-    'subtree below it explains its load. High rates are sampled. A row includes the rows below its path.\n\n' +
-    'On a terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
-    '--json, it samples for one second and prints one report. The "last min" column counts ' +
-    'requests in the last minute. The command’s own requests are excluded.\n\n' +
+    'Shows requests per second for all members, and the busiest subtrees, users, addresses and ' +
+    'sessions. A subtree with 20% of the requests, writes or bytes is shown, unless one subtree ' +
+    'below it explains its load. High rates are sampled. A row includes the rows below its ' +
+    'path.\n\n' +
+    'On a terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once ' +
+    'or --json, it prints one report. The command’s own requests are excluded.\n\n' +
     `${NEEDS_ADMIN}`,
   options: {
     once: { describe: 'print one report, even on a terminal' },

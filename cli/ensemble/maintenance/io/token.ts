@@ -10,10 +10,9 @@ const TEXT = {
   name: 'token',
   description:
     'Prints the admin token of the server that runs on this machine, for curl, the console, or ' +
-    'commands on other machines. Run it as the server’s user or as root. Commands on this ' +
-    'machine find the token themselves.\n\n' +
-    'With --rotate, the leader replaces the generated token on all members, and logins with ' +
-    'the old one end. The command exits with 1 if a member may still accept the old token.',
+    'commands on other machines. Run it as the server’s user or as root.\n\n' +
+    'With --rotate, the leader replaces the generated token on all members, and logins with the ' +
+    'old one end. The command exits with 1 if a member may still accept the old token.',
   options: { rotate: { describe: 'replace the token instead of printing it' }, ...SERVER_OPTIONS },
   examples: [
     ['token', 'print the token'],

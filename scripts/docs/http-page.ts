@@ -52,7 +52,7 @@ function nameOf({ method, name, word }: Route): string {
 function cell(need: Need): string {
   if (need === 'absent') return '–';
   if (need === 'nothing') return 'everybody';
-  if (need === 'enabled or admin') return '`admin.enableServer=true` or admin credentials';
-  if (need === 'ticket') return 'the ticket of a connection, and ACLs';
-  return need.replace('word', 'whitelisted command').replace('admin', 'admin credentials');
+  if (need === 'enabled or admin') return '`admin.enableServer=true` or administrator';
+  if (need === 'ticket') return 'ticket and ACLs';
+  return need.replace('word', 'whitelist').replace('admin', 'administrator');
 }

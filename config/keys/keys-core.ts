@@ -69,7 +69,7 @@ export const CORE_KEYS = [
   }),
   own('apacheSessionPasswords', boolean(false), {
     meaning:
-      'give new sessions the passwords of Apache ZooKeeper, which any client can compute, so that they survive a rollback to it or to Okapi 0.5.0',
+      'give new sessions the passwords of Apache ZooKeeper, which any client can compute, so that they survive a rollback',
     field: 'keepsApachePasswords',
     shared: 'access',
   }),
@@ -201,7 +201,7 @@ export const CORE_KEYS = [
   }),
   used('4lw.commands.whitelist', list(), {
     meaning:
-      'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, isro, wchs, dirs, and stat without its list of clients',
+      'comma-separated four-letter words to allow; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, isro, wchs, dirs, and stat without its list of clients',
     shared: 'access',
     reloads: true,
   }),

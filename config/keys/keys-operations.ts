@@ -51,7 +51,7 @@ export const OPERATION_KEYS = [
   }),
   own('http.allowedHosts', list(), {
     meaning:
-      'additional names accepted in the Host header, separated by commas; .example.org: any subdomain; *: any name',
+      'comma-separated names that the Host header may also have; .example.org: any subdomain; *: any name',
     field: 'http.allowedHosts',
     shared: 'access',
     reloads: true,

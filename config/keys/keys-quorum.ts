@@ -57,7 +57,7 @@ export const QUORUM_KEYS = [
       'reconfigure the ensemble automatically to the first N server lines; the value is N, a file containing N, or statefulset/NAME',
   }),
   own('witness', text(), {
-    meaning: 'ids of the witnesses (participants that vote but store no data), separated by commas',
+    meaning: 'comma-separated ids of the witnesses, which vote but store no data',
     shared: 'minor',
   }),
   used('forceSnapshotSync', boolean(false), {
@@ -144,10 +144,10 @@ export const QUORUM_KEYS = [
       'service principal of the other servers; _HOST is replaced with the host in each server line',
   }),
   own('quorum.auth.kerberos.trustedRealms', text(), {
-    meaning: 'realms accepted for members in addition to this server’s realm, separated by commas',
+    meaning: 'comma-separated realms of members, besides this server’s own',
   }),
   own('quorum.auth.kerberos.trustedPrincipals', text(), {
-    meaning: 'principals that may connect as any server, separated by commas',
+    meaning: 'comma-separated principals that may connect as any server',
   }),
   notApplicable('quorum.cnxn.threads.size', 'number of threads for authenticating peers'),
   used('kerberos.canonicalizeHostNames', boolean(false), {

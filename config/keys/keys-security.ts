@@ -101,7 +101,7 @@ export const SECURITY_KEYS = [
     shared: 'critical',
   }),
   used('enforce.auth.schemes', list(), {
-    meaning: 'authentication schemes that satisfy enforce.auth.enabled, separated by commas',
+    meaning: 'comma-separated schemes that satisfy enforce.auth.enabled',
     shared: 'critical',
     onlyWith: ['enforce.auth.enabled'],
   }),
@@ -111,7 +111,7 @@ export const SECURITY_KEYS = [
   ),
   used('ensembleAuthName', list(), {
     meaning:
-      'names of this ensemble, separated by commas; a client that presents a different name is disconnected. Needs authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider',
+      'comma-separated names of this ensemble; a client that presents a different name is disconnected. Needs authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider',
     field: 'ensembleNames',
     shared: 'critical',
   }),
@@ -176,7 +176,7 @@ export const SECURITY_KEYS = [
   ),
   used('audit.enable', boolean(false), { meaning: 'enable the audit log' }),
   own('audit.excludeSetData', list(), {
-    meaning: 'subtrees in which a successful setData is not audited, as paths separated by commas',
+    meaning: 'comma-separated subtrees in which a successful setData is not audited',
     protects: false,
     onlyWith: ['audit.enable'],
   }),

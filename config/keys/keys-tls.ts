@@ -28,23 +28,17 @@ function prefixedKeys<Prefix extends TlsPrefix, Key>(prefix: Prefix, handshakeKe
   const shared = forPeers ? 'minor' : 'access';
   const who = forPeers ? 'peers' : 'clients';
   return [
-    ...storeKeys(
-      `${prefix}keyStore`,
-      'key store containing this server’s private key and certificate',
-    ),
-    ...storeKeys(
-      `${prefix}trustStore`,
-      `trust store containing the CA certificates for ${who}, or their own certificates`,
-    ),
+    ...storeKeys(`${prefix}keyStore`, 'this server’s private key and certificate'),
+    ...storeKeys(`${prefix}trustStore`, `CA certificates for ${who}, or their own certificates`),
     ...storeKeys(`${prefix}client.keyStore`, 'separate key store for outgoing connections'),
     ...storeKeys(`${prefix}server.trustStore`, 'separate trust store for incoming connections'),
     used(`${prefix}protocol`, text(), {
       meaning: `${forPeers ? 'highest' : 'the only'} TLS version accepted, unless ${prefix}enabledProtocols is set`,
     }),
     used(`${prefix}enabledProtocols`, text(), {
-      meaning: 'TLS versions, separated by commas; default: TLSv1.2 and TLSv1.3',
+      meaning: 'comma-separated TLS versions; default: TLSv1.2 and TLSv1.3',
     }),
-    used(`${prefix}ciphersuites`, text(), { meaning: 'cipher suites, separated by commas' }),
+    used(`${prefix}ciphersuites`, text(), { meaning: 'comma-separated cipher suites' }),
     used(`${prefix}clientAuth`, choice('need', ['need', 'want', 'none']), {
       meaning: `whether connecting ${who} must present a certificate (mTLS)`,
       shared,
@@ -122,7 +116,7 @@ const JVM_LIMIT_KEYS = [
     ];
   }),
   used('jdk.tls.namedGroups', text(), {
-    meaning: 'key exchange groups, separated by commas',
+    meaning: 'comma-separated key exchange groups',
     jvmOnly: true,
   }),
   ...UNSUPPORTED_JVM_LIMITS.map((name) =>

@@ -54,20 +54,19 @@ export function parseArguments<Args>(
   { text }: Command<Args>,
   systemProperties?: SystemProperties,
 ): Args {
-  const words = line.slice(0, line.includes('--') ? line.indexOf('--') : undefined);
+  const end = line.includes('--') ? line.indexOf('--') : line.length;
+  const given = line.slice(0, end);
   // With this option, yargs would print completions and validate nothing.
-  const request = words.find((word) => /^--?get-yargs-completions(=|$)/.test(word));
+  const request = given.find((word) => /^--?get-yargs-completions(=|$)/.test(word));
   if (request !== undefined) throw unknownOption(request, text);
-  // yargs reads a word with one dash as a group of letters, or as a name, as in zkCli's `-server`.
-  const names = words.map((word) => word.split('=')[0]!);
-  const hasGroups = !text.options.some(({ name }) => name.length > 1 && names.includes(`-${name}`));
+  const words = given.flatMap((word) => longForms(word, given, text));
   // An unknown option can have taken an operand as its value, so it is reported first.
-  const parser = newParser({ hasGroups }).middleware((it) => checkWords(it, words, text), true);
+  const parser = newParser().middleware((it) => checkWords(it, given, text), true);
   const {
     _: before,
     '--': after = [],
     ...options
-  } = defineOptions(parser, text.options).parseSync(line);
+  } = defineOptions(parser, text.options).parseSync([...words, ...line.slice(end)]);
   // Positionals of yargs would be read again as options, and would miss those after `--`.
   const operands = [...before, ...(after as string[])].map(String);
   for (const option of text.options) {
@@ -87,6 +86,35 @@ export function parseArguments<Args>(
   return toArguments(text, operands, options, systemProperties) as Args;
 }
 
+/**
+ * Spells out the forms that yargs cannot read beside zkCli's `-server`: a group as in `-lR`, an
+ * attached value as in `-szk1:2181`, and `--force=true` or `--force=false`.
+ */
+function longForms(word: string, words: readonly string[], text: CommandText): readonly string[] {
+  const [name = '', value] = word.split(/=(.*)/s);
+  const isName = name.length <= 2 || text.options.some((it) => name === `-${it.name}`);
+  if (/^-[^-]/.test(word) && !isName) return groupOf(word.slice(1), text) ?? [word];
+  const option = optionOf(name, text);
+  if (!option || option.value !== undefined || (value !== 'true' && value !== 'false'))
+    return [word];
+  // yargs refuses the word if the flag is given again, perhaps with the opposite value.
+  if (words.filter((it) => optionOf(it.split('=')[0]!, text) === option).length > 1) return [word];
+  return value === 'true' ? [name] : [];
+}
+
+/** Returns the options of a group of letters; null if it is none. */
+function groupOf(letters: string, text: CommandText): readonly string[] | null {
+  const option = optionOf(`-${letters[0]}`, text);
+  if (option === undefined) return null;
+  const [long, rest] = [`--${option.name}`, letters.slice(1)];
+  if (rest === '') return [long];
+  // Letters alone are rather a misspelt name, as in `-sever`, than a value.
+  if (option.value !== undefined)
+    return /^[a-z-]+(=|$)/i.test(rest) ? null : [`${long}=${rest.replace(/^=/, '')}`];
+  const others = groupOf(rest, text);
+  return others && [long, ...others];
+}
+
 /** Refuses unknown options, and words that could be meant as an option or as an operand. */
 function checkWords(
   { _: operands, $0, '--': after, ...options }: Record<string, unknown> & { _: unknown[] },
@@ -96,9 +124,7 @@ function checkWords(
   const known = text.options.flatMap(({ name, short = '' }) => [name, ...short]);
   const key = Object.keys(options).find((it) => !known.includes(it));
   if (key !== undefined) {
-    // The key can be a letter of a group, which can be a misspelt name, as in `-sever`.
-    const names = words.map((word) => word.split('=')[0]!);
-    const word = names.find((it) => it === `--${key}` || (/^-[^-]/.test(it) && it.includes(key)));
+    const word = words.map((it) => it.split('=')[0]!).find((it) => it.replace(/^--?/, '') === key);
     throw unknownOption(word ?? dashed(key), text);
   }
   const negative = operands.find((it) => /^-[\d.]/.test(String(it)));
@@ -120,12 +146,6 @@ function unknownOption(word: string, text: CommandText): InvocationError {
   // yargs suggests only commands. Any two letters are near each other.
   const names = options.map(({ name }) => name).filter(({ length }) => length > 1);
   const letters = word.replace(/^--?/, '');
-  const isGroup = word[1] !== '-' && [...letters].every((it) => optionOf(`-${it}`, text));
-  if (isGroup && letters.length > 1) {
-    return new InvocationError(
-      `${word}: a group of options cannot stand beside a name with one dash; write such names with two, as in --server`,
-    );
-  }
   const meant = word.length > 2 && nearestName(letters, names);
   const hasValue = optionOf(word.slice(0, 2), text)?.value !== undefined;
   const apart = hasValue ? `; write ${word.slice(0, 2)} ${word.slice(2)} for that value` : '';
@@ -204,7 +224,7 @@ export async function complete(
   return candidates.filter((it) => it.startsWith('-') === isOption);
 }
 
-function newParser({ hasGroups = true } = {}): Argv {
+function newParser(): Argv {
   // yargs would query the working directory, which fails if that has been deleted.
   return yargs([], '/')
     .scriptName(PROGRAM)
@@ -219,7 +239,7 @@ function newParser({ hasGroups = true } = {}): Argv {
       'camel-case-expansion': false,
       'boolean-negation': false,
       'dot-notation': false,
-      'short-option-groups': hasGroups,
+      'short-option-groups': false,
       'populate--': true,
     })
     .fail((message) => {

@@ -81,15 +81,13 @@ test('a word that could have two meanings is refused with a remedy', async () =>
     ['create /a --parents true', /^--parents true: a flag takes no value; .* put -- before true/],
     ['create /a -s=zk:1 -p false', /^-p false: a flag takes no value/],
     ['create /a --parents False', /^--parents False: a flag takes no value/],
-    ['ls -lR /a -server zk', /^-lR: a group of options .* as in --server$/m],
-    ['ls /a -szk1:2181', /^unknown option: -szk1:2181; write -s zk1:2181 for that value$/m],
-    ['rm /a --force=false', /^the flag force takes no value; give it alone, or omit it/],
+    ['ls /a -szk', /^unknown option: -szk; write -s zk for that value$/m],
+    ['rm /a -f --force=false', /^the flag force takes no value; give it alone, or omit it/],
     ['cp /a /b --dry-run=yes', /^the flag dry-run takes no value/],
-    ['rm /a -r5', /^--recursive takes no value/],
+    ['rm /a -r5', /^unknown option: -r5/],
     ['set /a -5', /^unknown option: -5; put -- before it/],
-    ['ls /a -szk:1', /^unknown option: -szk:1/],
     ['ls -s -- /a', /^--server needs a value/],
-    ['ls /a -sl', /^--server needs a value/],
+    ['ls /a -sl', /^unknown option: -sl/],
     ['get /a --auht=digest:bob:secret', /^unknown option: --auht; did you mean --auth\?/],
     ['get /a --log-dir logs', /^--log-dir needs --from/],
     ['txnlog chop log.1', /^--after <zxid> is missing/],
@@ -99,6 +97,22 @@ test('a word that could have two meanings is refused with a remedy', async () =>
     await assert.rejects(parseOkapi(line.split(' ')), { message }, line);
   const { args } = await parseOkapi('create /a --parents -- true'.split(' '));
   assert.deepEqual([args['data'], args['parents']], ['true', true]);
+});
+
+test('groups, attached values and flags with a value mean the same as their long forms', async () => {
+  for (const [line, long] of [
+    ['ls -lR /a -server zk', 'ls --long --recursive /a --server zk'],
+    ['ls /a -szk1:2181', 'ls /a --server zk1:2181'],
+    ['ls /a -lszk1:2181', 'ls /a --long --server zk1:2181'],
+    ['ls -Rs zk /a', 'ls --recursive --server zk /a'],
+    ['rm --force=false /a', 'rm /a'],
+    ['rm --force=true /a', 'rm --force /a'],
+    ['create /a -p=true false', 'create /a --parents -- false'],
+    ['create /a -- --parents=false', 'create /a -- --parents=false'],
+  ] as const) {
+    const { args } = await parseOkapi(line.split(' '));
+    assert.deepEqual(args, (await parseOkapi(long.split(' '))).args, line);
+  }
 });
 
 test('no operand or option of a command hides another argument', async () => {

@@ -305,7 +305,7 @@ export async function startServer(
   auditSelf('serverStart', 'success');
   if (peer.mode === null) onState({ kind: 'looking' });
   const bound = { ...config, clientPort: facts.port };
-  // A person at a terminal gets one warning instead, from `openPorts`.
+  // A person at a terminal gets one sentence instead, from `openPorts`.
   const level = serverLog.format === 'text' ? 'debug' : 'info';
   log[level]({ open: openAccessText(bound, peer.replica.database.tree) }, 'open to everybody');
   const url = consoleAddress(config, { port, securePort });

@@ -22,8 +22,8 @@ import type { Diagnosis } from './diagnosis.ts';
 const TOPIC = 'Apache ZooKeeper';
 const IF_REPLACED =
   '; if its line was there at the start, and has replaced the flag, restart Apache ZooKeeper instead';
-const ADMIN_PORT = 'name the port of its AdminServer without TLS, as in -Dadmin.serverPort=8080';
-const WHERE = `run this command with its zoo.cfg on its machine, on Linux as its user or root; or ${ADMIN_PORT}`;
+const ADMIN_PORT = 'add -Dadmin.serverPort=<its HTTP port>';
+const WHERE = `run this on its Linux machine, as its user or root, or ${ADMIN_PORT}`;
 
 /**
  * Compares the Apache ZooKeeper that runs on the port or the data of a zoo.cfg with that file.

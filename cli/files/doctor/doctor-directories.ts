@@ -59,8 +59,8 @@ async function examineNames(
       if (isUnread(name)) {
         diagnosis.warn({
           topic: 'files',
-          what: `${path} is ignored: its name is not that of a snapshot or log. Apache ZooKeeper would read it`,
-          remedy: 'move it to another directory; or, if it is needed, restore its original name',
+          what: `${path} is ignored because of its name, but Apache ZooKeeper would read it`,
+          remedy: 'move it away, or restore its name',
         });
       } else if (name.startsWith(TEMPORARY_PREFIX)) {
         const what = `${path} is an unfinished file of a stopped server, and is ignored`;
@@ -103,20 +103,16 @@ export async function examineRunning(
   const { logDir } = dataDirectoriesOf(source);
   const user = await ports.directoryUser(logDir);
   if (user !== null) {
-    diagnosis.warn({
+    diagnosis.note({
       topic: 'running server',
-      what: `an Okapi server uses ${logDir} (${user}); a second one cannot start there, and this report can be slightly out of date`,
-      remedy: 'stop it before you start another server there',
+      what: `an Okapi server uses ${logDir} (${user})`,
+      remedy: 'a new one starts after it has stopped',
     });
     return true;
   }
   const what = (await serverAtPort(source, ports)) ?? (await writerOf(logDir, ports));
   if (what === null) return false;
-  diagnosis.warn({
-    topic: 'running server',
-    what,
-    remedy: 'stop it before you start Okapi there, or set another port and directory',
-  });
+  diagnosis.warn({ topic: 'running server', what, remedy: 'stop it before you start Okapi there' });
   return true;
 }
 
@@ -125,13 +121,12 @@ async function serverAtPort(source: DataSource, ports: DiskPorts): Promise<strin
   if (place === null) return null;
   const state = stateOf(await ports.machine.askServer(place));
   if (state === null) return null;
-  return `a server answers at ${place.host}:${place.port} (${state}) and does not lock the directory: it is Apache ZooKeeper, or has another directory; if it uses this one, this report can be slightly out of date`;
+  return `a server answers at ${place.host}:${place.port} (${state}): Apache ZooKeeper, or one with other data`;
 }
 
 async function writerOf(logDir: string, ports: DiskPorts): Promise<string | null> {
   const pid = await ports.javaWriter(logDir);
-  if (pid === null) return null;
-  return `Apache ZooKeeper writes to ${logDir} (process ${pid}); Okapi cannot start there meanwhile, and this report can be slightly out of date`;
+  return pid === null ? null : `Apache ZooKeeper writes to ${logDir} (process ${pid})`;
 }
 
 /** Returns the state that a ZooKeeper server reports; null if there is none. */

@@ -14,15 +14,15 @@ export function examineKeeperSettings(config: Config, diagnosis: Diagnosis): voi
   if (maxOps !== null) {
     diagnosis.warn({
       topic: TOPIC,
-      what: `multiRead.maxOps refuses more than ${toCountText(maxOps)} reads in a multiRead, but ClickHouse puts tens of thousands into one, and its query then fails`,
-      remedy: 'remove multiRead.maxOps; multiRead.maxResponseBytes still limits the reply',
+      what: `multiRead.maxOps refuses more than ${toCountText(maxOps)} reads, but ClickHouse sends tens of thousands`,
+      remedy: 'remove that key',
     });
   }
   if (!config.extendedTypesEnabled) {
     diagnosis.warn({
       topic: TOPIC,
-      what: 'extendedTypesEnabled=false turns the feature flag CREATE_TTL off, so ClickHouse refuses the features that need znodes with a TTL',
-      remedy: 'remove extendedTypesEnabled on all members; with clickhouse.enabled it is true',
+      what: 'extendedTypesEnabled=false turns off CREATE_TTL, which some features of ClickHouse need',
+      remedy: 'remove that key on all members',
     });
   }
 }
@@ -39,20 +39,20 @@ export function examineStoredKeeper(
   if (config?.keeper) {
     diagnosis.warn({
       topic: TOPIC,
-      what: `${KEEPER_PATH} is stored in the data, but with clickhouse.enabled it belongs to the server: its znodes cannot be changed, and ClickHouse reads the server's own values instead of them`,
-      remedy: `copy what an application needs to another path, then run ${REMOVAL}`,
+      what: `${KEEPER_PATH} is stored in the data, but clickhouse.enabled hides it and makes it read-only`,
+      remedy: `copy what you need, then run ${REMOVAL}`,
     });
   } else if (believed !== undefined) {
     diagnosis.warn({
       topic: TOPIC,
-      what: `${believed} is stored in the data: ClickHouse believes it, and can send requests that a server without clickhouse.enabled lacks`,
-      remedy: `run ${REMOVAL}; clickhouse.enabled=true gives ClickHouse these requests`,
+      what: `${believed} is stored in the data, so ClickHouse can send requests that this server lacks`,
+      remedy: `run ${REMOVAL}, and set clickhouse.enabled=true`,
     });
   } else {
     diagnosis.note({
       topic: TOPIC,
-      what: `${KEEPER_PATH} is stored in the data; with clickhouse.enabled=true its znodes could not be changed any more`,
-      remedy: `before you set that key, copy them to another path, and run ${REMOVAL}`,
+      what: `${KEEPER_PATH} is stored in the data, and would be read-only with clickhouse.enabled`,
+      remedy: `before you set that key, copy it, and run ${REMOVAL}`,
     });
   }
 }

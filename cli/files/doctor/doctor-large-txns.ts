@@ -29,19 +29,18 @@ export async function examineLargeTxns(
       : config.juteMaxBufferBytes + config.juteMaxBufferExtraBytes;
   const longest = await longestTxn(source, ports);
   const setting = `jute.maxbuffer=${Math.max(ENOUGH_BYTES, longest.bytes)}`;
-  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS`;
+  const remedy = `before a return to Apache ZooKeeper, add -D${setting} to SERVER_JVMFLAGS`;
   // Apache's server ignores jute.maxbuffer in zoo.cfg, so a larger limit here proves nothing.
   if (longest.bytes > Math.min(limitBytes, DEFAULT_LIMIT_BYTES)) {
     const exceeds = longest.bytes > limitBytes;
     const limit = exceeds ? 'jute.maxbuffer' : 'the default of jute.maxbuffer';
-    const what = `${longest.file} has a txn of ${toBytesText(longest.bytes)}, which exceeds ${limit}: Apache ZooKeeper, which ignores that key in zoo.cfg, can neither start on that log nor receive the txn without a flag`;
+    const what = `${longest.file} has a txn of ${toBytesText(longest.bytes)}, which exceeds ${limit}`;
     // Otherwise the operator may have had that flag all along.
     if (config !== null && (exceeds || config.keeper || limitBytes >= ENOUGH_BYTES))
       diagnosis.warn({ topic: TOPIC, what, remedy });
     else diagnosis.note({ topic: TOPIC, what, remedy });
   } else if (config?.keeper) {
-    const what =
-      'with clickhouse.enabled, ClickHouse can write txns that exceed the default of jute.maxbuffer; the recent logs of this server have none';
+    const what = 'no recent txn exceeds jute.maxbuffer, but ClickHouse can write one';
     diagnosis.note({ topic: TOPIC, what, remedy });
   }
 }

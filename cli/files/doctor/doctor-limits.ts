@@ -72,7 +72,7 @@ function reportWrites(limit: Limit, config: Config | null, diagnosis: Diagnosis)
   diagnosis[config === null ? 'warn' : 'error']({
     topic: TOPIC,
     what: `with jute.maxbuffer=${limit.bytes}, this server would refuse to write these znodes again: ${namesOf(limit)}`,
-    remedy: `set jute.maxbuffer in the zoo.cfg of all servers to its earlier value, at least ${limit.above.items[0]!.number}`,
+    remedy: `set jute.maxbuffer in the zoo.cfg of all servers to at least ${limit.above.items[0]!.number}`,
   });
 }
 
@@ -84,8 +84,8 @@ function reportCounters(counters: TopList<string>, diagnosis: Diagnosis): void {
   );
   diagnosis.warn({
     topic: TOPIC,
-    what: `the numbers of sequential nodes approach ${toCountText(MAX_CVERSION)}, beyond which some clients cannot read them and Apache ZooKeeper creates no more: ${named.join(', ')}`,
-    remedy: 'create further nodes below another parent, and delete this one when it is empty',
+    what: `the numbers of sequential nodes approach their limit of ${toCountText(MAX_CVERSION)}: ${named.join(', ')}`,
+    remedy: 'continue below another parent',
   });
 }
 
@@ -110,12 +110,12 @@ function reportReplies(
   request: 'getData' | 'getChildren',
   diagnosis: Diagnosis,
 ): void {
-  const smaller = request === 'getData' ? 'store less' : 'spread the children over several parents';
+  const smaller = request === 'getData' ? 'store less' : 'spread the children';
   if (limit.aboveCount > 0) {
     diagnosis.warn({
       topic: TOPIC,
-      what: `the reply to ${request} is longer than ${toBytesText(limit.bytes)} (jute.maxbuffer), and Java clients with that limit lose their connection when they read it: ${namesOf(limit)}`,
-      remedy: `set a larger jute.maxbuffer on the clients, or ${smaller}`,
+      what: `the reply to ${request} exceeds ${toBytesText(limit.bytes)}, which disconnects Java clients: ${namesOf(limit)}`,
+      remedy: `raise jute.maxbuffer on the clients, or ${smaller}`,
     });
   }
   reportLargest(limit, { request, key: 'jute.maxbuffer' }, diagnosis);

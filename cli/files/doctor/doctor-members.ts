@@ -60,9 +60,9 @@ export async function examineMembers(
   if (told === undefined) {
     diagnosis.note({
       topic: 'members',
-      what: 'the settings are not compared: the members show them only to an administrator',
+      what: 'the settings are not compared',
       remedy:
-        'run the doctor as the user of a running member, or, if they set 4lw.commands.whitelist or run Apache ZooKeeper, add conf to that key',
+        'run the doctor as the user of a running member, or add conf to 4lw.commands.whitelist',
     });
   }
   const ofFile = compareSettings(sharedSettingsOf(config), told ?? {});

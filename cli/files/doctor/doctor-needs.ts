@@ -78,13 +78,13 @@ export async function examineDisk(
     if (freeBytes < lowWaterBytes) {
       diagnosis.error({
         topic: 'disk',
-        what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb): clients cannot add data, unless other members with room carry on`,
+        what: `${free}, below the low-water mark of ${toBytesText(lowWaterBytes)} (diskLowWaterInKb), so this server refuses new data`,
         remedy: 'free disk space',
       });
     } else if (freeBytes < lowWaterBytes * RESUME_FACTOR) {
       diagnosis.warn({
         topic: 'disk',
-        what: `${free}; a server that has been below its low-water mark rejects new data until ${toBytesText(lowWaterBytes * RESUME_FACTOR)} are free`,
+        what: `${free}; a server that was below its low-water mark rejects new data until ${toBytesText(lowWaterBytes * RESUME_FACTOR)} are free`,
         remedy: 'free disk space',
       });
     } else if (freeBytes < moreBytes) {

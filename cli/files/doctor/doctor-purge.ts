@@ -39,11 +39,7 @@ export async function historyText(source: DataSource, ports: DiskPorts): Promise
   const reach = `back to ${ports.time.format(reachMs)}`;
   if (config === null) return reach;
   const kept = await keptText(config, survey, () => spacesOf(directories, ports.disk));
-  const shown =
-    config.http?.hasHistory === true
-      ? `clients see at most the last ${toPlural(config.http.openHistoryHours, 'hour')}, administrators all`
-      : 'clients see none of it';
-  return `${reach}; ${kept}; ${shown}`;
+  return `${reach}; ${kept}`;
 }
 
 async function keptText(
@@ -75,7 +71,6 @@ export async function examinePurge(
   if (start.kind === 'checkpoint' || user !== null) return;
   if (config !== null && config.purgeIntervalHours === null) return;
   const rule = config === null ? DEFAULT_RULE : retentionOf(config);
-  const { snapRetainCount } = rule;
   const directories = dataDirectoriesOf(source);
   const survey = await listFileSizes(directories, ports.disk);
   const first = await historyStart(survey, rule, ports.time.nowMs(), ports.disk);
@@ -91,7 +86,7 @@ export async function examinePurge(
   ].join(' and ');
   diagnosis.warn({
     topic: 'retention',
-    what: `a start moves ${names} (${toBytesText(bytesOf(files))}) to a folder unneeded-<time>, and removes them after replacedRetainDays: the newest ${toPlural(snapRetainCount, 'snapshot')} do not need them (autopurge.snapRetainCount)`,
-    remedy: 'to keep them, set autopurge.purgeInterval=0, or copy them before the start',
+    what: `a start moves ${names} (${toBytesText(bytesOf(files))}) to unneeded-<time>, for removal after replacedRetainDays`,
+    remedy: 'to keep them, set autopurge.purgeInterval=0',
   });
 }

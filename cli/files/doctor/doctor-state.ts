@@ -1,5 +1,6 @@
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { CHANGE_OWNER } from '../../../server/ops/startup/check-directories.ts';
 import { Repair } from '../../../server/replica/store/repair.ts';
 import { checkStandaloneCommits } from '../../../server/replica/store/standalone-commits.ts';
 import { LogReplay, type Seam } from '../../../storage/log/log-replay.ts';
@@ -41,7 +42,7 @@ export type ExaminedState = {
 };
 
 const REPAIRS =
-  'the member has no vote until it has repaired itself, which it does if a quorum of the others is up; check its disk, and follow the repair with okapi status --watch';
+  'the member repairs itself from a quorum of the others; check its disk, and run okapi status --watch';
 
 /**
  * Loads and examines what a start would load. Null if it cannot be loaded; the diagnosis then
@@ -99,7 +100,7 @@ async function load(
     if (code === undefined) throw error;
     const remedy =
       code === 'EACCES' || code === 'EPERM'
-        ? 'change the owner to the user of the server (chown -R), or run this command as that user'
+        ? CHANGE_OWNER
         : 'check the disk, and the log of the operating system';
     diagnosis.prevents({
       topic,
@@ -133,9 +134,7 @@ function examineStart(
     } else if (kind === 'unavailable') {
       diagnosis.note({ topic: 'start', what, remedy: error.remedy });
     } else {
-      const remedy =
-        'check the disk, because it has lost written data; a start moves the file aside';
-      diagnosis.warn({ topic: 'start', what, remedy });
+      diagnosis.warn({ topic: 'start', what, remedy: 'check the disk' });
     }
   }
   if (start.kind !== 'nothing') return;
@@ -181,16 +180,14 @@ function examineContent(
     diagnosis.error({
       topic: 'digest',
       what: `the digest of the tree differs from the logged digest after ${toPlural(digestMismatchCount, 'txn')}: the server had other znodes`,
-      remedy:
-        'compare with another server of the ensemble (okapi snapshot compare), and start from the correct data',
+      remedy: 'find the correct data with okapi snapshot compare',
     });
   }
   if (orphans.ttlCount > 0) {
     diagnosis.error({
       topic: 'znodes',
       what: orphansText(orphans),
-      remedy:
-        'set extendedTypesEnabled=true, as on the server that created the znodes (clickhouse.enabled=true implies it); for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
+      remedy: `set ${config?.extendedTypesEnabled ? 'emulate353TTLNodes' : 'extendedTypesEnabled'}=true`,
     });
   } else if (orphans.count > 0) {
     diagnosis.note({ topic: 'znodes', what: orphansText(orphans) });
@@ -227,14 +224,14 @@ async function examineEpochs(
   if (current !== null && zxid.hi > current) {
     diagnosis.warn({
       topic: 'epochs',
-      what: `currentEpoch is ${current}, but the last zxid ${hexText(zxid)} has epoch ${zxid.hi}; a member of an ensemble does not start with these values`,
+      what: `currentEpoch is ${current}, but the last zxid ${hexText(zxid)} has epoch ${zxid.hi}, so a member does not start`,
       remedy: `write ${zxid.hi} to currentEpoch if the data is correct`,
     });
   }
   if (accepted !== null && current !== null && accepted < current) {
     diagnosis.warn({
       topic: 'epochs',
-      what: `acceptedEpoch is ${accepted}, below currentEpoch ${current}; a member of an ensemble does not start with these values`,
+      what: `acceptedEpoch is ${accepted}, below currentEpoch ${current}, so a member does not start`,
       remedy: `write ${current} to acceptedEpoch`,
     });
   }
@@ -258,9 +255,8 @@ async function examineCompleteness(
   }
   diagnosis.error({
     topic: 'data',
-    what: `the snapshots and logs are incomplete${reason}: only the checkpoint has all data, and neither backups nor Apache ZooKeeper read it`,
-    remedy:
-      'keep the checkpoint, run Okapi until it has written a snapshot, and replace cleanup jobs with autopurge',
+    what: `the snapshots and logs are incomplete${reason}: only the checkpoint has all data`,
+    remedy: 'keep it until Okapi has written a snapshot, and replace cleanup jobs with autopurge',
   });
 }
 

@@ -3,8 +3,8 @@ import { expectedServers } from '../../../config/expected-servers.ts';
 import { OTHER_REMEDY, remedyFor } from '../../../election/tls-remedy.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { isWildcard } from '../../../protocol/election-handshake.ts';
-import type { Finding } from '../../../server/ops/startup/finding.ts';
-import { openAccessText } from '../../../server/ops/startup/open-access.ts';
+import { findingText } from '../../../server/ops/startup/finding.ts';
+import { openAccessText, portsOpenToNetwork } from '../../../server/ops/startup/open-access.ts';
 import { checkStart } from '../../../server/ops/startup/start-checks.ts';
 import { planThreads } from '../../../server/ops/startup/thread-plan.ts';
 import { restoreCommand } from '../../../storage/files/replaced-folder.ts';
@@ -88,7 +88,8 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
     if (apache !== null) facts.push(['apache', apache]);
     for (const line of fittedTable(facts)) out.line(line);
     if (facts.length > 0 && diagnosis.findings.length > 0) out.line('');
-    for (const finding of diagnosis.findings) out.line(findingText(finding));
+    for (const finding of diagnosis.findings)
+      out.line(`${finding.severity.padEnd(7)}  ${finding.topic}: ${findingText(finding)}`);
     out.line('');
     out.line(verdictText(diagnosis));
   }
@@ -98,7 +99,7 @@ export const doctor = defineCommand(TEXT, async (args, context) => {
 /** It is no finding, because it holds for most healthy servers. */
 function closedAdminText(config: Config | null): string | null {
   if (config?.http?.admin !== null || config.http.isAdminKeySet) return null;
-  return 'port 8080 is closed, unlike in Apache ZooKeeper up to 3.9; if probes use it, set admin.enableServer=true, or use /commands on the client port';
+  return 'port 8080 is closed, as in Apache ZooKeeper 3.10; to open it, set admin.enableServer=true';
 }
 
 async function factRows(
@@ -111,8 +112,10 @@ async function factRows(
   if (logDir !== snapDir) rows.push(['logs', await placeText(logDir, ports)]);
   if (myid !== null) rows.push(['myid', myid]);
   const { config } = source;
-  const open = config && openAccessText(config, state?.loaded.database.tree ?? null);
-  if (open !== null) rows.push(['open', `to everybody: ${open}`]);
+  if (config !== null) {
+    const remedy = portsOpenToNetwork(config).length === 0 ? '' : '; to restrict: okapi secure';
+    rows.push(['open', openAccessText(config, state?.loaded.database.tree ?? null) + remedy]);
+  }
   const admin = closedAdminText(config);
   if (admin !== null) rows.push(['admin', admin]);
   const threads = config && planThreads(config, ports.machine.resources());
@@ -166,11 +169,6 @@ function digestText({ loaded }: ExaminedState): string {
   return `${hexText(database.tree.digest)}; ${verdict}`;
 }
 
-function findingText({ severity, topic, what, remedy }: Finding): string {
-  const line = `${severity.padEnd(7)}  ${topic}: ${what}`;
-  return remedy === null ? line : `${line}\n         -> ${remedy}`;
-}
-
 function verdictText(diagnosis: Diagnosis): string {
   const [errors, warnings] = [diagnosis.count('error'), diagnosis.count('warning')];
   const counts = [
@@ -179,7 +177,7 @@ function verdictText(diagnosis: Diagnosis): string {
   ];
   if (diagnosis.preventsStart) return `okapi server would not start: ${counts.join(', ')}`;
   if (errors > 0) return `okapi server would start, but fix the errors first: ${counts.join(', ')}`;
-  return `okapi server would start: ${counts.length === 0 ? 'no problems found' : counts.join(', ')}`;
+  return `okapi server would start: ${counts.join(', ') || 'no problems found'}`;
 }
 
 function totalJson(
@@ -241,7 +239,7 @@ async function examineCheckpoints(
   const { path, problem, remedy } = refusal;
   diagnosis.warn({
     topic: 'checkpoints',
-    what: `${path}: checkpoints are unavailable: ${problem}; the server works without them, but starts more slowly`,
+    what: `${path}: checkpoints are unavailable, so starts are slower: ${problem}`,
     remedy,
   });
 }
@@ -309,12 +307,12 @@ async function examineReplaced(
     const size = folder.bytes === 0 ? 'uses no additional space' : toBytesText(folder.bytes);
     const why = facts?.reason === undefined ? '' : `: ${facts.reason}`;
     const fate = folder.isRedundant
-      ? 'the server removes the directory after replacedRetainDays'
-      : 'they may be the only copy of committed writes, so the directory stays until you remove it';
+      ? 'it is removed after replacedRetainDays'
+      : 'it may be the only copy of committed writes, and stays until you remove it';
     diagnosis.note({
       topic: 'replaced files',
-      what: `${folder.path} (${age} old, ${size}) contains files that are no longer used${why}`,
-      remedy: `to restore them, run ${restoreCommand(folder)}; ${fate}`,
+      what: `${folder.path} (${age} old, ${size}) is unused${why}`,
+      remedy: `${fate}; to restore it, run ${restoreCommand(folder)}`,
     });
   }
 }

@@ -6,7 +6,7 @@ import type { StartCheckPorts, StartSubject } from './start-check.ts';
 import type { PathAccess, PathFacts, StartMachine } from './start-machine.ts';
 
 const TOPIC = 'directories';
-const CHANGE_OWNER =
+export const CHANGE_OWNER =
   'change the owner to the user of the server (chown -R), or run this command as that user';
 
 /** Checks that the server can use its directories, or create them. */

@@ -53,7 +53,7 @@ async function checkAsDialled(
     if (why === null) continue;
     const what = `members with this configuration will refuse ${tls.settings.keyStore?.path}: ${why}`;
     const remedy =
-      'use a certificate with that host, or write the server line as the certificate has it; ssl.quorum.hostnameVerification=false on all members accepts every certificate of the authority';
+      'use a certificate with that host, or write the server line as the certificate has it';
     return finding('error', TOPIC, what, remedy);
   }
   return null;
@@ -92,12 +92,7 @@ async function checkAsDialler(
   }
   if (missing.length === 0 || !tls.followsHttps || tls.acceptsAnyMember) return null;
   const what = `the certificate in ${path} lacks the address ${missing.join(' and ')}: Okapi accepts it only while this server is a member, and Apache ZooKeeper 3.9.7 not at all`;
-  return finding(
-    'note',
-    TOPIC,
-    what,
-    'add the address if this server has yet to join, if a member may have missed that it joined, or if members run Apache ZooKeeper',
-  );
+  return finding('note', TOPIC, what, 'add it, unless all members run Okapi and know this one');
 }
 
 /** Returns the addresses from which this machine connects to the other members. */

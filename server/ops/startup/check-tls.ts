@@ -113,8 +113,7 @@ function checkTrustStore(where: string, { deadlines, nowMs }: Usable): readonly 
     .map(({ subject, endMs }) => `${subject} ${describeEnd(endMs - nowMs)}`);
   if (ending.length === 0) return [];
   const what = `of the authorities ${where}, ${ending.join(', and ')}`;
-  const remedy =
-    'after its end, the certificates that an authority has signed are refused: renew it with the same key and subject, or remove it';
+  const remedy = 'renew it with the same key and subject, or its certificates will be refused';
   return [finding('warning', TOPIC, what, remedy)];
 }
 

@@ -2,7 +2,7 @@ import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { Clock } from '../../ports.ts';
 import { StartError } from '../../start-error.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, findingText } from './finding.ts';
 import type { StartCheckPorts } from './start-check.ts';
 import { checkStart } from './start-checks.ts';
 
@@ -32,22 +32,18 @@ export async function ensureStart(
     const minRetryCount = Math.max(...reasons.map((it) => it.minRetryCount));
     const isLast = retryCount !== null && attempt > Math.max(retryCount, minRetryCount);
     if (isLast || reasons.some(({ mayPass }) => !mayPass)) {
-      throw new StartError(reasons.map(textOf).join('\n'));
+      throw new StartError(reasons.map(findingText).join('\n'));
     }
-    log.warn({ attempt, reason: textOf(reasons[0]!) }, 'cannot start yet, retrying');
+    log.warn({ attempt, reason: findingText(reasons[0]!) }, 'cannot start yet, retrying');
     await new Promise<void>((resolve) => clock.setTimer(RETRY_DELAY_MS, resolve));
   }
 }
 
 function logFindings(found: readonly Finding[], log: Log): void {
   for (const it of found) {
-    if (it.severity === 'error') log.error({}, textOf(it));
-    else if (it.severity === 'warning') log.warn({}, textOf(it));
+    if (it.severity === 'error') log.error({}, findingText(it));
+    else if (it.severity === 'warning') log.warn({}, findingText(it));
     // These say which certificate is shown, and which ones only Okapi accepts.
-    else if (it.topic === 'TLS') log.info({}, textOf(it));
+    else if (it.topic === 'TLS') log.info({}, findingText(it));
   }
-}
-
-function textOf({ what, remedy }: Finding): string {
-  return remedy === null ? what : `${what}; ${remedy}`;
 }

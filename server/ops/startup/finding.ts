@@ -38,3 +38,8 @@ export function finding(
 ): Finding {
   return { severity, topic, what, remedy, preventsStart: false, mayPass: false, minRetryCount: 0 };
 }
+
+/** Returns a finding as one line, with its remedy. */
+export function findingText({ what, remedy }: Finding): string {
+  return remedy === null ? what : `${what}; ${remedy}`;
+}

@@ -1,12 +1,14 @@
 import type { Config } from '../../../config/config-type.ts';
-import { FOUR_LETTER_WORDS } from '../../../config/four-letter-words.ts';
+import { wordsAllowed } from '../../../config/four-letter-words.ts';
 import { toServerId } from '../../../election/membership/server-id.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { CONFIG_PATH, ROOT_PATH } from '../../../protocol/path.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { AccessControl } from '../../clients/auth/access-control.ts';
 import { IpProvider } from '../../clients/auth/ip-provider.ts';
 import type { HttpListenerKind } from '../admin/access.ts';
+import { COMMAND_ROUTES } from '../http/access-table.ts';
 import { apiOfferOf, openRoutes } from '../http/open-routes.ts';
 import { listeningEndpointsOf, ownLineOf } from './listening-endpoints.ts';
 
@@ -15,7 +17,6 @@ export type AclSource = Pick<DataTree, 'find' | 'acl'>;
 
 /** What a port gives to a client without any secret. */
 type OpenPort = {
-  readonly name: string;
   /** Null if it depends on an unknown `myid`. */
   readonly port: number | null;
   /** Null for all interfaces. */
@@ -29,25 +30,32 @@ const ADDRESS_PAIRS = [
   ['0.0.0.0', '255.255.255.255'],
   ['::', 'ffff::'],
 ] as const;
-/** Number of HTTP commands up to which they are named. */
-const MAX_NAMED_COMMANDS = 4;
+/** Stands for probes, metrics, and the words and commands that show no clients, paths or settings. */
+const STATUS = 'status';
 
 /**
  * Returns in one line what a server offers to clients without a password, certificate or token, as
- * in `client port 2181 (sessions without authentication, …); election port 3888 (…)`. Ports that
- * are bound to a loopback address come last, after `on this machine only:`.
+ * in `port 2181 (sessions, all rights on /, status), port 3888 (votes)`. Ports that are bound to a
+ * loopback address come last, after `on this machine only:`.
  *
  * @param tree null if the data is unknown; the line then says nothing about ACLs
  */
 export function openAccessText(config: Config, tree: AclSource | null): string {
   const ports = openPorts(config, tree);
   const textOf = (isLocal: boolean): string => {
-    const chosen = ports.filter(({ host }) => isLoopback(host) === isLocal);
-    const texts = chosen.map(({ name, offers }) => `${name} (${offers.join(', ')})`);
-    return [...new Set(texts)].join('; ');
+    const texts = ports
+      .filter(({ host }) => isLoopback(host) === isLocal)
+      .map(({ port, offers }) => {
+        const name = port === null ? 'the ports of the server line' : `port ${port}`;
+        return `${name} (${[...new Set(offers)].join(', ')})`;
+      });
+    return [...new Set(texts)].join(', ');
   };
   const local = textOf(true);
-  return `${textOf(false) || 'nothing'}${local && `; on this machine only: ${local}`}`;
+  return (
+    [textOf(false), local && `on this machine only: ${local}`].filter(Boolean).join('; ') ||
+    'nothing'
+  );
 }
 
 /** Returns the ports of `openAccessText` that other machines can reach. */
@@ -70,21 +78,22 @@ function openPorts(config: Config, tree: AclSource | null): OpenPort[] {
 
 function clientPorts(config: Config, tree: AclSource | null): OpenPort[] {
   const { clientPort, clientPortAddress, secureClient, clientTls } = config;
-  const words = FOUR_LETTER_WORDS.filter((word) => config.fourLetterWords.has(word));
-  const wordsText = words.length === FOUR_LETTER_WORDS.length ? '*' : words.join(' ');
+  const isListed = (word: string): boolean => config.fourLetterWords.has(word);
+  const words = wordsAllowed('if listed').filter(isListed);
+  const wordsText = words.length === wordsAllowed('if listed').length ? '*' : words.join(' ');
   const offers = (listener: HttpListenerKind): string[] => [
     ...sessionOffers(config, tree),
+    ...(wordsAllowed('by default').some(isListed) ? [STATUS] : []),
     ...(words.length === 0 ? [] : [`four-letter words ${wordsText}`]),
     ...httpOffers(config, listener, tree),
   ];
   const ports: OpenPort[] = [];
   if (clientPort >= 0) {
-    const name = `client port ${clientPort} without TLS`;
-    ports.push({ name, port: clientPort, host: clientPortAddress, offers: offers('client') });
+    ports.push({ port: clientPort, host: clientPortAddress, offers: offers('client') });
   }
   if (secureClient !== null && clientTls?.clientAuth !== 'need') {
     const { port, address: host } = secureClient;
-    ports.push({ name: `TLS client port ${port}`, port, host, offers: offers('secureClient') });
+    ports.push({ port, host, offers: offers('secureClient') });
   }
   return ports;
 }
@@ -96,10 +105,11 @@ function sessionOffers(config: Config, tree: AclSource | null): string[] {
   // Every connection has the scheme ip, and the scheme digest accepts every password.
   const isFree = !enforceAuth.enabled || enforceAuth.schemes.includes('ip');
   if (!isFree && !enforceAuth.schemes.includes('digest')) return [];
-  const offers = [`sessions ${isFree ? 'without authentication' : 'with any digest password'}`];
+  const offers = [isFree ? 'sessions' : 'sessions with any digest password'];
   const ofRoot = openPermissions(config, tree, ROOT_PATH);
   if (skipAcl) offers.push('all znodes because of skipACL');
-  else if (ofRoot.length > 0) offers.push(`ACL of / grants ${ofRoot.join(' ')}`);
+  else if (ofRoot.length === PERMISSION_NAMES.length) offers.push('all rights on /');
+  else if (ofRoot.length > 0) offers.push(`${ofRoot.join(' ')} on /`);
   const ofConfig = openPermissions(config, tree, CONFIG_PATH);
   const mayReconfig = ofConfig.includes('write') || ofConfig.includes('admin');
   return reconfigEnabled && ensemble !== null && mayReconfig ? [...offers, 'reconfig'] : offers;
@@ -119,49 +129,43 @@ function openPermissions({ skipAcl }: Config, tree: AclSource | null, path: stri
 }
 
 function httpPorts(config: Config, tree: AclSource | null): OpenPort[] {
-  const names = { admin: 'AdminServer port', metrics: 'metrics port' } as const;
   return (['admin', 'metrics'] as const).flatMap((listener) => {
     const address = config.http?.[listener] ?? null;
     if (address === null) return [];
-    const offers = httpOffers(config, listener, tree);
-    const { port, host } = address;
-    return [{ name: `${names[listener]} ${port}`, port, host, offers }];
+    return [{ port: address.port, host: address.host, offers: httpOffers(config, listener, tree) }];
   });
 }
 
 function httpOffers(config: Config, listener: HttpListenerKind, tree: AclSource | null): string[] {
   const routes = openRoutes(config).find((it) => it.listener === listener && !it.needsCertificate);
   if (routes === undefined) return [];
-  const url = config.http?.commandUrl ?? '';
-  const nameOf = (path: string): string => path.slice(url.length + 1);
-  const commands = routes.commands.filter((path) => nameOf(path) !== '');
-  const isShort = commands.length <= MAX_NAMED_COMMANDS;
-  const offers = [`HTTP ${[...routes.paths, ...(isShort ? commands : [])].join(' ')}`];
-  if (!isShort) offers.push(`${commands.length} commands below ${url || '/'}`);
+  const http = config.http!;
+  const commands = COMMAND_ROUTES.filter(
+    ({ name, access }) =>
+      !access.isStatus && routes.commands.includes(`${http.commandUrl}/${name}`),
+  );
+  const commandCount = new Set(commands.map(({ name }) => name)).size;
   const hasSessions = sessionOffers(config, tree).length > 0;
-  const api = routes.api.filter(({ access }) => hasSessions || access[listener] !== 'ACLs');
-  const ofApi = new Set(api.map((route) => apiOfferOf(route, config.http!)));
-  if (ofApi.size > 0) offers.push(`/api/v1 [${[...ofApi].join(', ')}]`);
-  return offers;
+  const api = routes.api
+    .filter(({ topic }) => topic !== 'status' && topic !== 'login')
+    .filter(({ access }) => hasSessions || access[listener] !== 'ACLs');
+  return [
+    STATUS,
+    ...(commandCount === 0 ? [] : [toPlural(commandCount, 'admin command')]),
+    ...api.map((route) => apiOfferOf(route, http)),
+  ];
 }
 
 function peerPorts(config: Config): OpenPort[] {
   const { tls, sasl } = config.ensemble ?? {};
   const needsCertificate = tls?.clientAuth === 'need' && !tls.acceptsPlainText;
   if (config.ensemble === null || needsCertificate || sasl?.isRequired === true) return [];
-  if (ownLineOf(config) === null) {
-    const name = 'election and quorum ports';
-    return [{ name, port: null, host: null, offers: ['no authentication'] }];
-  }
-  const kinds = {
-    elections: ['election port', 'votes without authentication'],
-    followers: ['quorum port', 'all data and writes without authentication'],
-    observers: ['observer port', 'all data and writes without authentication'],
-  } as const;
+  if (ownLineOf(config) === null)
+    return [{ port: null, host: null, offers: ['votes', 'all data'] }];
   return listeningEndpointsOf(config).flatMap(({ role, host, port }) =>
     role === 'clients'
       ? []
-      : [{ name: `${kinds[role][0]} ${port}`, port, host, offers: [kinds[role][1]] }],
+      : [{ port, host, offers: [role === 'elections' ? 'votes' : 'all data'] }],
   );
 }
 

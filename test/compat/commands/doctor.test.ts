@@ -65,7 +65,7 @@ test('okapi doctor reports before a takeover what the server will serve', {
   const running = await runOkapiTool(['doctor', zooCfg]);
   assert.match(
     running.out.join('\n'),
-    /^warning {2}running server: an Okapi server uses .* \(process \d+\)/m,
+    /^note {5}running server: an Okapi server uses .* \(process \d+\)/m,
   );
   assert.equal(running.exitCode, 0);
   await zk.close();

@@ -127,7 +127,7 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
     for (const member of ensemble.running) {
       const { exitCode, stdout } = await attempt(check!, member);
       assert.equal(exitCode, 1, stdout);
-      const [, key, value] = /-> write (\S+)=(\S+) to/.exec(stdout) ?? assert.fail(stdout);
+      const [, key, value] = /; write (\S+)=(\S+) to/.exec(stdout) ?? assert.fail(stdout);
       carriedOver[key!] = value!;
       await appendFile(member.server.configFile, `\n${key}=${value}\n`);
       await run(check!, member);

@@ -134,11 +134,8 @@ test('under any umask, other users get no access to what servers and commands wr
   assert.doesNotMatch(await findings(), /every user/);
   for (const name of names.filter((it) => it.startsWith('data')))
     chmodSync(`${cwd}/${name}`, 0o755);
-  assert.match(
-    await findings(),
-    /every user .* the data in \S*data\n +-> chmod -R o= \S*version-2/,
-  );
-  assert.match(await findings(), /every user .*admin\.token\n +-> .*okapi token --rotate/);
+  assert.match(await findings(), /every user .* the data in \S*data; chmod -R o= \S*version-2/);
+  assert.match(await findings(), /every user .*admin\.token; .*okapi token --rotate/);
   chmodSync(`${cwd}/data`, 0o750);
   assert.doesNotMatch(await findings(), /every user/);
 });

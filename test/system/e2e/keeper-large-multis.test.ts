@@ -85,7 +85,7 @@ test('txnlog and the doctor read it', async () => {
   const { dataDir } = ensemble.member(1);
   await okapiOutput(['txnlog', 'verify', dataDir]);
   assert.match(await okapiOutput(['txnlog', 'dump', dataDir]), /\/long\/4199\b/);
-  assert.match(await okapiOutput(['doctor', dataDir]), /txn of 1\d.*\n.*Apache.*jute\.maxbuffer=/);
+  assert.match(await okapiOutput(['doctor', dataDir]), /txn of 1\d.*; .*Apache.*jute\.maxbuffer=/);
 });
 
 test('history shows it, and undo reverts and restores it', async () => {

@@ -140,9 +140,7 @@ test('the doctor names a stored /keeper, and its remedy works with the key', asy
     const file = join(folder.path, 'zoo.cfg');
     await writeFile(file, [`dataDir=${dataDir}`, 'clientPort=0', ...lines].join('\n'));
     const { out } = await runOkapiTool(['doctor', file]);
-    return out
-      .filter((it) => /^\w+ +(clickhouse|znodes):|^ +-> .*(\/keeper|clickhouse)/.test(it))
-      .join('\n');
+    return out.filter((it) => /^\w+ +(clickhouse|znodes):/.test(it)).join('\n');
   };
   await mkdir(dataDir);
   const plain = await startOkapi({ dataDir });
@@ -150,12 +148,15 @@ test('the doctor names a stored /keeper, and its remedy works with the key', asy
   const create = (path: string) =>
     run(['create', '-p', path, '3', '-s', `127.0.0.1:${plain.port}`]);
   await create('/keeper/app/a');
-  assert.match(await examine(), /^note .*\n.*before you set that key/);
+  assert.match(await examine(), /^note .*; before you set that key/);
   await create('/keeper/api_version');
   await create('/keeper/feature_flags/below');
-  assert.match(await examine(), /^warning .*feature_flags is stored.*believes.*\n.*rm -r \/keeper/);
+  assert.match(
+    await examine(),
+    /^warning .*feature_flags is stored.*lacks; run okapi rm -r \/keeper/,
+  );
   await plain.stop();
-  assert.match(await examine('clickhouse.enabled=true'), /cannot be changed.*\n.*rm -r \/keeper$/);
+  assert.match(await examine('clickhouse.enabled=true'), /read-only; .*rm -r \/keeper$/);
   const keyed = await startOkapi({ dataDir, config: KEY });
   t.after(() => keyed.stop());
   const servers = ['-s', `127.0.0.1:${keyed.port}`];
@@ -166,7 +167,7 @@ test('the doctor names a stored /keeper, and its remedy works with the key', asy
   await owner.close();
   await keyed.stop();
   assert.equal(await examine('clickhouse.enabled=true'), '');
-  assert.match(await examine(), /^error .*\n.*clickhouse.enabled=true implies it/);
+  assert.match(await examine(), /^error .*; set extendedTypesEnabled=true/);
   assert.match(
     await examine('clickhouse.enabled=true', 'multiRead.maxOps=1000', 'extendedTypesEnabled=false'),
     /^warning .*more than 1,000 reads.*\nwarning .*CREATE_TTL/,
@@ -178,7 +179,7 @@ test('the doctor says what the way back needs, also after the key was removed', 
   const examine = async (line: string): Promise<string> => {
     await writeFile(file, `dataDir=${dataDir}\nclientPort=0\n${line}`);
     const { out } = await runOkapiTool(['doctor', file]);
-    return /^(\w+) +way back: .*\n.*Apache.*jute\.maxbuffer=/m.exec(out.join('\n'))?.[1] ?? '';
+    return /^(\w+) +way back: .*; .*Apache.*jute\.maxbuffer=/m.exec(out.join('\n'))?.[1] ?? '';
   };
   await mkdir(dataDir);
   const keyed = await startOkapi({ dataDir, config: KEY });

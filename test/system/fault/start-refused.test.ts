@@ -86,7 +86,7 @@ for (const { name, prepare, exitCode, says } of CASES) {
     await writeFile(zooCfg, text.join(''));
     const doctor = await runOkapiTool(['doctor', zooCfg]);
     assert.equal(doctor.exitCode, 1);
-    assert.match(doctor.out.join(' ').replaceAll(/\s+-> /g, '; '), says);
+    assert.match(doctor.out.join(' '), says);
     assert.match(doctor.out.at(-1)!, /^okapi server would not start/);
   });
 }

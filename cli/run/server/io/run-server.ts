@@ -6,7 +6,6 @@ import type { Config } from '../../../../config/config-type.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
-import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import { adminTokenFile } from '../../../../server/clients/secrets/secret-store.ts';
 import { ConfigReloader } from '../../../../server/io/config-reloader.ts';
 import { readTokenFile } from '../../../../server/io/http/token-file.ts';
@@ -208,15 +207,15 @@ async function serve(
 async function welcome(
   { port, openPorts }: RunningServer,
   { config, options }: { readonly config: Config; readonly options: ServerOptions },
-  { log, output }: ServerLog,
+  { output }: ServerLog,
 ): Promise<void> {
   const main = process.argv[1] ?? 'okapi';
   const program = basename(main) === 'okapi' ? 'okapi' : `node ${relative('', main)}`;
-  if (openPorts.length > 0) {
-    const ports = `${openPorts.length === 1 ? 'port' : 'ports'} ${openPorts.join(', ')}`;
-    const hint = detailsHint(options, program);
-    log.warn({}, `other machines get answers on ${ports} without credentials; ${hint}`);
-  }
+  const ports = `${openPorts.length === 1 ? 'Port' : 'Ports'} ${openPorts.join(', ')}`;
+  const open =
+    openPorts.length === 0
+      ? ''
+      : `${ports} can be used from other machines without a login; see ${program} help secure.\n`;
   const state =
     config.ensemble === null
       ? `Okapi serves clients on port ${port}.`
@@ -226,7 +225,7 @@ async function welcome(
   const link = options.source.kind === 'quickStart' ? await consoleLine(config, port) : '';
   output.write(`
 ${state} Its data is in ${resolve(config.dataDir)}.
-${link}In another terminal:  ${program} create /hello world${server}
+${open}${link}In another terminal:  ${program} create /hello world${server}
                       ${program} get /hello${server}
 Ctrl-C stops it.
 
@@ -242,11 +241,4 @@ async function consoleLine(config: Config, port: number): Promise<string> {
   if (page === null || config.clientPort < 0) return '';
   const facts = readTokenFile(adminTokenFile(config));
   return `The console is at ${'token' in facts && hasOnlyLocalClients(config) ? await loginLink(page, facts) : page}\n`;
-}
-
-/** Returns how to see what is open. `okapi doctor` needs a file with the server's settings. */
-function detailsHint({ source, systemProperties }: ServerOptions, program: string): string {
-  return source.kind !== 'file' || systemProperties.size > 0
-    ? 'OKAPI_LOG_LEVEL=debug lists what is open, as okapi doctor does for a zoo.cfg'
-    : `to see what is open, run ${program} doctor ${pastedWord(source.path)}`;
 }

@@ -76,7 +76,7 @@ test('the ensemble of vip witness serves the agents, and no client without the s
   // Each server lists what its client, quorum and election ports offer without credentials.
   assert.deepEqual(
     log.flatMap((line) => /"open":"(.*?)"/.exec(line)?.[1] ?? []),
-    MACHINES.map(() => 'client port 2181 without TLS (four-letter words srvr)'),
+    MACHINES.map(() => 'port 2181 (status)'),
   );
   const login = (machine: string): string[] => [
     '--client-configuration',

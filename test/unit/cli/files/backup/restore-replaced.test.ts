@@ -93,7 +93,7 @@ test('okapi doctor reports a folder of replaced files with its age, size and rea
   const text = out.join('\n').replaceAll(folder, 'FOLDER');
   assert.match(
     text,
-    /note {5}replaced files: FOLDER \(0 hours old, 9\.\d kB\) contains files that are no longer used: replaced by the history of a leader\n.*-> to restore them, run okapi restore FOLDER <new directory>; /,
+    /note {5}replaced files: FOLDER \(0 hours old, 9\.\d kB\) is unused: replaced by the history of a leader; .*; to restore it, run okapi restore FOLDER <new directory>/,
   );
   assert.equal(exitCode, 0);
 });

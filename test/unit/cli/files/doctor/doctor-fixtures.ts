@@ -13,6 +13,9 @@ import { runOkapiTool } from '../../../../support/tool-run.ts';
 import { checkpointNow, TREE } from '../../../storage/checkpoint-fixtures.ts';
 import { VECTORS } from '../tool-fixtures.ts';
 
+/** Of a line of the doctor, with its remedy and without its paths. */
+const MAX_LINE_LENGTH = 200;
+
 /** Output of the doctor, which must not change the directory. */
 export type Examination = {
   readonly lines: readonly string[];
@@ -51,6 +54,11 @@ export async function examine(
   const texts = run.out.join('\n');
   for (const finding of objects.slice(0, -1)) {
     assert.ok(texts.includes(`${finding['topic']}: ${finding['what']}`), String(finding['what']));
+  }
+  // A finding about damaged data keeps its evidence, and all steps of its remedy.
+  for (const line of lines.filter((it) => !/^\w+ +(data|repair): /.test(it))) {
+    const words = line.replaceAll(/\S*\/\S*/g, '');
+    assert.ok(words.length <= MAX_LINE_LENGTH, `too long for one finding: ${line}`);
   }
   return { lines, exitCode: run.exitCode, total };
 }

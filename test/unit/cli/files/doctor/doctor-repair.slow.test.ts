@@ -29,7 +29,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'repairs files that do not load': {
     files: { 'snapshot.45': 'garbage', 'log.1': null },
     starts: true,
-    says: /^error +repair: the data is damaged: .*snapshot\.45.*\n.*repaired itself.* quorum/m,
+    says: /^error +repair: the data is damaged: .*snapshot\.45.*; .*repairs itself from a quorum/m,
   },
   'repairs missing files': { files: NO_FILES, starts: true, says: /repair: .* are missing/ },
   'repairs an epoch': { files: { currentEpoch: 'x' }, starts: true, says: /repair: .*currentEp/ },
@@ -56,7 +56,7 @@ const CASES: Readonly<Record<string, Case>> = {
     lines: [],
     files: { 'replaced-by': '{' },
     starts: false,
-    says: /^error .*replaced-by: cannot complete.*\n.*restore a backup/m,
+    says: /^error .*replaced-by: cannot complete.*; restore a backup/m,
   },
 };
 
@@ -76,7 +76,7 @@ for (const [name, { lines = MEMBER, files, starts, says }] of Object.entries(CAS
     const found = await examine(await writeConfig(`${data}.cfg`, data, lines), data);
     const text = found.lines.join('\n');
     assert.match(text, says);
-    assert.doesNotMatch(text, /does not start with these values|starts with an empty tree/);
+    assert.doesNotMatch(text, /so a member does not start|starts with an empty tree/);
     assert.equal(found.total['starts'], starts, text);
     assert.equal(found.exitCode, name === 'continues a repair' ? 0 : 1, text);
   });

@@ -77,10 +77,7 @@ test('okapi doctor suggests zoo.cfg when the logs of a checkpoint are missing', 
     await rm(path.join(data, 'version-2', name));
   }
   const named = findings(await examine(data, data)).join('\n');
-  assert.match(
-    named,
-    /files are missing\n +-> if the logs are in .* name zoo\.cfg instead; otherwise /,
-  );
+  assert.match(named, /files are missing; if the logs are in .* name zoo\.cfg instead; otherwise /);
   const config = await writeConfig(at('config-logs-elsewhere', 'zoo.cfg'), data);
   assert.doesNotMatch(findings(await examine(config, data)).join('\n'), /name zoo\.cfg/);
 });
@@ -135,8 +132,7 @@ const CASES: readonly Case[] = [
     config: ['snapshot.trust.empty=true', 'autopurge.snapRetainCont=5'],
     says: [
       /^warning {2}configuration: .*zoo\.cfg:5: autopurge\.snapRetainCont/,
-      /^warning {2}configuration: snapshot\.trust\.empty=true: the logs count as the whole/,
-      /^ {9}-> remove this key after/,
+      /^warning {2}configuration: snapshot\.trust\.empty=true: the logs count as the whole.*; remove this key after/,
     ],
     verdict: /would start: 2 warnings$/,
   },
@@ -196,10 +192,8 @@ const CASES: readonly Case[] = [
     config: ['datadir.autocreate=false', 'db.autocreate=false'],
     change: (_, data) => rm(path.join(data, 'version-2'), { recursive: true }),
     says: [
-      /^error {4}directories: version-2 does not exist, and datadir\.autocreate is false/,
-      /-> create the directory, or mount/,
-      /^warning {2}start: there is no data, and db\.autocreate is false: a disk may be missing/,
-      /-> mount the missing disk/,
+      /^error {4}directories: version-2 does not exist, and datadir\.autocreate is false.*; create the directory, or mount/,
+      /^warning {2}start: there is no data, and db\.autocreate is false: a disk may be missing.*; mount the missing disk/,
     ],
     verdict: /would not start: 1 error, 1 warning$/,
   },
@@ -207,8 +201,7 @@ const CASES: readonly Case[] = [
     name: 'a damaged snapshot that a start can skip',
     change: (version) => flip(path.join(version, 'snapshot.45'), 300),
     says: [
-      /^warning {2}start: version-2\/snapshot\.45( at offset \d+)?: the snapshot is damaged: .*; it is skipped without loss of data/,
-      /-> check the disk/,
+      /^warning {2}start: version-2\/snapshot\.45( at offset \d+)?: the snapshot is damaged: .*; it is skipped without loss of data.*; check the disk/,
     ],
     verdict: /would start: 1 warning$/,
   },
@@ -216,8 +209,7 @@ const CASES: readonly Case[] = [
     name: 'an incomplete snapshot',
     change: (version) => truncate(path.join(version, 'snapshot.45'), 700),
     says: [
-      /^note {5}start: version-2\/snapshot\.45: .*not written completely/,
-      /-> it can be removed/,
+      /^note {5}start: version-2\/snapshot\.45: .*not written completely.*; it can be removed/,
     ],
     verdict: START,
   },
@@ -227,7 +219,7 @@ const CASES: readonly Case[] = [
       await flip(path.join(version, 'snapshot.45'), 300);
       await rm(path.join(version, 'log.1'));
     },
-    says: [/^error {4}data: version-2\/snapshot\.45.*the snapshot is damaged/, /->/],
+    says: [/^error {4}data: version-2\/snapshot\.45.*the snapshot is damaged.*; /],
     verdict: NO_START,
   },
   {
@@ -236,7 +228,7 @@ const CASES: readonly Case[] = [
       await rm(path.join(version, 'snapshot.45'));
       await flip(path.join(version, 'log.1'), 2000);
     },
-    says: [/^error {4}data: version-2\/log\.1 at offset \d+: the checksum of the entry is/, /->/],
+    says: [/^error {4}data: version-2\/log\.1 at offset \d+: the checksum of the entry is.*; /],
     verdict: NO_START,
   },
   {
@@ -265,11 +257,9 @@ const CASES: readonly Case[] = [
       await writeFile(path.join(data, 'initialize'), '');
     },
     says: [
-      /^note {5}files: version-2\/checkpoint\.damaged was moved aside/,
-      /-> remove it when you no longer need it/,
+      /^note {5}files: version-2\/checkpoint\.damaged was moved aside.*; remove it when you no longer need it/,
       /^note {5}files: version-2\/new\.snapshot\.50 is an unfinished file/,
-      /^warning {2}files: version-2\/snapshot\.5\.bak is ignored: .* Apache ZooKeeper would read it/,
-      /-> move it to another directory/,
+      /^warning {2}files: version-2\/snapshot\.5\.bak is ignored .* Apache ZooKeeper would read it.*; move it away/,
       /^note {5}files: initialize allows a start with an empty database/,
     ],
     verdict: START,
@@ -279,8 +269,7 @@ const CASES: readonly Case[] = [
     config: ['history.retainHours=0'],
     change: olderSnapshots,
     says: [
-      /^warning {2}retention: a start moves 1 snapshot \(\d+ B\) to a folder .*: the newest 3 snapshots do not need them/,
-      /-> to keep them, set autopurge\.purgeInterval=0/,
+      /^warning {2}retention: a start moves 1 snapshot \(\d+ B\) to unneeded-<time>.*; to keep them, set autopurge\.purgeInterval=0/,
     ],
     verdict: START,
   },
@@ -304,8 +293,7 @@ const CASES: readonly Case[] = [
       await writeFile(path.join(version, 'currentEpoch'), '5');
     },
     says: [
-      /^warning {2}epochs: acceptedEpoch is 4, below currentEpoch 5/,
-      /-> write 5 to acceptedEpoch/,
+      /^warning {2}epochs: acceptedEpoch is 4, below currentEpoch 5.*; write 5 to acceptedEpoch/,
     ],
     verdict: START,
   },
@@ -319,8 +307,7 @@ const CASES: readonly Case[] = [
     name: 'znodes with a TTL without extendedTypesEnabled',
     config: ['extendedTypesEnabled=false'],
     says: [
-      /^error {4}znodes: 3 znodes with a TTL that this configuration does not enable: they never expire/,
-      /-> set extendedTypesEnabled=true/,
+      /^error {4}znodes: 3 znodes with a TTL that this configuration does not enable: they never expire.*; set extendedTypesEnabled=true/,
     ],
     verdict: BUT,
   },
@@ -329,11 +316,9 @@ const CASES: readonly Case[] = [
     config: ['jute.maxbuffer=120'],
     says: [
       /^warning {2}configuration: .*jute\.maxbuffer works here, but Apache ZooKeeper reads it from -D/,
-      /^warning {2}limits: the reply to getData is longer than 120 B .*: \/zookeeper\/quota\/quota\/zookeeper_limits \(140 B\)$/,
-      /-> set a larger jute\.maxbuffer on the clients/,
+      /^warning {2}limits: the reply to getData exceeds 120 B, .*: \/zookeeper\/quota\/quota\/zookeeper_limits \(140 B\); raise jute\.maxbuffer on the clients/,
       /^note {5}limits: the reply to getData of \/zookeeper\/quota\/quota\/zookeeper_stats is at 85 % of jute/,
-      /^warning {2}limits: the reply to getChildren is longer than 120 B .*: \/ \(193 B\), \/a \(174 B\), .* \(127 B\)$/,
-      /-> set a larger jute\.maxbuffer on the clients, or spread the children/,
+      /^warning {2}limits: the reply to getChildren exceeds 120 B, .*: \/ \(193 B\), \/a \(174 B\), .* \(127 B\); raise jute\.maxbuffer on the clients, or spread the children/,
       /^note {5}limits: the reply to getChildren of/,
     ],
     verdict: START,
@@ -343,9 +328,8 @@ const CASES: readonly Case[] = [
     config: ['jute.maxbuffer=110'],
     says: [
       /^warning {2}configuration: .*jute\.maxbuffer works here/,
-      /^error {4}limits: with jute\.maxbuffer=110, this server would refuse to write these znodes again: \S+_limits \(111 B\)$/,
-      /-> set jute\.maxbuffer in the zoo\.cfg of all servers to its earlier value, at least 111$/,
-      ...Array<RegExp>(6).fill(/the reply to get|on the clients/),
+      /^error {4}limits: with jute\.maxbuffer=110, this server would refuse to write these znodes again: \S+_limits \(111 B\); set jute\.maxbuffer in the zoo\.cfg of all servers to at least 111$/,
+      ...Array<RegExp>(4).fill(/the reply to get/),
     ],
     verdict: BUT,
   },
@@ -353,8 +337,7 @@ const CASES: readonly Case[] = [
     name: 'lists of children above the limit of the operator',
     config: ['maxChildrenReplyBytes=130'],
     says: [
-      /^warning {2}limits: creates below these znodes fail, .* exceed maxChildrenReplyBytes=130: \/ \(193 B\), \/a \(174 B\)/,
-      /-> raise maxChildrenReplyBytes, or remove it/,
+      /^warning {2}limits: creates below these znodes fail, .* exceed maxChildrenReplyBytes=130: \/ \(193 B\), \/a \(174 B\).*; raise maxChildrenReplyBytes, or remove it/,
       /^note {5}limits: the reply to getChildren of .* is at 97 % of maxChildrenReplyBytes/,
     ],
     verdict: START,
@@ -369,8 +352,7 @@ const CASES: readonly Case[] = [
       await writeFile(file, writeSnapshot({ ...snapshot, nodes }));
     },
     says: [
-      /^error {4}digest: the digest of the tree differs from the logged digest/,
-      /-> compare with another server/,
+      /^error {4}digest: the digest of the tree differs from the logged digest.*; find the correct data/,
     ],
     verdict: BUT,
   },
@@ -383,8 +365,7 @@ const CASES: readonly Case[] = [
       }),
     },
     says: [
-      /^error {4}disk: version-2: 1\.0 MB free, below the low-water mark of 1\.0 MB \(diskLowWaterInKb\): clients cannot add data/,
-      /-> free disk space/,
+      /^error {4}disk: version-2: 1\.0 MB free, below the low-water mark of 1\.0 MB \(diskLowWaterInKb\), so this server refuses new data.*; free disk space/,
     ],
     verdict: BUT,
   },
@@ -397,8 +378,7 @@ const CASES: readonly Case[] = [
       }),
     },
     says: [
-      /^warning +disk: version-2: 1\.1 MB free; .* rejects new data until 1\.3 MB are free/,
-      /-> free disk space/,
+      /^warning +disk: version-2: 1\.1 MB free; .* rejects new data until 1\.3 MB are free.*; free disk space/,
     ],
     verdict: START,
   },
@@ -419,10 +399,8 @@ const CASES: readonly Case[] = [
       }),
     },
     says: [
-      /^error {4}directories: version-2 is not writable by this user/,
-      /-> change the owner to the user of the server/,
-      /^warning {2}disk: version-2: 100 MB free, but a running server needs about 201 MB more/,
-      /-> free disk space/,
+      /^error {4}directories: version-2 is not writable by this user.*; change the owner to the user of the server/,
+      /^warning {2}disk: version-2: 100 MB free, but a running server needs about 201 MB more.*; free disk space/,
     ],
     verdict: NO_START,
   },
@@ -458,7 +436,7 @@ test('okapi doctor warns when the counter of sequential nodes approaches its lim
   const found = findings(await examine(data, data)).join('\n');
   assert.match(
     found,
-    /^warning {2}limits: the numbers of sequential nodes approach .*: \/q \(2,100,000,000\)$/m,
+    /^warning {2}limits: the numbers of sequential nodes approach .*: \/q \(2,100,000,000\); /m,
   );
 });
 
@@ -492,7 +470,7 @@ test('okapi doctor reports a running server', async () => {
   assert.match(
     findings(locked)[0]!,
     new RegExp(
-      `^warning {2}running server: an Okapi server uses version-2 \\(process ${process.pid}\\)`,
+      `^note {5}running server: an Okapi server uses version-2 \\(process ${process.pid}\\)`,
     ),
   );
   assert.equal(locked.exitCode, 0);
@@ -500,9 +478,9 @@ test('okapi doctor reports a running server', async () => {
   const unlocked = await examine(config, data);
   assert.match(
     findings(unlocked)[0]!,
-    /^warning {2}running server: a server answers at 127\.0\.0\.1:\d+ \(Mode: standalone\) and does not lock/,
+    /^warning {2}running server: a server answers at 127\.0\.0\.1:\d+ \(Mode: standalone\): Apache/,
   );
-  assert.match(findings(unlocked)[2]!, /^error {4}Apache ZooKeeper: cannot see all its JVM flags/);
+  assert.match(findings(unlocked)[1]!, /^error {4}Apache ZooKeeper: cannot see all its JVM flags/);
   await new Promise((resolve) => listening.close(resolve));
 });
 

@@ -33,10 +33,10 @@ function textOf(lines: readonly string[], rootAcl: readonly ACL[] | null = OPEN_
   return openAccessText(config.ensemble === null ? config : withMyid(config, '1'), tree);
 }
 
-test('a server with default settings lists sessions, the ACL of /, words and HTTP routes', () => {
+test('a server with default settings lists sessions, the ACL of / and its status', () => {
   assert.equal(
     textOf([...PLAIN, 'admin.enableServer=false']),
-    'client port 2181 without TLS (sessions without authentication, ACL of / grants read write create delete admin, four-letter words ruok srvr stat mntr isro wchs dirs, HTTP / /ui/ /livez /readyz /metrics /log-level /vitals, /api/v1 [logins, the status of the members])',
+    'port 2181 (sessions, all rights on /, status)',
   );
 });
 
@@ -44,49 +44,56 @@ const ANONYMOUS = [...PLAIN, 'http.anonymous=true'];
 
 const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lacks?: RegExp])[] = [
   ['all ports need certificates', [...TLS, ...PEER_TLS], /^nothing$/],
-  ['certificates are optional', [...TLS, 'ssl.clientAuth=want'], /^TLS client port 2281 \(sess/],
+  ['certificates are optional', [...TLS, 'ssl.clientAuth=want'], /^port 2281 \(sess/],
   [
     'SASL is required',
     [...ANONYMOUS, ...required('sasl')],
-    /words ruok .*, \d+ commands below/,
-    /sessions|ACL|znodes|values/,
+    /\(status, the list of clients\)$/,
+    /sessions|on \/|znodes|values/,
   ],
-  ['digest is required', [...PLAIN, ...required('digest')], /with any digest password, ACL/],
-  ['ip is required', [...PLAIN, ...required('ip')], /sessions without authentication/],
+  ['digest is required', [...PLAIN, ...required('digest')], /with any digest password, all rights/],
+  ['ip is required', [...PLAIN, ...required('ip')], /\(sessions, /],
   ['ACLs are skipped', [...PLAIN, 'skipACL=yes'], /all znodes because of skipACL/],
-  ['all words are allowed', [...PLAIN, '4lw.commands.whitelist=*'], /words \*, .*\/metrics/],
+  ['all words are allowed', [...PLAIN, '4lw.commands.whitelist=*'], /words \*/],
   [
     'HTTP is anonymous',
     ANONYMOUS,
-    /\[reading old and deleted values of the last 24 h, reading znodes, logins, changing znodes, /,
+    /reading old and deleted values of the last 24 h, reading znodes, changing znodes/,
   ],
   ['the history is off', [...ANONYMOUS, 'http.history=false'], /changing znodes/, /deleted values/],
   ['the console only reads', [...ANONYMOUS, 'http.console=readOnly'], /reading znodes/, /changing/],
-  ['HTTP is off', [...PLAIN, 'http.enabled=false'], /dirs\)$/],
+  [
+    'one word is listed',
+    [...PLAIN, '4lw.commands.whitelist=srvr,cons'],
+    /status, four-letter words cons/,
+  ],
+  [
+    'HTTP and words are off',
+    [...PLAIN, 'http.enabled=false', '4lw.commands.whitelist=dump'],
+    /words dump\)$/,
+    /znodes/,
+  ],
+  [
+    'the AdminServer is enabled',
+    [...TLS, 'admin.enableServer=true'],
+    /^port 8080 \(status, \d+ admin commands\)$/,
+  ],
   [
     'the client port is local',
     [...PLAIN, 'clientPortAddress=127.0.0.1'],
-    /^nothing; on this machine only: client port 2181/,
+    /^on this machine only: port 2181/,
   ],
-  [
-    'the AdminServer runs',
-    [...TLS, 'admin.serverPort=8080'],
-    /^AdminServer port 8080 \(.*\d+ commands below \/commands\)$/,
-  ],
-  ['metrics have a port', [...TLS, 'metricsProvider.httpPort=7000'], /^metrics port 7000.*\/metr/],
-  ['peers are open', [...TLS, ...members('zk')], /^election port 3888 .*; quorum port 2888 /],
-  ['peers are local', [...TLS, ...members('127.0.0.1')], /^nothing; on this machine only: elec/],
+  ['the AdminServer runs', [...TLS, 'admin.serverPort=8080'], /^port 8080 \(status\)$/],
+  ['metrics have a port', [...TLS, 'metricsProvider.httpPort=7000'], /^port 7000 \(status\)$/],
+  ['peers are open', [...TLS, ...members('zk')], /^port 3888 \(votes\), port 2888 \(all data\)$/],
+  ['peers are local', [...TLS, ...members('127.0.0.1')], /^on this machine only: port 3888/],
   [
     'local peers listen everywhere',
     [...TLS, ...members('127.0.0.1'), 'quorumListenOnAllIPs=true'],
-    /^election port/,
+    /^port 3888/,
   ],
-  ['peers accept plain text, too', [...TLS, ...PEER_TLS, 'portUnification=true'], /^election/],
-  [
-    'peers may omit SASL',
-    [...TLS, ...members('zk'), 'quorum.auth.enableSasl=true'],
-    /^election port/,
-  ],
+  ['peers accept plain text, too', [...TLS, ...PEER_TLS, 'portUnification=true'], /^port 3888/],
+  ['peers may omit SASL', [...TLS, ...members('zk'), 'quorum.auth.enableSasl=true'], /^port 3888/],
   [
     'peers need SASL',
     [
@@ -114,8 +121,8 @@ for (const [when, lines, has, lacks = /\n/] of CASES) {
 
 test('the ACL of / is listed as far as it is known and admits everybody', () => {
   const lines = [...PLAIN, 'admin.serverPort=8080'];
-  assert.match(textOf(lines, READ_ACL_UNSAFE), /ACL of \/ grants read,/);
-  assert.match(textOf(lines, forNetwork('0.0.0.0/0')), /ACL of \/ grants read write,/);
-  assert.doesNotMatch(textOf(lines, forNetwork('10.0.0.0/8')), /ACL of|restore/);
-  assert.doesNotMatch(textOf(lines, null), /grants/);
+  assert.match(textOf(lines, READ_ACL_UNSAFE), /, read on \/,/);
+  assert.match(textOf(lines, forNetwork('0.0.0.0/0')), /, read write on \/,/);
+  assert.doesNotMatch(textOf(lines, forNetwork('10.0.0.0/8')), / on \/|command/);
+  assert.doesNotMatch(textOf(lines, null), / on \//);
 });

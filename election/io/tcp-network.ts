@@ -166,15 +166,13 @@ function acceptLink(socket: Socket, events: ListenerEvents): void {
     host: socket.remoteAddress ?? 'unknown',
     port: socket.remotePort ?? 0,
   });
-  const receiver: { events: ReturnType<ListenerEvents['onLink']> | undefined } = {
-    events: undefined,
-  };
+  let receiver: Omit<LinkEvents, 'onOpen'> | undefined;
   const link = new TcpLink(socket, {
     onOpen: () => {},
-    onData: (chunk) => receiver.events?.onData(chunk),
-    onDrain: () => receiver.events?.onDrain?.(),
-    onClosed: (reason) => receiver.events?.onClosed(reason),
+    onData: (chunk) => receiver?.onData(chunk),
+    onDrain: () => receiver?.onDrain?.(),
+    onClosed: (reason) => receiver?.onClosed(reason),
   });
   link.open();
-  receiver.events = events.onLink(link, remote);
+  receiver = events.onLink(link, remote);
 }

@@ -495,7 +495,8 @@ export class ConnectionManager {
   }
 }
 
-function toFrame(body: Buffer): Buffer {
+/** Returns a message with its length before it. */
+export function toFrame(body: Buffer): Buffer {
   const frame = Buffer.allocUnsafe(4 + body.length);
   frame.writeInt32BE(body.length, 0);
   body.copy(frame, 4);

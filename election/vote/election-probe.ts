@@ -9,7 +9,7 @@ import {
 } from '../../protocol/notification.ts';
 import { serverIdToInt64, toServerId } from '../membership/server-id.ts';
 import type { Clock, Network, PeerEndpoint } from '../ports.ts';
-import { MAX_ELECTION_FRAME_BYTES } from './connection-manager.ts';
+import { MAX_ELECTION_FRAME_BYTES, toFrame } from './connection-manager.ts';
 
 /** Smallest sid of a probe. The sid of a server has at most 15 digits. */
 export const FIRST_PROBE_ID = 1e15;
@@ -95,8 +95,5 @@ function question(): Buffer {
     config: '',
     lineage: null,
   });
-  const frame = Buffer.alloc(4 + SHORT_FORM_BYTES);
-  frame.writeInt32BE(SHORT_FORM_BYTES);
-  body.copy(frame, 4);
-  return frame;
+  return toFrame(body.subarray(0, SHORT_FORM_BYTES));
 }

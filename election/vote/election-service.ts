@@ -8,7 +8,7 @@ import {
   type PeerState,
 } from '../../protocol/notification.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { Lineage, LineageConflict } from '../membership/lineage.ts';
+import type { LineageConflict } from '../membership/lineage.ts';
 import type { QuorumConfig } from '../membership/quorum-config.ts';
 import type { ServerId } from '../membership/server-id.ts';
 import type { ServerLine } from '../membership/server-line.ts';
@@ -35,7 +35,7 @@ import type {
 } from './election-events.ts';
 import { FastLeaderElection } from './fast-leader-election.ts';
 import type { ListDifference } from './other-lists.ts';
-import type { Candidate, Vote } from './vote.ts';
+import type { Vote } from './vote.ts';
 import type { Outcome } from './vote-tracker.ts';
 
 export type ElectionServiceOptions = ElectionOptions & {
@@ -112,12 +112,13 @@ const QUICK_CONNECT_MS = 500;
  * older one.
  */
 export class ElectionService {
+  /** Configuration versions that members have sent. */
+  readonly configVersions: ConfigVersions;
   readonly #options: ElectionServiceOptions;
   readonly #ports: ElectionPorts;
   readonly #events: ElectionServiceEvents;
   readonly #election: FastLeaderElection;
   readonly #connections: ConnectionManager;
-  readonly #configVersions: ConfigVersions;
   readonly #links = new Map<LinkId, Link>();
   #queue: (ElectionOutput | ConnectionOutput)[] = [];
   #isDraining = false;
@@ -146,7 +147,7 @@ export class ElectionService {
     const { myId, committed, lastSeen } = options;
     const own = committed.servers.get(myId) ?? lastSeen?.servers.get(myId) ?? options.line;
     assert(own !== undefined, 'a server must have its own server line to vote');
-    this.#configVersions = new ConfigVersions(options.committed);
+    this.configVersions = new ConfigVersions(options.committed);
     this.#election = new FastLeaderElection(options, ports.trace);
     const connections = {
       myId: options.myId,
@@ -201,27 +202,9 @@ export class ElectionService {
     this.#stepElection({ kind: 'pause' });
   }
 
-  /** Returns the history that a voter last proposed as its own; undefined if there is none. */
-  offerOf(id: ServerId): Candidate | undefined {
-    return this.#election.histories.offerOf(id);
-  }
-
-  /** Returns the candidate that a voter last proposed, whose history is at least its own. */
-  proposalOf(id: ServerId): Candidate | undefined {
-    return this.#election.histories.proposalOf(id);
-  }
-
-  /** Configuration versions that members have sent. */
-  get configVersions(): ConfigVersions {
-    return this.#configVersions;
-  }
-
-  /**
-   * Returns the last known origin of a server's history; undefined if it has sent none, as Apache's
-   * servers.
-   */
-  lineageOf(id: ServerId): Lineage | undefined {
-    return this.#election.histories.lineageOf(id);
+  /** Histories of the other servers, as their notifications report them. */
+  get histories(): FastLeaderElection['histories'] {
+    return this.#election.histories;
   }
 
   /** Records the epoch that the elected leader has established. */
@@ -308,7 +291,7 @@ export class ElectionService {
       case 'send': {
         const { to, notification } = output;
         const config = this.#options.allowsStaticMembers
-          ? this.#configVersions.textFor(to, notification.config)
+          ? this.configVersions.textFor(to, notification.config)
           : notification.config;
         const body = encodeNotification({ ...notification, config });
         this.#stepConnections({ kind: 'send', to, body });
@@ -377,7 +360,7 @@ export class ElectionService {
         'ignored an election message: it is not a notification',
       );
     } else {
-      this.#configVersions.note(from, notification);
+      this.configVersions.note(from, notification);
       this.#stepElection({ kind: 'notification', from, notification });
     }
   }

@@ -28,7 +28,6 @@ import type {
   Obstacle,
 } from './election-events.ts';
 import { FIRST_PROBE_ID } from './election-probe.ts';
-import type { ElectionState, Settled } from './election-state.ts';
 import { isEarlierConfig, laterConfig } from './notified-config.ts';
 import { OtherHistories } from './other-histories.ts';
 import { OtherLists } from './other-lists.ts';
@@ -36,6 +35,26 @@ import { RecoveryFence } from './recovery-fence.ts';
 import { RunningElection } from './running-election.ts';
 import { type Candidate, type CastVote, compareHistories, type Vote } from './vote.ts';
 import { type Outcome, VoteTracker } from './vote-tracker.ts';
+
+/** The result of an election. */
+type Settled = {
+  readonly kind: 'settled';
+  readonly role: Exclude<PeerState, 'LOOKING'>;
+  readonly vote: Vote;
+  /** Time at which a leader notifies the other voters again. */
+  readonly repeatAtMs: Millis;
+  /** The election with this result; null if there was none. */
+  readonly election: RunningElection | null;
+  /** Voters for the leader that have not looked for another one since. */
+  readonly supporters: Set<ServerId>;
+};
+
+type ElectionState =
+  /**
+   * No election and no leader. This server sends nothing, and stores notifications for the next
+   * election.
+   */
+  { readonly kind: 'idle' } | RunningElection | Settled;
 
 /**
  * Interval at which a leader notifies all voters. Two leaders with different server lines, which

@@ -59,9 +59,9 @@ export class VoteTracker {
   #round: Int64;
   #proposal: Candidate | null;
   /** Votes of this round. */
-  readonly #received: Ballots = new Ballots();
+  readonly #received: Ballots = new Map();
   /** Votes of servers that have a leader. */
-  readonly #settled: Ballots = new Ballots();
+  readonly #settled: Ballots = new Map();
 
   constructor(options: VoteTrackerOptions) {
     const { myId, view, lists, oracle, own, round, accepts = () => true } = options;
@@ -90,18 +90,18 @@ export class VoteTracker {
 
   /** Voters that have voted in the round in which this server has. */
   get counted(): readonly ServerId[] {
-    return [...this.#view.voters].filter((id) => this.#received.of(id) !== undefined);
+    return [...this.#view.voters].filter((id) => this.#received.has(id));
   }
 
   /** Drops the vote of a voter that has left this round. */
   withdraw(from: ServerId): void {
-    this.#received.remove(from);
+    this.#received.delete(from);
   }
 
   /** Drops the vote of a voter, and its report of a leader. */
   forget(from: ServerId): void {
-    this.#received.remove(from);
-    this.#settled.remove(from);
+    this.#received.delete(from);
+    this.#settled.delete(from);
   }
 
   /** Lets this server count itself for a leader from now on; see `completesQuorum`. */
@@ -115,7 +115,7 @@ export class VoteTracker {
    */
   onLookingVote(from: ServerId, vote: CastVote): boolean {
     // deviates: Apache's server still counts it for the leader that it had.
-    this.#settled.remove(from);
+    this.#settled.delete(from);
     // ZOOKEEPER-3644: a zxid of -1 marks a database that may be empty because its data was lost.
     // Such servers must not elect one of themselves.
     if (isUnknown(vote.zxid) || (this.#own !== null && isUnknown(this.#own.zxid))) return false;
@@ -124,7 +124,7 @@ export class VoteTracker {
     const isNewRound = this.enterRound(vote.electionEpoch);
     const isBetter = this.#isBetter(vote);
     if (isBetter) this.#propose(vote);
-    this.#received.cast(from, vote);
+    this.#received.set(from, vote);
     return isNewRound || isBetter;
   }
 
@@ -161,14 +161,14 @@ export class VoteTracker {
    */
   onSettledVote(from: ServerId, vote: CastVote): Outcome | null {
     const isThisRound = equalInt64(vote.electionEpoch, this.#round);
-    this.#settled.cast(from, vote);
-    if (isThisRound) this.#received.cast(from, vote);
+    this.#settled.set(from, vote);
+    if (isThisRound) this.#received.set(from, vote);
     if (isThisRound && this.#isEstablished(this.#received, vote)) {
-      return { vote, supporters: this.#received.supportersOf(vote) };
+      return { vote, supporters: supportersOf(vote, this.#received) };
     }
     if (this.#isEstablished(this.#settled, vote)) {
       this.#round = vote.electionEpoch;
-      return { vote, supporters: this.#settled.supportersOf(vote) };
+      return { vote, supporters: supportersOf(vote, this.#settled) };
     }
     return null;
   }
@@ -181,7 +181,7 @@ export class VoteTracker {
   count(absent: ReadonlySet<ServerId>): (Outcome & { readonly support: Support }) | null {
     if (this.#proposal === null) return null;
     const vote = { ...this.#proposal, electionEpoch: this.#round };
-    const supporters = this.#received.supportersOf({ ...vote, state: 'LOOKING', version: 0 });
+    const supporters = supportersOf({ ...vote, state: 'LOOKING', version: 0 }, this.#received);
     return { vote, supporters, support: this.#supportBy(supporters, absent) };
   }
 
@@ -216,8 +216,8 @@ export class VoteTracker {
    * history.
    */
   #isEstablished(ballots: Ballots, vote: CastVote): boolean {
-    if (vote.leader === this.#myId || ballots.of(vote.leader)?.state !== 'LEADING') return false;
-    const supporters = new Set(ballots.supportersOf(vote));
+    if (vote.leader === this.#myId || ballots.get(vote.leader)?.state !== 'LEADING') return false;
+    const supporters = supportersOf(vote, ballots);
     if (this.#completesQuorumOf(vote)) supporters.add(this.#myId);
     const { verifier } = this.#view.committed;
     if (verifier.containsQuorum(supporters)) return true;
@@ -256,29 +256,11 @@ function isUnknown(zxid: Zxid): boolean {
 }
 
 /** The last vote of each voter: either of one round, or of servers whose election is over. */
-class Ballots {
-  readonly #votes = new Map<ServerId, CastVote>();
+type Ballots = Map<ServerId, CastVote>;
 
-  cast(from: ServerId, vote: CastVote): void {
-    this.#votes.set(from, vote);
-  }
-
-  of(id: ServerId): CastVote | undefined {
-    return this.#votes.get(id);
-  }
-
-  remove(from: ServerId): void {
-    this.#votes.delete(from);
-  }
-
-  clear(): void {
-    this.#votes.clear();
-  }
-
-  /** Returns the voters whose vote agrees with `vote`. */
-  supportersOf(vote: CastVote): ReadonlySet<ServerId> {
-    const supporters = new Set<ServerId>();
-    for (const [id, own] of this.#votes) if (agree(vote, own)) supporters.add(id);
-    return supporters;
-  }
+/** Returns the voters whose vote agrees with `vote`. */
+function supportersOf(vote: CastVote, ballots: Ballots): Set<ServerId> {
+  const supporters = new Set<ServerId>();
+  for (const [id, own] of ballots) if (agree(vote, own)) supporters.add(id);
+  return supporters;
 }

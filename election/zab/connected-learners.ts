@@ -16,29 +16,14 @@ export type ConnectedLearnersParts = Pick<LeaderOptions, 'sid' | 'learnerQueueLi
 
 /** The learners of a leader: which of them are a quorum with it, and what all of them are sent. */
 export class ConnectedLearners {
+  /** Only the Leader adds and removes them. */
+  readonly all: Set<LearnerHandler> = new Set();
   readonly #parts: ConnectedLearnersParts;
-  readonly #all = new Set<LearnerHandler>();
   /** Size of the longest queue of a learner at the last commit. */
   longestQueueBytes = 0;
 
   constructor(parts: ConnectedLearnersParts) {
     this.#parts = parts;
-  }
-
-  get all(): ReadonlySet<LearnerHandler> {
-    return this.#all;
-  }
-
-  add(learner: LearnerHandler): void {
-    this.#all.add(learner);
-  }
-
-  delete(learner: LearnerHandler): void {
-    this.#all.delete(learner);
-  }
-
-  clear(): void {
-    this.#all.clear();
   }
 
   refuse(learner: LearnerHandler, why: string): void {
@@ -65,7 +50,7 @@ export class ConnectedLearners {
   /** Returns the voters among the learners for which `isThere` returns true. */
   votersThat(isThere: (learner: LearnerHandler) => boolean): Set<ServerId> {
     const voters = new Set<ServerId>();
-    for (const learner of this.#all) {
+    for (const learner of this.all) {
       const voter = this.voterOf(learner);
       if (voter !== null && isThere(learner)) voters.add(voter);
     }
@@ -86,7 +71,7 @@ export class ConnectedLearners {
   *synchronizedFollowers(
     witnesses: 'with witnesses' | 'without witnesses' = 'without witnesses',
   ): Generator<ServerId> {
-    for (const { sid, isObserver, isWitness, isSynchronized } of this.#all) {
+    for (const { sid, isObserver, isWitness, isSynchronized } of this.all) {
       const isWanted = !isObserver && (!isWitness || witnesses === 'with witnesses');
       if (isWanted && isSynchronized && sid !== null) yield sid;
     }
@@ -99,7 +84,7 @@ export class ConnectedLearners {
    * see `WitnessCalls`.
    */
   propose({ packet, zxid }: LeaderProposal, changesEnsemble: boolean): void {
-    for (const learner of this.#all) {
+    for (const learner of this.all) {
       if (!learner.isForwarding || learner.isObserver) continue;
       if (!learner.isWitness) learner.propose(packet, zxid);
       else if (changesEnsemble) learner.send(packet);
@@ -114,7 +99,7 @@ export class ConnectedLearners {
   commit({ zxid, packet }: LeaderProposal, designated: ServerId | null): void {
     let commit: Buffer | null = null;
     let inform: readonly Buffer[] | null = null;
-    for (const learner of this.#all) {
+    for (const learner of this.all) {
       if (!learner.isForwarding || (learner.isWitness && designated === null)) continue;
       if (learner.isObserver) {
         inform ??= informOf(zxid, packet, designated);
@@ -130,13 +115,13 @@ export class ConnectedLearners {
   }
 
   endCommits(): void {
-    for (const learner of this.#all) learner.sendCommits();
+    for (const learner of this.all) learner.sendCommits();
   }
 
   /** Keeps the learners connected that wait while another one is being synchronized. */
   keepWaiting(): void {
-    if (![...this.#all].some(({ state }) => state === 'synchronizing')) return;
-    for (const learner of this.#all) learner.keepWaiting();
+    if (![...this.all].some(({ state }) => state === 'synchronizing')) return;
+    for (const learner of this.all) learner.keepWaiting();
   }
 
   /**
@@ -149,7 +134,7 @@ export class ConnectedLearners {
   #disconnectSlow(committed: Zxid): void {
     const limit = this.#parts.learnerQueueLimitBytes;
     this.longestQueueBytes = 0;
-    for (const learner of this.#all) {
+    for (const learner of this.all) {
       const { bytes, backlogBytes } = learner.queue;
       if ((backlogBytes <= limit && !learner.isLate) || learner.hasAcknowledged(committed)) {
         this.longestQueueBytes = Math.max(this.longestQueueBytes, bytes);

@@ -120,17 +120,21 @@ export class HistorySync {
 
   /** Starts to synchronize the learners that wait. */
   resume(): void {
-    this.#nextInTurn();
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const learner of waiting) {
+      if (learner.state === 'accepted') this.begin(learner, 'unknown');
+    }
   }
 
   /** Starts the next synchronization, because a snapshot has been sent. */
   onSnapshotSent(learner: LearnerHandler): void {
-    if (this.#underSnap.delete(learner)) this.#nextInTurn();
+    if (this.#underSnap.delete(learner)) this.resume();
   }
 
   /** Records that the learner has acknowledged NEWLEADER. */
   onSynchronized(learner: LearnerHandler): void {
-    if (this.#underDiff.delete(learner)) this.#nextInTurn();
+    if (this.#underDiff.delete(learner)) this.resume();
   }
 
   /** Removes a disconnected learner. Its snapshot still counts until `onSnapshotSent`. */
@@ -176,13 +180,5 @@ export class HistorySync {
 
   #wait(learner: LearnerHandler): void {
     if (!this.#waiting.includes(learner)) this.#waiting.push(learner);
-  }
-
-  #nextInTurn(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const learner of waiting) {
-      if (learner.state === 'accepted') this.begin(learner, 'unknown');
-    }
   }
 }

@@ -279,7 +279,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   connect(): LearnerHandler | null {
     if (this.#hasEnded || this.#learners.all.size >= this.#options.maxLearners) return null;
     const learner = new LearnerHandler(this);
-    this.#learners.add(learner);
+    this.#learners.all.add(learner);
     return learner;
   }
 
@@ -526,7 +526,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       learner.close();
       this.#effects.close(learner, why);
     }
-    this.#learners.clear();
+    this.#learners.all.clear();
     this.#pendingSyncs.forget(() => true);
     this.#effects.ended(why, failure);
   }
@@ -671,7 +671,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #forget(learner: LearnerHandler): void {
     learner.close();
-    this.#learners.delete(learner);
+    this.#learners.all.delete(learner);
     this.#heartbeat.forget(learner);
     this.#pendingSyncs.forget((waiter) => waiter === learner);
     this.#sync.forget(learner);

@@ -50,10 +50,6 @@ export class LearnerQueue {
     return this.#items.count;
   }
 
-  get isEmpty(): boolean {
-    return this.#items.count === 0;
-  }
-
   /** Counter that increases with everything sent. While it increases, the learner is reading. */
   get progress(): number {
     return this.#progress;

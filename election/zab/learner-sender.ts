@@ -26,6 +26,8 @@ export interface SyncSource {
   onSnapshotSent(): void;
 }
 
+type OpenSource = { readonly bytes: ByteSource; readonly isSnapshot: boolean };
+
 /**
  * Sends the queue of a learner in order, as fast as the connection accepts it: packets, the
  * snapshot with its signature, and ranges of the log.
@@ -34,7 +36,7 @@ export class LearnerSender {
   readonly #queue: LearnerQueue;
   readonly #link: QuorumLink;
   readonly #history: SyncSource;
-  #source: { readonly bytes: ByteSource; readonly isSnapshot: boolean } | null = null;
+  #source: OpenSource | null = null;
   #isClosed = false;
   #sentBytes = 0;
 
@@ -87,13 +89,7 @@ export class LearnerSender {
     return true;
   }
 
-  #read({
-    bytes,
-    isSnapshot,
-  }: {
-    readonly bytes: ByteSource;
-    readonly isSnapshot: boolean;
-  }): boolean {
+  #read({ bytes, isSnapshot }: OpenSource): boolean {
     const piece = bytes.read();
     if (piece === 'later') return false;
     if (piece === 'end') {

@@ -74,7 +74,8 @@ export class ObserverMaster implements LearnerMaster {
   /** `#lastTxn`, or the start of the epoch if that is later. It never decreases. */
   #lastCommitted: Zxid;
   #nextAnonymousSid = -1;
-  #deadlineMs: number;
+  /** Time at which `onTimeout` is due, in ms of the clock given to it. */
+  deadlineMs: number;
 
   /** @param lastTxn zxid of the last transaction that this server has applied */
   constructor(
@@ -90,7 +91,7 @@ export class ObserverMaster implements LearnerMaster {
     const start = firstZxidOf(options.epoch);
     this.#lastTxn = lastTxn;
     this.#lastCommitted = compareInt64(lastTxn, start) > 0 ? lastTxn : start;
-    this.#deadlineMs = nowMs + options.tickTimeMs / 2;
+    this.deadlineMs = nowMs + options.tickTimeMs / 2;
     const master = this;
     const source: SyncSource = {
       get lastCommittedZxid() {
@@ -111,11 +112,6 @@ export class ObserverMaster implements LearnerMaster {
       refuse: (observer, why) => this.refuse(observer, why),
     };
     this.#sync = new HistorySync(options, window, source, effects);
-  }
-
-  /** Time at which `onTimeout` is due, in ms of the clock given to it. */
-  get deadlineMs(): number {
-    return this.#deadlineMs;
   }
 
   /** Number of observers that have the history or are receiving it. */
@@ -199,7 +195,7 @@ export class ObserverMaster implements LearnerMaster {
   /** Handles a passed deadline. */
   onTimeout(nowMs: number): void {
     const { tickTimeMs, initLimitTicks, syncLimitTicks } = this.#options;
-    this.#deadlineMs = nowMs + tickTimeMs / 2;
+    this.deadlineMs = nowMs + tickTimeMs / 2;
     const limits = { initHalfTicks: 2 * initLimitTicks, syncHalfTicks: 2 * syncLimitTicks };
     for (const observer of this.#observers) {
       const why = observer.onHalfTick(limits);

@@ -1,11 +1,4 @@
-import type {
-  Link,
-  LinkEvents,
-  ListenEndpoint,
-  Listener,
-  Network,
-  PeerEndpoint,
-} from '../ports.ts';
+import type { Link, ListenEndpoint, Listener, Network, PeerEndpoint } from '../ports.ts';
 
 /** A connection on the quorum port, as a stream of bytes. */
 export interface QuorumLink {
@@ -90,17 +83,13 @@ export function listenQuorum(
     onLink: (link, remote) => {
       const handler = events.accept(new LinkStream(link), remote);
       if (handler === undefined) link.destroy();
-      return eventsOf(handler);
+      return {
+        onData: (chunk) => handler?.onBytes(chunk),
+        onDrain: () => handler?.onDrain(),
+        onClosed: (reason) => handler?.onClosed(reason),
+      };
     },
   });
-}
-
-function eventsOf(handler: QuorumLinkHandler | undefined): Omit<LinkEvents, 'onOpen'> {
-  return {
-    onData: (chunk) => handler?.onBytes(chunk),
-    onDrain: () => handler?.onDrain(),
-    onClosed: (reason) => handler?.onClosed(reason),
-  };
 }
 
 class LinkStream implements QuorumLink {

@@ -73,15 +73,15 @@ export const LOOK_INTO_THE_LOG = 'look into the log';
 export function planSync(facts: SyncFacts): SyncPlan | typeof LOOK_INTO_THE_LOG {
   const { learnerZxid, lastCommittedZxid, lastProcessedZxid, window, logged } = facts;
   if (facts.forceSnapshotSync || equalInt64(learnerZxid, CANNOT_TRUNCATE)) return snap(facts);
-  if (equalInt64(learnerZxid, lastProcessedZxid)) return diff(learnerZxid, null);
+  if (equalInt64(learnerZxid, lastProcessedZxid)) return emptyDiff(learnerZxid);
   // Without any committed transaction, the trees may still differ, because both may come from
   // snapshots of zxid 0.
   const hasTxn = !equalInt64(learnerZxid, INT64_ZERO);
-  if (equalInt64(learnerZxid, lastCommittedZxid) && hasTxn) return diff(learnerZxid, null);
+  if (equalInt64(learnerZxid, lastCommittedZxid) && hasTxn) return emptyDiff(learnerZxid);
   if (compareInt64(learnerZxid, lastCommittedZxid) > 0) {
     // The learner has accepted this epoch or a later one, but received no transaction of it.
-    if (isEpochStart(learnerZxid)) return diff(lastCommittedZxid, null);
-    if (facts.keepsProposals === true) return diff(lastCommittedZxid, null);
+    if (isEpochStart(learnerZxid)) return emptyDiff(lastCommittedZxid);
+    if (facts.keepsProposals === true) return emptyDiff(lastCommittedZxid);
     return truncateTo(lastCommittedZxid, facts, { replays: false, fromLog: false });
   }
   if (window.minZxid !== null && compareInt64(learnerZxid, window.minZxid) >= 0) {
@@ -166,6 +166,6 @@ function isEpochStart(zxid: Zxid): boolean {
   return zxid.lo === 0;
 }
 
-function diff(zxid: Zxid, replayAfter: Zxid | null): SyncPlan {
-  return { type: PacketType.DIFF, zxid, replayAfter, fromLog: false };
+function emptyDiff(zxid: Zxid): SyncPlan {
+  return { type: PacketType.DIFF, zxid, replayAfter: null, fromLog: false };
 }

@@ -39,7 +39,7 @@ export interface JoiningMember {
 export type JoiningParts = VoterDataParts &
   ConflictsParts & {
     readonly member: JoiningMember;
-    readonly election: Pick<ElectionService, 'proposalOf' | 'connect'>;
+    readonly election: Pick<ElectionService, 'histories' | 'connect'>;
     /** Null without `declaredSize`. */
     readonly declared: DeclaredMembers | null;
   };
@@ -178,7 +178,11 @@ export class Joining {
     const accepts = (it: Candidate): boolean => {
       if (this.#emptyVoter?.accepts(it) !== false) {
         return (
-          dataElsewhere(voterData.bootstrap, it, election.lineageOf(it.leader) ?? null) === null
+          dataElsewhere(
+            voterData.bootstrap,
+            it,
+            election.histories.lineageOf(it.leader) ?? null,
+          ) === null
         );
       }
       this.wake();
@@ -333,7 +337,7 @@ export class Joining {
   get #voterQuestions(): readonly ServerId[] {
     const { member, election } = this.#parts;
     if (this.#needsReplies) return [];
-    const hasJoined = (id: ServerId): boolean => election.lineageOf(id) !== undefined;
+    const hasJoined = (id: ServerId): boolean => election.histories.lineageOf(id) !== undefined;
     return this.#voterData?.questions(hasJoined, member.leaderId !== null) ?? [];
   }
 
@@ -391,7 +395,7 @@ export class Joining {
   #withPosition(report: PeerReport): PeerReport {
     const { election, declared } = this.#parts;
     if (report.position !== null || report.leader !== null || declared !== null) return report;
-    const proposal = election.proposalOf(report.id);
+    const proposal = election.histories.proposalOf(report.id);
     if (proposal !== undefined && proposal.peerEpoch.lo >= (report.voteEpoch ?? 0)) {
       return { ...report, position: { peerEpoch: proposal.peerEpoch, zxid: proposal.zxid } };
     }

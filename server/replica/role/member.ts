@@ -444,11 +444,11 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   historyEpochOf(voter: ServerId): number | null {
-    const offer = this.#election.offerOf(voter);
+    const offer = this.#election.histories.offerOf(voter);
     if (offer !== undefined) return Math.max(offer.peerEpoch.lo, epochOf(offer.zxid));
     if (!this.#parts.ensemble.witnesses.has(voter)) return null;
     // A witness offers no history, but reports the epochs that it has acknowledged.
-    return Math.max(0, ...(this.#election.lineageOf(voter)?.epochIds.keys() ?? []));
+    return Math.max(0, ...(this.#election.histories.lineageOf(voter)?.epochIds.keys() ?? []));
   }
 
   refusesHistoryOf(id: ServerId): boolean {
@@ -462,7 +462,7 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   isEmpty(id: ServerId): boolean {
-    return this.#election.lineageOf(id)?.hasZnodes === false;
+    return this.#election.histories.lineageOf(id)?.hasZnodes === false;
   }
 
   admits(id: ServerId | null): boolean {
@@ -470,7 +470,7 @@ export class Member implements RoleHost, JoiningMember {
   }
 
   isOkapi(id: ServerId): boolean {
-    return id === this.#successor || this.#election.lineageOf(id) !== undefined;
+    return id === this.#successor || this.#election.histories.lineageOf(id) !== undefined;
   }
 
   rejected(why: Rejection): void {

@@ -20,7 +20,7 @@ export type ConflictsParts = Pick<
   'config' | 'serverId' | 'replica' | 'epochs' | 'position' | 'random' | 'log'
 > & {
   readonly membership: KnownMembers;
-  readonly election: Pick<ElectionService, 'lineageOf' | 'obstacle'>;
+  readonly election: Pick<ElectionService, 'histories' | 'obstacle'>;
 };
 
 const OTHER_LINES =
@@ -74,7 +74,7 @@ export class Conflicts {
 
   /** Returns whether a server has reported a history that lacks a committed write of this one. */
   refuses(server: ServerId): boolean {
-    const lineage = this.#parts.election.lineageOf(server);
+    const lineage = this.#parts.election.histories.lineageOf(server);
     return lineage !== undefined && lineageConflict(this.lineage, lineage) === 'lost writes';
   }
 
@@ -109,7 +109,7 @@ export class Conflicts {
   claimedEpoch(leader: ServerId, epoch: number): number | null {
     const { epochs, membership, election, serverId, log } = this.#parts;
     const silent = [...membership.committed.voters].filter(
-      (sid) => sid !== serverId && election.lineageOf(sid) === undefined,
+      (sid) => sid !== serverId && election.histories.lineageOf(sid) === undefined,
     );
     if (silent.length > 0) {
       // One of these servers may have data that was written a moment ago, which an Apache server
@@ -147,7 +147,7 @@ export class Conflicts {
     const { current, standalone, ids } = this.#parts.epochs;
     const base = ids.bases?.get(current);
     if (current !== standalone || base === undefined) return false;
-    if (this.#parts.election.lineageOf(voter)?.epochIds.bases !== undefined) return false;
+    if (this.#parts.election.histories.lineageOf(voter)?.epochIds.bases !== undefined) return false;
     if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
     this.#reject(voter, 'continued voter');
     return true;
@@ -160,7 +160,7 @@ export class Conflicts {
   mustYieldTo(voter: ServerId): boolean {
     const { election, replica } = this.#parts;
     if (replica.hasZnodes) return false;
-    const lineage = election.lineageOf(voter);
+    const lineage = election.histories.lineageOf(voter);
     return lineage === undefined || lineageConflict(lineage, this.lineage) !== null;
   }
 

@@ -9,7 +9,7 @@ test('a queue returns its items in order, and counts their bytes', () => {
   const items: LearnerItem[] = [Buffer.alloc(10), 'snapshot', RANGE, Buffer.alloc(5)];
   for (const item of items) queue.push(item);
   assert.equal(queue.bytes, 15);
-  assert.equal(queue.isEmpty, false);
+  assert.notEqual(queue.count, 0);
   assert.deepEqual([queue.shift(), queue.bytes], [items[0], 5]);
   assert.deepEqual([queue.shift(), queue.shift(), queue.shift()], items.slice(1));
   assert.equal(queue.shift(), undefined);
@@ -17,7 +17,7 @@ test('a queue returns its items in order, and counts their bytes', () => {
   queue.onProgress();
   assert.equal(queue.progress, 5);
   assert.equal(queue.bytes, 0);
-  assert.equal(queue.isEmpty, true);
+  assert.equal(queue.count, 0);
 });
 
 test('a queue releases removed items when it is never empty', () => {

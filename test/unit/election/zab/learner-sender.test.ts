@@ -93,7 +93,7 @@ test('nothing is sent while the connection is full', () => {
   queue.push(RANGE);
   sender.pump();
   assert.deepEqual(lines, []);
-  assert.equal(queue.isEmpty, false);
+  assert.notEqual(queue.count, 0);
   link.isFull = false;
   sender.pump();
   assert.deepEqual(lines, ['open log 2..5', 'a', 'b']);

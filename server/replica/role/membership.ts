@@ -2,12 +2,13 @@ import type { Int64 } from 'jute-ts';
 import { ConfigError } from '../../../config/config-error.ts';
 import type { ConfigFiles } from '../../../config/config-files.ts';
 import type { EnsembleConfig } from '../../../config/config-type.ts';
-import { QuorumConfig, QuorumConfigError } from '../../../election/membership/quorum-config.ts';
+import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import type { QuorumVerifier } from '../../../election/membership/quorum-verifier.ts';
 import { QuorumView } from '../../../election/membership/quorum-view.ts';
 import type { ServerId } from '../../../election/membership/server-id.ts';
 import type { ServerLine } from '../../../election/membership/server-line.ts';
 import type { ConfigVersions } from '../../../election/vote/config-versions.ts';
+import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
 import type { Log } from '../../../lib/log.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
@@ -309,12 +310,7 @@ function isLater({ version }: QuorumConfig, zxid: Zxid): boolean {
 export function configIn(tree: Pick<DataTree, 'find' | 'data'>): QuorumConfig | null {
   const node = tree.find(CONFIG_PATH);
   const text = node < 0 ? null : tree.data(node);
-  try {
-    return text === null ? null : QuorumConfig.parse(text.toString());
-  } catch (error) {
-    if (!(error instanceof QuorumConfigError)) throw error;
-    return null;
-  }
+  return text === null ? null : parseNotifiedConfig(text.toString());
 }
 
 function quorumPlaces(line: ServerLine | undefined): string {

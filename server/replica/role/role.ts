@@ -7,7 +7,6 @@ import type { Rejection } from '../../../election/zab/learner-effects.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { LearnerReport } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import type { Disk } from '../../../storage/ports.ts';
 import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { Service, ServiceParts } from '../../clients/connection/service.ts';
 import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
@@ -71,13 +70,8 @@ export function whenEpochStored(parts: Pick<RoleParts, 'secrets' | 'host'>, run:
 }
 
 /** Returns what this server tells its leader about itself. A witness needs no room. */
-export function reportOf({
-  position,
-  memory,
-  replica,
-  progress,
-  host,
-}: ReportParts): LearnerReport {
+export function reportOf(parts: ReportParts): LearnerReport {
+  const { position, memory, replica, progress, host } = parts;
   const hasData = position === null;
   const isDiskLow = hasData && replica.diskSpace.isLow;
   return {
@@ -107,7 +101,6 @@ export type RoleParts = {
   /** Decides between two voters; null if there is none. */
   readonly oracle: Oracle | null;
   readonly clock: Clock;
-  readonly disk: Disk;
   readonly log: Log;
   readonly metrics: ServerMetrics;
   /** Uniform in [0, 1). */

@@ -45,7 +45,9 @@ export class LiveDatabase {
   /** Called for each transaction after which the tree lacks the digest of its leader. */
   onDigestMismatch: ((zxid: Zxid) => void) | null = null;
   readonly #ports: Pick<ReplicaPorts, 'metrics' | 'log'>;
-  readonly #uncommitted = new UncommittedTxns();
+  /** Transactions in the log that are not known to be committed, oldest first. */
+  readonly #uncommitted = new Fifo<UncommittedTxn>();
+  readonly #scanner: TxnScanner = new TxnScanner();
   #database: Database;
   #listener: ApplyListener | null = null;
 
@@ -69,14 +71,18 @@ export class LiveDatabase {
     this.#listener = listener;
   }
 
-  /** As `History.hasZnodes`. */
+  /** Whether there has ever been a znode, or a transaction in the log can create one. */
   get hasZnodes(): boolean {
-    return this.#database.hasZnodes || this.#uncommitted.mayMakeZnodes;
+    if (this.#database.hasZnodes) return true;
+    for (const { packet } of this.#uncommitted) {
+      if (isWrite(typeOfTxn(dataOfPacket(packet)))) return true;
+    }
+    return false;
   }
 
   /** Adds a logged transaction, which `commit` applies. */
   add(txn: UncommittedTxn): void {
-    this.#uncommitted.add(txn);
+    this.#uncommitted.push(txn);
   }
 
   /**
@@ -84,16 +90,21 @@ export class LiveDatabase {
    * They are in the log; the next leader commits or truncates them.
    */
   addUncommitted(proposals: Iterable<UncommittedTxn>): void {
-    for (const { zxid, packet } of proposals) this.#uncommitted.add({ zxid, packet });
+    for (const { zxid, packet } of proposals) this.#uncommitted.push({ zxid, packet });
   }
 
   /** Commits the received transactions up to `zxid`; null commits all of them. */
   commit(zxid: Zxid | null, listener?: CommitListener): void {
     const uncommitted = this.#uncommitted;
-    if (zxid === null && !uncommitted.isEmpty) this.isCommitted = false;
-    for (let next = uncommitted.take(zxid); next !== null; next = uncommitted.take(zxid)) {
-      const result = this.apply(next.txn, next.packet);
-      listener?.onCommitted(next.txn, result);
+    if (zxid === null && uncommitted.count > 0) this.isCommitted = false;
+    while (
+      uncommitted.first &&
+      (zxid === null || compareInt64(uncommitted.first.zxid, zxid) <= 0)
+    ) {
+      const { packet } = uncommitted.shift()!;
+      const txn = this.#scanner.scan(packet, PACKET_HEAD_BYTES, dataEndOf(packet));
+      const result = this.apply(txn, packet);
+      listener?.onCommitted(txn, result);
     }
   }
 
@@ -150,7 +161,8 @@ export class LiveDatabase {
 
   /** Forgets the transactions after `zxid` that are not applied, and those in the window. */
   forgetAbove(zxid: Zxid): void {
-    this.#uncommitted.removeAbove(zxid);
+    const uncommitted = this.#uncommitted;
+    while (uncommitted.last && compareInt64(uncommitted.last.zxid, zxid) > 0) uncommitted.pop();
     this.window.removeAbove(zxid);
   }
 
@@ -198,51 +210,6 @@ type UncommittedTxn = {
   /** Encoded PROPOSAL. */
   readonly packet: Buffer;
 };
-
-type ScannedTxn = { readonly txn: EncodedTxn; readonly packet: Buffer };
-
-/** Transactions in the log that are not known to be committed, and so are not in the database. */
-class UncommittedTxns {
-  readonly #txns = new Fifo<UncommittedTxn>();
-  readonly #scanner: TxnScanner = new TxnScanner();
-
-  get isEmpty(): boolean {
-    return this.#txns.count === 0;
-  }
-
-  /** Whether one of them can create a znode. */
-  get mayMakeZnodes(): boolean {
-    for (const { packet } of this.#txns) {
-      if (isWrite(typeOfTxn(dataOfPacket(packet)))) return true;
-    }
-    return false;
-  }
-
-  add(txn: UncommittedTxn): void {
-    this.#txns.push(txn);
-  }
-
-  /** Removes and returns the oldest transaction; null if there is none up to `zxid`. */
-  take(zxid: Zxid | null): ScannedTxn | null {
-    const { first } = this.#txns;
-    if (first === undefined || (zxid !== null && compareInt64(first.zxid, zxid) > 0)) return null;
-    const { packet } = first;
-    this.#txns.shift();
-    return { txn: this.#scanner.scan(packet, PACKET_HEAD_BYTES, dataEndOf(packet)), packet };
-  }
-
-  removeAbove(zxid: Zxid): void {
-    for (;;) {
-      const { last } = this.#txns;
-      if (last === undefined || compareInt64(last.zxid, zxid) <= 0) return;
-      this.#txns.pop();
-    }
-  }
-
-  clear(): void {
-    this.#txns.clear();
-  }
-}
 
 /** Returns whether a type of txn is neither that of a session nor that of a failed request. */
 function isWrite(type: number): boolean {

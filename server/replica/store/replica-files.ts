@@ -71,10 +71,11 @@ const TRUNC = 'replaced by the history of a leader, which sent TRUNC';
  * directories during such a change.
  */
 export class ReplicaFiles {
+  /** The folders with the previous files. The owner starts and stops their purge. */
+  readonly replaced: ReplacedFolders;
   readonly #config: Config;
   readonly #loadOptions: Omit<LoadOptions, 'upTo'>;
   readonly #ports: ReplicaFilesPorts;
-  readonly #replaced: ReplacedFolders;
   #copyCount = 0;
 
   constructor(config: Config, loadOptions: Omit<LoadOptions, 'upTo'>, ports: ReplicaFilesPorts) {
@@ -84,28 +85,13 @@ export class ReplicaFiles {
       ...ports,
       onDiskFull: (error) => {
         ports.onDiskFull(error);
-        void this.#replaced.freeDiskSpace();
+        void this.replaced.freeDiskSpace();
       },
     };
     const { replacedRetainDays: days } = config;
     const { directories } = loadOptions;
     const retainMs = days === null ? null : days * DAY_MS;
-    this.#replaced = new ReplacedFolders({ directories, retainMs }, ports);
-  }
-
-  /** Starts to purge folders. */
-  start(): void {
-    this.#replaced.start();
-  }
-
-  /** Stops purging, and resolves when no folder is being removed. */
-  stop(): Promise<void> {
-    return this.#replaced.stop();
-  }
-
-  /** Frees disk space; called when the disk is low or full. */
-  freeDiskSpace(): void {
-    void this.#replaced.freeDiskSpace();
+    this.replaced = new ReplacedFolders({ directories, retainMs }, ports);
   }
 
   /**
@@ -135,7 +121,7 @@ export class ReplicaFiles {
     const keep = await this.#keepAs({ reason: TRUNC, lastZxid, isRedundant });
     const ports = { ...this.#ports, progress };
     const loaded = await truncateHistory({ ...this.#loadOptions, zxid, keep }, ports);
-    this.#replaced.filled();
+    this.replaced.filled();
     return loaded;
   }
 
@@ -161,7 +147,7 @@ export class ReplicaFiles {
       { directories, zxid, hasStateAt, keep },
       { ...this.#ports, progress },
     );
-    this.#replaced.filled();
+    this.replaced.filled();
   }
 
   /**
@@ -199,7 +185,7 @@ export class ReplicaFiles {
       this.#ports.clock,
       this.#ports.onDiskFull,
     );
-    this.#replaced.filled();
+    this.replaced.filled();
   }
 
   /** Begins a file of the snapshot that a leader is sending; see SnapshotCopy. */
@@ -215,6 +201,6 @@ export class ReplicaFiles {
   }
 
   async #keepAs(facts: KeptAs['facts']): Promise<KeptAs> {
-    return { folder: await this.#replaced.fill(), facts };
+    return { folder: await this.replaced.fill(), facts };
   }
 }

@@ -194,7 +194,7 @@ export class ReplicaLog {
   // -- for learners -------------------------------------------------------------------------------
 
   /**
-   * Searches for a zxid; see `History.findLogged`.
+   * Searches for a zxid; see `ReplicaStore.findLogged`.
    *
    * @param options `end`: zxid up to which the log must be complete; null for its last transaction.
    *   `maxBytes`: size of the transactions that is never exceeded, whatever is configured

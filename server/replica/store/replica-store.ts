@@ -96,7 +96,8 @@ export class ReplicaStore {
   #isRunning = false;
   /** Whether checkpoints and snapshots of the database are written. */
   #isStoring = false;
-  readonly #isLogging: boolean;
+  /** Whether transactions are logged; an observer can run without a log. */
+  readonly isLogging: boolean;
   /** Whether the leader's history differs from this one before the oldest state on disk. */
   #mustReceiveSnapshot = false;
   /** Facts about the database while its memory is released; null if it is in memory. */
@@ -113,7 +114,7 @@ export class ReplicaStore {
   /** @param tree options with which the database was created */
   constructor(config: Config, tree: DataTreeOptions, start: ReplicaStart, ports: ReplicaPorts) {
     this.#config = config;
-    this.#isLogging = isLogging(config);
+    this.isLogging = isLogging(config);
     this.#tree = tree;
     this.#ports = ports;
     this.#directories = dataDirectories(config);
@@ -182,11 +183,6 @@ export class ReplicaStore {
     return this.#unreadable !== undefined;
   }
 
-  /** Whether transactions are logged; an observer can run without a log. */
-  get isLogging(): boolean {
-    return this.#isLogging;
-  }
-
   /** Is told of the buffers of a snapshot transfer, for which V8 would collect the whole heap. */
   get garbage(): GarbagePolicy | undefined {
     return this.#ports.memory?.garbage;
@@ -224,13 +220,13 @@ export class ReplicaStore {
   start(): void {
     this.#isRunning = true;
     this.#startStorage();
-    if (!this.#keepsReplaced) this.#files.start();
+    if (!this.#keepsReplaced) this.#files.replaced.start();
     this.diskSpace.monitor.start();
   }
 
   /** Makes a checkpoint now, if possible, so that `stop` takes less time. */
   async prepareStop(): Promise<void> {
-    if (this.#isRunning && this.#isLogging) await this.#storage.prepareStop();
+    if (this.#isRunning && this.isLogging) await this.#storage.prepareStop();
   }
 
   /**
@@ -243,7 +239,7 @@ export class ReplicaStore {
     const { clock, log } = this.#ports;
     this.#isRunning = false;
     this.#log.end();
-    const purged = this.#files.stop();
+    const purged = this.#files.replaced.stop();
     const recorded = settledInTime(this.authors.stop(), MAX_AUTHORS_AT_STOP_MS, clock);
     limit.waitingFor = 'the files that a synchronization changes';
     const changeMs = Math.min(MAX_CHANGE_AT_STOP_MS, limit.leftMs(LEAVE_STORAGE_MS));
@@ -252,7 +248,7 @@ export class ReplicaStore {
     if (this.#log.isChangingFiles) return;
     limit.waitingFor = 'the checkpoint';
     const storage = this.#storage;
-    const stored = this.#isLogging ? storage.stop() : storage.abort();
+    const stored = this.isLogging ? storage.stop() : storage.abort();
     const ended = Promise.all([stored, purged, recorded]).then(() => {});
     let hasEnded = await settledInTime(ended, limit.leftMs(SKIP_CHECKPOINT_MS), clock);
     if (!hasEnded) {
@@ -302,14 +298,14 @@ export class ReplicaStore {
     assert(this.hasDatabase, 'the placeholder of a released database must not be served');
     this.live.markConsistent();
     this.live.markCommitted();
-    if (this.#keepsReplaced && this.#isRunning) this.#files.start();
+    if (this.#keepsReplaced && this.#isRunning) this.#files.replaced.start();
     this.#keepsReplaced = false;
     this.#startStorage();
   }
 
   #startStorage(): void {
     const isWhole = this.live.isCommitted && this.database.isConsistent;
-    if (this.#isStoring || !this.#isRunning || !this.#isLogging || !isWhole) return;
+    if (this.#isStoring || !this.#isRunning || !this.isLogging || !isWhole) return;
     this.#isStoring = true;
     this.#storage.start();
     void this.#afterPurge();
@@ -404,7 +400,7 @@ export class ReplicaStore {
    */
   release(epochs: LeaderEpochs, collectGarbage: () => void): void {
     // Without a log the database exists in memory only.
-    if (this.#released !== null || this.isUnreadable || !this.#isLogging) return;
+    if (this.#released !== null || this.isUnreadable || !this.isLogging) return;
     const { lastZxid } = this.#log;
     const own = { database: this.database, lastZxid, currentEpoch: epochs.current };
     this.#released = keepTrace(own, epochs.leader);
@@ -524,7 +520,7 @@ export class ReplicaStore {
       await this.#storage.abort();
     }
     if (this.isUnreadable) await this.#files.replace(database, null, 0, report);
-    else if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, report);
+    else if (this.isLogging) await this.#files.replace(database, own, epochs.leader, report);
     await this.#ports.checkpoints?.open();
     this.#log.resume(database.lastProcessedZxid);
     this.#begin(withoutCheckpoint(database));
@@ -537,7 +533,7 @@ export class ReplicaStore {
 
   /** As in ReplicaFiles; undefined if this server keeps its database in memory only. */
   copySnapshot(onProgress: () => void): SnapshotCopy | undefined {
-    return this.#isLogging ? this.#files.copySnapshot(onProgress) : undefined;
+    return this.isLogging ? this.#files.copySnapshot(onProgress) : undefined;
   }
 
   #begin(start: ReplicaStart): void {
@@ -585,7 +581,7 @@ export class ReplicaStore {
       {
         config: this.#config,
         directories: this.#directories,
-        isLogging: this.#isLogging,
+        isLogging: this.isLogging,
         lastZxid: this.database.lastProcessedZxid,
         maxQueuedBytes: bufferLimit(this.#ports.memory, MAX_LOG_QUEUE_BYTES),
       },
@@ -623,8 +619,8 @@ export class ReplicaStore {
    */
   #freeDiskSpace(): void {
     if (!this.#isRunning || this.isUnreadable) return;
-    this.#files.freeDiskSpace();
-    if (this.#isLogging && this.live.isCommitted) void this.#storage.freeDiskSpace();
+    void this.#files.replaced.freeDiskSpace();
+    if (this.isLogging && this.live.isCommitted) void this.#storage.freeDiskSpace();
   }
 }
 

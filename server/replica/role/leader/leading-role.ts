@@ -86,7 +86,7 @@ const HAND_OVER_LIMIT_MS = 1000;
  */
 export class LeadingRole implements Role, Quorum, LogListener {
   readonly #parts: RoleParts;
-  readonly #leader: Leader<Request>;
+  readonly leader: Leader<Request>;
   readonly #members: LeaderMembers;
   readonly #connections: LearnerConnections;
   readonly #pace: LeaderPace;
@@ -133,11 +133,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
     const { membership } = parts.host;
     const members = new LeaderMembers(
       parts,
-      () => this.#leader,
-      () => this.#leader.onReady(),
+      () => this.leader,
+      () => this.leader.onReady(),
     );
     this.#members = members;
-    this.#leader = new Leader<Request>(
+    this.leader = new Leader<Request>(
       {
         sid: serverId,
         verifier: members.verifier,
@@ -181,17 +181,17 @@ export class LeadingRole implements Role, Quorum, LogListener {
     );
     this.#timer = new DeadlineTimer(
       clock,
-      () => this.#leader.deadlineMs,
+      () => this.leader.deadlineMs,
       (nowMs) => {
-        this.#leader.onTimeout(nowMs);
+        this.leader.onTimeout(nowMs);
         this.#forwarded.onStep(nowMs);
         this.#connections.logProgress();
-        this.followersRoom.update(this.#leader.learners);
+        this.followersRoom.update(this.leader.learners);
         if (this.#service !== null) this.#keeperMembers.update();
         this.secrets.update();
       },
     );
-    const leader = this.#leader;
+    const leader = this.leader;
     const { side } = leader;
     this.#keeperMembers = new KeeperMembers({
       clients: parts.clients.keeper,
@@ -219,18 +219,14 @@ export class LeadingRole implements Role, Quorum, LogListener {
       isAutomatic: ensemble.rebalancesClients,
       clock,
     });
-    this.#connections = new LearnerConnections({ ...parts, host: this.#leader, memory });
-    this.#pace = new LeaderPace({ clock, replica, leader: this.#leader });
+    this.#connections = new LearnerConnections({ ...parts, host: this.leader, memory });
+    this.#pace = new LeaderPace({ clock, replica, leader: this.leader });
     this.#forwarded = new ForwardedRequests({
       limitBytes: peerLimitBytes,
       whenIdle: (run) => this.#running.writes.whenIdle(run),
-      leader: this.#leader,
+      leader: this.leader,
       throttle: (learner, isThrottled) => this.#connections.throttle(learner, isThrottled),
     });
-  }
-
-  get leader(): Leader<Request> {
-    return this.#leader;
   }
 
   get #running(): LeaderService {
@@ -239,11 +235,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   get isTentative(): boolean {
-    return this.#leader.isDiscovering;
+    return this.leader.isDiscovering;
   }
 
   get silentMs(): number {
-    return this.#leader.silentMs;
+    return this.leader.silentMs;
   }
 
   get observers(): readonly ObserverStatus[] {
@@ -251,7 +247,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   onSettingsChanged(): void {
-    for (const learner of this.#leader.learners) this.#parts.directory.compare(learner);
+    for (const learner of this.leader.learners) this.#parts.directory.compare(learner);
   }
 
   resetObserverStats(): void {
@@ -260,7 +256,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   /** Metrics that only a leader has. */
   get gauges(): Gauges {
-    const leader = this.#leader;
+    const leader = this.leader;
     const count = (isCounted: (learner: LearnerHandler) => boolean): number =>
       [...leader.learners].filter((learner) => learner.isForwarding && isCounted(learner)).length;
     const { membership } = this.#parts.host;
@@ -299,7 +295,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         },
       },
     );
-    this.#leader.start();
+    this.leader.start();
     this.#timer.start();
   }
 
@@ -314,46 +310,46 @@ export class LeadingRole implements Role, Quorum, LogListener {
   onVoterLooking(voter: ServerId): void {
     const nowMs = this.#parts.clock.monotonicMs();
     // Until the port is open, as with a slow name server, no voter can be expected to connect.
-    if (this.#isListening && this.#parts.host.isOkapi(voter)) this.#leader.onVoterLooking(voter);
+    if (this.#isListening && this.#parts.host.isOkapi(voter)) this.leader.onVoterLooking(voter);
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
-    const { isEstablished, isSynchronizing, epoch } = this.#leader;
+    const { isEstablished, isSynchronizing, epoch } = this.leader;
     if (isSynchronizing) this.#disloyalSinceMs = null;
     if (isEstablished || isSynchronizing) return;
     if (epoch > 0 && this.#parts.host.historyEpochOf(voter) === epoch) {
       // The voter has left after it stored this epoch. It now outranks the vote of this server, so
       // it will not return to complete the quorum.
-      this.#leader.end('a voter has a later history');
+      this.leader.end('a voter has a later history');
       return;
     }
     if (maxTimeToWaitForEpochMs === null) return;
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;
     this.#parts.metrics.quit_leading_due_to_disloyal_voter.add(1);
-    this.#leader.fail('NOT_CONNECTED');
+    this.leader.fail('NOT_CONNECTED');
   }
 
   /** Starts to hand over to a voter; null for any. Returns why it cannot; else null. */
   handOver(to: ServerId | null): HandOverRefusal | null {
-    const refusal = this.#leader.handOver.start(to);
+    const refusal = this.leader.handOver.start(to);
     if (refusal !== null) return refusal;
     const { clients, clock } = this.#parts;
     clients.deferRequests();
     this.#handOverLimit = clock.setTimer(HAND_OVER_LIMIT_MS, () =>
-      this.#leader.handOver.cancel('REQUESTS_PENDING'),
+      this.leader.handOver.cancel('REQUESTS_PENDING'),
     );
     return null;
   }
 
   /** The learners that have the whole history, and acknowledge proposals in time. */
   get syncedIds(): readonly ServerId[] {
-    return [...this.#leader.learners].flatMap(({ sid, state, isLate }) =>
+    return [...this.leader.learners].flatMap(({ sid, state, isLate }) =>
       sid !== null && state === 'active' && !isLate ? sid : [],
     );
   }
 
   /** Whether the members or the leader are about to change. */
   get isChanging(): boolean {
-    const { isLeaving, handOver } = this.#leader;
+    const { isLeaving, handOver } = this.leader;
     const isRequested = this.#reconfig !== null && this.#reconfig.txn === null;
     return isRequested || this.#members.isChanging || isLeaving || handOver.isPreparing;
   }
@@ -365,7 +361,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   /** Steps down if this ensemble has no data, because a voter has data of `historyEpoch`. */
   stepDownFor(historyEpoch: number): void {
-    const leader = this.#leader;
+    const leader = this.leader;
     // A pending proposal may contain data.
     if (!leader.isEstablished || leader.outstandingCount > 0) return;
     if (historyEpoch > leader.epoch) leader.end('a voter has data, and this ensemble has none');
@@ -375,12 +371,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
     const { replica, epochs, log, metrics, clock, host } = this.#parts;
     return {
       writeAcceptedEpoch: (epoch, ids) =>
-        epochs.accept(epoch, ids, () => this.#leader.onAcceptedEpochWritten()),
+        epochs.accept(epoch, ids, () => this.leader.onAcceptedEpochWritten()),
       writeCurrentEpoch: (epoch, ids) => {
         this.#members.nameFirst(epoch);
         this.#parts.secrets.lead(epoch);
         epochs.enter(epoch, ids, () =>
-          whenEpochStored(this.#parts, () => this.#leader.onCurrentEpochWritten()),
+          whenEpochStored(this.#parts, () => this.leader.onCurrentEpochWritten()),
         );
       },
       hasZnodes: () => replica.hasZnodes,
@@ -443,7 +439,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
       rejected: (learner, historyEpoch) => {
         log.error(
-          { server: learner.sid, historyEpoch, epoch: this.#leader.epoch },
+          { server: learner.sid, historyEpoch, epoch: this.leader.epoch },
           'rejected a server: its data is from another ensemble, which has had later epochs; check dataDir on that server, or move its version-2 directory away and restart it to receive the data of this ensemble',
         );
       },
@@ -464,13 +460,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#isYielding = true;
     this.#parts.clock.afterTurn(() => {
       this.#isYielding = false;
-      this.#leader.onReady();
+      this.leader.onReady();
     });
   }
 
   /** Handles what learners report and ask about the sessions of their clients. */
   #registerSessions(): void {
-    const { side } = this.#leader;
+    const { side } = this.leader;
     side.on('PING', (_, data) =>
       visitTouched(data, (id, timeoutMs) => this.#service?.sessions.touched(id, timeoutMs)),
     );
@@ -482,15 +478,15 @@ export class LeadingRole implements Role, Quorum, LogListener {
       this.#service?.sessions.revalidate(learner, id, timeoutMs, (isValid) => {
         const nowMs = this.#parts.clock.monotonicMs();
         const answer = equalInt64(id, LEASE_QUESTION)
-          ? encodeLeaseAnswer(nowMs - this.#leader.confirmedMs(nowMs))
-          : encodeRevalidated(id, isValid, this.#leader.isBehind);
+          ? encodeLeaseAnswer(nowMs - this.leader.confirmedMs(nowMs))
+          : encodeRevalidated(id, isValid, this.leader.isBehind);
         learner.tell('REVALIDATE', answer);
       });
     });
   }
 
   readonly #onRequest: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
-    if (this.#leader.handOver.defers(learner)) {
+    if (this.leader.handOver.defers(learner)) {
       this.#late.push(() => this.#onRequest(learner, request, ids));
     } else {
       this.#execute(learner, request, ids);
@@ -524,11 +520,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   ): void {
     // The learner submits the request again, unless its client has left.
     if (learner.state === 'closed') return;
-    if (request.type === OpCode.sync) this.#leader.sync(learner);
+    if (request.type === OpCode.sync) this.leader.sync(learner);
     else this.#service?.onRequest(owner, request, ids);
   }
 
-  #serve(zxid: Parameters<LeaderEffects<Request>['established']>[0]): void {
+  #serve(zxid: Zxid): void {
     const { replica, serviceParts, host, clock, log, epochs } = this.#parts;
     assert(epochs.current === zxid.hi, 'a leader must store its epoch before it proposes');
     this.#establishedMs = clock.monotonicMs();
@@ -543,7 +539,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       );
     }
     // The change that this leader has completed makes another server lead.
-    if (this.#leader.isLeaving) return;
+    if (this.leader.isLeaving) return;
     this.#keeperMembers.update();
     this.secrets.onEstablished();
     const parts = serviceParts();
@@ -555,13 +551,13 @@ export class LeadingRole implements Role, Quorum, LogListener {
         live: replica.live,
         lastZxid: zxid,
         quorum: this,
-        confirmedMs: (nowMs) => this.#leader.confirmedMs(nowMs),
+        confirmedMs: (nowMs) => this.leader.confirmedMs(nowMs),
         ensemble: this.#members,
       },
     );
     this.#service = service;
     const { contention } = service.service.admission.floods;
-    shareContention(contention, { toLeader: null, master: this.#leader }, clock);
+    shareContention(contention, { toLeader: null, master: this.leader }, clock);
     host.serve(service.service, zxid.hi);
   }
 
@@ -575,7 +571,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.proposalSizes.add(txn.length);
     request.packet = encodePacket(PacketType.PROPOSAL, zxid, txn);
     this.#expectPauseFor(request);
-    if (this.#isOver || !this.#leader.propose(request, this.#recordChange)) return;
+    if (this.#isOver || !this.leader.propose(request, this.#recordChange)) return;
     this.#pace.onProposed(request.packet.length);
     this.#parts.replica.append(zxid, txn);
     if (request.type === OpCode.reconfig) this.#keeperMembers.update();
@@ -593,11 +589,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   expectPause(): void {
-    this.#leader.expectPause(this.#parts.clock.monotonicMs());
+    this.leader.expectPause(this.#parts.clock.monotonicMs());
   }
 
   confirm(confirmed: () => void): void {
-    this.#leader.confirm(confirmed);
+    this.leader.confirm(confirmed);
   }
 
   onDurable(zxid: Zxid): void {
@@ -605,7 +601,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     // The last transaction of each sync shows how long the sync took.
     const ms = this.#times.since(zxid, clock.wallMs());
     if (ms !== undefined) metrics.proposal_ack_creation_latency.add(ms);
-    whenStored(this.#parts, zxid, () => this.#leader.onDurable(zxid));
+    whenStored(this.#parts, zxid, () => this.leader.onDurable(zxid));
   }
 
   /** @param why null if the host has stopped this role, and expects no call */
@@ -616,9 +612,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.balance.stop();
     this.#listener?.close();
     this.#timer.stop();
-    this.#leader.end('stopped');
+    this.leader.end('stopped');
     this.#parts.replica.unsubscribe(this);
-    this.#parts.replica.live.addUncommitted(this.#leader.outstanding());
+    this.#parts.replica.live.addUncommitted(this.leader.outstanding());
     if (why !== null) this.#parts.host.ended(why, failure);
   }
 }

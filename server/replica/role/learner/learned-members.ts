@@ -5,7 +5,7 @@ import { compareInt64, int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { decodeTxn, typeOfTxn } from '../../../../storage/txn/txn-codec.ts';
-import { ENSEMBLE_CHANGED, type RoleParts, whenEpochStored } from '../role.ts';
+import { ENSEMBLE_CHANGED, type RoleParts } from '../role.ts';
 
 /**
  * Members of the ensemble as a learner receives them from its leader: the configuration in
@@ -13,23 +13,15 @@ import { ENSEMBLE_CHANGED, type RoleParts, whenEpochStored } from '../role.ts';
  * because this server or its leader has another role in the new ensemble; else null.
  */
 export class LearnedMembers {
-  readonly #parts: Pick<RoleParts, 'serverId' | 'host' | 'secrets' | 'log' | 'replica'>;
+  readonly #parts: Pick<RoleParts, 'host' | 'log'>;
   readonly #kind: 'follower' | 'observer';
   readonly #reader: JuteReader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
   /** Configuration in NEWLEADER; null if there was none. */
   #ofLeader: QuorumConfig | null = null;
 
-  constructor(
-    parts: Pick<RoleParts, 'serverId' | 'host' | 'secrets' | 'log' | 'replica'>,
-    kind: 'follower' | 'observer',
-  ) {
+  constructor(parts: Pick<RoleParts, 'host' | 'log'>, kind: 'follower' | 'observer') {
     this.#parts = parts;
     this.#kind = kind;
-  }
-
-  /** Calls `run` when this server cannot forget the proposed members; see Membership. */
-  whenStored(run: () => void): void {
-    whenEpochStored(this.#parts, run);
   }
 
   /** Called with each transaction that the leader proposes. */

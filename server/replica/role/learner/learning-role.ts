@@ -29,7 +29,14 @@ import type { CommitListener } from '../../store/live-database.ts';
 import type { SyncChange } from '../../store/replica-files.ts';
 import type { LeaderEpochs, LogListener, ReplicaStore } from '../../store/replica-store.ts';
 import { shareContention } from '../contention-sharing.ts';
-import { type ReportParts, type Role, type RoleParts, reportOf, whenStored } from '../role.ts';
+import {
+  type ReportParts,
+  type Role,
+  type RoleParts,
+  reportOf,
+  whenEpochStored,
+  whenStored,
+} from '../role.ts';
 import { SecretReceiver, type SharingParts } from '../secret-sharing.ts';
 import { TxnTimes } from '../txn-times.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
@@ -44,7 +51,7 @@ import { ObserverMasterPort } from './observer-master-port.ts';
 export class LearningRole implements Role, LogListener, CommitListener {
   readonly #parts: RoleParts;
   readonly #kind: 'follower' | 'observer';
-  readonly #learner: Learner;
+  readonly learner: Learner;
   readonly #connection: LeaderConnection;
   readonly proposalSizes: null = null;
   /** Snapshot with which this role started; null if there was none. */
@@ -72,7 +79,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#members = new LearnedMembers(parts, kind);
     const { config, ensemble, serverId, replica, epochs, clock } = parts;
     const [master] = masters;
-    this.#learner = new Learner(
+    this.learner = new Learner(
       {
         kind,
         sid: serverId,
@@ -98,12 +105,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
       this.#effects(),
       clock.monotonicMs(),
     );
-    this.#connection = new LeaderConnection(parts, masters, this.#learner);
-    this.#secrets = registerMember(this.#learner, parts, parts.clients);
-  }
-
-  get learner(): Learner {
-    return this.#learner;
+    this.#connection = new LeaderConnection(parts, masters, this.learner);
+    this.#secrets = registerMember(this.learner, parts, parts.clients);
   }
 
   get #running(): LearnerService {
@@ -112,11 +115,11 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   get isTentative(): boolean {
-    return this.#learner.isDiscovering;
+    return this.learner.isDiscovering;
   }
 
   get silentMs(): number {
-    return this.#learner.silentMs;
+    return this.learner.silentMs;
   }
 
   /** The server that sends transactions to this one. */
@@ -129,7 +132,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   }
 
   onSettingsChanged(): void {
-    this.#parts.directory.report(this.#learner);
+    this.#parts.directory.report(this.learner);
   }
 
   resetObserverStats(): void {
@@ -153,13 +156,13 @@ export class LearningRole implements Role, LogListener, CommitListener {
   onDurable(zxid: Zxid): void {
     whenStored(this.#parts, zxid, () => {
       this.#onAcknowledging(zxid);
-      this.#connection.complete(() => this.#learner.onDurable(zxid));
+      this.#connection.complete(() => this.learner.onDurable(zxid));
     });
   }
 
   /** Records how long the last transaction of each sync took until it could be acknowledged. */
   #onAcknowledging(zxid: Zxid): void {
-    if (this.#kind !== 'follower' || !this.#learner.isServing) return;
+    if (this.#kind !== 'follower' || !this.learner.isServing) return;
     const { clock, metrics } = this.#parts;
     const ms = this.#times.since(zxid, clock.wallMs());
     if (ms !== undefined) metrics.proposal_ack_creation_latency.add(ms);
@@ -174,12 +177,12 @@ export class LearningRole implements Role, LogListener, CommitListener {
       flush: () => this.#connection.flush(),
       writeAcceptedEpoch: (epoch, ids) =>
         epochs.accept(epoch, ids, () =>
-          this.#connection.complete(() => this.#learner.onAcceptedEpochWritten()),
+          this.#connection.complete(() => this.learner.onAcceptedEpochWritten()),
         ),
       writeCurrentEpoch: (epoch, ids) =>
         epochs.enter(epoch, ids, () =>
-          this.#members.whenStored(() =>
-            this.#connection.complete(() => this.#learner.onCurrentEpochWritten()),
+          whenEpochStored(this.#parts, () =>
+            this.#connection.complete(() => this.learner.onCurrentEpochWritten()),
           ),
         ),
       truncate: (zxid) => {
@@ -188,24 +191,24 @@ export class LearningRole implements Role, LogListener, CommitListener {
           { zxid: zxidToString(zxid), last: zxidToString(replica.lastZxid) },
           'the leader does not have the last transactions of this server: truncating them',
         );
-        const { progress, leaderHasCommittedWrites: isRedundant } = this.#learner;
+        const { progress, leaderHasCommittedWrites: isRedundant } = this.learner;
         replica.truncate(zxid, { progress, isRedundant }).then((isDone) => {
           if (isDone) host.membership.onTruncated(zxid);
-          if (isDone) this.#connection.complete(() => this.#learner.onTruncated());
+          if (isDone) this.#connection.complete(() => this.learner.onTruncated());
           else if (!this.#isOver)
-            this.#learner.end('cannot truncate the history: a snapshot is needed');
+            this.learner.end('cannot truncate the history: a snapshot is needed');
         }, onFailed);
       },
       receiveSnapshot: (zxid) => {
         clients.disconnectClients(NOT_RETAINED.snapshot);
-        log.info({ leader: this.#learner.epoch }, 'receiving a snapshot from the leader');
+        log.info({ leader: this.learner.epoch }, 'receiving a snapshot from the leader');
         const snapshot = {
           zxid,
-          epochs: { leader: this.#learner.epoch, current: epochs.current },
-          progress: this.#learner.progress,
-          isRedundant: this.#learner.leaderHasCommittedWrites,
+          epochs: { leader: this.learner.epoch, current: epochs.current },
+          progress: this.learner.progress,
+          isRedundant: this.learner.leaderHasCommittedWrites,
           copy: replica.copySnapshot(() =>
-            this.#connection.complete(() => this.#learner.progress.onCopied()),
+            this.#connection.complete(() => this.learner.progress.onCopied()),
           ),
         };
         if (memory !== null && !memory.hasSpaceForSecondTree) {
@@ -213,7 +216,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         }
         this.#snapshot = new DatabaseReceiver(replica, snapshot, (error) => {
           if (error === null) host.membership.onTruncated(zxid);
-          if (error === null) this.#connection.complete(() => this.#learner.onSnapshotStored());
+          if (error === null) this.#connection.complete(() => this.learner.onSnapshotStored());
           else onFailed(error);
         });
         this.#connection.receive(this.#snapshot);
@@ -222,7 +225,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         this.#compareLimits(txn.length);
         const timeMs = this.#times.note(zxid, txn);
         // During the synchronization, the times of the transactions have no meaning.
-        if (this.#kind === 'follower' && this.#learner.isServing) {
+        if (this.#kind === 'follower' && this.learner.isServing) {
           metrics.learner_proposal_received_count.add(1);
           metrics.proposal_latency.add(Math.max(0, clock.recent.wallMs() - timeMs));
         }
@@ -230,7 +233,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         replica.receive(zxid, txn);
       },
       commit: (zxid, designatedLeader) => {
-        if (!this.#learner.isServing && !this.#isOver)
+        if (!this.learner.isServing && !this.#isOver)
           assert.fail('nothing may be applied before UPTODATE');
         this.#designatedLeader = designatedLeader;
         replica.live.commit(zxid, this);
@@ -249,7 +252,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
 
   /** Handles what the leader says about the sessions and syncs of this server's clients. */
   #registerService({ sessions, forwarder }: LearnerService): void {
-    const { side } = this.#learner;
+    const { side } = this.learner;
     // The answer to the question acknowledges the report in the reply to this PING.
     side.on('PING', () => sessions.lease.ask());
     side.on('SYNC', () => forwarder.onSynced());
@@ -290,7 +293,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
 
   #serve(): void {
     const { replica, serviceParts, host, metrics, clock, ensemble, clients } = this.#parts;
-    const { epoch } = this.#learner;
+    const { epoch } = this.learner;
     assert(this.#parts.epochs.current === epoch, 'a learner must store its epoch before it serves');
     const syncTime =
       this.#kind === 'follower' ? metrics.follower_sync_time : metrics.observer_sync_time;
@@ -301,27 +304,27 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endFor(this.#members.onUpToDate(replica.database.lastProcessedZxid));
     if (this.#isOver) return;
     this.#secrets.onUpToDate();
-    const follow = (): void => clients.keeper?.follow(this.#learner.leaderCapabilities);
+    const follow = (): void => clients.keeper?.follow(this.learner.leaderCapabilities);
     follow();
-    this.#learner.side.on('CAPABILITIES', follow);
+    this.learner.side.on('CAPABILITIES', follow);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
-      ...this.#learner.leaderCapabilities,
+      ...this.learner.leaderCapabilities,
       // Requests of clients whose connections are being closed are not forwarded.
       request: (request, ids) => {
-        if (this.#learner.isServing) this.#learner.request(request, ids);
+        if (this.learner.isServing) this.learner.request(request, ids);
       },
       revalidate: (sessionId, timeoutMs) => {
         this.#observers?.onRevalidating(sessionId, null);
-        this.#learner.tell('REVALIDATE', encodeRevalidate(sessionId, timeoutMs));
+        this.learner.tell('REVALIDATE', encodeRevalidate(sessionId, timeoutMs));
       },
-      askForLease: () => this.#learner.tell('REVALIDATE', encodeRevalidate(LEASE_QUESTION, 0)),
-      stayed: (sessions) => this.#learner.tell('STAYED', encodeTouched(sessions)),
+      askForLease: () => this.learner.tell('REVALIDATE', encodeRevalidate(LEASE_QUESTION, 0)),
+      stayed: (sessions) => this.learner.tell('STAYED', encodeTouched(sessions)),
     });
     this.#registerService(this.#service);
     const port = this.#kind === 'follower' ? ensemble.observerMasterPort : null;
     if (port !== null) {
       this.#observers = new ObserverMasterPort(this.#parts, port, {
-        learner: this.#learner,
+        learner: this.learner,
         service: this.#service,
         toLeader: this.#connection,
         secrets: this.#secrets,
@@ -329,7 +332,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     }
     const { contention } = this.#service.service.admission.floods;
     const master = this.#observers?.master ?? null;
-    shareContention(contention, { toLeader: this.#learner, master }, clock);
+    shareContention(contention, { toLeader: this.learner, master }, clock);
     host.serve(this.#service.service, epoch);
     this.#observers?.start();
   }
@@ -358,7 +361,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#connection.close();
     this.#snapshot?.abandon();
     this.#observers?.stop();
-    this.#learner.end(why ?? 'stopped');
+    this.learner.end(why ?? 'stopped');
     this.#parts.replica.unsubscribe(this);
     this.#parts.replica.restore();
     if (why !== null) this.#parts.host.ended(why);

@@ -6,7 +6,7 @@ import type { Gauges } from '../../../metrics/server-metrics.ts';
 import type { ObserverStatus } from '../../../server-status.ts';
 import type { WitnessPosition } from '../../store/witness-position.ts';
 import { readOnlyService } from '../read-only-service.ts';
-import { type Role, type RoleParts, reportOf, whenStored } from '../role.ts';
+import { type Role, type RoleParts, reportOf, whenEpochStored, whenStored } from '../role.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
 import { LearnedMembers } from './learned-members.ts';
 import { registerMember } from './learning-role.ts';
@@ -96,7 +96,7 @@ export class WitnessRole implements Role {
       writeCurrentEpoch: (epoch, ids) =>
         this.#position.advance({ epoch, zxid: this.learner.lastZxid }, () =>
           epochs.enter(epoch, ids, () =>
-            this.#members.whenStored(() =>
+            whenEpochStored(this.#parts, () =>
               this.#connection.complete(() => this.learner.onCurrentEpochWritten()),
             ),
           ),

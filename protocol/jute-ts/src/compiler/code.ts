@@ -41,9 +41,7 @@ export class Code {
       return;
     }
     this.line(`${left} =`);
-    this.#depth++;
-    this.line(`${right};`);
-    this.#depth--;
+    this.indent(() => this.line(`${right};`));
   }
 
   /** Emits `head(a, b)tail`, with the arguments on separate lines if it is too long. */

@@ -2,7 +2,7 @@ import type { ModuleNode } from './ast.ts';
 import { emitModule } from './emitter.ts';
 import { parseSchema } from './parser.ts';
 import { resolveModules } from './resolver.ts';
-import { type Position, SchemaError } from './schema-error.ts';
+import { SchemaError } from './schema-error.ts';
 
 export type SchemaFile = {
   /** Name of the file in errors. */
@@ -30,7 +30,10 @@ export function compile(
     const schema = parseSchema(file.name, file.text);
     for (const include of schema.includes) {
       const included = load(include.path, file.name);
-      if (included === null) throw missing(include.path, include.position);
+      if (included === null) {
+        const reason = `there is no file ${include.path}; paths are relative to the including file`;
+        throw new SchemaError('meaning', include.position, reason);
+      }
       visit(included);
     }
     modules.push(...schema.modules);
@@ -42,13 +45,5 @@ export function compile(
     resolved
       .filter((module) => module.records.length > 0)
       .map((module) => [`${module.fileName}.ts`, emitModule(module, resolved)]),
-  );
-}
-
-function missing(path: string, position: Position): SchemaError {
-  return new SchemaError(
-    'meaning',
-    position,
-    `there is no file ${path}; paths are relative to the including file`,
   );
 }

@@ -1,19 +1,7 @@
-import type { PrimitiveName } from './ast.ts';
 import type { Code } from './code.ts';
-import { minBytes, type RecordType, type Type } from './model.ts';
+import { minBytes, PRIMITIVES, type RecordType, type Type } from './model.ts';
 import { localFunctions, type RecordNames, Variables } from './names.ts';
 import { itemsOf } from './ts-type.ts';
-
-const READS: Readonly<Record<PrimitiveName, string>> = {
-  byte: 'r.readByte()',
-  boolean: 'r.readBool()',
-  int: 'r.readInt()',
-  long: 'r.readLong()',
-  float: 'r.readFloat()',
-  double: 'r.readDouble()',
-  ustring: 'r.readString()',
-  buffer: 'r.readBuffer()',
-};
 
 /**
  * Emits `readX`: one variable for each field in wire order, with its name in `r.field`, and then
@@ -27,7 +15,7 @@ export function emitReader(code: Code, record: RecordType, names: RecordNames): 
   const emit = new ReaderEmitter(code, names, record);
   code.signature(
     `export function read${name}`,
-    [`${isUsed(record) ? 'r' : '_r'}: JuteReader`],
+    [`${record.fields.length > 0 ? 'r' : '_r'}: JuteReader`],
     name,
   );
   code.indent(() => {
@@ -85,7 +73,7 @@ class ReaderEmitter {
 
   /** Returns the expression that reads `type`; null if this needs statements. */
   #expression(type: Type): string | null {
-    if (type.kind === 'primitive') return READS[type.name];
+    if (type.kind === 'primitive') return `r.read${PRIMITIVES[type.name].method}()`;
     if (type.kind === 'record') return `read${this.#names.get(type.record)!}(r)`;
     return null;
   }
@@ -131,10 +119,6 @@ class ReaderEmitter {
     this.#code.assign('r.field', `'${label}'`);
     return this.value(type, wanted, label);
   }
-}
-
-function isUsed(record: RecordType): boolean {
-  return record.fields.length > 0;
 }
 
 function articled(name: string): string {

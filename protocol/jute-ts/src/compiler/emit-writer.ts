@@ -1,18 +1,6 @@
-import type { PrimitiveName } from './ast.ts';
 import type { Code } from './code.ts';
-import { isFixedSize, minBytes, type RecordType, type Type } from './model.ts';
+import { isFixedSize, minBytes, PRIMITIVES, type RecordType, type Type } from './model.ts';
 import { localFunctions, type RecordNames, Variables } from './names.ts';
-
-const WRITES: Readonly<Record<PrimitiveName, string>> = {
-  byte: 'writeByte',
-  boolean: 'writeBool',
-  int: 'writeInt',
-  long: 'writeLong',
-  float: 'writeFloat',
-  double: 'writeDouble',
-  ustring: 'writeString',
-  buffer: 'writeBuffer',
-};
 
 /** Emits `writeX`: the fields in wire order. */
 export function emitWriter(code: Code, record: RecordType, names: RecordNames): void {
@@ -31,7 +19,7 @@ export function emitWriter(code: Code, record: RecordType, names: RecordNames): 
     const write = (type: Type, value: string, wanted: string): void => {
       switch (type.kind) {
         case 'primitive':
-          code.line(`w.${WRITES[type.name]}(${value});`);
+          code.line(`w.write${PRIMITIVES[type.name].method}(${value});`);
           return;
         case 'record':
           code.line(`write${names.get(type.record)!}(w, ${value});`);

@@ -32,22 +32,25 @@ export type Module = {
   readonly records: RecordType[];
 };
 
-const PRIMITIVE_BYTES: Readonly<Record<PrimitiveName, number>> = {
-  byte: 1,
-  boolean: 1,
-  int: 4,
-  long: 8,
-  float: 4,
-  double: 8,
-  ustring: 4,
-  buffer: 4,
+/** For each primitive: its least size, the name in its methods of the runtime, and its type. */
+export const PRIMITIVES: Readonly<
+  Record<PrimitiveName, { readonly bytes: number; readonly method: string; readonly ts: string }>
+> = {
+  byte: { bytes: 1, method: 'Byte', ts: 'number' },
+  boolean: { bytes: 1, method: 'Bool', ts: 'boolean' },
+  int: { bytes: 4, method: 'Int', ts: 'number' },
+  long: { bytes: 8, method: 'Long', ts: 'Int64' },
+  float: { bytes: 4, method: 'Float', ts: 'number' },
+  double: { bytes: 8, method: 'Double', ts: 'number' },
+  ustring: { bytes: 4, method: 'String', ts: 'string | null' },
+  buffer: { bytes: 4, method: 'Buffer', ts: 'Uint8Array | null' },
 };
 
 /** Returns the least number of bytes of a value: with nulls and empty collections. */
 export function minBytes(type: Type): number {
   switch (type.kind) {
     case 'primitive':
-      return PRIMITIVE_BYTES[type.name];
+      return PRIMITIVES[type.name].bytes;
     case 'vector':
     case 'map':
       return 4;

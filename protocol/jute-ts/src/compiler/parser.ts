@@ -8,6 +8,7 @@ import type {
   TypeNode,
 } from './ast.ts';
 import { type Token, tokenize } from './lexer.ts';
+import { PRIMITIVES } from './model.ts';
 import { SchemaError } from './schema-error.ts';
 
 /**
@@ -25,18 +26,8 @@ export function parseSchema(file: string, source: string): SchemaNode {
   return new Parser(tokenize(file, source)).schema();
 }
 
-const PRIMITIVES: ReadonlySet<string> = new Set<PrimitiveName>([
-  'byte',
-  'boolean',
-  'int',
-  'long',
-  'float',
-  'double',
-  'ustring',
-  'buffer',
-]);
 const KEYWORDS: ReadonlySet<string> = new Set([
-  ...PRIMITIVES,
+  ...Object.keys(PRIMITIVES),
   'vector',
   'map',
   'module',
@@ -172,7 +163,7 @@ class Parser {
 }
 
 function isPrimitive(word: string): word is PrimitiveName {
-  return PRIMITIVES.has(word);
+  return Object.hasOwn(PRIMITIVES, word);
 }
 
 function unexpected(token: Token, expected: string): SchemaError {

@@ -47,7 +47,7 @@ export function resolveModules(nodes: readonly ModuleNode[]): Module[] {
   for (const { node, record } of pending) checkFinite(record, node.position);
   for (const { node, record } of pending) {
     for (const [i, field] of record.fields.entries()) checkItems(field.type, node.fields[i]!);
-    record.isRecursive = reaches(record, record, new Set());
+    record.isRecursive = containsItself(record);
   }
   return [...modules.values()];
 }
@@ -206,22 +206,14 @@ function checkItems(type: Type, node: FieldNode): void {
   );
 }
 
-function reaches(from: RecordType, to: RecordType, seen: Set<RecordType>): boolean {
-  const typeReaches = (type: Type): boolean => {
-    switch (type.kind) {
-      case 'primitive':
-        return false;
-      case 'vector':
-        return typeReaches(type.item);
-      case 'map':
-        return typeReaches(type.key) || typeReaches(type.value);
-      case 'record': {
-        if (type.record === to) return true;
-        if (seen.has(type.record)) return false;
-        seen.add(type.record);
-        return reaches(type.record, to, seen);
-      }
-    }
-  };
-  return from.fields.some((field) => typeReaches(field.type));
+function containsItself(record: RecordType): boolean {
+  const parts = new Set(record.fields.map(({ type }) => type));
+  for (const type of parts) {
+    if (type.kind === 'vector') parts.add(type.item);
+    if (type.kind === 'map') parts.add(type.key).add(type.value);
+    if (type.kind !== 'record') continue;
+    if (type.record === record) return true;
+    for (const field of type.record.fields) parts.add(field.type);
+  }
+  return false;
 }

@@ -1,26 +1,11 @@
-import type { Type } from './model.ts';
+import { PRIMITIVES, type Type } from './model.ts';
 import type { RecordNames } from './names.ts';
 
 /** Returns the TypeScript type of a field. */
 export function typeOf(type: Type, names: RecordNames): string {
   switch (type.kind) {
     case 'primitive':
-      switch (type.name) {
-        case 'boolean':
-          return 'boolean';
-        case 'byte':
-        case 'int':
-        case 'float':
-        case 'double':
-          return 'number';
-        case 'long':
-          return 'Int64';
-        case 'ustring':
-          return 'string | null';
-        case 'buffer':
-          return 'Uint8Array | null';
-      }
-      break;
+      return PRIMITIVES[type.name].ts;
     case 'vector':
       return `readonly ${itemsOf(type, names)} | null`;
     case 'map':

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { readLong, writeLong } from './int64.ts';
 
 /**
  * Address of a server for elections: a host name or an address without brackets, and a TCP port.
@@ -103,13 +104,4 @@ export function isWildcard(host: string): boolean {
 
 function invalid(reason: string): InitialMessageReading {
   return { kind: 'invalid', reason };
-}
-
-function readLong(buffer: Buffer, offset: number): Int64 {
-  return { hi: buffer.readInt32BE(offset), lo: buffer.readInt32BE(offset + 4) };
-}
-
-function writeLong(buffer: Buffer, offset: number, value: Int64): void {
-  buffer.writeInt32BE(value.hi, offset);
-  buffer.writeInt32BE(value.lo, offset + 4);
 }

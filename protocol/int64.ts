@@ -56,6 +56,20 @@ export function int64FromHex(text: string): Int64 | undefined {
   };
 }
 
+/** The methods of a Buffer, whose type the console lacks. */
+type Int32Buffer = { readInt32BE(at: number): number; writeInt32BE(n: number, at: number): number };
+
+/** Reads a big-endian long. @throws RangeError if it is not within the buffer */
+export function readLong(buffer: Int32Buffer, at: number): Int64 {
+  return { hi: buffer.readInt32BE(at), lo: buffer.readInt32BE(at + 4) };
+}
+
+/** Writes a big-endian long. @throws RangeError if it is not within the buffer */
+export function writeLong(buffer: Int32Buffer, at: number, value: Int64): void {
+  buffer.writeInt32BE(value.hi, at);
+  buffer.writeInt32BE(value.lo, at + 4);
+}
+
 /** Returns a map key, equal for equal values: the text of `int64ToHex`. */
 export function int64Key(value: Int64): string {
   const { hi, lo } = value;

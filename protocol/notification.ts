@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { readLong, writeLong } from './int64.ts';
 
 /** State of a server in its notifications; the number on the wire. */
 export const PEER_STATE_CODES = { LOOKING: 0, FOLLOWING: 1, LEADING: 2, OBSERVING: 3 } as const;
@@ -108,13 +109,4 @@ export function encodeNotification(notification: OutgoingNotification): Buffer {
   body.writeInt32BE(configBytes, VERSION_0_BYTES);
   body.write(text, CONFIG_OFFSET);
   return body;
-}
-
-function readLong(buffer: Buffer, offset: number): Int64 {
-  return { hi: buffer.readInt32BE(offset), lo: buffer.readInt32BE(offset + 4) };
-}
-
-function writeLong(buffer: Buffer, offset: number, value: Int64): void {
-  buffer.writeInt32BE(value.hi, offset);
-  buffer.writeInt32BE(value.lo, offset + 4);
 }

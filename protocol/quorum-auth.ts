@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { readLong } from './int64.ts';
 
 /** What a message says about the authentication of a server (QuorumAuth.Status). */
 export const AuthStatus = { IN_PROGRESS: 0, SUCCESS: 1, ERROR: -1 } as const;
@@ -59,5 +60,5 @@ export function peekLearnerSid(received: Buffer): Int64 | null | 'more' {
   if (received.length < SID_AT) return 'more';
   if (received.readInt32BE(DATA_LENGTH_AT) < 8) return null;
   if (received.length < SID_AT + 8) return 'more';
-  return { hi: received.readInt32BE(SID_AT), lo: received.readInt32BE(SID_AT + 4) };
+  return readLong(received, SID_AT);
 }

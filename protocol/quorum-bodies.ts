@@ -4,7 +4,7 @@ import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { setBytes } from '../lib/copy-bytes.ts';
 import { writeInt32 } from '../lib/int32.ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
-import { INT64_MINUS_ONE, INT64_ZERO } from './int64.ts';
+import { INT64_MINUS_ONE, INT64_ZERO, readLong, writeLong } from './int64.ts';
 import type { KeeperCapabilities } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
 import {
@@ -39,7 +39,7 @@ export function decodeLearnerInfo(data: Buffer | null): LearnerInfo | null {
   if (data.length < 8)
     throw new QuorumPacketError(`LearnerInfo has ${data.length} bytes; at least 8 are required`);
   if (data.length >= 20) return readLearnerInfo(new JuteReader().reset(data));
-  const serverid = longAt(data, 0);
+  const serverid = readLong(data, 0);
   const protocolVersion = data.length >= 12 ? data.readInt32BE(8) : 0;
   return { serverid, protocolVersion, configVersion: INT64_ZERO };
 }
@@ -166,8 +166,7 @@ export function encodeTouched(sessions: readonly TouchedSession[]): Buffer {
   const data = Buffer.allocUnsafe(TOUCHED_BYTES * sessions.length);
   let at = 0;
   for (const { id, timeoutMs } of sessions) {
-    data.writeInt32BE(id.hi, at);
-    data.writeInt32BE(id.lo, at + 4);
+    writeLong(data, at, id);
     data.writeInt32BE(timeoutMs, at + 8);
     at += TOUCHED_BYTES;
   }
@@ -184,7 +183,7 @@ export function visitTouched(
     throw new QuorumPacketError(`PING has ${data.length} bytes, which is not a multiple of 12`);
   }
   for (let at = 0; at < data.length; at += TOUCHED_BYTES) {
-    visit(longAt(data, at), data.readInt32BE(at + 8));
+    visit(readLong(data, at), data.readInt32BE(at + 8));
   }
 }
 
@@ -196,7 +195,7 @@ export function encodeRevalidate(sessionId: Int64, timeoutMs: number): Buffer {
 /** @throws QuorumPacketError */
 export function decodeRevalidate(data: Buffer | null): TouchedSession {
   if (data === null || data.length < 12) throw new QuorumPacketError('REVALIDATE has no session');
-  return { id: longAt(data, 0), timeoutMs: data.readInt32BE(8) };
+  return { id: readLong(data, 0), timeoutMs: data.readInt32BE(8) };
 }
 
 /**
@@ -206,8 +205,7 @@ export function decodeRevalidate(data: Buffer | null): TouchedSession {
  */
 export function encodeRevalidated(sessionId: Int64, valid: boolean, needsSync = false): Buffer {
   const data = Buffer.alloc(needsSync ? 10 : 9, 1);
-  data.writeInt32BE(sessionId.hi, 0);
-  data.writeInt32BE(sessionId.lo, 4);
+  writeLong(data, 0, sessionId);
   data[8] = valid ? 1 : 0;
   return data;
 }
@@ -219,7 +217,7 @@ export function decodeRevalidated(data: Buffer | null): {
   readonly needsSync: boolean;
 } {
   if (data === null || data.length < 9) throw new QuorumPacketError('REVALIDATE has no result');
-  return { id: longAt(data, 0), valid: data[8] !== 0, needsSync: data.length === 10 };
+  return { id: readLong(data, 0), valid: data[8] !== 0, needsSync: data.length === 10 };
 }
 
 /**
@@ -283,7 +281,7 @@ export function decodeRequest(data: Buffer | null): LearnerRequest {
     throw new QuorumPacketError(`REQUEST has only ${data?.length ?? 0} bytes`);
   }
   return {
-    sessionId: longAt(data, 0),
+    sessionId: readLong(data, 0),
     cxid: data.readInt32BE(8),
     type: data.readInt32BE(12),
     body: data.subarray(REQUEST_HEAD_BYTES),
@@ -311,7 +309,7 @@ export function decodeActivation(data: Buffer | null): {
   if (data === null || data.length < 8) {
     throw new QuorumPacketError('the designated leader is missing');
   }
-  return { designatedLeader: longAt(data, 0), txn: data.subarray(8) };
+  return { designatedLeader: readLong(data, 0), txn: data.subarray(8) };
 }
 
 /**
@@ -320,17 +318,12 @@ export function decodeActivation(data: Buffer | null): {
  */
 export function encodeLong(value: Int64): Buffer {
   const data = Buffer.allocUnsafe(8);
-  data.writeInt32BE(value.hi, 0);
-  data.writeInt32BE(value.lo, 4);
+  writeLong(data, 0, value);
   return data;
 }
 
 /** @throws QuorumPacketError */
 export function decodeLong(data: Buffer | null): Int64 {
   if (data === null || data.length < 8) throw new QuorumPacketError('a long is required');
-  return longAt(data, 0);
-}
-
-function longAt(data: Buffer, at: number): Int64 {
-  return { hi: data.readInt32BE(at), lo: data.readInt32BE(at + 4) };
+  return readLong(data, 0);
 }

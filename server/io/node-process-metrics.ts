@@ -9,6 +9,7 @@ import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import { unlessThrown } from '../../lib/error-code.ts';
+import { setBackgroundTimer } from '../../lib/io/listening-sockets.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
   type Labels,
@@ -69,7 +70,7 @@ export class NodeProcessMetrics implements ProcessMetrics {
     }
   });
   readonly #monitor: EventLoopMonitor = new EventLoopMonitor({
-    clock: { monotonicMs: () => performance.now(), setTimer: setUnrefTimer },
+    clock: { monotonicMs: () => performance.now(), setTimer: setBackgroundTimer },
     idleMs: () => performance.nodeTiming.idleTime,
     onPause: (ms) => {
       this.#pauses.add(ms / 1000);
@@ -223,11 +224,6 @@ function threadStates(): readonly string[] {
     // The name of the thread is in parentheses, and can contain any character.
     return stat[stat.lastIndexOf(')') + 2] ?? '';
   });
-}
-
-function setUnrefTimer(delayMs: number, fire: () => void): Timer {
-  const timer = setTimeout(fire, delayMs).unref();
-  return { cancel: () => clearTimeout(timer) };
 }
 
 type EventLoopMonitorPorts = {

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { promisify } from 'node:util';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { type Cgroup, cgroupsOf } from '../../lib/cgroups.ts';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import type { GarbagePolicy } from '../../storage/garbage-policy.ts';
 import { createGarbagePolicy } from '../../storage/io/garbage-collector.ts';
@@ -13,11 +14,9 @@ import {
   type CgroupFiles,
   cgroupLevel,
   isLimited,
-  type MemoryCgroup,
   type MemoryLevel,
   type MemorySource,
   machineLevel,
-  memoryCgroups,
 } from '../clients/memory/memory-levels.ts';
 
 /** Several times the size of `memory.stat`. */
@@ -38,7 +37,7 @@ export class ProcessMemory implements MemorySource {
   );
   readonly #trim: (() => Promise<void>) | null;
   #trimming: Promise<void> | null = null;
-  #cgroups: readonly MemoryCgroup[] | null = null;
+  #cgroups: readonly Cgroup[] | null = null;
 
   readonly garbage: GarbagePolicy;
   readonly totalBytes: number = memoryBytes();
@@ -83,14 +82,14 @@ function oldGenerationBytes(): number {
     .reduce((bytes, space) => bytes + space.space_used_size, 0);
 }
 
-async function findCgroups(): Promise<readonly MemoryCgroup[]> {
+async function findCgroups(): Promise<readonly Cgroup[]> {
   const [cgroups, mounts] = await Promise.all(
     ['/proc/self/cgroup', '/proc/self/mountinfo'].map((path) => ifReadable(readFile(path, 'utf8'))),
   );
-  return cgroups === undefined || mounts === undefined ? [] : memoryCgroups(cgroups, mounts);
+  return cgroups === undefined || mounts === undefined ? [] : cgroupsOf('memory', cgroups, mounts);
 }
 
-async function readCgroup(files: KernelFiles, cgroup: MemoryCgroup): Promise<MemoryLevel | null> {
+async function readCgroup(files: KernelFiles, cgroup: Cgroup): Promise<MemoryLevel | null> {
   const read = (names: readonly string[]): Promise<CgroupFiles> => readTexts(files, cgroup, names);
   const { limits, usage } = CGROUP_FILES[cgroup.version];
   const limitFiles = await read(limits);
@@ -101,7 +100,7 @@ async function readCgroup(files: KernelFiles, cgroup: MemoryCgroup): Promise<Mem
 
 async function readTexts(
   files: KernelFiles,
-  { directory }: MemoryCgroup,
+  { directory }: Cgroup,
   names: readonly string[],
 ): Promise<CgroupFiles> {
   const texts = await Promise.all(

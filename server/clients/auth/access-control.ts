@@ -24,7 +24,8 @@ const MAX_USER_LENGTH = 256;
 
 /** Decides whether an ACL permits an access, by the registered authentication schemes. */
 export class AccessControl {
-  readonly #skipAcl: boolean;
+  /** Whether every check passes, by the setting `skipACL`. */
+  readonly skipsAcl: boolean;
   readonly #providers: ReadonlyMap<string, AuthenticationProvider>;
   readonly #indexes = new WeakMap<readonly ACL[], AclIndex>();
   readonly #namedEntries = new WeakMap<readonly ACL[], readonly ACL[]>();
@@ -35,17 +36,12 @@ export class AccessControl {
   readonly #granted = new WeakMap<readonly Id[], WeakMap<readonly ACL[], number>>();
 
   constructor(options: AccessControlOptions, providers: Iterable<AuthenticationProvider>) {
-    this.#skipAcl = options.skipAcl;
+    this.skipsAcl = options.skipAcl;
     this.#providers = new Map([...providers].map((provider) => [provider.scheme, provider]));
   }
 
   provider(scheme: string | null): AuthenticationProvider | undefined {
     return scheme === null ? undefined : this.#providers.get(scheme);
-  }
-
-  /** Whether every check passes, by the setting `skipACL`. */
-  get skipsAcl(): boolean {
-    return this.#skipAcl;
   }
 
   get schemes(): string[] {
@@ -85,7 +81,7 @@ export class AccessControl {
    */
   permits(acl: readonly ACL[], permissions: number, ids: readonly Id[]): boolean {
     // The open list is interned in the tree, so one comparison decides for most nodes.
-    if (acl === OPEN_ACL_UNSAFE || this.#skipAcl || acl.length === 0) return true;
+    if (acl === OPEN_ACL_UNSAFE || this.skipsAcl || acl.length === 0) return true;
     const isShort = acl.length <= MAX_SCANNED_ENTRIES && areShort(ids);
     if (!isShort) return (this.#grantedTo(ids, acl) & permissions) !== 0;
     if (ids.some(isSuper)) return true;

@@ -1,10 +1,7 @@
 import type { Config } from '../../../config/config-type.ts';
-import type { Log } from '../../../lib/log.ts';
 import { BufferPool } from '../../../lib/reused-buffers.ts';
 import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
-import type { ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { ServerStats } from '../../metrics/server-stats.ts';
-import type { Clock, Transport, TreeReaders } from '../../ports.ts';
+import type { Transport } from '../../ports.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
 import { ExpiryLog } from '../session/expiry-log.ts';
@@ -18,18 +15,11 @@ import { OutputPool } from './output-pool.ts';
 import { refusalLog } from './refusal-log.ts';
 import { SessionLog } from './session-log.ts';
 
-export type ClientPortParts = {
-  readonly config: Config;
+export type ClientPortParts = Omit<
+  ClientServiceParts,
+  'authenticator' | 'sessionLog' | 'expiries' | 'onConnectionClosed'
+> & {
   readonly access: AccessControl;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly stats: ServerStats;
-  readonly metrics: ServerMetrics;
-  /** As in ClientServiceParts. */
-  readonly readers: TreeReaders | null;
-  readonly memory: ClientServiceParts['memory'];
-  readonly render: ClientServiceParts['render'];
-  readonly server: ClientServiceParts['server'];
   /** As in QuorumPeerPorts. */
   readonly newNonce: () => string;
   /** Absent if the users of the configuration never change. */

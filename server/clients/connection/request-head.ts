@@ -1,3 +1,4 @@
+import { MULTI_HEADER_BYTES } from '../../../protocol/multi-codec.ts';
 import { isMulti, OpCode, opCodeName } from '../../../protocol/op-code.ts';
 
 /** What the first bytes of a request show. It has no data, and nothing of an authentication. */
@@ -13,8 +14,6 @@ export type RequestHead = {
 export const HEAD_BYTES = 2048;
 
 const HEADER_BYTES = 8;
-/** int type, boolean done, int err. */
-const MULTI_HEADER_BYTES = 9;
 
 /** Operations whose record begins with a path. */
 const WITH_PATH: ReadonlySet<number> = new Set([

@@ -1,4 +1,4 @@
-import { type Cgroup, cgroupsOf } from '../../../lib/cgroups.ts';
+import type { Cgroup } from '../../../lib/cgroups.ts';
 import type { Garbage } from '../../../storage/ports.ts';
 
 /** A memory limit, and how much memory is available below it. */
@@ -48,27 +48,14 @@ export const CGROUP_FILES = {
   },
 } as const;
 
-/** A cgroup in the hierarchy with the memory controller. */
-export type MemoryCgroup = Cgroup;
-
-/**
- * Returns the cgroups that limit the memory of a process, the innermost first.
- *
- * @param cgroups content of `/proc/self/cgroup`
- * @param mounts content of `/proc/self/mountinfo`
- */
-export function memoryCgroups(cgroups: string, mounts: string): readonly MemoryCgroup[] {
-  return cgroupsOf('memory', cgroups, mounts);
-}
-
 /** Whether a cgroup has a limit. `files` need only contain the files with the limits. */
-export function isLimited({ version }: MemoryCgroup, files: CgroupFiles): boolean {
+export function isLimited({ version }: Cgroup, files: CgroupFiles): boolean {
   return limitOf(version, files) < UNLIMITED_BYTES;
 }
 
 /** Returns the level of a cgroup that has a limit; null if its files do not exist. */
 export function cgroupLevel(
-  { directory, version }: MemoryCgroup,
+  { directory, version }: Cgroup,
   files: CgroupFiles,
 ): MemoryLevel | null {
   const { usage, reclaimable } = CGROUP_FILES[version];
@@ -104,7 +91,7 @@ export function machineLevel(meminfo: string): MemoryLevel | null {
 const UNLIMITED_BYTES = 2 ** 60;
 
 /** Returns the memory limit of a cgroup in bytes; more than any machine has if there is none. */
-export function limitOf(version: MemoryCgroup['version'], files: CgroupFiles): number {
+export function limitOf(version: Cgroup['version'], files: CgroupFiles): number {
   return Math.min(...CGROUP_FILES[version].limits.map((name) => toLimit(files[name])));
 }
 

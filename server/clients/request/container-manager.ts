@@ -29,12 +29,10 @@ export type ContainerManagerParts = {
  */
 export class ContainerManager {
   readonly #parts: ContainerManagerParts;
-  readonly #intervalMs: number;
   #timer: Timer | null = null;
 
   constructor(parts: ContainerManagerParts) {
     this.#parts = parts;
-    this.#intervalMs = 60_000 / parts.config.maxPerMinute;
   }
 
   start(): void {
@@ -77,7 +75,7 @@ export class ContainerManager {
     const writer = new JuteWriter().reset(Buffer.allocUnsafe(sizeDeleteContainerRequest(request)));
     writeDeleteContainerRequest(writer, request);
     pipeline.submitWithoutConnection(ownOrigin(), OpCode.deleteContainer, writer.buffer);
-    this.#schedule(this.#intervalMs, () => this.#reap(paths, next + 1));
+    this.#schedule(60_000 / config.maxPerMinute, () => this.#reap(paths, next + 1));
   }
 
   #schedule(delayMs: number, run: () => void): void {

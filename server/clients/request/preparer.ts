@@ -62,11 +62,6 @@ export class Preparer {
     this.#lastZxid = lastZxid;
   }
 
-  /** zxid of the transaction prepared last. */
-  get lastZxid(): Int64 {
-    return this.#lastZxid;
-  }
-
   /** Returns the transaction of a write. `encoded` of the TxnWriter has its bytes. */
   prepare(request: Request, wallMs: number): EncodedTxn {
     const { type } = request;

@@ -29,10 +29,6 @@ export class ExpiryQueue<T extends Expiring> {
     return this.#nextMs;
   }
 
-  get bucketCount(): number {
-    return this.#buckets.size;
-  }
-
   /**
    * Extends the life of `element` to at least `nowMs + timeoutMs`, and adds it if it is in no
    * bucket.

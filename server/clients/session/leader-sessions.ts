@@ -64,6 +64,7 @@ type Question = {
  */
 export class LeaderSessions implements Sessions {
   readonly restoreWait: RestoreWait;
+  readonly localSessions: LocalSessions | null;
   readonly #parts: LeaderSessionsParts;
   readonly #creations = new PendingCreations();
   #pipeline!: RequestPipeline;
@@ -82,6 +83,7 @@ export class LeaderSessions implements Sessions {
 
   constructor(parts: LeaderSessionsParts) {
     this.#parts = parts;
+    this.localSessions = parts.local;
     const { clock, tracker } = parts;
     this.#expired = new TurnQueue(clock, TurnBudget.EXPIRED_EPHEMERALS, (session) =>
       this.#close(session),
@@ -117,16 +119,8 @@ export class LeaderSessions implements Sessions {
     return local;
   }
 
-  get localCount(): number {
-    return this.#parts.local?.count ?? 0;
-  }
-
   get globalPlaces(): readonly SessionExpiry[] {
     return this.#parts.tracker.expiryBuckets();
-  }
-
-  get localPlaces(): readonly SessionExpiry[] | null {
-    return this.#parts.local?.places ?? null;
   }
 
   /** Starts to track the sessions in the database, each with its full timeout. */
@@ -153,7 +147,7 @@ export class LeaderSessions implements Sessions {
     this.#timer.stop();
     this.#ending.stop();
     this.restoreWait.stop();
-    this.#parts.local?.stop();
+    this.localSessions?.stop();
   }
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
@@ -392,7 +386,7 @@ export class LeaderSessions implements Sessions {
    * sessions are enabled: it can be a local session of the learner, which has checked it.
    */
   #unknown(sessionId: Int64): Session | null {
-    if (this.#parts.local !== null) return null;
+    if (this.localSessions !== null) return null;
     const session = new Session(sessionId, 0);
     session.closing = true;
     return session;

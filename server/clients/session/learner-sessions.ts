@@ -13,7 +13,6 @@ import { LearnerLease } from './learner-lease.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease } from './session-lease.ts';
-import type { SessionExpiry } from './session-tracker.ts';
 import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
 
 export type LearnerSessionsParts = HandshakeParts & {
@@ -53,6 +52,8 @@ type Revalidation = {
  */
 export class LearnerSessions implements Sessions {
   readonly lease: LearnerLease;
+  readonly localSessions: LocalSessions | null;
+  readonly globalPlaces: null = null;
   readonly #parts: LearnerSessionsParts;
   readonly #creations = new PendingCreations();
   #pipeline!: RequestPipeline;
@@ -68,6 +69,7 @@ export class LearnerSessions implements Sessions {
 
   constructor(parts: LearnerSessionsParts) {
     this.#parts = parts;
+    this.localSessions = parts.local;
     const { minSessionTimeoutMs } = parts.config;
     this.lease = new LearnerLease({
       ...parts,
@@ -86,26 +88,14 @@ export class LearnerSessions implements Sessions {
     return local;
   }
 
-  get localCount(): number {
-    return this.#parts.local?.count ?? 0;
-  }
-
-  get globalPlaces(): null {
-    return null;
-  }
-
-  get localPlaces(): readonly SessionExpiry[] | null {
-    return this.#parts.local?.places ?? null;
-  }
-
   start(pipeline: RequestPipeline): void {
     this.#pipeline = pipeline;
-    this.#parts.local?.start();
+    this.localSessions?.start();
     this.lease.ask();
   }
 
   stop(): void {
-    this.#parts.local?.stop();
+    this.localSessions?.stop();
   }
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
@@ -173,7 +163,7 @@ export class LearnerSessions implements Sessions {
   }
 
   connectionOf(sessionId: Int64): SessionConnection | null {
-    const session = this.#sessions.get(int64Key(sessionId)) ?? this.#parts.local?.get(sessionId);
+    const session = this.#sessions.get(int64Key(sessionId)) ?? this.localSessions?.get(sessionId);
     return session?.connection ?? null;
   }
 
@@ -193,7 +183,7 @@ export class LearnerSessions implements Sessions {
   }
 
   end(sessionId: Int64, onEnded: () => void): boolean {
-    return this.#parts.local?.end(sessionId, onEnded) === true;
+    return this.localSessions?.end(sessionId, onEnded) === true;
   }
 
   /** Any fence but the first after the handshake is that of a later connection. */
@@ -209,7 +199,7 @@ export class LearnerSessions implements Sessions {
     const { expiries } = this.#parts;
     if (isByLeader) expiries.closedByLeader(id, this.connectionOf(id));
     expiries.forget(id);
-    const local = this.#parts.local?.get(id);
+    const local = this.localSessions?.get(id);
     if (local !== undefined) this.#local.remove(local);
     const key = int64Key(id);
     (this.#sessions.get(key) ?? local)?.connection?.close(SESSION_GONE);

@@ -3,7 +3,6 @@ import type { ConnectRequest } from '../../../protocol/client-codec.ts';
 import { SESSION_GONE, type Session, type SessionConnection } from '../request/request.ts';
 import { type HandshakeParts, shakeHands } from './handshake.ts';
 import type { LocalSessions } from './local-sessions.ts';
-import type { SessionExpiry } from './session-tracker.ts';
 import type { Sessions } from './sessions.ts';
 
 export type ReadOnlySessionsParts = HandshakeParts & { readonly local: LocalSessions };
@@ -16,34 +15,25 @@ export type ReadOnlySessionsParts = HandshakeParts & { readonly local: LocalSess
  * they get no valid reply.
  */
 export class ReadOnlySessions implements Sessions {
+  readonly localSessions: LocalSessions;
+  readonly globalPlaces: null = null;
   readonly #parts: ReadOnlySessionsParts;
 
   constructor(parts: ReadOnlySessionsParts) {
     this.#parts = parts;
+    this.localSessions = parts.local;
   }
 
   get globalCount(): number {
     return this.#parts.database.sessions.size;
   }
 
-  get localCount(): number {
-    return this.#parts.local.count;
-  }
-
-  get globalPlaces(): null {
-    return null;
-  }
-
-  get localPlaces(): readonly SessionExpiry[] {
-    return this.#parts.local.places;
-  }
-
   start(): void {
-    this.#parts.local.start();
+    this.localSessions.start();
   }
 
   stop(): void {
-    this.#parts.local.stop();
+    this.localSessions.stop();
   }
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
@@ -72,7 +62,7 @@ export class ReadOnlySessions implements Sessions {
   }
 
   end(sessionId: Int64, onEnded: () => void): boolean {
-    return this.#parts.local.end(sessionId, onEnded);
+    return this.localSessions.end(sessionId, onEnded);
   }
 
   retain(connections: readonly SessionConnection[]): void {
@@ -85,7 +75,7 @@ export class ReadOnlySessions implements Sessions {
   }
 
   touch(session: Session): void {
-    this.#parts.local.touch(session);
+    this.localSessions.touch(session);
   }
 
   detach(connection: SessionConnection): void {
@@ -93,7 +83,7 @@ export class ReadOnlySessions implements Sessions {
   }
 
   connectionOf(sessionId: Int64): SessionConnection | null {
-    return this.#parts.local.get(sessionId)?.connection ?? null;
+    return this.localSessions.get(sessionId)?.connection ?? null;
   }
 
   serverOf(): null {

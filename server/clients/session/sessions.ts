@@ -60,11 +60,13 @@ export interface Sessions extends SessionEvents {
    */
   end(sessionId: Int64, onEnded: () => void, wait: LeaseWait): boolean;
   readonly globalCount: number;
-  readonly localCount: number;
   /** Global sessions by the time at which they expire; null if another server expires them. */
   readonly globalPlaces: readonly SessionExpiry[] | null;
-  /** Local sessions by the time at which they expire; null if there are never any. */
-  readonly localPlaces: readonly SessionExpiry[] | null;
+  /** Number of local sessions, and the times at which they expire; null if there are never any. */
+  readonly localSessions: {
+    readonly count: number;
+    readonly places: readonly SessionExpiry[];
+  } | null;
 }
 
 export function attach(session: Session, connection: SessionConnection): void {

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { Server as NetServer, Socket } from 'node:net';
+import { createServer as createNetServer, type Server as NetServer, type Socket } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -9,15 +9,17 @@ import type { KeyName } from '../../../config/keys/keys.ts';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../../../lib/connection-quota.ts';
 import { openServer } from '../../../lib/io/listening-sockets.ts';
 import type { Log } from '../../../lib/log.ts';
-import { certificateOf } from '../../../security/tls/io/tls-acceptor.ts';
+import { openTls } from '../../../security/tls/io/open-tls.ts';
+import { certificateOf, TlsAcceptor } from '../../../security/tls/io/tls-acceptor.ts';
 import type { TlsContext } from '../../../security/tls/tls-settings.ts';
 import { API_PREFIX } from '../../../subtree/api/api-query.ts';
 import { toHostAddress } from '../../clients/connection/remote-address.ts';
+import { limitedLog } from '../../limited-log.ts';
 import type { HttpListenerKind } from '../../ops/admin/access.ts';
 import type { HttpReply, HttpRequest } from '../../ops/http/http-message.ts';
 import { StartError } from '../../start-error.ts';
+import { SystemClock } from '../system-clock.ts';
 import { ConnectionStream } from '../threads/connection-stream.ts';
-import { type SecureHttp, secureHttp } from './secure-http.ts';
 
 export type HttpPortOptions = {
   readonly answer: (request: HttpRequest, kind: HttpListenerKind) => Promise<HttpReply>;
@@ -130,15 +132,8 @@ export class HttpPort {
   async #listener(kind: HttpListenerKind, tls: AdminTls | null): Promise<NetServer> {
     const server = this.#server(kind);
     if (tls === null) return server;
-    const { log, onInsecureAdmin, onTlsContext = () => {} } = this.#options;
     try {
-      const secured = await secureHttp(server, {
-        tls,
-        log,
-        handshakeTimeoutMs: HEADERS_TIMEOUT_MS,
-        onPlainText: onInsecureAdmin,
-        onContext: onTlsContext,
-      });
+      const secured = await secureHttp(server, tls, this.#options);
       this.#secured.push(secured);
       return secured.port;
     } catch (error) {
@@ -278,4 +273,57 @@ function requestOf(message: IncomingMessage, signal: AbortSignal): HttpRequest {
     body: message,
     signal,
   };
+}
+
+/** A port whose connections are secured before a server for HTTP gets them. */
+type SecureHttp = {
+  /** Does not listen yet. */
+  readonly port: NetServer;
+  /** Ends the watch of the files. */
+  readonly endWatch: () => void;
+};
+
+/**
+ * Reads the files of TLS, and creates a port for HTTPS.
+ *
+ * @throws KeyStoreError, CipherSuiteError
+ */
+async function secureHttp(
+  server: Server,
+  tls: AdminTls,
+  options: HttpPortOptions,
+): Promise<SecureHttp> {
+  const { log, onInsecureAdmin, onTlsContext } = options;
+  // Log for what clients can cause.
+  const clientLog = limitedLog(log, new SystemClock());
+  let acceptor: TlsAcceptor | null = null;
+  const { context, endWatch } = await openTls(tls, {
+    onChange: (changed) => {
+      acceptor?.update(changed);
+      onTlsContext?.(changed);
+      log.info({}, 'using the new certificates for new HTTPS connections');
+    },
+    onProblem: (reason) => log.error({ reason }, 'cannot use the new certificates for HTTPS'),
+  });
+  onTlsContext?.(context);
+  acceptor = new TlsAcceptor(
+    {
+      context,
+      clientAuth: tls.clientAuth,
+      acceptsPlainText: tls.acceptsPlainText,
+      handshakeTimeoutMs: HEADERS_TIMEOUT_MS,
+    },
+    {
+      onSocket: (socket) => {
+        if (!(socket instanceof TLSSocket)) onInsecureAdmin();
+        // A client can close its side and still receive the reply.
+        socket.allowHalfOpen = true;
+        server.emit('connection', socket);
+      },
+      onFailed: (client, reason) =>
+        clientLog.info({ client, reason }, 'TLS handshake failed (HTTPS)'),
+    },
+  );
+  const accept = acceptor.accept.bind(acceptor);
+  return { port: createNetServer({ noDelay: true, allowHalfOpen: true }, accept), endWatch };
 }

@@ -185,8 +185,7 @@ async function hasForeignCertificate(
 }
 
 /** Reads the token at each request, so that it can be changed without a restart. */
-function readToken(file: string | null, log: Log): string | null {
-  if (file === null) return null;
+function readToken(file: string, log: Log): string | null {
   const facts = readTokenFile(file);
   if ('token' in facts) return facts.token;
   log.error({ file, reason: facts.problem }, 'cannot use the token file; no token is valid');

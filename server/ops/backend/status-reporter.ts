@@ -153,7 +153,7 @@ export class StatusReporter {
         return self.#expiryOf(sessions.globalPlaces);
       },
       get localSessionExpiry() {
-        return self.#expiryOf(sessions.localPlaces);
+        return self.#expiryOf(sessions.localSessions?.places ?? null);
       },
       get globalSessions() {
         return database.sessions.values();
@@ -254,7 +254,7 @@ export class StatusReporter {
       ephemerals_count: () => tree().ephemeralCount,
       approximate_data_size: () => tree().approximateDataSize,
       global_sessions: () => clients.answering?.sessions.globalCount ?? 0,
-      local_sessions: () => clients.answering?.sessions.localCount ?? 0,
+      local_sessions: () => clients.answering?.sessions.localSessions?.count ?? 0,
       open_file_descriptor_count: () => system.openFileDescriptorCount(),
       max_file_descriptor_count: () => system.maxFileDescriptorCount(),
       connection_drop_probability: () => shared.throttle.dropProbability,

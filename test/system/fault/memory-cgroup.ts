@@ -2,10 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  type MemoryCgroup as Cgroup,
-  memoryCgroups,
-} from '../../../server/clients/memory/memory-levels.ts';
+import { type Cgroup, cgroupsOf } from '../../../lib/cgroups.ts';
 
 const FILES = {
   v1: { limit: 'memory.limit_in_bytes', events: 'memory.oom_control' },
@@ -88,7 +85,7 @@ function parentGroup(): Cgroup | null {
   const [cgroups = '', mounts = ''] = ['cgroup', 'mountinfo'].map((name) =>
     readFileSync(`/proc/self/${name}`, 'utf8'),
   );
-  return memoryCgroups(cgroups, mounts).find(canHaveChildren) ?? null;
+  return cgroupsOf('memory', cgroups, mounts).find(canHaveChildren) ?? null;
 }
 
 function canHaveChildren({ directory, version }: Cgroup): boolean {

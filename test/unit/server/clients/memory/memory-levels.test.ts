@@ -1,20 +1,21 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Cgroup, cgroupsOf } from '../../../../../lib/cgroups.ts';
 import {
   cgroupLevel,
   isLimited,
-  type MemoryCgroup,
   machineLevel,
-  memoryCgroups,
 } from '../../../../../server/clients/memory/memory-levels.ts';
 
 const MIB = 1 << 20;
 
 function directories(cgroups: string, mounts: string): readonly string[] {
-  return memoryCgroups(cgroups, mounts).map(({ version, directory }) => `${version} ${directory}`);
+  return cgroupsOf('memory', cgroups, mounts).map(
+    ({ version, directory }) => `${version} ${directory}`,
+  );
 }
 
-test('memoryCgroups finds the cgroup of a systemd service and the slices above it', () => {
+test('cgroupsOf finds the cgroup of a systemd service and the slices above it', () => {
   const mounts = '29 23 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n';
   deepEqual(directories('0::/system.slice/okapi.service\n', mounts), [
     'v2 /sys/fs/cgroup/system.slice/okapi.service',
@@ -23,7 +24,7 @@ test('memoryCgroups finds the cgroup of a systemd service and the slices above i
   ]);
 });
 
-test('memoryCgroups finds the root of the mount when a container sees its own cgroup only', () => {
+test('cgroupsOf finds the root of the mount when a container sees its own cgroup only', () => {
   const v2 = '1014 1013 0:26 / /sys/fs/cgroup ro,nosuid - cgroup2 cgroup rw,nsdelegate\n';
   deepEqual(directories('0::/\n', v2), ['v2 /sys/fs/cgroup']);
   deepEqual(directories('0::/../other\n', v2), ['v2 /sys/fs/cgroup']);
@@ -37,7 +38,7 @@ test('memoryCgroups finds the root of the mount when a container sees its own cg
   ]);
 });
 
-test('memoryCgroups takes the memory controller when both versions are mounted', () => {
+test('cgroupsOf takes the memory controller when both versions are mounted', () => {
   const mounts = [
     '30 29 0:27 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu',
     '31 29 0:28 / /sys/fs/cgroup/my\\040memory rw - cgroup cgroup rw,memory',
@@ -52,8 +53,8 @@ test('memoryCgroups takes the memory controller when both versions are mounted',
   ]);
 });
 
-const V1: MemoryCgroup = { directory: '/g', version: 'v1' };
-const V2: MemoryCgroup = { directory: '/g', version: 'v2' };
+const V1: Cgroup = { directory: '/g', version: 'v1' };
+const V2: Cgroup = { directory: '/g', version: 'v2' };
 
 test('cgroupLevel does not count memory that the kernel can reclaim', () => {
   deepEqual(

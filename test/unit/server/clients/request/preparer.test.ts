@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { int64FromNumber, int64ToNumber } from '../../../../../protocol/int64.ts';
+import { int64ToNumber } from '../../../../../protocol/int64.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
 import { encodePath } from '../../../../../protocol/path-bytes.ts';
 import { Random } from '../../../../support/random.ts';
@@ -17,7 +17,6 @@ test('every write takes the next zxid, including a rejected one', () => {
     f.prepare(create('/b')),
   ].map(({ header }) => int64ToNumber(header.zxid));
   assert.deepEqual(zxids, [1001, 1002, 1003, 1004]);
-  assert.deepEqual(f.preparer.lastZxid, int64FromNumber(1004));
 });
 
 test('a rejected write results in a txn of type error with the header of the request', () => {

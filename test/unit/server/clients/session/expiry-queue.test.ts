@@ -53,12 +53,12 @@ test('poll removes only expired elements, bucket by bucket', () => {
   queue.touch(a!, 0, 1500);
   queue.touch(b!, 0, 500);
   queue.touch(c!, 0, 3500);
-  assert.equal(queue.bucketCount, 3);
+  assert.equal(queue.entries().length, 3);
   assert.deepEqual(names(queue.poll(999)), []);
   assert.deepEqual(names(queue.poll(2000)), ['b', 'a']);
   assert.deepEqual([a!.expiresAtMs, b!.expiresAtMs, c!.expiresAtMs], [0, 0, 4000]);
   assert.deepEqual(names(queue.poll(2000)), []);
-  assert.equal(queue.bucketCount, 1);
+  assert.equal(queue.entries().length, 1);
 });
 
 test('the deadline is the time of the next bucket', () => {
@@ -77,7 +77,7 @@ test('poll returns every missed bucket when it is called late', () => {
   const elements = Array.from({ length: 10 }, (_, i) => new Element(`${i}`));
   for (const [i, element] of elements.entries()) queue.touch(element, i * 1000, 500);
   assert.deepEqual(names(queue.poll(100_000)), names(elements));
-  assert.equal(queue.bucketCount, 0);
+  assert.equal(queue.entries().length, 0);
 });
 
 test('touch moves an element, and removes its bucket when that is empty', () => {
@@ -85,7 +85,7 @@ test('touch moves an element, and removes its bucket when that is empty', () => 
   const element = new Element('a');
   for (let nowMs = 0; nowMs < 50_000; nowMs += 700) {
     queue.touch(element, nowMs, 2000);
-    assert.equal(queue.bucketCount, 1);
+    assert.equal(queue.entries().length, 1);
     assert.deepEqual(names(queue.poll(nowMs)), []);
   }
 });
@@ -118,7 +118,7 @@ test('an element does not expire when it was removed, and can be removed again',
   queue.remove(element);
   queue.remove(element);
   assert.equal(element.expiresAtMs, 0);
-  assert.equal(queue.bucketCount, 0);
+  assert.equal(queue.entries().length, 0);
   assert.deepEqual(names(queue.poll(10_000)), []);
 });
 

@@ -3,7 +3,7 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { ROOT_SLOT } from '../../storage/tree/memory/znode-store.ts';
-import { RequestObservers } from '../clients/request/request-observers.ts';
+import { RequestObservers } from '../clients/request/request-observer.ts';
 import type { QuorumPeer, QuorumPeerOptions, QuorumPeerPorts } from '../quorum-peer.ts';
 import type { ServerMode } from '../server-mode.ts';
 import { LargeNodeLog } from './admin/large-node-log.ts';
@@ -23,8 +23,7 @@ import { RecentTraffic } from './http/recent-traffic.ts';
 import type { Users } from './http/users.ts';
 import { BackupFamilies } from './prometheus/backup-families.ts';
 import { showOkapiGauges } from './prometheus/okapi-gauges.ts';
-import type { ProcessMetrics } from './prometheus/prometheus.ts';
-import { PrometheusExposition } from './prometheus/prometheus.ts';
+import { type ProcessMetrics, PrometheusExposition } from './prometheus/prometheus.ts';
 
 export type ServerOpsOptions = Pick<QuorumPeerOptions, 'start'> & {
   /** Version in the output of `srvr`. */

@@ -19,7 +19,7 @@ import { ByteWindow } from './byte-window.ts';
 import { ListRunner } from './keeper/read/list-runner.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { replyBytesOf } from './read/reply-size.ts';
-import { ping } from './read/sync.ts';
+import { ping } from './read/session-reads.ts';
 import type { ReplyReports } from './reply-reports.ts';
 import {
   bytesOfIds,

@@ -3,27 +3,25 @@ import type { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import { checkNotExists } from './keeper/read/check-not-exists.ts';
-import { checkStat } from './keeper/read/check-stat.ts';
-import { filteredList } from './keeper/read/filtered-list.ts';
+import { checkNotExists, checkStat } from './keeper/read/keeper-checks.ts';
+import { filteredList, listRecursive } from './keeper/read/keeper-lists.ts';
 import { keeperMultiRead } from './keeper/read/keeper-multi-read.ts';
 import { getDataOrFeatures, withKeeperTree } from './keeper/read/keeper-reads.ts';
 import type { ListSteps } from './keeper/read/list-read.ts';
-import { listRecursive } from './keeper/read/list-recursive.ts';
 import { writeKeeperResults } from './keeper/write/keeper-results.ts';
-import { exists } from './read/exists.ts';
-import { explainAccess } from './read/explain-access.ts';
 import { getACL } from './read/get-acl.ts';
-import { getAllChildrenNumber, getChildren, getChildren2 } from './read/get-children.ts';
-import { getData } from './read/get-data.ts';
-import { getEphemerals } from './read/get-ephemerals.ts';
-import { getLifetimes, lifetimeOfNext } from './read/get-lifetimes.ts';
-import { httpTicket } from './read/http-ticket.ts';
 import { multiRead } from './read/multi-read.ts';
+import { explainAccess, getLifetimes, httpTicket, lifetimeOfNext } from './read/okapi-reads.ts';
 import type { ReadContext } from './read/read-context.ts';
-import { ping, sync } from './read/sync.ts';
+import { getEphemerals, ping, sync, whoAmI } from './read/session-reads.ts';
+import {
+  exists,
+  getAllChildrenNumber,
+  getChildren,
+  getChildren2,
+  getData,
+} from './read/simple-reads.ts';
 import { addWatch, checkWatches, removeWatches, setWatches, setWatches2 } from './read/watches.ts';
-import { whoAmI } from './read/who-am-i.ts';
 import type { Request } from './request.ts';
 import { writeRaisingResults } from './write/raising-results.ts';
 

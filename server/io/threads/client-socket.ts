@@ -5,8 +5,7 @@ import type { SocketTurns } from '../sockets/socket-turns.ts';
 import { TcpTransport } from '../sockets/tcp-transport.ts';
 import { ClientReads } from './client-reads.ts';
 import type { InputWindows } from './input-windows.ts';
-import { encodePeer } from './peer-record.ts';
-import { encodeCount, RecordKind, SMALL_WINDOW_BYTES } from './record-kind.ts';
+import { encodeCount, encodePeer, RecordKind, SMALL_WINDOW_BYTES } from './records.ts';
 import type { ThreadLink } from './thread-link.ts';
 import type { ThreadReads } from './thread-reads.ts';
 

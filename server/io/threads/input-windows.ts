@@ -1,4 +1,4 @@
-import { INPUT_WINDOW_BYTES, SMALL_WINDOW_BYTES } from './record-kind.ts';
+import { INPUT_WINDOW_BYTES, SMALL_WINDOW_BYTES } from './records.ts';
 
 /** Number of sockets of a thread that may have more than the small window in use. */
 const WIDE_COUNT = 32;

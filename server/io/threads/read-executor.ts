@@ -5,9 +5,12 @@ import { viewOf } from '../../../lib/view-of.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { isKeeperPath } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { exists } from '../../clients/request/read/exists.ts';
-import { getChildren, getChildren2 } from '../../clients/request/read/get-children.ts';
-import { getData } from '../../clients/request/read/get-data.ts';
+import {
+  exists,
+  getChildren,
+  getChildren2,
+  getData,
+} from '../../clients/request/read/simple-reads.ts';
 import type { ViewRead } from '../../clients/request/read/view-read.ts';
 
 /** int xid, int type, int length of the path; and a boolean after the path. */

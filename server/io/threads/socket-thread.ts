@@ -15,10 +15,9 @@ import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ClientSocket } from './client-socket.ts';
 import { ConnectionIds } from './connection-ids.ts';
-import { decodeDeadline } from './deadline-record.ts';
 import { InputWindows } from './input-windows.ts';
 import { KeptWrites } from './kept-writes.ts';
-import { RecordKind } from './record-kind.ts';
+import { decodeDeadline, RecordKind } from './records.ts';
 import type {
   ListenerMessage,
   ListenMessage,

@@ -13,10 +13,8 @@ import type { SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
-import { encodeDeadline } from './deadline-record.ts';
 import { KeptWriteIndex } from './kept-writes.ts';
-import { decodePeer, type Peer } from './peer-record.ts';
-import { RecordKind } from './record-kind.ts';
+import { decodePeer, encodeDeadline, type Peer, RecordKind } from './records.ts';
 import type {
   ListenerMessage,
   ListenMessage,

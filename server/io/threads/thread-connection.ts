@@ -1,10 +1,15 @@
 import { Fifo } from '../../../lib/fifo.ts';
 import type { AnsweredReads, Transport, TransportTls } from '../../ports.ts';
-import { decodeReads } from './answered-reads.ts';
 import type { KeptWriteIndex } from './kept-writes.ts';
-import type { Peer } from './peer-record.ts';
 import { aclIdOfQuery } from './read-grants.ts';
-import { encodeCount, RecordKind, SMALL_WINDOW_BYTES, WINDOW_BYTES } from './record-kind.ts';
+import {
+  decodeReads,
+  encodeCount,
+  type Peer,
+  RecordKind,
+  SMALL_WINDOW_BYTES,
+  WINDOW_BYTES,
+} from './records.ts';
 import type { ThreadLink } from './thread-link.ts';
 
 /** Receives what a socket thread reports about a connection. */

@@ -5,10 +5,9 @@ import { TreeView } from '../../../storage/tree/tree-view.ts';
 import { type GrantedClient, ViewRead } from '../../clients/request/read/view-read.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
-import { encodeReads, longestReportedRequest } from './answered-reads.ts';
 import { ReadExecutor } from './read-executor.ts';
 import { ReadGrants } from './read-grants.ts';
-import { RecordKind } from './record-kind.ts';
+import { encodeReads, longestReportedRequest, RecordKind } from './records.ts';
 import type { ThreadLink } from './thread-link.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { ByteRing } from '../../../server/io/threads/byte-ring.ts';
-import { RecordKind } from '../../../server/io/threads/record-kind.ts';
+import { RecordKind } from '../../../server/io/threads/records.ts';
 import { count, fingerprint, type History } from './history.ts';
 import type { Profile } from './profile.ts';
 import { type Scheduler, Weight } from './scheduler.ts';

@@ -2,7 +2,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { decodePeer, encodePeer } from '../../../server/io/threads/peer-record.ts';
+import { decodePeer, encodePeer } from '../../../server/io/threads/records.ts';
 import { moduleUrl } from '../../support/repository.ts';
 
 test('the certificate of a connection has memory of its own', () => {

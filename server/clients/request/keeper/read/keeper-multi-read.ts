@@ -11,11 +11,9 @@ import {
 } from '../../../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
 import { TurnBudget } from '../../../../turn-budgets.ts';
-import { exists } from '../../read/exists.ts';
-import { getData } from '../../read/get-data.ts';
-import { filteredList } from './filtered-list.ts';
+import { exists, getData } from '../../read/simple-reads.ts';
+import { filteredList, listRecursive } from './keeper-lists.ts';
 import type { ListRead } from './list-read.ts';
-import { listRecursive } from './list-recursive.ts';
 
 /** Largest number of reads. Their form is checked in one turn. ClickHouse inserts blocks of 2²⁰. */
 const MAX_READS = 1 << 20;

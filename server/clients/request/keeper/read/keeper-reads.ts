@@ -11,9 +11,9 @@ import {
   MAX_REQUEST_SIZE_PATH,
 } from '../../../../../protocol/keeper.ts';
 import type { DataTree } from '../../../../../storage/tree/data-tree.ts';
-import { getData } from '../../read/get-data.ts';
 import type { ReadableNodes } from '../../read/node-read.ts';
 import type { KeeperReads, ReadContext } from '../../read/read-context.ts';
+import { getData } from '../../read/simple-reads.ts';
 
 type Answer = (read: ReadContext) => ErrorCode;
 

@@ -7,24 +7,41 @@
  *   whatever changes nothing     check, within a multi
  */
 import type { JuteReader } from 'jute-ts';
+import { CreateMode, isCreateMode, isSequential } from '../../../../../protocol/create-mode.ts';
+import { ErrorCode } from '../../../../../protocol/error-code.ts';
+import type { Stat } from '../../../../../protocol/generated/data.ts';
+import { INT64_ZERO } from '../../../../../protocol/int64.ts';
+import { statMatches } from '../../../../../protocol/keeper.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
+import { parentOf } from '../../../../../protocol/path-bytes.ts';
+import { Permission } from '../../../../../protocol/permission.ts';
 import type { RecentAcl } from '../../../../../protocol/recent-acl.ts';
-import { readKeeperRequest, type WriteRequest } from '../../../../../protocol/write-request.ts';
-import { TurnBudget } from '../../../../turn-budgets.ts';
-import { prepareExpandingMulti, prepareOp, writesOf } from '../../write/multi.ts';
 import {
+  expectedStatOf,
+  readKeeperRequest,
+  type WriteRequest,
+} from '../../../../../protocol/write-request.ts';
+import { TurnBudget } from '../../../../turn-budgets.ts';
+import { prepareCheckVersion, writeNoChange } from '../../write/check-version.ts';
+import { prepareCreate } from '../../write/create.ts';
+import { prepareDelete } from '../../write/delete.ts';
+import { prepareExpandingMulti, prepareOp, writesOf } from '../../write/multi.ts';
+import type { NodeState } from '../../write/node-state.ts';
+import {
+  checkSession,
+  findNode,
   isRefused,
+  isReserved,
+  isSessionNode,
+  missing,
   type PrepareContext,
   type Prepared,
+  permits,
   requirePath,
+  versionMatches,
   type WriteOrigin,
 } from '../../write/prepare-context.ts';
-import { prepareCheckNotExists } from './check-not-exists.ts';
-import { prepareCheckStat } from './check-stat.ts';
-import { prepareCreateIfNotExists } from './create-if-not-exists.ts';
-import { writeNoChange } from './no-change.ts';
 import { prepareRemoveRecursive } from './remove-recursive.ts';
-import { prepareTryRemove } from './try-remove.ts';
 
 /**
  * Prepares a keeperMulti, or an operation of Keeper that is not part of a multi.
@@ -92,4 +109,91 @@ function prepareSimple(
     default:
       return prepareOp(context, request, origin);
   }
+}
+
+/** Prepares checkNotExists within a multi. A node with another version passes, too. */
+function prepareCheckNotExists(
+  context: PrepareContext,
+  request: WriteRequest,
+  origin: WriteOrigin,
+): Prepared {
+  const sessionError = checkSession(origin);
+  if (sessionError !== ErrorCode.OK) return sessionError;
+  const node = findNode(context, request);
+  if (node === ErrorCode.NONODE) return writeNoChange(context, request);
+  if (typeof node === 'number') return node;
+  if (!permits(context, node, Permission.READ, origin)) return ErrorCode.NOAUTH;
+  if (versionMatches(request.version, node.version)) return ErrorCode.NODEEXISTS;
+  return writeNoChange(context, request);
+}
+
+/** Prepares checkStat within a multi: a check that also compares fields of the Stat. */
+function prepareCheckStat(
+  context: PrepareContext,
+  request: WriteRequest,
+  origin: WriteOrigin,
+): Prepared {
+  const check = prepareCheckVersion(context, request, origin);
+  if (isRefused(check)) return check;
+  const actual = statOf(context, context.pending.find(request)!);
+  return statMatches(expectedStatOf(request), actual) ? check : ErrorCode.BADVERSION;
+}
+
+/** Returns the Stat that clients will see. */
+function statOf(context: PrepareContext, node: NodeState): Stat {
+  return {
+    czxid: { hi: node.czxidHi, lo: node.czxidLo },
+    mzxid: node.mzxid,
+    ctime: { hi: node.ctimeHi, lo: node.ctimeLo },
+    mtime: node.mtime,
+    version: node.version,
+    // The node counts only creates; clients also see the deletes.
+    cversion: (2 * node.cversion - node.childCount) | 0,
+    aversion: node.aversion,
+    ephemeralOwner: isSessionNode(context, node) ? node.ephemeralOwner : INT64_ZERO,
+    dataLength: node.dataBytes,
+    numChildren: node.childCount,
+    pzxid: node.pzxid,
+  };
+}
+
+/**
+ * Prepares createIfNotExists. An existing node stays as it is, but its parent must still grant
+ * CREATE. A sequential node is rejected, after the checks of its parent.
+ */
+function prepareCreateIfNotExists(
+  context: PrepareContext,
+  request: WriteRequest,
+  origin: WriteOrigin,
+): Prepared {
+  const mode = request.flags;
+  if (!isCreateMode(mode)) return ErrorCode.BADARGUMENTS;
+  if (!isSequential(mode) && typeof findNode(context, request) === 'number') {
+    const type = mode === CreateMode.CONTAINER ? OpCode.createContainer : OpCode.create;
+    return prepareCreate(context, { ...request, type }, origin);
+  }
+  const sessionError = checkSession(origin);
+  if (sessionError !== ErrorCode.OK) return sessionError;
+  const parentPath = parentOf(request);
+  if (parentPath === null) return ErrorCode.BADARGUMENTS;
+  const parent = context.pending.findParent(parentPath);
+  if (parent === undefined) return missing(context, request);
+  if (!permits(context, parent, Permission.CREATE, origin)) return ErrorCode.NOAUTH;
+  if (isSessionNode(context, parent)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
+  if (isSequential(mode) || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
+  return writeNoChange(context, request);
+}
+
+/** Prepares tryRemove: a delete that leaves a node with children or another version alone. */
+function prepareTryRemove(
+  context: PrepareContext,
+  request: WriteRequest,
+  origin: WriteOrigin,
+): Prepared {
+  const deleted = prepareDelete(context, { ...request, type: OpCode.delete }, origin);
+  const isLeft =
+    deleted === ErrorCode.NONODE ||
+    deleted === ErrorCode.BADVERSION ||
+    deleted === ErrorCode.NOTEMPTY;
+  return isLeft ? writeNoChange(context, request) : deleted;
 }

@@ -8,6 +8,7 @@ import { Permission } from '../../../../../protocol/permission.ts';
 import type { WriteRequest } from '../../../../../protocol/write-request.ts';
 import type { EncodedOp } from '../../../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../../../turn-budgets.ts';
+import { writeNoChange } from '../../write/check-version.ts';
 import { deletableFrom, writeDelete } from '../../write/delete.ts';
 import {
   checkSession,
@@ -18,7 +19,6 @@ import {
   permitsQuota,
   type WriteOrigin,
 } from '../../write/prepare-context.ts';
-import { writeNoChange } from './no-change.ts';
 
 /** Largest number of operations in a transaction with a removal. Each server applies it at once. */
 export const MAX_REMOVED_NODES = 50_000;

@@ -10,7 +10,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../../../protocol/permission.
 import type { TcpTransport } from '../../../../../server/io/sockets/tcp-transport.ts';
 import { ClientReads } from '../../../../../server/io/threads/client-reads.ts';
 import { aclIdOfQuery } from '../../../../../server/io/threads/read-grants.ts';
-import { RecordKind } from '../../../../../server/io/threads/record-kind.ts';
+import { RecordKind } from '../../../../../server/io/threads/records.ts';
 import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts';
 import { ThreadReads } from '../../../../../server/io/threads/thread-reads.ts';
 import { createGarbagePolicy } from '../../../../../storage/io/garbage-collector.ts';

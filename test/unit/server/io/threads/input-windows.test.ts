@@ -4,7 +4,7 @@ import { InputWindows } from '../../../../../server/io/threads/input-windows.ts'
 import {
   INPUT_WINDOW_BYTES,
   SMALL_WINDOW_BYTES,
-} from '../../../../../server/io/threads/record-kind.ts';
+} from '../../../../../server/io/threads/records.ts';
 
 test('32 sockets of a thread have the wide window at a time, and all have the small one', () => {
   const windows = new InputWindows();

@@ -7,7 +7,7 @@ import {
   RecordKind,
   SMALL_WINDOW_BYTES,
   WINDOW_BYTES,
-} from '../../../../../server/io/threads/record-kind.ts';
+} from '../../../../../server/io/threads/records.ts';
 import { ThreadConnection } from '../../../../../server/io/threads/thread-connection.ts';
 import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts';
 

@@ -1,6 +1,31 @@
+/** The reads about a session and its connection. */
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { readGetEphemeralsRequest } from '../../../../protocol/generated/proto.ts';
+import { writeClientInfo } from '../../../../protocol/generated/data.ts';
+import { readGetEphemeralsRequest, readSyncRequest } from '../../../../protocol/generated/proto.ts';
 import type { ReadContext } from './read-context.ts';
+
+/**
+ * Writes the reply to a sync, which repeats the path. `RequestPipeline` calls it after the
+ * session's earlier writes and, in an ensemble, after the leader has confirmed the sync.
+ */
+export function sync(read: ReadContext): ErrorCode {
+  read.writer.writeString(readSyncRequest(read.reader).path);
+  return ErrorCode.OK;
+}
+
+export function ping(): ErrorCode {
+  return ErrorCode.OK;
+}
+
+/** Executes whoAmI, which lists the identities of the connection without their secrets. */
+export function whoAmI(read: ReadContext): ErrorCode {
+  read.writer.writeCount(read.ids.length);
+  for (const { scheme, id } of read.ids) {
+    const user = read.access.provider(scheme)?.userName(id ?? '') ?? '';
+    writeClientInfo(read.writer, { authScheme: scheme, user });
+  }
+  return ErrorCode.OK;
+}
 
 /**
  * Executes getEphemerals, which lists the ephemeral nodes of the client's session whose paths start

@@ -1,7 +1,36 @@
+/** The reads of one znode. Socket threads execute those that need only a NodeRead, too. */
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { Permission } from '../../../../protocol/permission.ts';
-import type { NodeRead } from './node-read.ts';
+import type { NodeRead, ReadableNodes } from './node-read.ts';
 import type { ReadContext } from './read-context.ts';
+
+/** Executes exists. If the node does not exist, the reply is an error, but the watch is set. */
+export function exists(read: NodeRead<ReadableNodes>): ErrorCode {
+  const node = read.readNode('ExistsRequest.path');
+  const watch = read.reader.readBool();
+  if (read.pathHasNul) return ErrorCode.BADARGUMENTS;
+  if (node >= 0 && !read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
+  if (watch) read.watch('data');
+  if (node < 0) return ErrorCode.NONODE;
+  read.recordTraffic(node, 'stat');
+  read.tree.writeStat(node, read.writer);
+  return ErrorCode.OK;
+}
+
+/**
+ * Executes getData. The path is not validated: there is no node at an invalid path. No watch is set
+ * if the node does not exist.
+ */
+export function getData(read: NodeRead<ReadableNodes>): ErrorCode {
+  const node = read.readNode('GetDataRequest.path');
+  const watch = read.reader.readBool();
+  if (node < 0) return ErrorCode.NONODE;
+  if (!read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
+  if (watch) read.watch('data');
+  read.recordTraffic(node, 'data');
+  if (!read.sharesBody(node, 'data and stat')) read.tree.writeDataAndStat(node, read.writer);
+  return ErrorCode.OK;
+}
 
 export function getChildren(read: NodeRead): ErrorCode {
   return listChildren(read, false);

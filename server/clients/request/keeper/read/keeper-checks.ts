@@ -6,6 +6,17 @@ import { Permission } from '../../../../../protocol/permission.ts';
 import { STAT_BYTES } from '../../../../../storage/tree/memory/stat-layout.ts';
 import type { ReadContext } from '../../read/read-context.ts';
 
+/** Executes checkNotExists outside of a multi. A node with another version passes, too. */
+export function checkNotExists(read: ReadContext): ErrorCode {
+  const node = read.readNode('CheckNotExistsRequest.path');
+  const version = read.reader.readInt();
+  if (node < 0) return ErrorCode.OK;
+  if (!read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
+  read.recordTraffic(node, 'stat');
+  const matches = version === -1 || version === read.tree.version(node);
+  return matches ? ErrorCode.NODEEXISTS : ErrorCode.OK;
+}
+
 /** Executes checkStat outside of a multi. */
 export function checkStat(read: ReadContext): ErrorCode {
   const node = read.readNode('CheckStatRequest.path');

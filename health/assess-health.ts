@@ -8,6 +8,7 @@ import type {
   OtherAddress,
   ServerDifference,
 } from './learned-ensemble.ts';
+import { isRunning } from './member-answer.ts';
 import { logsDespiteStall, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 import type { ProbeSet } from './probe-set.ts';
 
@@ -44,10 +45,7 @@ function serverOfLine(line: ServerLine, probes: ProbeSet): KnownServer {
   if (own !== undefined) return provenServer(id, line, own, probes);
   const { stated, guessed } = probes.placesOf(line);
   const answers = stated.flatMap((address) => probes.at(address) ?? []);
-  const instead =
-    answers.find(({ answer }) => answer.kind === 'serves' || answer.isStarting) ??
-    answers[0] ??
-    null;
+  const instead = answers.find(({ answer }) => isRunning(answer)) ?? answers[0] ?? null;
   const role = attestedRole(line, probes);
   const base = {
     id,

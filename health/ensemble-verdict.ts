@@ -68,8 +68,8 @@ export function refusalsOf({ config, members, others }: LearnedEnsemble): Refusa
 }
 
 function restoreWaitOf({ members, others }: LearnedEnsemble): readonly string[] {
-  const waits = (members.length > 0 ? members : others).flatMap(({ probeResult: seen }) =>
-    seen?.answer.kind === 'serves' ? (seen.answer.facts.restoreWaitSeconds ?? []) : [],
+  const waits = (members.length > 0 ? members : others).flatMap(
+    ({ probeResult }) => factsOf(probeResult)?.restoreWaitSeconds ?? [],
   );
   // A member that has joined late overestimates the time.
   return waits.length === 0
@@ -317,6 +317,6 @@ function nameAt({ address }: ProbeResult): string {
   return addressText(address);
 }
 
-function isOrAre({ length }: readonly string[]): string {
+export function isOrAre({ length }: readonly unknown[]): string {
   return length === 1 ? 'is' : 'are';
 }

@@ -63,6 +63,11 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
   }
 }
 
+/** Returns whether a server serves, or will when it has a leader and its data. */
+export function isRunning(answer: MemberAnswer): boolean {
+  return answer.kind === 'serves' || answer.isStarting === true;
+}
+
 /** Resolves with null if the server has no report. */
 export async function askReport(ask: Ask): Promise<MemberReport | null> {
   const reply = await ask(MEMBERS);

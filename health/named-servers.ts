@@ -1,5 +1,6 @@
 import { type Address, addressText } from './address.ts';
 import type { ProbePorts } from './ensemble-ports.ts';
+import { isRunning } from './member-answer.ts';
 import { identifyBySession, type ProbeResult, probeServer, roleOf } from './probe-result.ts';
 import { isSameHost } from './same-ensemble.ts';
 
@@ -26,7 +27,7 @@ async function serversOf(name: Address, ports: ProbePorts): Promise<readonly Add
   const seen = await Promise.all(
     addresses.map(async (it) => identifyBySession(await probeServer(it, ports), ports)),
   );
-  const running = seen.filter(({ answer }) => answer.kind === 'serves' || answer.isStarting);
+  const running = seen.filter(({ answer }) => isRunning(answer));
   const distinct = running.filter((it) => running.find((other) => isSame(it, other)) === it);
   const [first, second] = distinct;
   if (first === undefined) return [name];

@@ -7,7 +7,7 @@ import { MEMBERS } from '../protocol/admin-words.ts';
 import { isLogWorking, type MemberFacts, NO_FACTS } from '../protocol/word-replies.ts';
 import type { Address } from './address.ts';
 import type { ProbePorts } from './ensemble-ports.ts';
-import { examineMember, type MemberAnswer, NO_LEADER } from './member-answer.ts';
+import { examineMember, isRunning, type MemberAnswer, NO_LEADER } from './member-answer.ts';
 import { type MemberReport, parseMemberReport } from './member-report.ts';
 
 /** What the server at one address says of itself. A field is null if the server does not tell. */
@@ -68,8 +68,7 @@ export async function probeServer(address: Address, ports: ProbePorts): Promise<
   };
   const answer = await examineMember((word) => ports.askWord(address, word));
   const seen = anonymousProbeResult(address, answer);
-  const isRunning = answer.kind === 'serves' || answer.isStarting === true;
-  if (!isRunning || roleOf(seen) === 'standalone') return seen;
+  if (!isRunning(answer) || roleOf(seen) === 'standalone') return seen;
   // Apache's server logs a warning for each word that it does not know.
   const isApache = answer.kind === 'serves' && answer.facts.isOkapi === false;
   const report = isApache ? null : parseMemberReport(await textOf(MEMBERS));

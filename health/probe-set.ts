@@ -246,7 +246,7 @@ function isAtHostsOf(
 }
 
 /** Returns whether a server says that it follows some leader. */
-export function isFollowing(seen: ProbeResult): boolean {
+function isFollowing(seen: ProbeResult): boolean {
   return ['follower', 'observer', 'witness'].includes(roleOf(seen) ?? '');
 }
 

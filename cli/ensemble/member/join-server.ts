@@ -10,6 +10,7 @@ import {
   nameOf,
   serverOf,
 } from '../../../health/learned-ensemble.ts';
+import { isRunning } from '../../../health/member-answer.ts';
 import { factsOf, roleOf } from '../../../health/probe-result.ts';
 import { lagOf } from '../../../health/status-rows.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
@@ -191,14 +192,7 @@ function wideningOf({ id, client }: ServerLine, learned: LearnedEnsemble): reado
 
 /** Returns whether a server that has proven nothing runs at the address of this one. */
 function runsAt({ instead }: KnownServer): boolean {
-  return (
-    instead !== null && (instead.answer.kind === 'serves' || instead.answer.isStarting === true)
-  );
-}
-
-/** Returns whether some server follows with this id, while none answers at the new address. */
-function isOtherFollower({ isAttested, probeResult }: KnownServer): boolean {
-  return isAttested && probeResult === null;
+  return instead !== null && isRunning(instead.answer);
 }
 
 /** @throws CommandError, InvocationError if another server serves at the address of the new one */
@@ -281,8 +275,8 @@ function whyNotUpToDate(
   { leader, config, answers }: LearnedEnsemble,
   wanted: Int64 | null,
 ): string | null {
-  const { id, state, role, probeResult, instead, problem } = server;
-  if (isOtherFollower(server) && !runsAt(server)) {
+  const { id, state, role, isAttested, probeResult, instead, problem } = server;
+  if (isAttested && probeResult === null && !runsAt(server)) {
     return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
   }
   if (instead !== null && instead.config !== null && !answers.includes(instead)) {

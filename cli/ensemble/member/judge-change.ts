@@ -1,5 +1,6 @@
 import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
 import type { ServerId } from '../../../election/membership/server-id.ts';
+import { isOrAre } from '../../../health/ensemble-verdict.ts';
 import { toleratedFailureCount } from '../../../health/fault-tolerance.ts';
 import { type LearnedEnsemble, servingIdsOf } from '../../../health/learned-ensemble.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
@@ -110,14 +111,10 @@ export function summaryText(config: QuorumConfig, { witnesses }: ServerStates): 
 }
 
 /** Returns a number of failures, as in `no failure` or `2 failures`. */
-export function failures(count: number): string {
+function failures(count: number): string {
   return count === 0 ? 'no failure' : toPlural(count, 'failure');
 }
 
 function namesOf(ids: readonly ServerId[]): string {
   return `${ids.length === 1 ? 'server' : 'servers'} ${ids.join(' and ')}`;
-}
-
-function isOrAre({ length }: readonly ServerId[]): string {
-  return length === 1 ? 'is' : 'are';
 }

@@ -1,11 +1,9 @@
-import { type ServerId, toServerId } from '../../../election/membership/server-id.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
-import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { JOIN_OPTIONS, joinServer } from './join-server.ts';
-import { ADDRESS_WORD, memberAt, newMember } from './new-member.ts';
-import { RunningEnsemble } from './running-ensemble.ts';
+import { ADDRESS_WORD, checkIsFree, memberAt, newMember } from './new-member.ts';
+import { openEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
 const TEXT = {
@@ -29,9 +27,7 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const memberAdd = defineCommand(TEXT, async (args, context) => {
-  const ports = await openTargetPorts(args, context);
-  const ensemble = await RunningEnsemble.connect(ports);
-  const config = await ensemble.config();
+  const { ports, ensemble, config } = await openEnsemble(args, context);
   const named = newMember(args.address, {
     id: args.id,
     config,
@@ -53,15 +49,7 @@ export const memberAdd = defineCommand(TEXT, async (args, context) => {
     steps.show('present', { id, role }, `server ${id} is a member already`);
     return Exit.FINE;
   }
-  checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
+  checkIsFree(own, config);
   await ensemble.checkIsChangeable(config);
   return await joinServer({ ensemble, config, own, leaving: [], admits }, joiningPorts);
 });
-
-/** @throws CommandError */
-export function checkIsFree(id: ServerId, taken: ReadonlySet<ServerId>): void {
-  if (!taken.has(id)) return;
-  throw new CommandError(
-    `server ${id} exists at another address; choose another --id, or run okapi member replace ${id}`,
-  );
-}

@@ -5,7 +5,6 @@ import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensem
 import { rowOfServer } from '../../../health/status-rows.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
-import { openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
@@ -13,7 +12,7 @@ import type { TextStyle } from '../../output/output.ts';
 import { hexText } from '../../output/value-text.ts';
 import { visibleLine } from '../../output/visible-text.ts';
 import { declaredJson, differenceLines } from '../status/status-report.ts';
-import { RunningEnsemble } from './running-ensemble.ts';
+import { openEnsemble } from './running-ensemble.ts';
 
 const HEADINGS = ['id', 'address', 'clients', 'role', 'state', 'lag'] as const;
 const RIGHT_COLUMNS = [0, 5] as const;
@@ -31,9 +30,7 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const memberList = defineCommand(TEXT, async (args, context) => {
-  const ports = await openTargetPorts(args, context);
-  const ensemble = await RunningEnsemble.connect(ports);
-  const config = await ensemble.config();
+  const { ports, ensemble, config } = await openEnsemble(args, context);
   const learned = await ensemble.learn(config);
   // A connect string can have the addresses of servers that were removed, or do not run yet.
   const others = learned.others.filter(({ kind }) => kind === 'foreign');

@@ -1,10 +1,9 @@
 import { type Declaration, defineCommand } from '../../command/command.ts';
-import { openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { FORCE_OPTION, joinServer, WAIT_OPTION } from './join-server.ts';
 import { ID_WORD, memberWithId } from './member-id.ts';
-import { RunningEnsemble } from './running-ensemble.ts';
+import { openEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
 const TEXT = {
@@ -16,9 +15,7 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const memberPromote = defineCommand(TEXT, async (args, context) => {
-  const ports = await openTargetPorts(args, context);
-  const ensemble = await RunningEnsemble.connect(ports);
-  const config = await ensemble.config();
+  const { ports, ensemble, config } = await openEnsemble(args, context);
   const line = memberWithId(args.id, config);
   const steps = new Steps(args, ports.out);
   if (line.role === 'participant') {

@@ -1,11 +1,10 @@
 import { toServerId } from '../../../election/membership/server-id.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
-import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { judgeChange, statesOf, summaryOf, summaryText } from './judge-change.ts';
 import { ID_WORD, idIn, memberWithId } from './member-id.ts';
-import { changed, RunningEnsemble } from './running-ensemble.ts';
+import { changed, openEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
 const TEXT = {
@@ -24,9 +23,7 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const memberRemove = defineCommand(TEXT, async (args, context) => {
-  const ports = await openTargetPorts(args, context);
-  const ensemble = await RunningEnsemble.connect(ports);
-  const config = await ensemble.config();
+  const { ports, ensemble, config } = await openEnsemble(args, context);
   const steps = new Steps(args, ports.out);
   const ids = args.id.map(idIn);
   // One change removes all of them, so an interrupted command has removed all or none.

@@ -3,17 +3,23 @@ import { type ServerId, toServerId } from '../../../election/membership/server-i
 import type { ServerLine } from '../../../election/membership/server-line.ts';
 import { addressText } from '../../../health/address.ts';
 import { serverOf } from '../../../health/learned-ensemble.ts';
+import { isRunning } from '../../../health/member-answer.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
-import { openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
 import { judgeChange, statesOf } from './judge-change.ts';
-import { checkIsFree } from './member-add.ts';
 import { ID_WORD, idIn, memberWithId } from './member-id.ts';
-import { ADDRESS_WORD, asListed, checkPortsAreFree, memberAt, newMember } from './new-member.ts';
-import { changed, RunningEnsemble } from './running-ensemble.ts';
+import {
+  ADDRESS_WORD,
+  asListed,
+  checkIsFree,
+  checkPortsAreFree,
+  memberAt,
+  newMember,
+} from './new-member.ts';
+import { changed, openEnsemble, type RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
 const POLL_MS = 500;
@@ -36,9 +42,7 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const memberReplace = defineCommand(TEXT, async (args, context) => {
-  const ports = await openTargetPorts(args, context);
-  const ensemble = await RunningEnsemble.connect(ports);
-  const config = await ensemble.config();
+  const { ports, ensemble, config } = await openEnsemble(args, context);
   const oldId = idIn(args['old-id']);
   const named = newMember(args.address, {
     id: args.id,
@@ -82,7 +86,7 @@ export const memberReplace = defineCommand(TEXT, async (args, context) => {
   // An interrupted command has admitted it.
   const isAdmitted = admits && present?.role === 'observer' && present.id !== oldId;
   const own = { ...(isAdmitted ? present : named), role: old.role };
-  if (!isAdmitted) checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
+  if (!isAdmitted) checkIsFree(own, config);
   const status = await joinServer(
     { ensemble, config, own, leaving: [oldId], admits },
     joiningPorts,
@@ -176,9 +180,7 @@ async function untilStopped(
       await ensemble.learn(config, old),
       old.id,
     )!;
-    const isAnonymous = instead !== null && instead.id === null;
-    const runs =
-      isAnonymous && (instead.answer.kind === 'serves' || instead.answer.isStarting === true);
+    const runs = instead?.id === null && isRunning(instead.answer);
     if (!isAttested && probeResult === null && !runs) return;
     const request = `stop server ${old.id} on ${old.addresses[0]?.host}; this command waits for that`;
     steps.show('stopOld', { id: old.id }, request);

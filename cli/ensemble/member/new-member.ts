@@ -1,11 +1,12 @@
 import type { QuorumConfig } from '../../../election/membership/quorum-config.ts';
+import { toServerId } from '../../../election/membership/server-id.ts';
 import {
   clientAddressesOf,
   parseServerLine,
   type ServerLine,
 } from '../../../election/membership/server-line.ts';
 import { isSameHost } from '../../../health/same-ensemble.ts';
-import { InvocationError } from '../../command/exit.ts';
+import { CommandError, InvocationError } from '../../command/exit.ts';
 
 const DEFAULT_PORTS = { port: 2888, electionPort: 3888, clientPort: 2181 } as const;
 /** Largest id that Apache's manual permits. */
@@ -13,7 +14,6 @@ const MAX_ID = 255;
 
 /** Describes the operand that `newMember` reads. */
 export const ADDRESS_WORD = {
-  name: 'address',
   describe:
     "the new server: zk4 (same ports as the other members), 'zk4:2888:3888;2181', or a 'server.4=…' line",
 } as const;
@@ -85,6 +85,14 @@ export function memberAt(own: ServerLine, config: QuorumConfig): ServerLine | un
 /** Returns whether two servers are known to be on one machine. */
 export function isOnSameHost(a: ServerLine, b: ServerLine): boolean {
   return a.addresses.some(({ host }) => b.addresses.some((other) => isSameHost(host, other.host)));
+}
+
+/** @throws CommandError if a member has the id of a new server */
+export function checkIsFree({ id }: ServerLine, { servers }: QuorumConfig): void {
+  if (!servers.has(toServerId(id))) return;
+  throw new CommandError(
+    `server ${id} exists at another address; choose another --id, or run okapi member replace ${id}`,
+  );
 }
 
 /** @throws InvocationError if another member has a port of a new server on the same host */

@@ -12,7 +12,12 @@ import type { KnownServer, LearnedEnsemble } from '../../../health/learned-ensem
 import { roleOf } from '../../../health/probe-result.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
-import type { TargetPorts } from '../../command/context.ts';
+import {
+  type Context,
+  openTargetPorts,
+  type TargetArguments,
+  type TargetPorts,
+} from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 
 /** A change of members: servers to add or to change, and ids to remove. */
@@ -33,6 +38,19 @@ const MAX_ATTEMPTS = 3;
 const SETTLING_MS = 5000;
 const POLL_MS = 200;
 
+/** Connects to the ensemble that a command names, and reads its members. @throws CommandError */
+export async function openEnsemble(
+  args: TargetArguments,
+  context: Context,
+): Promise<{ ports: TargetPorts; ensemble: RunningEnsemble; config: QuorumConfig }> {
+  const ports = await openTargetPorts(args, context);
+  const client = await ports.connect();
+  const servers = ports.connectString;
+  const given = servers === null ? [] : parseConnectString(servers).endpoints;
+  const ensemble = new RunningEnsemble(client, [client.endpoint ?? [], given].flat(), ports);
+  return { ports, ensemble, config: await ensemble.config() };
+}
+
 /** Members of a running ensemble of any ZooKeeper server, as a client reads and changes them. */
 export class RunningEnsemble {
   readonly #client: OkapiClient;
@@ -40,18 +58,10 @@ export class RunningEnsemble {
   readonly #named: readonly Address[];
   readonly #ports: Pick<TargetPorts, 'pause' | 'time' | 'servers'>;
 
-  private constructor(client: OkapiClient, named: readonly Address[], ports: TargetPorts) {
+  constructor(client: OkapiClient, named: readonly Address[], ports: TargetPorts) {
     this.#client = client;
     this.#named = named;
     this.#ports = ports;
-  }
-
-  static async connect(ports: TargetPorts): Promise<RunningEnsemble> {
-    const client = await ports.connect();
-    const servers = ports.connectString;
-    const given = servers === null ? [] : parseConnectString(servers).endpoints;
-    const named = [client.endpoint ?? [], given].flat();
-    return new RunningEnsemble(client, named, ports);
   }
 
   /** Returns the committed members. @throws CommandError if the server is standalone */
@@ -163,11 +173,11 @@ export class RunningEnsemble {
   }
 
   /**
-   * Changes the members, if they are still those of `config`. Resolves with the new ones.
+   * Changes the members, if they are still those of `config`.
    *
    * @throws CommandError
    */
-  async change(config: QuorumConfig, change: MemberChange): Promise<QuorumConfig> {
+  async change(config: QuorumConfig, change: MemberChange): Promise<void> {
     const { joining = [], leaving = [] } = change;
     const wanted = changed(config, change);
     // Servers reject a joining line without a client port, but accept it in a whole list.
@@ -182,13 +192,13 @@ export class RunningEnsemble {
     for (let attempt = 1; ; attempt++) {
       try {
         await this.#client.reconfig(request);
-        return wanted;
+        return;
       } catch (error) {
         const isUnknown =
           isZkError(error, ErrorCode.CONNECTIONLOSS) || isZkError(error, ErrorCode.REQUESTTIMEOUT);
         const mayBeDone = isUnknown || (attempt > 1 && isZkError(error, ErrorCode.BADVERSION));
         if (!mayBeDone) throw explained(error);
-        if ((await this.config()).hasSameMembers(wanted)) return wanted;
+        if ((await this.config()).hasSameMembers(wanted)) return;
         if (!isUnknown || attempt === MAX_ATTEMPTS) throw explained(error);
       }
     }

@@ -51,5 +51,6 @@ export const statusText = {
     ['status /etc/zookeeper/conf/zoo.cfg', 'all members of an ensemble'],
     ['status zoo.cfg --watch', 'follow a rolling restart'],
   ],
+  // A question to a silent address must not keep the process running.
   endsProcess: true,
 } as const satisfies Declaration;

@@ -5,8 +5,6 @@ import { printMode } from '../../../connect/words/io/status-client.ts';
 import { statusOptions } from '../status-arguments.ts';
 import { statusText } from '../status-text.ts';
 
-/** A question to a silent address must not keep the process running. */
-
 export const status = defineCommand(statusText, async (args, context) => {
   const { out, environmentVariable } = context;
   if (args.own) return (await import('./own-status.ts')).printOwnStatus(args, out);

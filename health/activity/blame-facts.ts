@@ -101,15 +101,16 @@ export async function completeOwners(
 /**
  * Asks all members about a path, since each knows only its own clients.
  *
- * @param path with the chroot
- * @param heldPath a child whose owner may have lost its connection; null if there is none
+ * @param asked `held` is a child whose owner may have lost its connection, or else `path` itself
  */
 export async function askBlameFacts(
   sampler: MemberSampler,
   { serving, absent }: Members,
-  path: string,
-  heldPath: string | null,
+  asked: { readonly path: string; readonly held: string; readonly chroot: string },
 ): Promise<BlameFacts> {
+  const rooted = (it: string): string => (it === '/' ? asked.chroot || '/' : asked.chroot + it);
+  const path = rooted(asked.path);
+  const heldPath = asked.held === asked.path ? null : rooted(asked.held);
   const reportOf = (member: Member, znode: string): Promise<BlameReport | null> =>
     sampler.askReport(member, `/blame?path=${encodeURIComponent(znode)}`, BLAME);
   const answers = await Promise.all(

@@ -1,4 +1,5 @@
 import type { MemberFacts } from '../../protocol/word-replies.ts';
+import type { Client } from './blame-facts.ts';
 import {
   COUNTERS,
   type CountersReport,
@@ -46,13 +47,7 @@ export type MemberRow = Rates & {
   readonly clients: number | null;
 };
 
-export type ClientRow = Rates & {
-  readonly session: string;
-  readonly address: string | null;
-  readonly users: readonly string[] | null;
-  readonly server: string;
-  readonly serverId: number | null;
-};
+export type ClientRow = Rates & Omit<Client, 'isConnected'> & { readonly server: string };
 
 /** `share` is its highest share of the requests, writes or bytes that have a path, up to 1. */
 export type SubtreeRow = Rates & { readonly path: string; readonly share: number };

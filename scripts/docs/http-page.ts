@@ -36,11 +36,9 @@ function table(): string {
 function rowsOf(routes: readonly Route[], titleOf: (route: Route) => string): readonly string[] {
   return [...new Set(routes.map(({ access }) => access))].map((access) => {
     const group = routes.filter((route) => route.access === access);
-    const { client, secureClient, admin, metrics } = access;
-    const clients =
-      client === secureClient ? cell(client) : `${cell(client)}; with TLS ${cell(secureClient)}`;
+    const { client, admin, metrics } = access;
     const names = `${titleOf(group[0]!)}${group.map(nameOf).join(', ')}`;
-    return `| ${[names, clients, cell(admin), cell(metrics)].join(' | ')} |`;
+    return `| ${[names, cell(client), cell(admin), cell(metrics)].join(' | ')} |`;
   });
 }
 

@@ -31,7 +31,7 @@ import { ClientTree } from '../../connect/client-tree.ts';
 import { fittedTable, shortened } from '../../output/fitted-table.ts';
 import { paint, shownPath, visibleData, visibleLine } from '../../output/visible-text.ts';
 import { NEEDS_ADMIN, TargetSampler } from './target-sampler.ts';
-import { usersText } from './users-text.ts';
+import { usersText } from './top-text.ts';
 
 const TEXT = {
   name: 'blame',
@@ -59,7 +59,6 @@ export const blame = defineCommand(TEXT, async (args, context) => {
   const path = resolvePath(args.path, context);
   const ports = await openTargetPorts(args, context);
   const { chroot } = parseConnectString(ports.connectString ?? DEFAULT_SERVER);
-  const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
   const sampler = new TargetSampler(ports);
   const maxBelow = MAX_EXAMINED;
   let refusal: unknown;
@@ -78,12 +77,7 @@ export const blame = defineCommand(TEXT, async (args, context) => {
   const read = await completeOwners(sampler, members, own, { path, chroot, maxBelow });
   if (read === null && refusal !== undefined) throw refusal;
   const held = read?.owners[0]?.path ?? path;
-  const facts = await askBlameFacts(
-    sampler,
-    members,
-    rooted(path),
-    held === path ? null : rooted(held),
-  );
+  const facts = await askBlameFacts(sampler, members, { path, held, chroot });
   const blamed = joinBlame(path, read, facts);
   const aclRemedy = facts.missing.includes('users')
     ? `${sampler.hidden(facts.missing)?.remedy}, or log in with --auth`

@@ -16,8 +16,7 @@ import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { NEEDS_ADMIN, TargetSampler } from './target-sampler.ts';
-import { countText } from './top-text.ts';
-import { usersText } from './users-text.ts';
+import { countText, usersText } from './top-text.ts';
 
 const MEASURED_MS = 1000;
 /** Number of sessions whose watches are looked up. */

@@ -5,10 +5,10 @@ import type { LearnedEnsemble } from '../../../health/learned-ensemble.ts';
 import { actionCall, actionUrl } from '../../../server/ops/admin/actions.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { type HttpAnswer, openTargetPorts } from '../../command/context.ts';
-import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { Exit, InvocationError } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { isExecuted, refusalText } from '../../connect/server-command.ts';
-import { hintsOf } from './target-sampler.ts';
+import { hintsOf, ifAnyServes } from './target-sampler.ts';
 
 const TEXT = {
   name: 'clients end',
@@ -58,11 +58,7 @@ export async function endOnMembers(
   ensemble: LearnedEnsemble,
   send: (to: Member) => Promise<HttpAnswer>,
 ): Promise<string | null> {
-  const { serving, absent } = membersOf(ensemble);
-  if (serving.length === 0) {
-    const problems = absent.map(({ name, problem }) => `${name}: ${problem}`);
-    throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
-  }
+  const { serving, absent } = ifAnyServes(membersOf(ensemble));
   const leaderName = ensemble.leader && addressText(ensemble.leader.address);
   const leader = serving.find(({ name }) => name === leaderName);
   // Without a known leader, any server that answers may be it, or be standalone.

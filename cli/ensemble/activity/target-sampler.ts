@@ -38,11 +38,15 @@ export class TargetSampler extends MemberSampler {
 
   /** Like {@link findMembers}. @throws CommandError if no member serves */
   async findServing(): Promise<Members> {
-    const members = await this.findMembers();
-    if (members.serving.length > 0) return members;
-    const problems = members.absent.map(({ name, problem }) => `${name}: ${problem}`);
-    throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
+    return ifAnyServes(await this.findMembers());
   }
+}
+
+/** Returns its argument. @throws CommandError if no member serves */
+export function ifAnyServes(members: Members): Members {
+  if (members.serving.length > 0) return members;
+  const problems = members.absent.map(({ name, problem }) => `${name}: ${problem}`);
+  throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
 }
 
 /** Returns the servers that a command names. */

@@ -10,7 +10,6 @@ import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities
 import { fittedTable, shortened, type TableLayout, wrapLines } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
-import { usersText } from './users-text.ts';
 
 export type TopLayout = {
   readonly style: TextStyle;
@@ -141,4 +140,9 @@ function table(
   if (rows === undefined) return [];
   const [head = '', ...lines] = fittedTable([titles, ...rows], { ...layout, style });
   return ['', paint(head, 'bold', style), ...lines];
+}
+
+/** Returns users for a cell; `?` if they are unknown. */
+export function usersText(users: readonly string[] | null): string {
+  return users === null ? '?' : visibleLine(users.join()) || '-';
 }

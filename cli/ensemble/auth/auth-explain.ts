@@ -9,7 +9,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { unauthenticatedReport } from '../../../server/clients/auth/explain-access.ts';
-import { NOT_CONNECTED_STATUS } from '../../../server/ops/http/explain-route.ts';
+import { NOT_CONNECTED_STATUS } from '../../../server/ops/http/blame-route.ts';
 import { parseId } from '../../command/arguments.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
 import { DEFAULT_SERVER, openTargetPorts, type TargetPorts } from '../../command/context.ts';

@@ -1,9 +1,9 @@
-import type { Int64 } from 'jute-ts';
 import type { FourLetterWord } from '../../../config/four-letter-words.ts';
 import { escapeUnprintable } from '../../../lib/client-text.ts';
 import { NOT_SERVING } from '../../../protocol/admin-words.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
 import { restoreWaitText, unappliedLines } from '../../../protocol/word-replies.ts';
+import { toHex } from '../../../subtree/api/api-json.ts';
 import { ALL_NAMES, type ShownNames } from '../../metrics/shown-names.ts';
 import type {
   ConfStatus,
@@ -28,7 +28,7 @@ const VERSION_DIR = 'version-2';
 /** The reply to each word of `config/four-letter-words.ts`. */
 const REPLIES: Readonly<Record<FourLetterWord, Reply<ServerStatus>>> = {
   ruok: () => 'imok',
-  srvr: ifServing(srvrWord),
+  srvr: ifServing((status) => head(status) + body(status)),
   stat: ifServing(statWord),
   mntr: ifServing(mntrWord),
   conf: ifServing(({ conf }) => confWord(conf)),
@@ -137,44 +137,40 @@ function dumpWord(status: ServingStatus): string {
 
 /** A learner does not expire the sessions of the ensemble, and only lists them. */
 function sessions({ sessionExpiry, localSessionExpiry, globalSessions }: ServingStatus): string {
-  const local = localSessionExpiry === null ? '' : `Local Session ${sets(localSessionExpiry, hex)}`;
+  const local =
+    localSessionExpiry === null ? '' : `Local Session ${sets(localSessionExpiry, toHex)}`;
   if (sessionExpiry !== null) {
     const name = localSessionExpiry === null ? 'Session' : 'Global Session';
-    return `${local}${name} ${sets(sessionExpiry, hex)}`;
+    return `${local}${name} ${sets(sessionExpiry, toHex)}`;
   }
   const known = [...globalSessions].sort((a, b) => compareInt64(a.id, b.id));
-  const lines = known.map(({ id, timeoutMs }) => `${hex(id)}\t${timeoutMs}ms\n`);
+  const lines = known.map(({ id, timeoutMs }) => `${toHex(id)}\t${timeoutMs}ms\n`);
   return `${local}Global Sessions(${known.length}):\n${lines.join('')}`;
 }
 
 function sets<T>(buckets: readonly ExpiryBucket<T>[], show: (member: T) => string): string {
   const memberCount = buckets.reduce((count, bucket) => count + bucket.members.length, 0);
-  const lines = [`Sets (${buckets.length})/(${memberCount}):\n`];
-  for (const { expiresAtMs, members } of buckets) {
-    lines.push(`${members.length} expire at ${javaDate(expiresAtMs)}:\n`);
-    for (const member of members) lines.push(`\t${show(member)}\n`);
-  }
-  return lines.join('');
+  const groups = buckets.map(({ expiresAtMs, members }) =>
+    group(`${members.length} expire at ${javaDate(expiresAtMs)}:`, members, show),
+  );
+  return `Sets (${buckets.length})/(${memberCount}):\n${groups.join('')}`;
 }
 
 function ephemerals(owners: ServingStatus['ephemerals']): string {
-  let ownerCount = 0;
-  const lines: string[] = [];
-  for (const { session, paths } of owners) {
-    ownerCount += 1;
-    lines.push(`${hex(session)}:\n`);
-    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
-  }
-  return `Sessions with Ephemerals (${ownerCount}):\n${lines.join('')}`;
+  const groups = Array.from(owners, ({ session, paths }) =>
+    group(`${toHex(session)}:`, paths, escapeUnprintable),
+  );
+  return `Sessions with Ephemerals (${groups.length}):\n${groups.join('')}`;
+}
+
+/** Returns a line, and an indented line for each member. */
+function group<T>(head: string, members: Iterable<T>, show: (member: T) => string): string {
+  return `${head}\n${Array.from(members, (member) => `\t${show(member)}\n`).join('')}`;
 }
 
 function connection(status: ConnectionStatus): string {
   const remote = javaSocketAddress(status.remoteAddress, status.remotePort);
-  return `ip: ${remote} sessionId: ${hex(status.session?.id ?? INT64_ZERO)}`;
-}
-
-function hex(id: Int64): string {
-  return `0x${int64ToHex(id)}`;
+  return `ip: ${remote} sessionId: ${toHex(status.session?.id ?? INT64_ZERO)}`;
 }
 
 /**
@@ -231,12 +227,10 @@ function wchsWord(watches: WatchStatus): string {
  */
 function wchcWord(watches: WatchStatus): string {
   if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
-  const lines: string[] = [];
-  for (const { session, paths } of watches.bySession) {
-    lines.push(`0x${int64ToHex(session)}\n`);
-    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
-  }
-  return `${lines.join('')}\n`;
+  const groups = Array.from(watches.bySession, ({ session, paths }) =>
+    group(toHex(session), paths, escapeUnprintable),
+  );
+  return `${groups.join('')}\n`;
 }
 
 /**
@@ -244,17 +238,10 @@ function wchcWord(watches: WatchStatus): string {
  */
 function wchpWord(watches: WatchStatus): string {
   if (watches.listProblem !== undefined) return `${watches.listProblem}\n`;
-  const lines: string[] = [];
-  for (const { path, sessions } of watches.byPath) {
-    lines.push(`${escapeUnprintable(path)}\n`);
-    for (const session of sessions) lines.push(`\t0x${int64ToHex(session)}\n`);
-  }
-  return `${lines.join('')}\n`;
-}
-
-/** Renders `srvr`: version, traffic and state of the server. */
-function srvrWord(status: ServingStatus): string {
-  return head(status) + body(status);
+  const groups = Array.from(watches.byPath, ({ path, sessions }) =>
+    group(escapeUnprintable(path), sessions, toHex),
+  );
+  return `${groups.join('')}\n`;
 }
 
 /** Renders `stat`: `srvr` with a line for each connection, if the reader may see them. */
@@ -280,6 +267,7 @@ function head(status: ServingStatus): string {
     : version;
 }
 
+/** Renders the traffic and state of the server, for `srvr` and `stat`. */
 function body(status: ServingStatus): string {
   const { stats, member } = status;
   const { latencyMs } = stats;

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { isoUtcTime } from '../../../lib/utc-time.ts';
+import { toHostAddress } from '../../clients/connection/remote-address.ts';
 
 /**
  * Formats a number as Java's `Double.toString`: always with a fraction, and with an exponent below
@@ -18,12 +19,13 @@ export function javaDouble(value: number): string {
  * `/[0:0:0:0:0:0:0:1]:53714`.
  *
  * `address` is that of Node.js. An IPv4 client on a listener for both families is shown as IPv4.
+ * The zone of a link-local address is kept.
  */
 export function javaSocketAddress(address: string, port: number): string {
-  if (!address.includes(':')) return `/${address}:${port}`;
-  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address);
-  if (mapped !== null) return `/${mapped[1]}:${port}`;
-  return `/[${expandedIpv6(address)}]:${port}`;
+  const host = toHostAddress(address);
+  if (!host.includes(':')) return `/${host}:${port}`;
+  const [, zone] = address.split('%');
+  return `/[${host}${zone === undefined ? '' : `%${zone}`}]:${port}`;
 }
 
 /**
@@ -48,16 +50,4 @@ export function int64ToDecimal({ hi, lo }: Int64): string {
 
 function withFraction(digits: string): string {
   return digits.includes('.') ? digits : `${digits}.0`;
-}
-
-/** Returns all eight groups without leading zeros; the zone of a link-local address is kept. */
-function expandedIpv6(address: string): string {
-  const [groups = '', zone] = address.split('%');
-  const [head = '', tail] = groups.split('::');
-  const left = head === '' ? [] : head.split(':');
-  const right = tail === undefined || tail === '' ? [] : tail.split(':');
-  const zeros = tail === undefined ? 0 : 8 - left.length - right.length;
-  const all = [...left, ...Array.from({ length: zeros }, () => '0'), ...right];
-  const text = all.map((group) => Number.parseInt(group, 16).toString(16)).join(':');
-  return zone === undefined ? text : `${text}%${zone}`;
 }

@@ -20,7 +20,7 @@ import type { AuditEvent, AuditOutput } from './audit-event.ts';
 import {
   type AuditedOp,
   type AuditedRequest,
-  auditOperation,
+  OPERATIONS,
   readAuditedRequest,
 } from './audited-request.ts';
 
@@ -212,7 +212,7 @@ function factsOf({ asked, first, second }: Matched<AuditedOp>): Omit<AuditEvent,
   if (asked.type === OpCode.raise && second !== null) {
     return { operation: 'raise', znode: parentPath(znode), sequence: first.value };
   }
-  const operation = auditOperation(asked.type);
+  const operation = OPERATIONS.get(asked.type);
   if (operation === undefined) return null;
   const facts = { operation, znode, znodeType: asked.znodeType };
   return second === null ? facts : { ...facts, version: second.value };

@@ -33,7 +33,8 @@ export type AuditedOp = Pick<WriteRequest, 'type' | 'minimum' | 'pathBytes'> & {
   readonly znodeType: string | null;
 };
 
-const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
+/** The names of the audited operations in the audit log. */
+export const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
   [OpCode.create, 'create'],
   [OpCode.create2, 'create'],
   [OpCode.createContainer, 'create'],
@@ -52,14 +53,9 @@ const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
   [OpCode.reconfig, 'reconfig'],
 ]);
 
-/** Returns the name of an operation in the audit log; undefined if it is not audited. */
-export function auditOperation(type: number): AuditOperation | undefined {
-  return OPERATIONS.get(type);
-}
-
 /** Reads a request for the audit log; null if it is not audited. */
 export function readAuditedRequest(request: Request): AuditedRequest | null {
-  const operation = auditOperation(request.type);
+  const operation = OPERATIONS.get(request.type);
   if (operation === undefined) return null;
   const reader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
   reader.reset(request.buffer, request.start, request.end);

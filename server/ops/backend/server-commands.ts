@@ -21,8 +21,8 @@ import {
 import type { CommandHost, DatabaseTransfers } from '../admin/command-host.ts';
 import { fourLetterWord } from '../admin/four-letter-word.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
+import type { Users } from '../http/caller-access.ts';
 import { wordNames } from '../http/public-names.ts';
-import type { Users } from '../http/users.ts';
 import { reportMember } from './report-member.ts';
 import type { StatusReporter } from './status-reporter.ts';
 
@@ -184,6 +184,6 @@ export class ServerCommands implements CommandHost {
   }
 
   setTraceMask(mask: Int64): void {
-    this.#parts.reporter.setTraceMask(mask);
+    this.#parts.reporter.traceMask = mask;
   }
 }

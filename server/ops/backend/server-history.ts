@@ -1,13 +1,18 @@
+import { PresentRight } from '../../../history/reader/history-rights.ts';
 import { settledInTime } from '../../../lib/settled-in-time.ts';
 import { ACL_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
+import { compareInt64 } from '../../../protocol/int64.ts';
+import { Permission } from '../../../protocol/permission.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
+import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { ApiError } from '../../../subtree/api/api-error.ts';
+import type { AccessControl } from '../../clients/auth/access-control.ts';
 import type { Service } from '../../clients/connection/service.ts';
 import type { QuorumPeer } from '../../quorum-peer.ts';
 import type { ApiBackend } from '../http/api/api-backend.ts';
-import { presentRights } from '../http/api/present-rights.ts';
-import type { ZnodeCaller } from '../http/caller-access.ts';
+import { nearestAncestor, permitsCaller, type ZnodeCaller } from '../http/caller-access.ts';
 
 export type ServerHistoryParts = Pick<QuorumPeer, 'replica' | 'clients'> &
   Pick<QuorumPeer['shared'], 'access' | 'tickets' | 'memory' | 'clock'>;
@@ -80,4 +85,30 @@ export class ServerHistory implements ApiBackend {
     if (await settledInTime(step, CATCH_UP_MS, this.#parts.clock)) return;
     throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }
+}
+
+/** Returns the bits of {@link PresentRight} for each valid path. */
+export function presentRights(
+  tree: Pick<DataTree, 'find' | 'acl' | 'statPersisted'>,
+  access: AccessControl,
+  caller: ZnodeCaller,
+  paths: readonly string[],
+  since: Zxid,
+): Uint8Array {
+  /** All paths below a missing znode have its bits. */
+  let missing: { readonly path: string; readonly bits: number } | null = null;
+  return Uint8Array.from(paths, (path) => {
+    if (missing !== null && isBelow(path, missing.path)) return missing.bits;
+    const node = tree.find(path);
+    const acl = tree.acl(node >= 0 ? node : nearestAncestor(tree, path));
+    const isAdmin = node < 0 || permitsCaller(access, acl, Permission.ADMIN, caller);
+    const hasLasted = node >= 0 && compareInt64(tree.statPersisted(node).czxid, since) <= 0;
+    const bits = permitsCaller(access, acl, Permission.READ, caller)
+      ? PresentRight.READ |
+        (isAdmin ? PresentRight.ADMIN : 0) |
+        (hasLasted ? PresentRight.LASTED : 0)
+      : 0;
+    if (node < 0) missing = { path, bits };
+    return bits;
+  });
 }

@@ -7,17 +7,16 @@ import {
 import type { Config } from '../../../config/config-type.ts';
 import type { KeyName } from '../../../config/keys/keys.ts';
 import { newEpochId } from '../../../election/membership/lineage.ts';
-import type { Log } from '../../../lib/log.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import { loadReceivedSnapshot } from '../../../storage/snapshot/received-snapshot.ts';
-import { fileChunks, type GzipCodec } from '../../../storage/snapshot/snapshot-stream.ts';
+import { fileChunks } from '../../../storage/snapshot/snapshot-stream.ts';
 import type { ClientService } from '../../clients/connection/client-service.ts';
 import type { MemoryGuard } from '../../clients/memory/memory-guard.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { Clock } from '../../ports.ts';
+import type { QuorumPeerPorts } from '../../quorum-peer.ts';
 import type { ReplicaStore } from '../../replica/store/replica-store.ts';
 import type {
   DatabaseTransfers,
@@ -36,7 +35,10 @@ export type RestorableServer = {
   readonly onFatal: (error: Error) => void;
 };
 
-export type ServerTransfersParts = {
+export type ServerTransfersParts = Pick<
+  QuorumPeerPorts,
+  'disk' | 'gzip' | 'clock' | 'log' | 'random'
+> & {
   readonly config: Config;
   readonly replica: Pick<
     ReplicaStore,
@@ -46,11 +48,6 @@ export type ServerTransfersParts = {
   readonly standalone: RestorableServer | null;
   /** Null if memory is not monitored. */
   readonly guard: Pick<MemoryGuard, 'limitOfSecondTree'> | null;
-  readonly disk: Disk;
-  readonly gzip: GzipCodec;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly random: () => number;
   readonly metrics: ServerMetrics;
 };
 

@@ -53,10 +53,11 @@ export const DEFAULT_TRACE_MASK: Int64 = { hi: 0, lo: 306 };
 export class StatusReporter {
   /** Null if the server runs what its configuration files say. */
   unappliedConfig: UnappliedConfig | null = null;
+  /** The mask that `gtmk` shows. It has no other effect. */
+  traceMask: Int64 = DEFAULT_TRACE_MASK;
   readonly #peer: QuorumPeer;
   readonly #version: string;
   readonly #ports: StatusPorts;
-  #traceMask: Int64 = DEFAULT_TRACE_MASK;
   readonly #directories: DirectoryFacts;
 
   constructor(peer: QuorumPeer, version: string, ports: StatusPorts) {
@@ -65,11 +66,6 @@ export class StatusReporter {
     this.#ports = ports;
     this.#directories = new DirectoryFacts(ports);
     peer.metrics.show(this.#gauges());
-  }
-
-  /** Sets the mask that `gtmk` shows. It has no other effect. */
-  setTraceMask(mask: Int64): void {
-    this.#traceMask = mask;
   }
 
   /** Returns the status for four-letter words. */
@@ -109,7 +105,7 @@ export class StatusReporter {
   #statusOf(service: Service | null): ServerStatus {
     const { clients, member, stats, metrics } = this.#peer;
     const environment = this.#ports.environment();
-    const traceMask = this.#traceMask;
+    const { traceMask } = this;
     if (service === null) {
       const position = member?.position ?? null;
       return { serving: false, loading: null, position, environment, traceMask };

@@ -1,5 +1,4 @@
 import type { Int64 } from 'jute-ts';
-import type { EnforceAuthConfig } from '../../../config/config-type.ts';
 import type {
   BlameReport,
   ClientReport,
@@ -17,7 +16,14 @@ import type { AccessReport } from '../../../protocol/access-report.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../../protocol/generated/txn.ts';
-import { int64FromHex, int64Key, int64ToHex, int64ToNumber } from '../../../protocol/int64.ts';
+import {
+  equalInt64,
+  INT64_ZERO,
+  int64FromHex,
+  int64Key,
+  int64ToHex,
+  int64ToNumber,
+} from '../../../protocol/int64.ts';
 import { OpCode, opCodeName } from '../../../protocol/op-code.ts';
 import { encodePath } from '../../../protocol/path-bytes.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
@@ -165,17 +171,17 @@ export class Blame implements RequestObserver, ReplySampler {
     const { tree } = this.#peer.replica.database;
     const node = tree.find(path);
     const exists = node >= 0;
-    const owner = exists ? tree.ephemeralOwner(node) : NOBODY;
+    const owner = exists ? tree.ephemeralOwner(node) : INT64_ZERO;
     const watches = this.#peer.clients.current?.watches;
     const watchers = watches === undefined ? [] : [...watches.watchersOf(path)];
     return {
       path,
       exists,
-      holder: isNobody(owner) ? null : this.#clientOf(owner),
+      holder: equalInt64(owner, INT64_ZERO) ? null : this.#clientOf(owner),
       lastWrite: this.#lastWrite(path, node),
       watchers: watchers
         .slice(0, MAX_WATCHERS)
-        .map((watcher) => this.#clientOf((watcher as Requester).session?.id ?? NOBODY)),
+        .map((watcher) => this.#clientOf((watcher as Requester).session?.id ?? INT64_ZERO)),
       watcherCount: watchers.length,
     };
   }
@@ -194,7 +200,7 @@ export class Blame implements RequestObserver, ReplySampler {
     return {
       seconds: TOP_SECONDS,
       clients: clients.map((entry) => ({
-        ...this.#clientOf(int64FromHex(entry.key) ?? NOBODY),
+        ...this.#clientOf(int64FromHex(entry.key) ?? INT64_ZERO),
         ...trafficOf(entry),
       })),
       paths: paths.map((entry) => ({ path: entry.key, ...trafficOf(entry) })),
@@ -210,7 +216,7 @@ export class Blame implements RequestObserver, ReplySampler {
     const nowMs = this.#peer.shared.clock.monotonicMs();
     const clients = new Map<string, ClientReport>();
     const sessionOf = (key: string): string => {
-      if (!clients.has(key)) clients.set(key, this.#clientOf(int64FromHex(key) ?? NOBODY));
+      if (!clients.has(key)) clients.set(key, this.#clientOf(int64FromHex(key) ?? INT64_ZERO));
       return clients.get(key)!.session;
     };
     const slices = this.#traffic.slices(nowMs).map((slice) => ({
@@ -283,11 +289,11 @@ export class Blame implements RequestObserver, ReplySampler {
    * Returns what a session may do with a znode, for an administrator. Identities belong to a
    * connection, so for a session without one to this server it returns what is known of the client.
    */
-  accessOf(session: Int64, path: string, required: EnforceAuthConfig): AccessReport | ClientReport {
-    const { shared, clients, replica } = this.#peer;
+  accessOf(session: Int64, path: string): AccessReport | ClientReport {
+    const { config, shared, clients, replica } = this.#peer;
     const ids = clients.current?.sessions.connectionOf(session)?.ids;
     if (ids === undefined) return this.#clientOf(session);
-    if (!meetsRequirement(ids, required)) return unauthenticatedReport(path, ids);
+    if (!meetsRequirement(ids, config.enforceAuth)) return unauthenticatedReport(path, ids);
     return explainAccess(shared.access, replica.database.tree, { path, ids, showsAllAcls: true });
   }
 
@@ -300,7 +306,7 @@ export class Blame implements RequestObserver, ReplySampler {
         operation: opCodeName(write.type),
         time: isoUtcTime(write.timeMs),
         zxid: zxidToString(write.zxid),
-        client: isNobody(write.session) ? null : this.#clientOf(write.session),
+        client: equalInt64(write.session, INT64_ZERO) ? null : this.#clientOf(write.session),
       };
     }
     if (node < 0) return null;
@@ -336,10 +342,4 @@ export class Blame implements RequestObserver, ReplySampler {
 function addressOf(ids: readonly Id[]): string | null {
   for (const { scheme, id } of ids) if (scheme === 'ip') return id;
   return null;
-}
-
-const NOBODY: Int64 = { hi: 0, lo: 0 };
-
-function isNobody({ hi, lo }: Int64): boolean {
-  return hi === 0 && lo === 0;
 }

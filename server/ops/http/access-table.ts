@@ -36,7 +36,7 @@ export type ApiTopic = 'znodes' | 'history' | 'sessions' | 'status' | 'login';
 
 /** A row of the JSON API. */
 export type ApiRoute = Route & {
-  /** `http.history=false` disables the topic 'past'. */
+  /** `http.history=false` disables the topic 'history'. */
   readonly topic: ApiTopic;
   /** Whether `http.console=false` disables the route. */
   readonly isConsole: boolean;

@@ -15,13 +15,12 @@ import type { ApiBackend } from './api/api-backend.ts';
 import type { Caller } from './api/api-handler.ts';
 
 import { LOGIN_FORMS, LOGIN_MS, type Login, type LoginRequest, Logins } from './api/logins.ts';
-import { accessOf } from './caller-access.ts';
+import { accessOf, type Users } from './caller-access.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
 import type { HttpReply, HttpRequest } from './http-message.ts';
 import { type NamesConfig, publicNames } from './public-names.ts';
 import { ADMIN_REMEDY, type RefusalCode, toRefusalHeader } from './refusal-header.ts';
-import type { Users } from './users.ts';
 
 export type AuthorizerConfig = AccessConfig &
   NamesConfig &

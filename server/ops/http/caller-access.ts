@@ -1,10 +1,17 @@
-/** Which ACL entries count for a caller of the API. */
+/** Which ACL entries count for a caller over HTTP. */
 import type { ACL, Id } from '../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../../../storage/tree/memory/znode-store.ts';
 import type { ApiAccess } from '../../../subtree/api/api-types.ts';
 import type { AccessControl } from '../../clients/auth/access-control.ts';
 import type { Caller } from './api/api-handler.ts';
+
+/** How a server whose data is loaded knows its users, and their permissions on `/`. */
+export type Users = {
+  readonly access: AccessControl;
+  /** Returns the ACL of the znode `/`. */
+  readonly rootAcl: () => readonly ACL[];
+};
 
 /** The parts of a caller that decide about the present znodes. */
 export type ZnodeCaller = Pick<Caller, 'ids' | 'znodeAccess'>;

@@ -4,8 +4,8 @@ import type { Blame } from '../blame/blame.ts';
 import type { PrometheusExposition } from '../prometheus/prometheus.ts';
 import type { ApiBackend } from './api/api-backend.ts';
 import type { BackupBackend } from './backup-route.ts';
-import type { HealthCheck } from './health.ts';
-import type { Users } from './users.ts';
+import type { Users } from './caller-access.ts';
+import type { HealthCheck } from './readiness.ts';
 import type { VitalsSource } from './vitals-route.ts';
 
 /** What HTTP requests need from the server. It is another object while the data is loaded. */

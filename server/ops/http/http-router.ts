@@ -28,10 +28,9 @@ import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
 import { Authorizer, LOADING_DATA, type Refusal } from './authorization.ts';
 import { backupReply } from './backup-route.ts';
-import { blameReply, topReply } from './blame-route.ts';
+import { blameReply, explainReply, topReply } from './blame-route.ts';
 import { ADMIN_COMMANDS, commandList } from './commands/admin-commands.ts';
 import { commandReply } from './commands/command-reply.ts';
-import { explainReply } from './explain-route.ts';
 import {
   type HostNames,
   unknownHostOf,
@@ -39,9 +38,9 @@ import {
   whyForeignToApi,
   whyForeignToPage,
 } from './foreign-request.ts';
-import { healthReply } from './health.ts';
 import type { HttpBackend } from './http-backend.ts';
 import { type HttpReply, type HttpRequest, jsonReply, textReply } from './http-message.ts';
+import { healthReply } from './readiness.ts';
 import { CONSOLE_PATH, consoleReply, isForConsole, type StaticFiles } from './static.ts';
 import { vitalsReply } from './vitals-route.ts';
 
@@ -104,7 +103,7 @@ export class HttpRouter {
     ['/settings', () => this.#settings()],
     ['/blame', (request) => this.#report(request, blameReply)],
     ['/top', (request) => this.#report(request, topReply)],
-    ['/explain', (request) => this.#explain(request)],
+    ['/explain', (request) => this.#report(request, explainReply)],
     ...BACKUP_ACTIONS.map((action): [string, Handler] => [
       BACKUP_PATH + action,
       (request) => this.#backup(action, request),
@@ -329,11 +328,6 @@ export class HttpRouter {
     const { config } = this.#options;
     const settings = sharedSettingsOf(config);
     return jsonReply({ dataDir: config.dataDir, settings } satisfies MemberSettings, 2);
-  }
-
-  #explain(request: HttpRequest): ReturnType<Handler> {
-    const { enforceAuth } = this.#options.config;
-    return this.#report(request, (_, blame) => explainReply(request, blame, enforceAuth));
   }
 
   async #metrics(request: HttpRequest, listener: HttpListenerKind): Promise<HttpReply> {

@@ -2,7 +2,7 @@ import type { Config } from '../../../config/config-type.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import { ALL_NAMES, NO_NAMES, type ShownNames } from '../../metrics/shown-names.ts';
 import type { HttpListenerKind } from '../admin/access.ts';
-import type { Users } from './users.ts';
+import type { Users } from './caller-access.ts';
 
 export type NamesConfig = Pick<
   Config,

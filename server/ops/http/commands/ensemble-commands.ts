@@ -1,6 +1,6 @@
 /** The replies about the ensemble. */
 import type { ServerLine } from '../../../../election/membership/server-line.ts';
-import { addressText } from '../../../../health/address.ts';
+import { type Address, addressText } from '../../../../health/address.ts';
 import { epochOf, zxidToString } from '../../../../protocol/zxid.ts';
 import type { ConfStatus, QuorumStatus, ServingStatus } from '../../../server-status.ts';
 import type { CommandHost } from '../../admin/command-host.ts';
@@ -77,8 +77,6 @@ export function zabFields(host: CommandHost): JsonObject {
     zabstate: 'broadcast',
   };
 }
-
-type Address = { readonly host: string; readonly port: number };
 
 /**
  * Returns the fields of Apache's MultipleAddresses. Apache's server tests which addresses can be

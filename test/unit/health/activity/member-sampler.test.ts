@@ -41,6 +41,7 @@ test('each named server that does not serve is absent once', async () => {
   );
 });
 
+const ASKED = { path: '/a', held: '/a', chroot: '' };
 const MEMBERS = addressesOf('zk1,zk2,zk3').map((address, index) => ({
   name: address.host,
   id: index + 1,
@@ -53,7 +54,7 @@ test('remedies with the same cause are shown once', async () => {
     servers: new ModelNetwork(),
     askReport: async ({ name }) => ({ remedy: `read ${name}`, isFinal: true, cause: 'file' }),
   });
-  await askBlameFacts(sampler, { serving: MEMBERS, absent: [] }, '/a', null);
+  await askBlameFacts(sampler, { serving: MEMBERS, absent: [] }, ASKED);
   assert.match(sampler.missingLine(['users'])!, /^not shown: users; read zk\d$/);
 });
 
@@ -66,7 +67,7 @@ test('the last writer is not missing if one of the members has named it', async 
       askReport: async ({ id }) =>
         id === 1 ? { remedy: 'log in', isFinal: true } : JSON.stringify({ ...empty, lastWrite }),
     });
-    return (await askBlameFacts(sampler, { serving: MEMBERS, absent: [] }, '/a', null)).missing;
+    return (await askBlameFacts(sampler, { serving: MEMBERS, absent: [] }, ASKED)).missing;
   };
   const client = { session: '0x1', address: null, users: [], place: 'on this server' };
   assert.ok(!(await missingWith(client)).includes('the last writer'));

@@ -13,7 +13,7 @@ import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { parentPath } from '../../../../protocol/path.ts';
 import { Permission } from '../../../../protocol/permission.ts';
 import type { AccessControl } from '../../../../server/clients/auth/access-control.ts';
-import { presentRights } from '../../../../server/ops/http/api/present-rights.ts';
+import { presentRights } from '../../../../server/ops/backend/server-history.ts';
 import type { MultiOp, TxnOp } from '../../../../storage/txn/txn-codec.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';

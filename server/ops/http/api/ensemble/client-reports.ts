@@ -182,15 +182,13 @@ export class ClientReports {
         ACL_REMEDY,
       );
     }
-    const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
     const sampler = this.#samplerOf(caller);
     const read =
       admin === null
         ? own
         : await completeOwners(sampler, members, own, { path, chroot, maxBelow });
     const held = read?.owners[0]?.path ?? path;
-    const ask = (): Promise<BlameFacts> =>
-      askBlameFacts(sampler, members, rooted(path), held === path ? null : rooted(held));
+    const ask = (): Promise<BlameFacts> => askBlameFacts(sampler, members, { path, held, chroot });
     const facts = asksMembers
       ? await this.#facts.get(JSON.stringify([path, held]), ask)
       : NOT_ASKED;

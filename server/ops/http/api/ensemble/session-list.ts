@@ -1,6 +1,5 @@
-import { ApiError } from '../../../../../subtree/api/api-error.ts';
 import type { ApiSession, ApiSessionSort, ApiSessions } from '../ensemble-types.ts';
-import { countIn, expectParameters } from './ensemble-query.ts';
+import { badRequest, countIn, expectParameters } from './ensemble-query.ts';
 
 export type SessionQuery = {
   /** In lower case. */
@@ -25,11 +24,7 @@ export function parseSessionQuery(query: URLSearchParams): SessionQuery {
   expectParameters(query, ['filter', 'server', 'sort', 'after', 'limit']);
   const sort = query.get('sort') ?? 'rate';
   if (!Object.hasOwn(ORDERS, sort)) {
-    throw new ApiError(
-      'BAD_REQUEST',
-      'sort is invalid',
-      `use one of ${Object.keys(ORDERS).join(', ')}`,
-    );
+    throw badRequest('sort is invalid', `use one of ${Object.keys(ORDERS).join(', ')}`);
   }
   return {
     filter: (query.get('filter') ?? '').trim().toLowerCase(),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberReply } from '../../../../../../../server/ops/http/api/ensemble/ensemble-port.ts';
-import { authorSources } from '../../../../../../../server/ops/http/api/history/other-members.ts';
+import { authorSources } from '../../../../../server/ops/backend/caller-history.ts';
+import type { MemberReply } from '../../../../../server/ops/http/api/ensemble/ensemble-port.ts';
 
 const apiOf = (get: () => Promise<MemberReply>) =>
   authorSources({ members: [{ name: 'zk2', get }], unreachable: [] }).sources[0]!.api;

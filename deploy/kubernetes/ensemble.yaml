@@ -125,7 +125,7 @@ spec:
                   matchLabels: { app: zookeeper }
       containers:
         - name: zookeeper
-          image: okapi:0.5.0
+          image: okapi:0.6.0
           env:
             # All possible members. Each finds its number by its host name. With ;2181, Curator
             # would switch to these names, which only this namespace resolves.

@@ -4,7 +4,7 @@ import { minuteInUtc } from './java-format.ts';
 export const ZOOKEEPER_VERSION = '3.9.7';
 
 /**
- * Returns the version in `srvr`, `stat`, `mntr` and `envi`: `3.9.7-okapi.0.5.0, built on 2026-02-11
+ * Returns the version in `srvr`, `stat`, `mntr` and `envi`: `3.9.7-okapi.0.6.0, built on 2026-02-11
  * 20:18 UTC`.
  *
  * Clients and exporters read the three numbers before the hyphen as the version of ZooKeeper, and

@@ -77,7 +77,7 @@ export type ApiMember = {
   readonly repairs?: readonly { readonly atMs: number; readonly problem: string }[];
   /** Present if it runs, but its disk or its quorum makes no progress. */
   readonly isStalled?: true;
-  /** As in `okapi 0.5.0`, or `3.9.5` for Apache ZooKeeper. */
+  /** As in `okapi 0.6.0`, or `3.9.5` for Apache ZooKeeper. */
   readonly version: string | null;
   /** Only Okapi's servers can be drained, and hand over. */
   readonly isOkapi: boolean;

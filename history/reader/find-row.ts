@@ -6,8 +6,8 @@ import { ROOT_PATH } from '../../protocol/path.ts';
 import type { ApiChange, ApiGap, ApiReach, ApiRow, Hex } from '../../subtree/api/api-types.ts';
 import { MAX_PAUSE_MS } from '../files/rows.ts';
 import { addToHex, compareHex, type History, type HistorySource, NO_OTHERS } from './history.ts';
-import { type FoundRow, openHistoryRows, type RowsQuery } from './history-rows.ts';
-import { unlessDenied, wholeOf } from './whole-rows.ts';
+import { openHistoryRows, type RowsQuery } from './history-rows.ts';
+import { type FoundRow, unlessDenied, wholeOf } from './whole-rows.ts';
 
 export type RowQuery = { readonly path: string; readonly recursive: boolean; readonly zxid: Hex };
 
@@ -79,8 +79,7 @@ async function rowAt(history: History, query: RowsQuery, zxid: Hex): Promise<Fou
   for await (const [row] of feed.pages) {
     if (row === undefined) continue;
     // A cursor begins with the row's newest transaction within the query.
-    const isFound =
-      row.kind === 'gap' || compareHex(row.next?.split(',')[0] ?? row.lastZxid, zxid) >= 0;
+    const isFound = row.kind === 'gap' || compareHex(row.next.split(',')[0]!, zxid) >= 0;
     return { row: isFound ? row : null, reach: feed.reach };
   }
   return { row: null, reach: feed.reach };

@@ -21,8 +21,6 @@ import {
 import { cutPage } from './page-filter.ts';
 import { type FoundRow, wholeRows } from './whole-rows.ts';
 
-export type { FoundRow };
-
 export type RowsQuery = Omit<HistoryQuery, 'limit'>;
 
 /** What is known about the pages that have been read. */

@@ -2,11 +2,7 @@ import { isAcrossRecovery } from '../../../election/membership/lineage.ts';
 import { isFolded } from '../../../history/files/rows.ts';
 import { AuthorFinder, isAuthor } from '../../../history/reader/author-finder.ts';
 import { type History, isApiError } from '../../../history/reader/history.ts';
-import {
-  type FoundRow,
-  openHistoryRows,
-  type RowsQuery,
-} from '../../../history/reader/history-rows.ts';
+import { openHistoryRows, type RowsQuery } from '../../../history/reader/history-rows.ts';
 import {
   notFoundText,
   type Omission,
@@ -14,6 +10,7 @@ import {
   omissionsText,
 } from '../../../history/reader/omissions.ts';
 import { gapText, reachText } from '../../../history/reader/reach-text.ts';
+import type { FoundRow } from '../../../history/reader/whole-rows.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { KINDS, MAX_ROWS, parseKinds } from '../../../subtree/api/api-query.ts';
 import type { ApiGap, ApiReach } from '../../../subtree/api/api-types.ts';

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { findRow, rowChanges } from '../../../../history/reader/find-row.ts';
 import type { History } from '../../../../history/reader/history.ts';
 import {
-  type FoundRow,
   openHistoryRows,
   type RowsQuery,
   readPage,
 } from '../../../../history/reader/history-rows.ts';
+import type { FoundRow } from '../../../../history/reader/whole-rows.ts';
 import { countOf } from '../../../../lib/text/repeats.ts';
 import type { ApiChange } from '../../../../subtree/api/api-types.ts';
 import { Random } from '../../../support/random.ts';

@@ -144,9 +144,9 @@ export function configFromArguments(
 }
 
 /** Data directory of a server without configuration. */
-export const QUICK_START_DATA_DIR = './data';
+const QUICK_START_DATA_DIR = './data';
 /** Client port of a server without configuration. */
-export const QUICK_START_CLIENT_PORT = 2181;
+const QUICK_START_CLIENT_PORT = 2181;
 /** Such a server has no zoo.cfg to be compatible with, so it need not serve other machines. */
 const QUICK_START_ADDRESS = '127.0.0.1';
 

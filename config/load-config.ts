@@ -118,13 +118,7 @@ async function readDynamicFile(
 async function readMembersFile(
   text: string,
   options: ConfigTextOptions,
-  {
-    disk,
-    readText,
-  }: {
-    readonly disk: Pick<Disk, 'listDirectory'>;
-    readonly readText: (path: string) => Promise<string | null>;
-  },
+  { disk, readText }: ConfigPorts,
 ): Promise<MembersFile | null> {
   let dataDir: string;
   try {

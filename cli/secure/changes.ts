@@ -1,5 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { namesIn } from '../../config/keys/value-types.ts';
 import { withSlashes } from '../../lib/file-path.ts';
 import type { Arguments } from '../command/command.ts';
 import { InvocationError } from '../command/exit.ts';
@@ -71,7 +72,7 @@ export function setUp(roster: Roster, args: Arguments<typeof secureText>): Chang
     throw new InvocationError(`${args.host[0]} is not a command; write okapi secure ${meant}`);
   }
   const given: Member[] = [];
-  for (const operand of listOf(args.host.join())) {
+  for (const operand of namesIn(args.host.join())) {
     given.push(parseMember(operand, given, Math.max(0, ...given.map(({ id }) => id)) + 1));
   }
   if (!given.some(({ role }) => role === 'participant')) {
@@ -89,7 +90,7 @@ export function setUp(roster: Roster, args: Arguments<typeof secureText>): Chang
   const settings = settingsOf(args, roster.settings);
   checkPorts(members, settings.plainPort);
   let { clients } = roster;
-  for (const name of listOf(args.client ?? '')) clients = withClient(clients, name, null);
+  for (const name of namesIn(args.client ?? '')) clients = withClient(clients, name, null);
   return { roster: { ...roster, settings, members, clients } };
 }
 
@@ -193,7 +194,7 @@ function settingsOf(args: Arguments<typeof secureText>, before: SecureSettings):
     path: absolutePath(args.path, 'path') ?? before.path,
     dataDir: absolutePath(args['data-dir'], 'data-dir') ?? before.dataDir,
     plainPort: plainPort === 0 ? null : plainPort,
-    names: names === null ? before.names : listOf(names).map(nameOf),
+    names: names === null ? before.names : namesIn(names).map(nameOf),
     days: daysOf(args) ?? before.days,
   };
 }
@@ -214,11 +215,4 @@ function absolutePath(text: string | null, option: string): string | null {
   if (text === null) return null;
   if (isAbsolute(text) && text === text.trim()) return withSlashes(text).replace(/(.)\/+$/, '$1');
   throw new InvocationError(`--${option} ${text}: expected an absolute path, as in /srv/okapi`);
-}
-
-function listOf(text: string): readonly string[] {
-  return text
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '');
 }

@@ -2,8 +2,7 @@ import { JaasError, type LoginModule, parseJaasFile } from '../../security/jaas-
 import { isKerberosModule } from '../../security/kerberos/login-options.ts';
 import type { ParsedConfig } from '../config.ts';
 import { ConfigError, Findings } from '../config-error.ts';
-import type { Config, JaasSource, SaslConfig } from '../config-type.ts';
-import { SASL_LINE } from '../config-type.ts';
+import { type Config, type JaasSource, SASL_LINE, type SaslConfig } from '../config-type.ts';
 import { DEFAULT_SECTION, IGNORE_UNUSABLE, JAAS_FILE } from './build-sasl.ts';
 import { checkValues, exampleOf, type SaslFiles, type Sections, usersOf } from './jaas-section.ts';
 import { withPeerUsers } from './peer-sasl.ts';

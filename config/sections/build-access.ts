@@ -1,6 +1,5 @@
 import { nearestName } from '../../lib/nearest-name.ts';
-import type { AuthProviderConfig, EnforceAuthConfig } from '../config-type.ts';
-import { SASL_LINE } from '../config-type.ts';
+import { type AuthProviderConfig, type EnforceAuthConfig, SASL_LINE } from '../config-type.ts';
 import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
 import type { Settings } from '../settings.ts';
 

@@ -12,7 +12,7 @@ import { type PathFilter, subtreeFilter } from './path-filter.ts';
 const SLASH = 0x2f;
 const SEQUENCE_DIGITS = 10;
 
-/** Yields the parts of one piece for `Timeline.aclLog`. */
+/** Yields the parts of one piece for `StoredHistory.aclLog`. */
 export function* aclParts(
   { path: top, depth = Number.POSITIVE_INFINITY }: Pick<NodesQuery, 'path' | 'depth'>,
   source: OldValueSource,

@@ -150,7 +150,7 @@ async function readPieces(
   return findPieces({ logs, snapshots, recorded, committedZxid }, bases);
 }
 
-/** See {@link Timeline}. Several calls may run at the same time. */
+/** See {@link StoredHistory}. Several calls may run at the same time. */
 export class FileHistory implements StoredHistory {
   readonly #pieces: readonly Piece[];
   readonly #options: FileHistoryOptions;

@@ -1,9 +1,7 @@
 import { ApiError } from '../../subtree/api/api-error.ts';
+import { MAX_AUTHORS } from '../../subtree/api/api-query.ts';
 import type { ApiAuthor, ApiRow, ApiTxn } from '../../subtree/api/api-types.ts';
 import { type History, type HistorySource, isApiError, unlessRefused } from './history.ts';
-
-/** Limit of the route `authors`. */
-const MAX_TXNS = 200;
 
 /** A row, or anything else that ends with a transaction of a session. */
 type Authored = Pick<ApiRow, 'session' | 'lastZxid'>;
@@ -57,8 +55,8 @@ export class AuthorFinder {
   async find(rows: readonly Authored[]): Promise<Map<Authored, ApiAuthor>> {
     const found = new Map<Authored, ApiAuthor>();
     const ofClients = rows.filter(({ session }) => session !== '0x0');
-    for (let at = 0; at < ofClients.length && this.#remedy === null; at += MAX_TXNS) {
-      const some = ofClients.slice(at, at + MAX_TXNS);
+    for (let at = 0; at < ofClients.length && this.#remedy === null; at += MAX_AUTHORS) {
+      const some = ofClients.slice(at, at + MAX_AUTHORS);
       try {
         await ask(this.#history, some, found);
       } catch (error) {

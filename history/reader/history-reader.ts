@@ -474,7 +474,7 @@ type View = { readonly storedHistory: StoredHistory; readonly rights: HistoryRig
  * Returns the point of a moment for one subtree. An ambiguous time is accepted if the choice makes
  * no difference to the subtree, nor to its ancestors, which an undo can restore with it.
  *
- * @throws as `Timeline.resolve`
+ * @throws as `StoredHistory.resolve`
  */
 async function subtreePoint(path: string, moment: Moment, view: View): Promise<Point> {
   const { storedHistory } = view;

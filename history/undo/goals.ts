@@ -1,7 +1,6 @@
 /** Collects what the past says about each znode, in any order and amount, and joins it to goals. */
 
-import type { SpoolOptions } from '../../lib/spool.ts';
-import { Spool } from '../../lib/spool.ts';
+import { Spool, type SpoolOptions } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { TextMap, TextSet } from '../../lib/text-map.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
@@ -15,8 +14,8 @@ import type {
   ApiOp,
   ApiValue,
 } from '../../subtree/api/api-types.ts';
-import type { Counters } from '../../subtree/tree/counters.ts';
 import {
+  type Counters,
   countersOf,
   highestCounters,
   NO_COUNTERS,

@@ -7,16 +7,13 @@ import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import type { PresentNode } from '../../subtree/tree/present-nodes.ts';
-import { hasOwner, PresentNodes } from '../../subtree/tree/present-nodes.ts';
+import { hasOwner, type PresentNode, PresentNodes } from '../../subtree/tree/present-nodes.ts';
 import type { Unread } from '../../subtree/tree/tree-port.ts';
 import type { TreeRequest } from '../../subtree/tree/tree-walk.ts';
 import { isMarkedInterim } from '../../subtree/write/interim-acl.ts';
 import { RefusedWrite } from '../../subtree/write/write-refusal.ts';
-import type { Goal, Goals } from './goals.ts';
-import { isAncestor } from './goals.ts';
-import type { UndoRules, Verdict } from './verdict.ts';
-import { judge, kindOf } from './verdict.ts';
+import { type Goal, type Goals, isAncestor } from './goals.ts';
+import { judge, kindOf, type UndoRules, type Verdict } from './verdict.ts';
 
 /** A goal with its verdict. `index` is its position, which is the same in each pass. */
 export type Judged = {

@@ -10,10 +10,8 @@ import type {
 } from '../../subtree/api/undo-types.ts';
 import type { Finding } from '../../subtree/tree/findings.ts';
 import type { NodeChange } from '../../subtree/write/node-change.ts';
-import type { Reason } from './plan-words.ts';
-import { REASONS } from './plan-words.ts';
-import type { UndoPlan } from './undo-plan.ts';
-import { countsOf, namedActions } from './undo-plan.ts';
+import { REASONS, type Reason } from './plan-words.ts';
+import { countsOf, namedActions, type UndoPlan } from './undo-plan.ts';
 
 /** Bytes of data in a plan, beyond which further values are omitted. */
 const SHOWN_BYTES = 1 << 20;

@@ -2,8 +2,7 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import { toPlural } from '../../lib/text/quantities.ts';
 import type { Finding } from '../../subtree/tree/findings.ts';
-import type { BehindReason } from '../../subtree/write/raising.ts';
-import { BEHIND_REASONS } from '../../subtree/write/raising.ts';
+import { BEHIND_REASONS, type BehindReason } from '../../subtree/write/raising.ts';
 import { MAX_PAUSE_MS } from '../files/rows.ts';
 import type { Missing } from './checked-undo.ts';
 import type { Difference } from './send-undo.ts';

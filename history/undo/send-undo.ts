@@ -7,16 +7,12 @@ import type { Hex } from '../../subtree/api/api-types.ts';
 import { Findings } from '../../subtree/tree/findings.ts';
 import { readPresent } from '../../subtree/tree/present-nodes.ts';
 import type { NodeChange } from '../../subtree/write/node-change.ts';
-import type { WriterOptions } from '../../subtree/write/node-writer.ts';
-import { NodeWriter } from '../../subtree/write/node-writer.ts';
+import { NodeWriter, type WriterOptions } from '../../subtree/write/node-writer.ts';
 import { lengthWords, type RefusedOp, RefusedWrite } from '../../subtree/write/write-refusal.ts';
 import { isAncestor } from './goals.ts';
-import type { Judged, Undo } from './judge-tree.ts';
-import { changedSincePlan, decide, judgeTree } from './judge-tree.ts';
-import type { UndoPlan } from './undo-plan.ts';
-import { countsOf, isAtomic, UNDO_WRITES } from './undo-plan.ts';
-import type { ActionKind, Verdict } from './verdict.ts';
-import { kindOf } from './verdict.ts';
+import { changedSincePlan, decide, type Judged, judgeTree, type Undo } from './judge-tree.ts';
+import { countsOf, isAtomic, UNDO_WRITES, type UndoPlan } from './undo-plan.ts';
+import { type ActionKind, kindOf, type Verdict } from './verdict.ts';
 
 /** What an undo has done, and the znodes that still differ from the past. */
 export type UndoResult = {

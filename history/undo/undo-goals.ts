@@ -22,24 +22,21 @@ import { countersOf, NO_COUNTERS } from '../../subtree/tree/counters.ts';
 import { walkIfPresent } from '../../subtree/tree/tree-walk.ts';
 import { commonAncestor } from '../files/rows.ts';
 import { rowChanges } from '../reader/find-row.ts';
-import type { History, HistorySource } from '../reader/history.ts';
 import {
   addToHex,
   askAnyMember,
   compareHex,
+  type History,
+  type HistorySource,
   isApiError,
   unlessRefused,
 } from '../reader/history.ts';
-import type { HistoryClock } from '../reader/reach-text.ts';
-import { gapText, pointText } from '../reader/reach-text.ts';
+import { gapText, type HistoryClock, pointText } from '../reader/reach-text.ts';
 import { resolveMoment } from '../reader/resolve-moment.ts';
-import type { FoundRow } from '../reader/whole-rows.ts';
-import { unlessDenied } from '../reader/whole-rows.ts';
-import type { GoalPorts, SeenWhen } from './goals.ts';
-import { Goals } from './goals.ts';
+import { type FoundRow, unlessDenied } from '../reader/whole-rows.ts';
+import { type GoalPorts, Goals, type SeenWhen } from './goals.ts';
 import type { Agreed, Undo } from './judge-tree.ts';
-import type { UndoPlan } from './undo-plan.ts';
-import { planUndo } from './undo-plan.ts';
+import { planUndo, type UndoPlan } from './undo-plan.ts';
 import type { UndoRules } from './verdict.ts';
 
 export type UndoPorts = GoalPorts &

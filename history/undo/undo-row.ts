@@ -11,15 +11,12 @@ import { sequenceByName } from '../../subtree/tree/counters.ts';
 import { isMarkedInterim } from '../../subtree/write/interim-acl.ts';
 import { isFolded } from '../files/rows.ts';
 import { findRow } from '../reader/find-row.ts';
-import type { History } from '../reader/history.ts';
-import { unlessRefused } from '../reader/history.ts';
-import type { RowsQuery } from '../reader/history-rows.ts';
-import { openHistoryRows } from '../reader/history-rows.ts';
+import { type History, unlessRefused } from '../reader/history.ts';
+import { openHistoryRows, type RowsQuery } from '../reader/history-rows.ts';
 import { notFoundText, omissionsOf } from '../reader/omissions.ts';
 import { reachText } from '../reader/reach-text.ts';
 import type { FoundRow } from '../reader/whole-rows.ts';
-import type { OfRow, Planned, UndoPorts } from './undo-goals.ts';
-import { gapError, planChanges } from './undo-goals.ts';
+import { gapError, type OfRow, type Planned, planChanges, type UndoPorts } from './undo-goals.ts';
 import { countsOf } from './undo-plan.ts';
 
 /** Age up to which a delete is named as one that the user may mean. */

@@ -4,7 +4,7 @@ import { isUndecodable, NOT_UTF8 } from '../../lib/decode-text.ts';
 export const DEFAULT_KRB5_CONF = '/etc/krb5.conf';
 
 /** Limit of the files that one configuration includes. It also ends a circle of includes. */
-export const MAX_KRB5_CONF_FILES = 200;
+const MAX_KRB5_CONF_FILES = 200;
 /** Limit of the characters of one file. */
 export const MAX_KRB5_CONF_CHARS: number = 1 << 20;
 /** Limit of nested `{`. Real files have two levels. */

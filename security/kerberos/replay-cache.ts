@@ -13,7 +13,7 @@ export type ReplayLimits = {
 };
 
 /** About 30 MB. With the default skew, one client can log in 330 times a second without end. */
-export const REPLAY_LIMITS: ReplayLimits = {
+const REPLAY_LIMITS: ReplayLimits = {
   sharedCount: 100_000,
   clientShare: 100,
   maxCount: 200_000,

@@ -11,7 +11,7 @@ export const KERBEROS_VERSION = 5;
 export const NameType = { PRINCIPAL: 1, SERVICE_INSTANCE: 2 } as const;
 
 /** Limit of the encoding of a realm and a name together. */
-export const MAX_PRINCIPAL_BYTES = 1024;
+const MAX_PRINCIPAL_BYTES = 1024;
 const MAX_COMPONENTS = 8;
 
 export type EncryptedData = {

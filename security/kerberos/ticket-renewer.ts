@@ -43,7 +43,7 @@ const REFUSED_RETRY_MS = 10_000;
 /** Timers stand still while a machine is suspended, and tickets end by the wall clock. */
 const MAX_TIMER_MS = 60_000;
 /** Limit of the hosts that were asked for, but not named in `keep`. The oldest is dropped. */
-export const MAX_OTHER_HOSTS = 64;
+const MAX_OTHER_HOSTS = 64;
 
 /**
  * Has a ticket ready for each of several hosts. It replaces a ticket at 80 % of its life, and when

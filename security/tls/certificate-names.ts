@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { unlessThrown } from '../../lib/error-code.ts';
 
 /** How the names in a certificate are compared with its holder. */
 export type NameRules = {
@@ -124,12 +125,8 @@ function containsHost(certificate: X509Certificate, host: string, rules: NameRul
 }
 
 function containsAddress(certificate: X509Certificate, address: string): boolean {
-  try {
-    return certificate.checkIP(address) !== undefined;
-  } catch {
-    // It only looks like an address.
-    return false;
-  }
+  // `checkIP` throws if it only looks like an address.
+  return unlessThrown(() => certificate.checkIP(address) !== undefined, false);
 }
 
 function isAddress(host: string): boolean {

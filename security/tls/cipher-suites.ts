@@ -4,11 +4,9 @@ import type { TlsContext } from './tls-settings.ts';
 /** A configured cipher suite cannot be used; `suite` is its name in the configuration. */
 export class CipherSuiteError extends Error {
   override readonly name: string = 'CipherSuiteError';
-  readonly suite: string;
 
   constructor(suite: string, reason: string, remedy: string) {
     super(`cannot use cipher suite ${suite}: ${reason}; ${remedy}`);
-    this.suite = suite;
   }
 }
 

@@ -23,7 +23,7 @@ import {
 /** Enough for about 200,000 certificates; reading so many takes a fraction of a second. */
 export const MAX_LIST_BYTES: number = 8 << 20;
 /** Difference between clocks that is tolerated, as in Java. */
-export const CLOCK_SKEW_MS: number = 15 * 60_000;
+const CLOCK_SKEW_MS: number = 15 * 60_000;
 
 /** Tags in an IssuingDistributionPoint. */
 const ONLY_END_ENTITIES = 0x81;

@@ -1,4 +1,5 @@
 import { constants, type KeyObject, verify } from 'node:crypto';
+import { unlessThrown } from '../../lib/error-code.ts';
 import { type DerElement, DerReader, Tag, toOid } from '../der.ts';
 
 /** How a certificate or a revocation list is signed. */
@@ -67,10 +68,6 @@ export function isSignedBy(
 ): boolean {
   if (digest === null && !EDWARDS.includes(oid)) return false;
   const padding = oid === RSA_PSS ? { padding: constants.RSA_PKCS1_PSS_PADDING } : {};
-  try {
-    return verify(digest, data, { key, ...padding }, signature);
-  } catch {
-    // The algorithm does not fit the key.
-    return false;
-  }
+  // `verify` throws if the algorithm does not fit the key.
+  return unlessThrown(() => verify(digest, data, { key, ...padding }, signature), false);
 }

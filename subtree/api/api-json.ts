@@ -71,7 +71,7 @@ export function toApiStat(stat: Stat): ApiStat {
   };
 }
 
-export function fromApiStat(stat: ApiStat): Stat {
+function fromApiStat(stat: ApiStat): Stat {
   return {
     czxid: fromHex(stat.czxid),
     mzxid: fromHex(stat.mzxid),

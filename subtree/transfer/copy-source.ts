@@ -11,8 +11,7 @@ import { countersToKeep } from '../tree/counters.ts';
 import { openSubtree, type Subtree, walkedNote, withTop } from '../tree/open-subtree.ts';
 import { hasOwner } from '../tree/present-nodes.ts';
 import type { TreeEntry } from '../tree/tree-port.ts';
-import type { TreeRequest } from '../tree/tree-walk.ts';
-import { unreadError, walkIfPresent } from '../tree/tree-walk.ts';
+import { type TreeRequest, unreadError, walkIfPresent } from '../tree/tree-walk.ts';
 import type { SourceNode } from './export-reader.ts';
 
 /** ClickHouse Keeper has one of these, and a few more at most. */

@@ -7,8 +7,7 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
 import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
-import type { Counters } from '../tree/counters.ts';
-import { MAX_SEQUENCE } from '../tree/counters.ts';
+import { type Counters, MAX_SEQUENCE } from '../tree/counters.ts';
 import { EXPORT_FORMAT, EXPORT_VERSION } from './export-format.ts';
 import { ExportError, lineError } from './export-lines.ts';
 

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { toLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { isIdenticalAcl } from '../tree/acls.ts';
+import { isIdenticalAcl, isMaskedAcl } from '../tree/acls.ts';
 import {
   EXPORT_FORMAT,
   EXPORT_VERSION,
@@ -83,6 +83,5 @@ function toAclText(acl: readonly ACL[]): AclText {
     id: id.id ?? '',
     permissions: toLetters(perms),
   }));
-  const isMasked = entries.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'));
-  return { acl, json: asciiJson(entries), isMasked };
+  return { acl, json: asciiJson(entries), isMasked: isMaskedAcl(acl) };
 }

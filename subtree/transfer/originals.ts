@@ -1,6 +1,5 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
-import type { SpoolOptions } from '../../lib/spool.ts';
-import { Spool } from '../../lib/spool.ts';
+import { Spool, type SpoolOptions } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -9,8 +8,7 @@ import type { WriteSession } from '../tree/tree-port.ts';
 import { readAll } from '../tree/tree-walk.ts';
 import { SHORT_MULTI_BYTES } from '../write/multis.ts';
 import type { NodeChange } from '../write/node-change.ts';
-import type { WriterOptions } from '../write/node-writer.ts';
-import { NodeWriter, unlessGone } from '../write/node-writer.ts';
+import { NodeWriter, unlessGone, type WriterOptions } from '../write/node-writer.ts';
 import type { CopySource } from './copy-source.ts';
 import type { SourceNode } from './export-reader.ts';
 

@@ -7,8 +7,7 @@ import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { Pace } from './pace.ts';
 import type { TreeEntry, TreePort, Unread } from './tree-port.ts';
-import type { TreeRequest } from './tree-walk.ts';
-import { prefixOf } from './tree-walk.ts';
+import { prefixOf, type TreeRequest } from './tree-walk.ts';
 
 export type PresentNode = Omit<TreeEntry, 'data'> & {
   /** 'unknown' if the user has the permission ADMIN, but not READ. */

@@ -2,8 +2,7 @@ import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { ApiError } from '../api/api-error.ts';
-import type { SliceClock } from './pace.ts';
-import { Pace } from './pace.ts';
+import { Pace, type SliceClock } from './pace.ts';
 import { sortNames } from './sort-names.ts';
 import type {
   ReadParts,

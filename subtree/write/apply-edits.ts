@@ -27,7 +27,7 @@ import { afterPart, refusalError } from './write-refusal.ts';
 type Step = WriteOp & { readonly index: number; readonly isOwn: boolean };
 
 /** Znodes, and characters of their paths, that the deletes of a request can have. */
-export const MAX_DELETED = 200_000;
+const MAX_DELETED = 200_000;
 const MAX_DELETED_CHARACTERS = 32 << 20;
 /** Number of plans, if other clients change a subtree or create a parent in between. */
 const MAX_PLANS = 5;

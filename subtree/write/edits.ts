@@ -30,7 +30,7 @@ export type Edit =
 
 type Seen = { readonly path: string; readonly version: number; readonly czxid: Zxid | null };
 
-export const MAX_EDITS = 10_000;
+const MAX_EDITS = 10_000;
 const MAX_INT = 0x7fff_ffff;
 
 const FIELDS_OF: ReadonlyMap<unknown, readonly string[]> = new Map([

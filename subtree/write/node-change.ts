@@ -3,8 +3,7 @@
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
-import type { Counters } from '../tree/counters.ts';
-import { countersOf, highestCounters, NO_COUNTERS } from '../tree/counters.ts';
+import { type Counters, countersOf, highestCounters, NO_COUNTERS } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import type { WriteOp } from '../tree/tree-port.ts';
 

@@ -9,13 +9,10 @@ import { hasNoOtherReaders, permitsAll } from '../tree/acls.ts';
 import { shortfall } from '../tree/counters.ts';
 import type { Findings } from '../tree/findings.ts';
 import type { TreePort, WriteOp, WriteOutcome, WriteSession } from '../tree/tree-port.ts';
-import type { InterimForm } from './interim-acl.ts';
-import { interimAcl } from './interim-acl.ts';
+import { type InterimForm, interimAcl } from './interim-acl.ts';
 import { divided, IN_FLIGHT, MAX_MULTI_BYTES, opBytes, REPLY_BYTES } from './multis.ts';
-import type { NodeChange } from './node-change.ts';
-import { opsOf } from './node-change.ts';
-import type { BehindReason } from './raising.ts';
-import { dataOf, type Raising, RaisingRules } from './raising.ts';
+import { type NodeChange, opsOf } from './node-change.ts';
+import { type BehindReason, dataOf, type Raising, RaisingRules } from './raising.ts';
 import { isConflict, RefusedWrite } from './write-refusal.ts';
 
 export type WriterOptions = {

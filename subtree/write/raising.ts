@@ -8,9 +8,9 @@ import { CreateMode } from '../../protocol/create-mode.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { COUNTER_CHILD, canJumpTo } from '../../protocol/raising.ts';
 import { ApiError } from '../api/api-error.ts';
-import type { Counters } from '../tree/counters.ts';
 import {
   COUNTER_NAMES,
+  type Counters,
   countersOf,
   lowerCounters,
   NO_COUNTERS,

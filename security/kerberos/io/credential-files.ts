@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
 import path from 'node:path';
+import { unlessThrown } from '../../../lib/error-code.ts';
 import { KerberosError } from '../kerberos-error.ts';
 import { type KeytabEntry, MAX_KEYTAB_BYTES, parseKeytab, usableKeys } from '../keytab.ts';
 import type { Krb5Conf } from '../krb5-conf.ts';
@@ -104,11 +105,7 @@ function expanded(name: string): string {
 
 /** Null for a user id without an entry in the system's database, as in containers. */
 function userName(): string | null {
-  try {
-    return userInfo().username;
-  } catch {
-    return null;
-  }
+  return unlessThrown(() => userInfo().username, null);
 }
 
 async function parsing<T>(

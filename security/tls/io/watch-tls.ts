@@ -1,6 +1,7 @@
 import { type BigIntStats, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
+import { unlessThrown } from '../../../lib/error-code.ts';
 import { KeyStoreError } from '../key-store-error.ts';
 import type { TlsContext, TlsSettings } from '../tls-settings.ts';
 import { loadTls } from './load-tls.ts';
@@ -85,11 +86,7 @@ async function versionOf(path: string): Promise<string> {
 
 /** Returns the same as `versionOf`, but without letting a change pass in the meantime. */
 function versionNow(path: string): string {
-  try {
-    return describe(statSync(path, { bigint: true }));
-  } catch {
-    return MISSING;
-  }
+  return unlessThrown(() => describe(statSync(path, { bigint: true })), MISSING);
 }
 
 const MISSING = 'missing';

@@ -1,5 +1,6 @@
 import { settledInTime } from '../lib/settled-in-time.ts';
 import { Balancer, type BalancerPorts } from './balancer/balancer.ts';
+import type { ServiceReport } from './balancer/service.ts';
 import { type CheckChange, Checks } from './checks/checks.ts';
 import { healthOf, notifiedPriority } from './checks/health.ts';
 import type { Observer } from './checks/observer.ts';
@@ -15,7 +16,6 @@ import { type Mailer, MailQueue } from './notify/mail-queue.ts';
 import { NotifyFifos } from './notify/notify-fifos.ts';
 import { UnitNotices } from './notify/unit-notices.ts';
 import { Reporter } from './report/reporter.ts';
-import type { VipFacts } from './vip-facts.ts';
 
 export type ServicePorts = Omit<BalancerPorts, 'mails' | 'fifos'> &
   FifoPorts & {
@@ -26,6 +26,31 @@ export type ServicePorts = Omit<BalancerPorts, 'mails' | 'fifos'> &
     /** Returns the ensemble for machines with this password. */
     readonly openEnsemble: (config: VipConfig, password: string | null) => ListedEnsemble;
   };
+
+/** State of an agent, for metrics. */
+export type VipFacts = {
+  readonly units: readonly UnitFacts[];
+  /** Checks that have a result. */
+  readonly checks: readonly Pick<CheckChange, 'kind' | 'name' | 'reading'>[];
+  readonly virtualServers: readonly ServiceReport[];
+};
+
+export type UnitFacts = {
+  /** Names of its instances. */
+  readonly instances: readonly string[];
+  /** Null before the first one. */
+  readonly state: LeaseState['state'] | null;
+  readonly epoch: number;
+  /** Time of the last change of the state in ms since 1970; 0 before the first one. */
+  readonly changedAtMs: number;
+  /** 0 while a check or the kernel takes it out of service. */
+  readonly priority: number;
+  readonly problemCount: number;
+  /** What the kernel refuses; null if it works. */
+  readonly kernelFault: KernelFault['cause'] | null;
+  /** Number of changes to each state since the start. */
+  readonly changeCounts: ReadonlyMap<LeaseState['state'], number>;
+};
 
 type ServedUnit = {
   readonly unit: LeaseUnit;
@@ -185,7 +210,7 @@ export class AgentServices {
     }
     this.#fifos.onRemoved(standing);
     this.#units.delete(unit.name);
-    served.notices.close(() => {});
+    served.notices.scripts.close(() => {});
     served.reporter.close(() => {});
   }
 
@@ -216,7 +241,7 @@ export class AgentServices {
     this.#checks.stop();
     this.#delay.stop();
     const ends = [...this.#units.values()].flatMap(({ notices, reporter }) => [
-      new Promise<void>((resolve) => notices.close(resolve)),
+      new Promise<void>((resolve) => notices.scripts.close(resolve)),
       new Promise<void>((resolve) => reporter.close(resolve)),
     ]);
     ends.push(new Promise<void>((resolve) => this.#balancer.stop(resolve)));
@@ -300,10 +325,9 @@ export class AgentServices {
     const failed = unit.instances.flatMap((instance) =>
       trackersIn(unit, instance).map((tracker) => this.#checks.problemOf(tracker)),
     );
-    const addresses = unit.nodes;
     // Packets to any address can have a mark.
     const virtualServers = this.#balancer.reports.filter(
-      ({ ip, fwmark }) => addresses.includes(ip) || fwmark !== undefined,
+      ({ ip, fwmark }) => unit.nodes.includes(ip) || fwmark !== undefined,
     );
     const balancing = virtualServers.length === 0 ? [] : this.#balancer.problems;
     const diagnostics = this.#settings?.diagnostics ?? [];
@@ -311,7 +335,7 @@ export class AgentServices {
       problem,
       this.#ensembleProblem,
       ...failed,
-      ...notices.problems,
+      ...notices.scripts.problems,
       ...balancing,
       ...diagnostics,
     ];

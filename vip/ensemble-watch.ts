@@ -3,7 +3,7 @@ import { RetryDelay } from '../lib/retry-delay.ts';
 import type { VipConfig } from './config/model.ts';
 import { toleratedLatencyMs } from './lease/lease-timing.ts';
 import { type EnsembleFacts, leaderChangeMs, outagesOf, spareVoterCount } from './lease/outages.ts';
-import { leaseUnitsOf } from './lease-unit.ts';
+import { leaseMsOf, leaseUnitsOf } from './lease-unit.ts';
 
 /** Number of servers of the ensemble in the configuration, and of those that reply. */
 export type ServerCounts = { readonly total: number; readonly connected: number };
@@ -45,7 +45,7 @@ export class EnsembleWatch {
   #toleratedMs = 0;
   #speed: keyof typeof SPEEDS = 'fast';
   #timer: Timer | null = null;
-  /** Number of configurations so far. */
+  /** Grows with each configuration and each stop. */
   #configCount = 0;
   #hasSharedName = false;
 
@@ -66,7 +66,6 @@ export class EnsembleWatch {
   /** Watches the ensemble of a configuration from now on. */
   apply(config: VipConfig): void {
     this.stop();
-    this.#configCount += 1;
     this.#facts = null;
     this.#hasSharedName = false;
     const leasesMs = config.instances.map(({ leaseMs }) => leaseMs);
@@ -150,10 +149,8 @@ export class EnsembleWatch {
 /** Returns a line for each lease time of a configuration. */
 function outageLines(config: VipConfig, facts: EnsembleFacts): readonly string[] {
   const units = leaseUnitsOf(config);
-  const leaseOf = (unit: (typeof units)[number]): number =>
-    Math.max(...unit.instances.map(({ leaseMs }) => leaseMs));
-  return [...new Set(units.map(leaseOf))].map((leaseMs) => {
-    const names = units.filter((unit) => leaseOf(unit) === leaseMs).map(({ name }) => name);
+  return [...new Set(units.map(leaseMsOf))].map((leaseMs) => {
+    const names = units.filter((unit) => leaseMsOf(unit) === leaseMs).map(({ name }) => name);
     const outages = outagesOf({
       leaseMs,
       priority: LOWEST_PRIORITY,

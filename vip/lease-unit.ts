@@ -1,5 +1,11 @@
 import { isLinkLocal } from './config/ip-address.ts';
-import type { SyncGroup, Tracker, VipConfig, VrrpInstance } from './config/model.ts';
+import {
+  ipsOf,
+  type SyncGroup,
+  type Tracker,
+  type VipConfig,
+  type VrrpInstance,
+} from './config/model.ts';
 
 /** Instances that hold their addresses together, with one lease. */
 export type LeaseUnit = {
@@ -30,7 +36,7 @@ export function leaseUnitsOf({ instances, syncGroups }: VipConfig): readonly Lea
   });
   const linkLocal = new Map<string, VrrpInstance[]>();
   for (const instance of instances) {
-    for (const ip of new Set(ipsOf(instance).filter(isLinkLocal))) {
+    for (const ip of new Set(ipsOf([instance]).filter(isLinkLocal))) {
       if (!linkLocal.get(ip)?.push(instance)) linkLocal.set(ip, [instance]);
     }
   }
@@ -73,12 +79,11 @@ function nodesOf(
   unit: Omit<LeaseUnit, 'nodes'>,
   linkLocal: ReadonlyMap<string, readonly VrrpInstance[]>,
 ): readonly string[] {
-  const [lowest] = unit.instances
-    .flatMap(ipsOf)
+  const [lowest] = ipsOf(unit.instances)
     .filter((ip) => !isLinkLocal(ip))
     .sort();
   const nodes = unit.instances.flatMap((instance) =>
-    ipsOf(instance).flatMap((ip) => {
+    ipsOf([instance]).flatMap((ip) => {
       if (!isLinkLocal(ip)) return [ip];
       if (lowest !== undefined) return [`${ip}%${lowest}`];
       const users = linkLocal.get(ip) ?? [];
@@ -89,8 +94,4 @@ function nodesOf(
     }),
   );
   return nodes.length > 0 ? [...new Set(nodes)] : [encodeURIComponent(unit.name)];
-}
-
-function ipsOf({ addresses }: VrrpInstance): readonly string[] {
-  return addresses.map(({ ip }) => ip);
 }

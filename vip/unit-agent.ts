@@ -1,12 +1,11 @@
 import type { MonotonicClock } from '../lib/clock.ts';
 import type { VipConfig, VirtualAddress } from './config/model.ts';
 import { AddressConflictProbe } from './kernel/address-conflict-probe.ts';
-import { AddressFence } from './kernel/address-fence.ts';
 import type { UnitFence } from './kernel/agent-fence.ts';
 import { Announcer } from './kernel/announcer.ts';
 import { type AddressConflict, conflictText } from './kernel/conflict-policy.ts';
 import { type FencedAddress, fenceKey } from './kernel/fence-commands.ts';
-import { KernelAddresses } from './kernel/kernel-addresses.ts';
+import { addressFence, KernelAddresses } from './kernel/kernel-addresses.ts';
 import { type KernelFault, KernelHealth } from './kernel/kernel-health.ts';
 import type { Network } from './kernel/network.ts';
 import { RivalDamper } from './kernel/rival-damper.ts';
@@ -15,16 +14,10 @@ import { avoidedAsSource } from './kernel/source-selection.ts';
 import { LeaseDriver, type LeasePorts } from './lease/lease-driver.ts';
 import type { Health, LeaseProblem, LeaseState } from './lease/lease-events.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
-import type { Ensemble, GrantRequest, Peers } from './lease/ports.ts';
+import type { Ensemble, PeerEvents, Peers } from './lease/ports.ts';
 import { type LeaseUnit, routerIdOf } from './lease-unit.ts';
 import type { KernelRouting } from './routing/kernel-routing.ts';
 import { RoutedAddresses } from './routing/routed-addresses.ts';
-
-/** Receives what other machines send. */
-export type PeerEvents = {
-  readonly onAsked: (peer: string, request: GrantRequest) => void;
-  readonly onGranted: (peer: string, round: number) => void;
-};
 
 export type UnitPlan = {
   readonly unit: LeaseUnit;
@@ -47,8 +40,6 @@ export type UnitListener = {
   onProblem(problem: string | null): void;
   /** Called with the cause while the kernel keeps the unit in FAULT, and with null afterwards. */
   onKernelFault(cause: KernelFault['cause'] | null): void;
-  /** Called after the fence was installed again because another program had changed it. */
-  onFenceRepaired(): void;
   /**
    * Called after another machine may have undone what the programs of this one, the holder, did.
    */
@@ -139,13 +130,13 @@ export class UnitAgent {
         : machine.fence.add(unit.name, fenced, {
             onRepaired: () => {
               this.#driver.onFenceRepaired();
-              listener.onFenceRepaired();
+              listener.onNotice('another program has changed the fence: it is installed again');
             },
             onRefused: () => this.#kernel.probe(),
           });
     if (this.#fence === null) machine.fence.exempt(unit.name, fenced);
     this.#kernel = new KernelHealth(
-      { clock, fence: this.#fence ?? new AddressFence(this.#addresses), addresses: this.#routed },
+      { clock, fence: this.#fence ?? addressFence(this.#addresses), addresses: this.#routed },
       {
         onHealth: (health) => this.#driver.setHealth(health),
         onFault: (fault) => {
@@ -201,8 +192,9 @@ export class UnitAgent {
     return this.#problems.get('kernel') ?? [...this.#problems.values()].at(-1) ?? null;
   }
 
-  start(): void {
-    this.#driver.start();
+  /** The calls of the lease that do not concern the kernel. */
+  get lease(): Pick<LeaseDriver, 'start' | 'renew' | 'leave' | 'setToldLate' | 'allowHeartbeat'> {
+    return this.#driver;
   }
 
   /** Reports the results of the checks. Nothing is taken before the first call. */
@@ -212,26 +204,6 @@ export class UnitAgent {
     if (hasRecovered && this.#conflictProbe.distrust()) this.#driver.setOccupied(true);
     this.#isFaulty = health.isFaulty;
     this.#kernel.setChecks(health);
-  }
-
-  /** Reports that the programs have ended after a change that was `isLate`. */
-  setToldLate(): void {
-    this.#driver.setToldLate();
-  }
-
-  /** See `LeaseDriver.allowHeartbeat`. */
-  allowHeartbeat(isAllowed: boolean): void {
-    this.#driver.allowHeartbeat(isAllowed);
-  }
-
-  /** See `LeaseDriver.renew`. */
-  renew(): void {
-    this.#driver.renew();
-  }
-
-  /** Hands over and stops. The state `stopped` follows within one lease time. */
-  leave(): void {
-    this.#driver.leave();
   }
 
   /** Stops without handing over: another agent continues the lease with other settings. */

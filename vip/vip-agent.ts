@@ -1,8 +1,6 @@
-import { AgentServices, type ServicePorts } from './agent-services.ts';
-import type { VipConfig } from './config/model.ts';
+import { AgentServices, type ServicePorts, type VipFacts } from './agent-services.ts';
+import { ipsOf, ownServices, settingsKey, type VipConfig } from './config/model.ts';
 import { canAskPeers } from './config/okapi-settings.ts';
-import { ownServices } from './config/own-services.ts';
-import { settingsKey } from './config/settings-key.ts';
 import { fenceTable } from './kernel/fence-commands.ts';
 import { fencedAddressesOf } from './kernel/fenced-addresses.ts';
 import type { FoundFence } from './kernel/left-fences.ts';
@@ -12,21 +10,17 @@ import type { LeaseState } from './lease/lease-events.ts';
 import { leasePath, requestPath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import { NamedLease } from './lease/named-lease.ts';
+import type { PeerEvents, Peers } from './lease/ports.ts';
 import { LeaseGroups } from './lease-groups.ts';
 import { type LeaseUnit, leaseMsOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
 import { reportPath } from './report/machine-report.ts';
 import { StaticNetwork } from './routing/static-network.ts';
 import type { UnitStart } from './start-report.ts';
 import { UnitAgent, type UnitPlan, type UnitPorts } from './unit-agent.ts';
-import type { VipFacts } from './vip-facts.ts';
 
 export type VipAgentPorts = Omit<UnitPorts, 'ensemble' | 'openPeers' | 'machine' | 'shared'> &
   ServicePorts & {
-    readonly openPeers: (
-      unit: LeaseUnit,
-      settings: LeaseSettings,
-      events: Parameters<UnitPorts['openPeers']>[0],
-    ) => ReturnType<UnitPorts['openPeers']>;
+    readonly openPeers: (unit: LeaseUnit, settings: LeaseSettings, events: PeerEvents) => Peers;
     /** Admits machines with another password to nodes, instead of those with the old one. */
     readonly changePassword: (
       config: VipConfig,
@@ -123,11 +117,11 @@ export class VipAgent {
     this.#groups.apply(config, units);
     this.#next.clear();
     const names = new Set(units.map(({ name }) => name));
-    for (const [name, { agent }] of this.#running) if (!names.has(name)) agent.leave();
+    for (const [name, { agent }] of this.#running) if (!names.has(name)) agent.lease.leave();
     const peerNames = peerNamesOf(units, config);
     for (const unit of units) {
       const settings = { ...unitSettings(unit, config, this.#self), ...peerNames.get(unit) };
-      const ips = unit.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+      const ips = ipsOf(unit.instances);
       const served = own.filter(({ ip }) => ips.includes(ip));
       const { global, okapi } = config;
       const fenced = fencedAddressesOf(unit, config, served);
@@ -146,7 +140,7 @@ export class VipAgent {
         void this.#changeAddresses(before, { ...plan, start });
       } else {
         this.#next.set(unit.name, start);
-        before.agent.leave();
+        before.agent.lease.leave();
       }
     }
     this.#allowHeartbeats();
@@ -199,13 +193,13 @@ export class VipAgent {
       this.#kernel?.fence.stop();
       this.#services.stop(() => this.#static.stop(onStopped));
     };
-    for (const { agent } of this.#running.values()) agent.leave();
+    for (const { agent } of this.#running.values()) agent.lease.leave();
     if (this.#running.size === 0) this.#onStopped();
   }
 
   #allowHeartbeats(): void {
     for (const { unit, config, agent } of this.#running.values()) {
-      agent.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
+      agent.lease.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
     }
   }
 
@@ -220,7 +214,7 @@ export class VipAgent {
       before.agent.keepOnly(kept, () => {
         // Another reload may have replaced it in the meantime.
         if (this.#running.get(unit.name) === before) start();
-        if (this.#onStopped !== null) this.#running.get(unit.name)?.agent.leave();
+        if (this.#onStopped !== null) this.#running.get(unit.name)?.agent.lease.leave();
       });
     const from = before.unit.instances[0]!.password;
     const to = unit.instances[0]!.password;
@@ -266,7 +260,7 @@ export class VipAgent {
       routerId === null
         ? null
         : new NamedLease(
-            { path: paths[0]!, routerId, leaseMs, machine, onWriteDue: () => agent.renew() },
+            { path: paths[0]!, routerId, leaseMs, machine, onWriteDue: () => agent.lease.renew() },
             ensemble,
             onPlace,
           );
@@ -286,8 +280,6 @@ export class VipAgent {
           this.#services.onProblem(unit.name, problem);
         },
         onKernelFault: (cause) => this.#services.onKernelFault(unit.name, cause),
-        onFenceRepaired: () =>
-          log(`(${unit.name}) another program has changed the fence: it is installed again`),
         onNotice: (text) => log(`(${unit.name}) ${text}`),
         onConflict: () => {
           if (config.okapi.notify === 'once') return;
@@ -297,8 +289,8 @@ export class VipAgent {
       },
     );
     this.#running.set(unit.name, { unit, config, key, paths, named, agent, isHolder: false });
-    agent.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
-    agent.start();
+    agent.lease.allowHeartbeat(!this.#groups.hasEarlierAgent(unit, config));
+    agent.lease.start();
     const health = this.#services.healthOf(unit.name);
     if (health !== null) agent.setHealth(health);
   }
@@ -316,7 +308,7 @@ export class VipAgent {
     if (running?.agent === agent) running.isHolder = state === 'master';
     this.#services.onState(unit, change, { restarts: this.#next.has(unit.name) });
     if (change.isLate) {
-      this.#services.noticesOf(unit.name)?.whenTold(() => agent.setToldLate());
+      this.#services.noticesOf(unit.name)?.scripts.whenIdle(() => agent.lease.setToldLate());
     }
     if (state !== 'stopped') return;
     agent.cleanUp(() => {

@@ -1,6 +1,6 @@
+import type { UnitFacts, VipFacts } from '../../vip/agent-services.ts';
 import type { VipConfig, VrrpInstance } from '../../vip/config/model.ts';
 import { STATE_WORDS } from '../../vip/notify/notification.ts';
-import type { UnitFacts, VipFacts } from '../../vip/vip-facts.ts';
 
 /** Counters of VRRP packets, of which there are none. Monitoring scripts expect each line. */
 const PACKET_ERRORS = [
@@ -64,6 +64,28 @@ export function statsText({ units }: VipFacts): string {
       ]);
     }),
   );
+}
+
+/** Returns the state of this machine for its log: a summary, and a line for each lease. */
+export function stateLines({ units, checks, virtualServers }: VipFacts): readonly string[] {
+  return [
+    `State: leases ${units.length}, checks ${checks.length}, virtual servers ${virtualServers.length}`,
+    ...units.map(
+      ({ instances, state, epoch, priority, problemCount }) =>
+        `(${instances.join(', ')}) state ${state ?? 'starting'}, epoch ${epoch}, priority ${priority}, problems ${problemCount}`,
+    ),
+  ];
+}
+
+/** Returns how often each lease has entered each state, for the log. */
+export function statisticsLines({ units }: VipFacts): readonly string[] {
+  return [
+    'Statistics: changes of state since the start',
+    ...units.map(({ instances, changeCounts }) => {
+      const counts = [...changeCounts].map(([state, count]) => `${state} ${count}`);
+      return `(${instances.join(', ')}) ${counts.join(', ') || 'none'}`;
+    }),
+  ];
 }
 
 function instanceLines(

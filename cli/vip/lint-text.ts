@@ -1,6 +1,5 @@
 import { toPlural } from '../../lib/text/quantities.ts';
-import type { Diagnostic } from '../../vip/config/diagnostic.ts';
-import { locationText } from '../../vip/config/source-location.ts';
+import { type Diagnostic, locationText } from '../../vip/config/diagnostics.ts';
 import type { Forecast, Outcome } from '../../vip/forecast/forecast.ts';
 import { fittedTable } from '../output/fitted-table.ts';
 

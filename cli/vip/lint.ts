@@ -1,5 +1,5 @@
 import path from 'node:path';
-import type { Diagnostic } from '../../vip/config/diagnostic.ts';
+import type { Diagnostic } from '../../vip/config/diagnostics.ts';
 import { type LoadedConfig, loadConfig } from '../../vip/config/load-config.ts';
 import type { Machine } from '../../vip/forecast/candidates.ts';
 import { compareMachines } from '../../vip/forecast/compare-machines.ts';
@@ -7,9 +7,8 @@ import { forecast } from '../../vip/forecast/forecast.ts';
 import { checkMachine } from '../../vip/machine/check-machine.ts';
 import { type Declaration, defineCommand, JSON_OPTION } from '../command/command.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
-import { ensembleOption } from './ensemble-option.ts';
 import { diagnosticLines, forecastText, groupDiagnostics, verdictText } from './lint-text.ts';
-import { DEFAULT_FILE } from './site.ts';
+import { DEFAULT_FILE, ensembleOption } from './site.ts';
 
 /** Name of the machines that a file with the lines of only one machine also serves. */
 const OTHER_MACHINE = 'another machine';

@@ -6,6 +6,7 @@ import { ownerOf } from '../../vip/lease/node-owner.ts';
 import { leaseUnitsOf, routerIdOf } from '../../vip/lease-unit.ts';
 import { ownedLeases } from '../../vip/owned-leases.ts';
 import { decodeReport, reportsPath } from '../../vip/report/machine-report.ts';
+import { readNode } from '../../vip/report/vip-status.ts';
 import { type Declaration, defineCommand } from '../command/command.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
 import { DEFAULT_FILE, openSite, SITE_OPTIONS } from './site.ts';
@@ -66,14 +67,10 @@ async function reportsOn(
   path: string,
   leases: readonly string[],
 ): Promise<boolean> {
-  try {
-    const { data } = await client.getData(path);
-    const node = decodeReport(data ?? new Uint8Array())?.addresses[0];
-    return leases.some((lease) => lease.endsWith(`/${node}`));
-  } catch (error) {
-    if (isZkError(error, ErrorCode.NOAUTH) || isZkError(error, ErrorCode.NONODE)) return false;
-    throw error;
-  }
+  const found = await readNode(client, path);
+  if (found === null) return false;
+  const node = decodeReport(found.data)?.addresses[0];
+  return leases.some((lease) => lease.endsWith(`/${node}`));
 }
 
 /** Resolves with whether the node exists. */

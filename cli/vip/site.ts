@@ -1,13 +1,14 @@
+import { isSrvName } from '../../client/connect-string.ts';
 import type { OkapiClient } from '../../client/index.ts';
 import { loadConfig } from '../../vip/config/load-config.ts';
 import type { VipConfig } from '../../vip/config/model.ts';
+import { SRV_REMEDY } from '../../vip/config/okapi-settings.ts';
 import type { VipStatus } from '../../vip/report/vip-status.ts';
 import type { Options, Values } from '../command/command.ts';
-import { CommandError } from '../command/exit.ts';
+import { CommandError, InvocationError } from '../command/exit.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
 import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
-import { ensembleOption } from './ensemble-option.ts';
 
 export const DEFAULT_FILE = '/etc/keepalived/keepalived.conf';
 
@@ -54,4 +55,13 @@ export async function openSite(
 export function titleOf({ name, addresses }: Pick<VipStatus, 'name' | 'addresses'>): string {
   const list = addresses.join(', ');
   return name === null || name === list ? list : `${name} (${list})`;
+}
+
+/** Returns `--ensemble`; null if it is absent. @throws InvocationError */
+export function ensembleOption(args: { readonly ensemble: string | null }): string | null {
+  const text = args.ensemble;
+  if (text === null || !isSrvName(text)) return text;
+  throw new InvocationError(
+    `--ensemble ${text}: SRV records are not supported here; ${SRV_REMEDY}`,
+  );
 }

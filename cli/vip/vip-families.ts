@@ -4,34 +4,27 @@ import {
   type MetricFamily,
   singleValue,
 } from '../../server/metrics/metric-family.ts';
-import { serverName } from '../../vip/balancer/service.ts';
-import type { ServerReport } from '../../vip/balancer/service-report.ts';
+import type { UnitFacts, VipFacts } from '../../vip/agent-services.ts';
+import { type ServerReport, serverName } from '../../vip/balancer/service.ts';
 import type { ServerCounts } from '../../vip/ensemble-watch.ts';
 import { STATE_WORDS } from '../../vip/notify/notification.ts';
-import type { VipFacts } from '../../vip/vip-facts.ts';
 
 const STATES = Object.keys(STATE_WORDS) as readonly (keyof typeof STATE_WORDS)[];
+
+type Samples = readonly (readonly [Labels, number])[];
 
 /** Returns the metrics of `okapi vip`. */
 export function vipFamilies(
   { units, checks, virtualServers }: VipFacts,
   ensemble: ServerCounts & { readonly spareCount: number | null },
 ): readonly MetricFamily[] {
-  const perInstance = (
-    read: (unit: VipFacts['units'][number]) => number,
-  ): readonly (readonly [Labels, number])[] =>
-    units.flatMap((unit) => unit.instances.map((name) => [{ name }, read(unit)] as const));
-  const perState = (
-    read: (unit: VipFacts['units'][number], state: (typeof STATES)[number]) => number,
-  ): readonly (readonly [Labels, number])[] =>
-    STATES.flatMap((state) =>
-      perInstance((unit) => read(unit, state)).map(
-        ([labels, value]) => [{ ...labels, state }, value] as const,
-      ),
+  const perInstance = (read: (unit: UnitFacts) => number, labels: Labels = {}): Samples =>
+    units.flatMap((unit) =>
+      unit.instances.map((name) => [{ name, ...labels }, read(unit)] as const),
     );
-  const perServer = (
-    read: (server: ServerReport) => number,
-  ): readonly (readonly [Labels, number])[] =>
+  const perState = (read: (unit: UnitFacts, state: (typeof STATES)[number]) => number): Samples =>
+    STATES.flatMap((state) => perInstance((unit) => read(unit, state), { state }));
+  const perServer = (read: (server: ServerReport) => number): Samples =>
     virtualServers.flatMap((service) =>
       service.servers.map((server) => {
         const names = [serverName(service, service), serverName(server, service)];
@@ -68,9 +61,7 @@ export function vipFamilies(
       'okapi_vip_kernel_fault',
       '1 while the instance is in FAULT because the kernel refuses the fence or an address.',
       (['fence', 'address'] as const).flatMap((cause) =>
-        perInstance(({ kernelFault }) => (kernelFault === cause ? 1 : 0)).map(
-          ([labels, value]) => [{ ...labels, cause }, value] as const,
-        ),
+        perInstance(({ kernelFault }) => (kernelFault === cause ? 1 : 0), { cause }),
       ),
     ),
     labelledGauge(

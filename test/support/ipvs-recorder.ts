@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Tool } from '../../vip/balancer/tool.ts';
+import type { Tool } from '../../vip/kernel/command-shell.ts';
 
 /** What a recorder knows, to store it between two processes. */
 export type IpvsRecord = {

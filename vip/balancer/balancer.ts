@@ -1,11 +1,9 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
-import type { VipConfig, VirtualServer } from '../config/model.ts';
-import { ownServices } from '../config/own-services.ts';
+import { ipsOf, ownServices, type VipConfig, type VirtualServer } from '../config/model.ts';
 import type { KernelTable } from './kernel-table.ts';
 import { Pacer } from './pacer.ts';
-import { type Service, serverName } from './service.ts';
+import { type Service, type ServiceReport, serverName } from './service.ts';
 import { type MonitorPorts, ServiceMonitor } from './service-monitor.ts';
-import type { ServiceReport } from './service-report.ts';
 
 export type BalancerPorts = Omit<MonitorPorts, 'clock'> & {
   readonly clock: MonotonicClock;
@@ -213,8 +211,7 @@ export class Balancer {
    * real server behind it, packets must not be divided again.
    */
   get #services(): readonly Service[] {
-    const addresses = this.#config.instances.flatMap((instance) => instance.addresses);
-    const leased = new Set(addresses.map(({ ip }) => ip));
+    const leased = new Set(ipsOf(this.#config.instances));
     const own = ownServices(this.#config, this.#ports.localAddresses());
     const receivers = new Set(
       own.filter(({ ip }) => leased.has(ip) && !this.#held.has(ip)).map(keyOf),

@@ -1,7 +1,7 @@
+import type { Tool } from '../kernel/command-shell.ts';
 import { IpvsTable } from './ipvs/ipvs-table.ts';
 import type { KernelTable } from './kernel-table.ts';
 import { type NftPorts, NftTable } from './nft/nft-table.ts';
-import type { Tool } from './tool.ts';
 
 /** Returns IPVS if this machine has it, otherwise nftables. */
 export async function openTable(

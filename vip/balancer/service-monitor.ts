@@ -1,11 +1,12 @@
-import type {
-  Command,
-  HealthCheck,
-  RealServer,
-  VipConfig,
-  VirtualServer,
+import {
+  type Command,
+  type HealthCheck,
+  type Method,
+  type RealServer,
+  settingsKey,
+  type VipConfig,
+  type VirtualServer,
 } from '../config/model.ts';
-import { settingsKey } from '../config/settings-key.ts';
 import type { MailQueue } from '../notify/mail-queue.ts';
 import type { NotifyFifos } from '../notify/notify-fifos.ts';
 import { NotifyScripts } from '../notify/notify-scripts.ts';
@@ -13,8 +14,13 @@ import type { Programs } from '../programs.ts';
 import type { CheckLoop, CheckPorts } from './checks/check-loop.ts';
 import { ServerHealth } from './checks/server-health.ts';
 import { COSTS } from './pacer.ts';
-import { type PoolServer, type Service, serverName } from './service.ts';
-import { reportOf, type ServiceReport } from './service-report.ts';
+import {
+  type PoolServer,
+  reportOf,
+  type Service,
+  type ServiceReport,
+  serverName,
+} from './service.ts';
 
 export type MonitorPorts = CheckPorts & {
   /** Returns the milliseconds since 1970. */
@@ -316,8 +322,6 @@ export function serviceOf(
   const others = pool.filter((it) => it.ip !== sorryServer.ip || it.port !== sorryServer.port);
   return { ...facts, pool: [...others, { ...sorryServer, ...methodOf(config), weight: 1 }] };
 }
-
-type Method = Pick<PoolServer, 'forwarding' | 'tunnel'>;
 
 function methodOf({ forwarding, tunnel }: Method): Method {
   return tunnel === undefined ? { forwarding } : { forwarding, tunnel };

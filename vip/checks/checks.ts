@@ -1,14 +1,14 @@
 import path from 'node:path';
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { Reading } from '../config/effective-priority.ts';
-import type {
-  FileCheck,
-  ProcessCheck,
-  ScriptCheck,
-  TrackedCheck,
-  Tracker,
+import {
+  type FileCheck,
+  type ProcessCheck,
+  type ScriptCheck,
+  settingsKey,
+  type TrackedCheck,
+  type Tracker,
 } from '../config/model.ts';
-import { settingsKey } from '../config/settings-key.ts';
 import { definitionKey } from '../config/values/read-trackers.ts';
 import { endText, isGoodCheck, type Programs } from '../programs.ts';
 import type { Observer, ProcessFacts } from './observer.ts';

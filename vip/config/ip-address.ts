@@ -36,6 +36,14 @@ export function withZone({ ip, device }: { readonly ip: string; readonly device:
   return isLinkLocal(ip) ? `${ip}%${device}` : ip;
 }
 
+export function ipv4Number(ip: string): number {
+  return ip.split('.').reduce((total, octet) => total * 256 + Number(octet), 0);
+}
+
+export function ipv4Text(bits: number): string {
+  return [24, 16, 8, 0].map((shift) => (bits >>> shift) & 0xff).join('.');
+}
+
 /** Returns the 16-bit words of a canonical address: two for IPv4, eight for IPv6. */
 export function addressWords(ip: string): readonly number[] {
   if (!ip.includes(':')) {

@@ -1,7 +1,6 @@
 import { buildConfig } from './blocks/build-config.ts';
 import type { ConfigFiles } from './config-files.ts';
-import type { Diagnostic } from './diagnostic.ts';
-import { Diagnostics } from './diagnostics.ts';
+import { type Diagnostic, Diagnostics } from './diagnostics.ts';
 import type { VipConfig } from './model.ts';
 import { replaceParameters } from './parameters.ts';
 import { readSourceLines } from './source-lines.ts';

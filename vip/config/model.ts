@@ -1,4 +1,4 @@
-import type { SourceLocation } from './source-location.ts';
+import type { SourceLocation } from './diagnostics.ts';
 
 /**
  * What a `keepalived.conf` says, with every default filled in. Parts that cannot run are absent,
@@ -311,7 +311,7 @@ export type Tunnel = {
 };
 
 /** Optional fields are absent unless the file asks for them. */
-export type VirtualServer = {
+export type VirtualServer = Method & {
   /**
    * The firewall mark of its packets. With it, `ip` is `0.0.0.0` or `::`, `port` is 0, and
    * `protocol` means nothing.
@@ -326,8 +326,6 @@ export type VirtualServer = {
   readonly schedulerFlags?: readonly SchedulerFlag[];
   /** Whether each UDP packet is scheduled on its own (`ops`). */
   readonly isOnePacket?: boolean;
-  readonly forwarding: Forwarding;
-  readonly tunnel?: Tunnel;
   /** Clients that stay on one server together: an IPv4 netmask, or an IPv6 prefix length. */
   readonly persistenceMask?: string;
   readonly persistenceEngine?: 'sip';
@@ -352,13 +350,14 @@ export type VirtualServer = {
 
 export type Forwarding = 'NAT' | 'DR' | 'TUN';
 
-export type RealServer = {
+/** How packets reach a server. */
+export type Method = { readonly forwarding: Forwarding; readonly tunnel?: Tunnel };
+
+export type RealServer = Method & {
   readonly ip: string;
   /** The port of the virtual server if the file names none. */
   readonly port: number;
   readonly weight: number;
-  readonly forwarding: Forwarding;
-  readonly tunnel?: Tunnel;
   /** Whether a failed server keeps its connections, with weight 0. */
   readonly inhibitOnFailure: boolean;
   readonly notifyUp: Command | null;
@@ -448,3 +447,29 @@ export type MiscCheck = CheckTimes & {
   /** Whether exit status 2 to 255 means good, with weight status − 2. */
   readonly isDynamic: boolean;
 };
+
+/** Returns a text that is the same for the same settings, wherever they stand in the files. */
+export function settingsKey(settings: unknown): string {
+  return JSON.stringify(settings, (word, value) =>
+    word === 'place' || word === 'places' ? undefined : value,
+  );
+}
+
+/**
+ * Returns the virtual servers with direct routing that have this machine among their real servers.
+ * It answers for their ports also while another machine holds the address and sends it packets.
+ */
+export function ownServices(
+  { virtualServers }: Pick<VipConfig, 'virtualServers'>,
+  localAddresses: readonly string[],
+): readonly VirtualServer[] {
+  const local = new Set(localAddresses);
+  return virtualServers.filter(({ realServers }) =>
+    realServers.some(({ ip, forwarding }) => forwarding === 'DR' && local.has(ip)),
+  );
+}
+
+/** Returns the virtual addresses of instances. */
+export function ipsOf(instances: readonly VrrpInstance[]): readonly string[] {
+  return instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+}

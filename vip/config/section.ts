@@ -1,8 +1,7 @@
 import { nearestName } from '../../lib/nearest-name.ts';
-import { Diagnostics } from './diagnostics.ts';
+import { Diagnostics, type SourceLocation } from './diagnostics.ts';
 import { blockKey, homeOf, omissionOf, wordsOf } from './keywords.ts';
 import { repairStatements } from './repair-statements.ts';
-import type { SourceLocation } from './source-location.ts';
 import { type Statement, statementText, toStatement } from './statement.ts';
 import { type NumberRange, readInteger, readMillis } from './values/read-number.ts';
 

@@ -1,8 +1,7 @@
 import path from 'node:path';
 import { isUndecodable } from '../../lib/decode-text.ts';
 import type { ConfigFiles, ConfigText } from './config-files.ts';
-import type { Diagnostics } from './diagnostics.ts';
-import type { SourceLocation } from './source-location.ts';
+import type { Diagnostics, SourceLocation } from './diagnostics.ts';
 
 /** A line without comment, and without blanks at its ends. It can be empty. */
 export type SourceLine = { readonly text: string; readonly place: SourceLocation };
@@ -55,7 +54,7 @@ class SourceReader implements SourceLines {
   readonly lines: SourceLine[] = [];
   readonly okapiLines: SourceLine[] = [];
   readonly files: string[] = [];
-  readonly #ids = new Set<string>();
+  readonly ids: string[] = [];
   #includeCount = 0;
   readonly #options: SourceOptions;
   readonly #diagnostics: Diagnostics;
@@ -63,10 +62,6 @@ class SourceReader implements SourceLines {
   constructor(options: SourceOptions) {
     this.#options = options;
     this.#diagnostics = options.diagnostics;
-  }
-
-  get ids(): readonly string[] {
-    return [...this.#ids];
   }
 
   /** Adds the lines of a file. `open` is the file with those that include it. */
@@ -133,7 +128,7 @@ class SourceReader implements SourceLines {
       if (not === '') this.okapiLines.push({ text: rest, place });
       return '';
     }
-    this.#ids.add(id);
+    if (!this.ids.includes(id)) this.ids.push(id);
     return (id === this.#options.configId) === (not === '') ? this.#conditional(rest, place) : '';
   }
 

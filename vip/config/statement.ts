@@ -1,4 +1,4 @@
-import type { SourceLocation } from './source-location.ts';
+import type { SourceLocation } from './diagnostics.ts';
 
 /** A line with its block, if it has one. */
 export type Statement = {

@@ -1,7 +1,6 @@
-import { Diagnostics } from './diagnostics.ts';
+import { Diagnostics, type SourceLocation } from './diagnostics.ts';
 import { blockKey, needsBlock, wordsOf } from './keywords.ts';
 import type { SourceLine } from './source-lines.ts';
-import type { SourceLocation } from './source-location.ts';
 import { type Statement, statementText, toStatement } from './statement.ts';
 
 type OpenStatement = Omit<Statement, 'block'> & { block: OpenStatement[] | null };

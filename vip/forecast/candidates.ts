@@ -38,9 +38,7 @@ export function findServices(machines: readonly Machine[]): readonly Service[] {
       const ips = [...new Set(named)];
       for (const ip of ips) isAddress.add(ip);
       for (const key of ips.length === 0 ? [instance.name] : ips) {
-        const known = candidates.get(key);
-        if (known === undefined) candidates.set(key, [{ machine, instance }]);
-        else known.push({ machine, instance });
+        candidates.set(key, [...(candidates.get(key) ?? []), { machine, instance }]);
       }
     }
   }
@@ -76,9 +74,8 @@ export function priorityOf(candidate: Candidate, failure: Failure | null): numbe
   const own = { priority: instance.priority, trackers: trackersOf(candidate) };
   const group = machine.config.syncGroups.find(({ members }) => members.includes(instance.name));
   // The members of a group change their state together.
-  const members = group === undefined ? [] : machine.config.instances;
-  const isInService = members
-    .filter(({ name }) => group!.members.includes(name))
+  const isInService = machine.config.instances
+    .filter(({ name }) => group?.members.includes(name))
     .every((member) => effectivePriority(member, readingOf) !== null);
   return isInService ? effectivePriority(own, readingOf) : null;
 }

@@ -1,5 +1,4 @@
-import type { Diagnostic } from '../config/diagnostic.ts';
-import { Diagnostics, type DiagnosticText } from '../config/diagnostics.ts';
+import { type Diagnostic, Diagnostics, type DiagnosticText } from '../config/diagnostics.ts';
 import {
   type Candidate,
   findServices,

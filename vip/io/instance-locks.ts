@@ -2,7 +2,7 @@ import { listAbstractLocks } from '../../lib/io/lock/abstract-lock.ts';
 import type { OwnLock } from '../../lib/io/lock/lock-socket.ts';
 import { holderText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { SERVERS_TABLE } from '../balancer/nft/nft-table.ts';
-import type { VipConfig } from '../config/model.ts';
+import { ipsOf, type VipConfig } from '../config/model.ts';
 import { fenceTable, instanceTable } from '../kernel/fence-commands.ts';
 import type { TableLocks } from '../kernel/left-fences.ts';
 import { leaseUnitsOf } from '../lease-unit.ts';
@@ -24,7 +24,7 @@ export class InstanceLocks implements TableLocks {
   async takeAll(config: VipConfig): Promise<string | null> {
     for (const [at, { name, instances }] of leaseUnitsOf(config).entries()) {
       const first = instances[0]!.name;
-      const ips = instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+      const ips = ipsOf(instances);
       for (const lock of [instanceTable(first), ...ips, ...(at === 0 ? [fenceTable(first)] : [])]) {
         const owner = await this.take(lock);
         if (owner === null) continue;

@@ -1,4 +1,4 @@
-import { removeLeftServers } from '../balancer/nft/left-servers.ts';
+import { removeLeftServers } from '../balancer/nft/nft-table.ts';
 import { CommandChild, IP, NFT_PATIENT } from '../kernel/io/command-child.ts';
 import { removeLeftFences } from '../kernel/left-fences.ts';
 import { InstanceLocks } from './instance-locks.ts';

@@ -4,8 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { decodeText, NOT_UTF8, undecodableLine } from '../../lib/decode-text.ts';
 import { SINGLE_HANDSHAKE } from '../../security/tls/single-handshake.ts';
 import type { MailSettings, OkapiSettings } from '../config/model.ts';
-import type { Mail } from '../notify/mail.ts';
-import { MailError, type Mailer } from '../notify/mail-queue.ts';
+import { type Mail, MailError, type Mailer } from '../notify/mail-queue.ts';
 
 export type SmtpSettings = {
   readonly mail: MailSettings;

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { constants, writeSync } from 'node:fs';
 import { lstat, open, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { unlessThrown } from '../../lib/error-code.ts';
 import type { FifoSettings } from '../config/model.ts';
 import type { FifoWriter } from '../notify/fifo-channel.ts';
 import { SystemUsers } from './system-users.ts';
@@ -34,14 +35,8 @@ export async function openSystemFifo({
     return now?.ino === opened.ino && now.dev === opened.dev;
   };
   return {
-    write(line) {
-      try {
-        // Up to 4096 bytes are written whole or not at all.
-        return writeSync(file.fd, line) > 0;
-      } catch {
-        return false;
-      }
-    },
+    // Up to 4096 bytes are written whole or not at all.
+    write: (line) => unlessThrown(() => writeSync(file.fd, line) > 0, false),
     isLinked,
     async close() {
       // A FIFO that stays is used again by the next start.

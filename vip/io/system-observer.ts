@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { unlessThrown } from '../../lib/error-code.ts';
 import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import type { Observer, ProcessFacts } from '../checks/observer.ts';
 import { KernelMonitor, LINKS } from '../kernel/io/kernel-monitor.ts';
@@ -39,7 +40,7 @@ export class SystemObserver implements Observer {
   }
 
   readFile(path: string): Promise<string | null> {
-    return readText(path);
+    return readFile(path, 'utf8').catch(() => null);
   }
 
   async writeFile(path: string, text: string, overwrites: boolean): Promise<void> {
@@ -63,13 +64,5 @@ async function readProcesses(): Promise<readonly ProcessFacts[]> {
 
 /** The kernel answers from memory, in a tenth of the time that the thread pool would take. */
 function readAttribute(name: string, attribute: string): string | null {
-  try {
-    return readFileSync(`${INTERFACES}/${name}/${attribute}`, 'utf8');
-  } catch {
-    return null;
-  }
-}
-
-function readText(path: string): Promise<string | null> {
-  return readFile(path, 'utf8').catch(() => null);
+  return unlessThrown(() => readFileSync(`${INTERFACES}/${name}/${attribute}`, 'utf8'), null);
 }

@@ -1,5 +1,5 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
-import { withZone } from '../config/ip-address.ts';
+import { ipv4Number, ipv4Text, withZone } from '../config/ip-address.ts';
 import type { Announcements, VirtualAddress } from '../config/model.ts';
 import { advertisementTarget } from './neighbour-advertisement.ts';
 import type { NeighbourTable } from './neighbour-table.ts';
@@ -188,25 +188,17 @@ export function unusedNeighbour(
   networks: readonly string[],
   random: () => number,
 ): string | null {
-  const own = toNumber(ip);
+  const own = ipv4Number(ip);
   for (const network of [`${ip}/${prefixLength}`, ...networks]) {
     const [base = '', length = ''] = network.split('/');
     const size = 2 ** (32 - Number(length));
     // Neither the address of the network nor that for all machines.
     if (base.includes(':') || size < 4) continue;
-    const first = Math.floor(toNumber(base) / size) * size;
+    const first = Math.floor(ipv4Number(base) / size) * size;
     if (own < first || own >= first + size) continue;
     const host = first + 1 + Math.floor(random() * (size - 2));
-    if (host !== own) return toText(host);
-    return toText(host === first + 1 ? host + 1 : host - 1);
+    if (host !== own) return ipv4Text(host);
+    return ipv4Text(host === first + 1 ? host + 1 : host - 1);
   }
   return null;
-}
-
-function toNumber(ip: string): number {
-  return ip.split('.').reduce((total, octet) => total * 256 + Number(octet), 0);
-}
-
-function toText(address: number): string {
-  return [24, 16, 8, 0].map((bits) => Math.floor(address / 2 ** bits) % 256).join('.');
 }

@@ -11,3 +11,18 @@ export interface CommandShell {
 export function runLine(shell: CommandShell, line: string): Promise<string | null> {
   return new Promise((resolve) => shell.run(line, resolve));
 }
+
+/** Returns the error in a reply of `nft`; null if there is none. */
+export function errorIn(reply: string | null): string | null {
+  return reply === null ? 'nft does not run' : (/Error: (.*)/.exec(reply)?.[1] ?? null);
+}
+
+/** Runs a program of the system until it ends. Resolves with null if it is not installed. */
+export type Tool = (args: readonly string[], input?: string) => Promise<ToolResult | null>;
+
+export type ToolResult = {
+  /** Null if a signal has ended it. */
+  readonly status: number | null;
+  readonly output: string;
+  readonly error: string;
+};

@@ -1,8 +1,8 @@
 import type { VirtualAddress } from '../config/model.ts';
-import { type AddressCommands, addressCommands, ipError, isAssigned } from './address-commands.ts';
+import { addressCommands, ipError, isAssigned } from './address-commands.ts';
 import type { AddressList } from './address-list.ts';
 import { type CommandShell, runLine } from './command-shell.ts';
-import type { OnOutcome, ProbedAddresses } from './kernel-health.ts';
+import type { OnOutcome, ProbedAddresses, ProbedFence } from './kernel-health.ts';
 
 const REMOVAL_ATTEMPTS = 3;
 
@@ -22,8 +22,6 @@ export type AddressListener = {
   onPlacement?(state: 'placed' | 'removed'): void;
 };
 
-type Entry = { readonly address: VirtualAddress; readonly commands: AddressCommands };
-
 type Outcome =
   { readonly kind: 'added' | 'present' } | { readonly kind: 'failed'; readonly problem: string };
 
@@ -32,7 +30,7 @@ type Outcome =
  * second layer behind the fence: the kernel removes them if the agent does not extend it.
  */
 export class KernelAddresses implements ProbedAddresses {
-  readonly #addresses: readonly Entry[];
+  readonly #addresses: readonly VirtualAddress[];
   readonly #ip: CommandShell;
   readonly #list: AddressList;
   readonly #listener: AddressListener;
@@ -51,7 +49,7 @@ export class KernelAddresses implements ProbedAddresses {
     adjust: (address: VirtualAddress) => VirtualAddress = (address) => address,
   ) {
     this.#adjust = adjust;
-    this.#addresses = addresses.map((address) => ({ address, commands: addressCommands(address) }));
+    this.#addresses = addresses;
     this.#ip = ip;
     this.#list = list;
     this.#listener = listener;
@@ -62,7 +60,7 @@ export class KernelAddresses implements ProbedAddresses {
     const removalCount = this.#removalCount;
     this.#keepCount += 1;
     this.#listener.onPlacement?.('placed');
-    void Promise.all(this.#addresses.map((entry) => this.#keep(entry, seconds))).then((all) => {
+    void Promise.all(this.#addresses.map((it) => this.#keep(it, seconds))).then((all) => {
       if (removalCount !== this.#removalCount) return onDone(null);
       const failed = all.find((outcome) => outcome.kind === 'failed');
       if (failed !== undefined) return onDone(failed.problem);
@@ -70,7 +68,7 @@ export class KernelAddresses implements ProbedAddresses {
       const isLost = added !== undefined && this.#losses.length > 0;
       this.#losses = [isLost, ...this.#losses].slice(0, LOSSES.window);
       if (isLost && this.#losses.filter((it) => it).length >= LOSSES.limit) {
-        return onDone(lossProblem(added.address));
+        return onDone(lossProblem(added));
       }
       if (added !== undefined) this.#listener.onAdded();
       onDone(null);
@@ -78,9 +76,7 @@ export class KernelAddresses implements ProbedAddresses {
   }
 
   probe(onDone: OnOutcome): void {
-    const kinds = new Map(
-      this.#addresses.map(({ address }) => [`${address.family} ${address.device}`, address]),
-    );
+    const kinds = new Map(this.#addresses.map((it) => [`${it.family} ${it.device}`, it]));
     void Promise.all([...kinds.values()].map((address) => this.#probe(address))).then((all) =>
       onDone(all.find((problem) => problem !== null) ?? null),
     );
@@ -97,7 +93,7 @@ export class KernelAddresses implements ProbedAddresses {
     this.#removalCount += 1;
     this.#losses = [];
     const keepCount = this.#keepCount;
-    void Promise.all(this.#allBut(except).map((entry) => this.#remove(entry))).then((all) => {
+    void Promise.all(this.#allBut(except).map((it) => this.#remove(it))).then((all) => {
       const isDone = !all.includes(false);
       if (isDone && except.length === 0 && keepCount === this.#keepCount) {
         this.#listener.onPlacement?.('removed');
@@ -117,16 +113,16 @@ export class KernelAddresses implements ProbedAddresses {
     else {
       void this.#list
         .read()
-        .then((found) => onDone(this.#addresses.every(({ address }) => found?.find(address))));
+        .then((found) => onDone(this.#addresses.every((it) => found?.find(it))));
     }
   }
 
-  #allBut(others: readonly VirtualAddress[]): readonly Entry[] {
+  #allBut(others: readonly VirtualAddress[]): readonly VirtualAddress[] {
     const kept = new Set(others.map((it) => addressCommands(it).remove));
-    return this.#addresses.filter(({ commands }) => !kept.has(commands.remove));
+    return this.#addresses.filter((it) => !kept.has(addressCommands(it).remove));
   }
 
-  async #keep({ address }: Entry, seconds: number): Promise<Outcome> {
+  async #keep(address: VirtualAddress, seconds: number): Promise<Outcome> {
     const commands = addressCommands(this.#adjust(address));
     const removalCount = this.#removalCount;
     // A later command would add the address again after its removal, when perhaps no fence stands
@@ -173,15 +169,30 @@ export class KernelAddresses implements ProbedAddresses {
   }
 
   /** Resolves with whether the interface does not have the address any more. */
-  async #remove({ address, commands }: Entry): Promise<boolean> {
+  async #remove(address: VirtualAddress): Promise<boolean> {
     // If the program ends, so do the commands that it has not executed.
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {
-      await runLine(this.#ip, commands.remove);
+      await runLine(this.#ip, addressCommands(address).remove);
       const found = await this.#list.read();
       if (found !== null && found.find(address) === undefined) return true;
     }
     return false;
   }
+}
+
+/**
+ * Stands for the packet filter with `@okapi fence none`: silence is the removal of the addresses.
+ * An agent that is stopped answers until their lifetime ends, and once more when it continues.
+ */
+export function addressFence(addresses: KernelAddresses): ProbedFence {
+  return {
+    failure:
+      'cannot remove the addresses: ip fails or does not reply; check that iproute2 is installed',
+    prepare: (onDone) => addresses.look(onDone),
+    probe: (onDone) => queueMicrotask(() => onDone(null)),
+    open: (_endMs, onDone) => queueMicrotask(() => onDone(true)),
+    silence: (onDone) => addresses.remove(onDone),
+  };
 }
 
 const NO_REPLY = 'ip is not installed or does not reply';

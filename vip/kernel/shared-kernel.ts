@@ -1,5 +1,5 @@
 import type { Timer } from '../../lib/clock.ts';
-import type { VipConfig, VirtualAddress, VrrpInstance } from '../config/model.ts';
+import { ipsOf, type VipConfig, type VirtualAddress, type VrrpInstance } from '../config/model.ts';
 import { AddressList } from './address-list.ts';
 import { AgentFence } from './agent-fence.ts';
 import type { CommandShell } from './command-shell.ts';
@@ -70,7 +70,7 @@ export class SharedKernel {
   }
 
   apply({ instances, okapi }: VipConfig): void {
-    const ips = instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    const ips = ipsOf(instances);
     this.#virtualIps = new Set(ips);
     this.#addressCount = ips.length;
     this.#instanceCount = instances.length;

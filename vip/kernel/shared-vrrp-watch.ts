@@ -1,8 +1,8 @@
 import type { VrrpInstance } from '../config/model.ts';
-import { type CommandShell, runLine } from './command-shell.ts';
+import { type CommandShell, errorIn, runLine } from './command-shell.ts';
 import type { Network } from './network.ts';
 import { parseTableListing } from './table-listing.ts';
-import { errorIn, type MasterWatch, masterDownMs } from './vrrp-watch.ts';
+import { type MasterWatch, masterDownMs } from './vrrp-watch.ts';
 
 const FAMILIES = [
   { table: 'ip', type: 'ipv4_addr', isVrrp: ['ip protocol 112', 'ip protocol 51 @th,0,8 112'] },

@@ -1,6 +1,6 @@
 import { addressBits } from '../config/ip-address.ts';
 import type { VrrpInstance } from '../config/model.ts';
-import { type CommandShell, runLine } from './command-shell.ts';
+import { type CommandShell, errorIn, runLine } from './command-shell.ts';
 import { instanceTable } from './fence-commands.ts';
 import type { Network } from './network.ts';
 
@@ -167,8 +167,4 @@ export class VrrpWatch implements MasterWatch {
       );
     });
   }
-}
-
-export function errorIn(reply: string | null): string | null {
-  return reply === null ? 'nft does not run' : (/Error: (.*)/.exec(reply)?.[1] ?? null);
 }

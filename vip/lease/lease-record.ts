@@ -1,3 +1,14 @@
+import {
+  BOOLEAN,
+  isObject,
+  NUMBER,
+  nullable,
+  objectOf,
+  parseShaped,
+  type Shape,
+  TEXT,
+} from '../../lib/json-shape.ts';
+
 /**
  * Content of an address's node: who may answer for it. Only the machine that the record names
  * renews or frees it; other machines replace it when `mayTakeAtMs` (take-over.ts) says so.
@@ -90,43 +101,29 @@ export function decodeRecord(data: Uint8Array, leaseMs: number): LeaseRecord {
   const unknown = newRecord(leaseMs);
   const found = parseObject(data);
   if (found === null) return unknown;
-  const record: Record<string, unknown> = { ...unknown, ...found };
-  const isValid =
-    isTextOrNull(record['holder']) &&
-    typeof record['name'] === 'string' &&
-    isCount(record['epoch']) &&
-    isCount(record['leaseMs']) &&
-    isCount(record['priority']) &&
-    typeof record['hasLostPoints'] === 'boolean' &&
-    typeof record['isMoved'] === 'boolean' &&
-    isTextOrNull(record['reservedFor']) &&
-    (record['members'] === null || Array.isArray(record['members'])) &&
-    (record['sinceMs'] === null || isCount(record['sinceMs']));
+  const record = { ...unknown, ...found };
   // Without its heartbeat, a record only counts for longer.
-  if ('heartbeat' in record && !isTerm(record['heartbeat'])) delete record['heartbeat'];
-  return isValid ? (record as LeaseRecord) : unknown;
+  if (!TERM(record.heartbeat)) delete record.heartbeat;
+  return RECORD(record) ? record : unknown;
 }
 
-function isTerm(value: unknown): boolean {
-  const { path, term, leaseMs } = (value ?? {}) as Record<string, unknown>;
-  return typeof path === 'string' && path.startsWith('/') && isCount(term) && isCount(leaseMs);
-}
+const COUNT: Shape<number> = (value): value is number => NUMBER(value) && value >= 0;
+const PATH: Shape<string> = (value): value is string => TEXT(value) && value.startsWith('/');
+const TERM = objectOf({ path: PATH, term: COUNT, leaseMs: COUNT });
+const RECORD = objectOf({
+  holder: nullable(TEXT),
+  name: TEXT,
+  epoch: COUNT,
+  leaseMs: COUNT,
+  priority: COUNT,
+  hasLostPoints: BOOLEAN,
+  isMoved: BOOLEAN,
+  reservedFor: nullable(TEXT),
+  members: nullable(Array.isArray),
+  sinceMs: nullable(COUNT),
+});
 
 /** Returns the object that `data` contains as JSON; null if there is none. */
 export function parseObject(data: Uint8Array): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(data).toString());
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-    return isObject ? (value as Record<string, unknown>) : null;
-  } catch {
-    return null;
-  }
-}
-
-function isTextOrNull(value: unknown): boolean {
-  return value === null || typeof value === 'string';
-}
-
-function isCount(value: unknown): boolean {
-  return typeof value === 'number' && Number.isFinite(value) && value >= 0;
+  return parseShaped(Buffer.from(data).toString(), isObject);
 }

@@ -194,3 +194,9 @@ export interface Peers {
   /** Sends a grant to the machine that asked. */
   grant(peer: string, round: number): void;
 }
+
+/** Receives what other machines send. */
+export type PeerEvents = {
+  readonly onAsked: (peer: string, request: GrantRequest) => void;
+  readonly onGranted: (peer: string, round: number) => void;
+};

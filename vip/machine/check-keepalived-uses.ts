@@ -50,7 +50,8 @@ export async function checkKeepalivedUses(
   diagnostics: Diagnostics,
 ): Promise<void> {
   for (const use of await findUsesOf(command, search)) {
-    const what = `${use.where} ${VERBS[use.action]} keepalived by its ${use.by}: ${printable(use.text)}`;
+    const text = use.text.replace(/\p{Cc}/gu, ' ');
+    const what = `${use.where} ${VERBS[use.action]} keepalived by its ${use.by}: ${text}`;
     if (!diagnostics.isNew(what)) continue;
     if (use.by === 'unit' && (await search.facts.file(DROP_IN)) !== null) {
       diagnostics.note(command.place, { what, instead: 'that acts on okapi vip on this machine' });
@@ -139,10 +140,6 @@ function effectOf({ by, text }: KeepalivedUse) {
         remedy,
       };
   }
-}
-
-function printable(text: string): string {
-  return text.replace(/\p{Cc}/gu, ' ');
 }
 
 /** How a line of a script depends on keepalived. */

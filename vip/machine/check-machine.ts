@@ -1,9 +1,8 @@
 import { nftDifferences } from '../balancer/nft/nft-differences.ts';
 import { serverName } from '../balancer/service.ts';
-import type { Diagnostic } from '../config/diagnostic.ts';
-import { Diagnostics } from '../config/diagnostics.ts';
+import { type Diagnostic, Diagnostics, type SourceLocation } from '../config/diagnostics.ts';
 import { isLinkLocal } from '../config/ip-address.ts';
-import type { Command, VipConfig } from '../config/model.ts';
+import { type Command, ipsOf, type VipConfig } from '../config/model.ts';
 import { checkKeepalivedUses, findUsesOf } from './check-keepalived-uses.ts';
 import type { InterfaceAddress, MachineFacts } from './machine-facts.ts';
 import {
@@ -49,8 +48,14 @@ export async function checkMachine(
     });
   }
   await checkDefaultUser(config, options.facts, diagnostics);
-  await checkNonlocalBind(config, options.facts, diagnostics);
-  await checkForwarding(config, options.facts, diagnostics);
+  for (const { name, place, instead } of neededSysctls(config)) {
+    if ((await options.facts.sysctl(name)) !== '0') continue;
+    diagnostics.warn(place, {
+      what: `${name} is 0`,
+      instead,
+      remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
+    });
+  }
   await checkBalancer(config, options, diagnostics);
   return diagnostics.sorted([]);
 }
@@ -114,44 +119,31 @@ async function checkDefaultUser(
   });
 }
 
-async function checkNonlocalBind(
-  { checks, instances }: VipConfig,
-  facts: MachineFacts,
-  diagnostics: Diagnostics,
-): Promise<void> {
+type NeededSysctl = {
+  readonly name: string;
+  readonly place: SourceLocation;
+  readonly instead: string;
+};
+
+/** Yields the kernel settings that must not be 0, each with what happens otherwise. */
+function* neededSysctls({ checks, instances, virtualServers }: VipConfig): Iterable<NeededSysctl> {
   const proxy = checks.find((check) =>
     PROXY.test(check.kind === 'script' ? check.command.text : check.name),
   );
-  if (proxy === undefined) return;
-  const families = new Set(instances.flatMap(({ addresses }) => addresses.map((it) => it.family)));
-  for (const family of families) {
-    const name = `net.ipv${family}.ip_nonlocal_bind`;
-    if ((await facts.sysctl(name)) !== '0') continue;
-    diagnostics.warn(proxy.place, {
-      what: `${name} is 0`,
-      instead: 'a proxy cannot listen on an address that another machine holds, and does not start',
-      remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
-    });
+  if (proxy !== undefined) {
+    const instead =
+      'a proxy cannot listen on an address that another machine holds, and does not start';
+    const families = instances.flatMap(({ addresses }) => addresses.map((it) => it.family));
+    for (const family of new Set(families)) {
+      yield { name: `net.ipv${family}.ip_nonlocal_bind`, place: proxy.place, instead };
+    }
   }
-}
-
-/** Answers of real servers pass through this machine with NAT, which has to be a router then. */
-async function checkForwarding(
-  { virtualServers }: VipConfig,
-  facts: MachineFacts,
-  diagnostics: Diagnostics,
-): Promise<void> {
-  for (const [name, isAbout] of [
-    ['net.ipv4.ip_forward', (ip: string) => !ip.includes(':')],
-    ['net.ipv6.conf.all.forwarding', (ip: string) => ip.includes(':')],
-  ] as const) {
-    const server = virtualServers.find((it) => it.forwarding === 'NAT' && isAbout(it.ip));
-    if (server === undefined || (await facts.sysctl(name)) !== '0') continue;
-    diagnostics.warn(server.place, {
-      what: `${name} is 0`,
-      instead: 'clients get no answers from virtual servers with lb_kind NAT',
-      remedy: `write ${name}=1 to /etc/sysctl.d/vip.conf, and run sysctl --system`,
-    });
+  // Answers of real servers pass through this machine with NAT, which has to be a router then.
+  const translated = virtualServers.filter(({ forwarding }) => forwarding === 'NAT');
+  for (const name of ['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding']) {
+    const server = translated.find(({ ip }) => ip.includes(':') === name.includes('ipv6'));
+    const instead = 'clients get no answers from virtual servers with lb_kind NAT';
+    if (server !== undefined) yield { name, place: server.place, instead };
   }
 }
 
@@ -161,7 +153,7 @@ export function checkAddresses(
   present: readonly InterfaceAddress[],
   diagnostics: Diagnostics,
 ): void {
-  const virtual = instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const virtual = ipsOf(instances);
   const own = present.filter(({ ip }) => !virtual.includes(ip) && !isLinkLocal(ip));
   for (const instance of instances) {
     for (const { ip, family, device, place } of instance.addresses) {

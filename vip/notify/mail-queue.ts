@@ -1,7 +1,14 @@
 import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import { Fifo } from '../../lib/fifo.ts';
 import { RetryDelay } from '../../lib/retry-delay.ts';
-import type { Mail } from './mail.ts';
+
+export type Mail = {
+  readonly subject: string;
+  /** Lines of the text. */
+  readonly lines: readonly string[];
+  /** Time of the event in ms since 1970. */
+  readonly wallMs: number;
+};
 
 /** Sends one mail. */
 export interface Mailer {

@@ -1,6 +1,10 @@
 import assert from 'node:assert';
-import type { FifoSettings, GlobalSettings, VrrpInstance } from '../config/model.ts';
-import { settingsKey } from '../config/settings-key.ts';
+import {
+  type FifoSettings,
+  type GlobalSettings,
+  settingsKey,
+  type VrrpInstance,
+} from '../config/model.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
 import { FifoChannel, type FifoPorts } from './fifo-channel.ts';

@@ -1,10 +1,9 @@
 import type { Timer } from '../../lib/clock.ts';
-import type { VipConfig, VrrpInstance } from '../config/model.ts';
+import { ipsOf, type VipConfig, type VrrpInstance } from '../config/model.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
-import { changeMail } from './mail.ts';
-import type { MailQueue } from './mail-queue.ts';
-import { type NotifySubject, notificationOf } from './notification.ts';
+import type { Mail, MailQueue } from './mail-queue.ts';
+import { type NotifySubject, notificationOf, STATE_WORDS } from './notification.ts';
 import { NotifyScripts, type ScriptPorts } from './notify-scripts.ts';
 
 export type NoticePorts = ScriptPorts & {
@@ -25,8 +24,8 @@ type ChangeFacts = {
 
 /** Notifies scripts and mail recipients of the state changes of a unit. */
 export class UnitNotices {
+  readonly scripts: NotifyScripts;
   readonly #ports: NoticePorts;
-  readonly #scripts: NotifyScripts;
   /** Last notified state, with the epoch of a lease. */
   #told = '';
   /** The state that the scripts know, and whose scripts those are; null before the first. */
@@ -38,15 +37,10 @@ export class UnitNotices {
   /** The change to MASTER that waits for those scripts. */
   #promotion: { readonly enter: () => void; readonly timer: Timer } | null = null;
 
-  /** @param onProblems called when `problems` has changed */
+  /** @param onProblems called when `scripts.problems` has changed */
   constructor(ports: NoticePorts, onProblems: () => void) {
     this.#ports = ports;
-    this.#scripts = new NotifyScripts(ports, onProblems);
-  }
-
-  /** See `NotifyScripts.problems`. */
-  get problems(): readonly string[] {
-    return this.#scripts.problems;
+    this.scripts = new NotifyScripts(ports, onProblems);
   }
 
   /**
@@ -70,7 +64,7 @@ export class UnitNotices {
       this.repeat();
     }
     if (config.global.mail.to.length === 0) return;
-    const addresses = unit.instances.flatMap((instance) => instance.addresses.map(({ ip }) => ip));
+    const addresses = ipsOf(unit.instances);
     const lines = [
       `Addresses: ${addresses.join(', ')}`,
       ...(isFirst ? ['', ...facts.diagnostics] : []),
@@ -85,17 +79,7 @@ export class UnitNotices {
   /** Runs the notify scripts of the last change in the mode `retry`. */
   repeat(): void {
     if (this.#last === null || this.#promotion !== null) return;
-    this.#scripts.run(notificationOf(this.#last.change, this.#last.subjects), 'retry');
-  }
-
-  /** Calls `onTold` when the scripts of the last change have ended. */
-  whenTold(onTold: () => void): void {
-    this.#scripts.whenIdle(onTold);
-  }
-
-  /** Calls `onClosed` when the scripts of the last change have ended. */
-  close(onClosed: () => void): void {
-    this.#scripts.close(onClosed);
+    this.scripts.run(notificationOf(this.#last.change, this.#last.subjects), 'retry');
   }
 
   /** Runs the scripts that keepalived would run for a change of the lease. */
@@ -161,12 +145,12 @@ export class UnitNotices {
     const faults = notificationOf({ ...change, state: 'fault' }, removed).steps;
     const notification = { steps: [...faults, ...steps], environment };
     if (change.state === 'master') {
-      this.#scripts.run(notification, 'once');
+      this.scripts.run(notification, 'once');
       return;
     }
     this.#stoppingCount += 1;
     this.#stoppingSinceMs = this.#ports.clock.monotonicMs();
-    this.#scripts.run(notification, 'once', () => {
+    this.scripts.run(notification, 'once', () => {
       this.#stoppingCount -= 1;
       if (this.#stoppingCount === 0) this.#takePromotion()?.();
     });
@@ -201,4 +185,30 @@ function subjectsOf({
     }),
     ...(group === null ? [] : [{ kind: 'GROUP', ...group, priority: 0 } as const]),
   ];
+}
+
+/** Returns the mail about a change, with the subject that keepalived has for it. */
+export function changeMail(
+  { name, kind }: Pick<NotifySubject, 'name' | 'kind'>,
+  change: LeaseState,
+  facts: {
+    readonly routerId: string;
+    readonly wallMs: number;
+    /** Further lines, such as the addresses. */
+    readonly lines: readonly string[];
+  },
+): Mail {
+  const { state, why, previous, epoch } = change;
+  const what = state === 'stopped' ? 'Stopping' : `Entering ${STATE_WORDS[state]} state`;
+  const title = kind === 'GROUP' ? 'VRRP Group' : 'VRRP Instance';
+  return {
+    subject: `[${facts.routerId}] ${title} ${name} - ${what}`,
+    lines: [
+      `Reason: ${why}`,
+      ...(previous === '' ? [] : [`Previous holder: ${previous}`]),
+      `Epoch: ${epoch}`,
+      ...facts.lines,
+    ],
+    wallMs: facts.wallMs,
+  };
 }

@@ -1,5 +1,5 @@
 import { listOf, NUMBER, nullable, objectOf, parseShaped, TEXT } from '../../lib/json-shape.ts';
-import type { ServiceReport } from '../balancer/service-report.ts';
+import type { ServiceReport } from '../balancer/service.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import { sitePath } from '../lease/lease-paths.ts';
 

@@ -150,7 +150,7 @@ function leaseStatus(record: LeaseRecord, changedMs: number, beat: Node | null):
   };
 }
 
-type Node = { readonly data: Uint8Array; readonly changedMs: number };
+export type Node = { readonly data: Uint8Array; readonly changedMs: number };
 
 /** Number of reads in flight. */
 const READ_COUNT = 200;
@@ -165,7 +165,7 @@ async function readNodes(client: StatusClient, paths: readonly string[]): Promis
 }
 
 /** Returns a node; null if it is missing, or belongs to machines with another password. */
-async function readNode(client: StatusClient, path: string): Promise<Node | null> {
+export async function readNode(client: StatusClient, path: string): Promise<Node | null> {
   try {
     const { data, stat } = await client.getData(path);
     return { data: data ?? new Uint8Array(), changedMs: stat.mtimeMs };

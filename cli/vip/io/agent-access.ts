@@ -1,6 +1,7 @@
 import type { Sockets } from '../../../client/io/sockets.ts';
 import type { TlsOptions } from '../../../client/tls-options.ts';
 import { watchTls } from '../../../security/tls/io/watch-tls.ts';
+import { socketsLike } from '../../../vip/lease/io/own-source-sockets.ts';
 import { type LoginDefaults, NO_DEFAULTS } from '../../connect/login-defaults.ts';
 import { findServerAccess } from '../../connect/tls/io/find-server-access.ts';
 import { PLAIN_ACCESS, type ServerAccess } from '../../connect/tls/io/server-access.ts';
@@ -11,7 +12,10 @@ import { findVipClientFile } from './find-vip-client-file.ts';
  * when the files change, new connections use the new ones.
  */
 export class AgentAccess implements ServerAccess {
-  readonly sockets: Sockets = latest(() => this.#current.sockets);
+  readonly sockets: Sockets = socketsLike(
+    () => this.#current.sockets,
+    (...args) => this.#current.sockets.open(...args),
+  );
   readonly #file: string | null;
   readonly #log: (line: string) => void;
   #current: ServerAccess = PLAIN_ACCESS;
@@ -74,18 +78,4 @@ export class AgentAccess implements ServerAccess {
   #keep(reason: string): void {
     this.#log(`connections to the ensemble use the previous certificates: ${reason}`);
   }
-}
-
-/** Returns sockets that are always opened by the latest ones. */
-function latest(current: () => Sockets): Sockets {
-  return {
-    get openEvent() {
-      return current().openEvent;
-    },
-    get silentReasons() {
-      return current().silentReasons;
-    },
-    open: (...args) => current().open(...args),
-    explain: (error, endpoint) => current().explain(error, endpoint),
-  };
 }

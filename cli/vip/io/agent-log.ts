@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { escapeUnprintable } from '../../../lib/client-text.ts';
-import { type Diagnostic, diagnosticText } from '../../../vip/config/diagnostic.ts';
+import { type Diagnostic, diagnosticText } from '../../../vip/config/diagnostics.ts';
 import { InvocationError } from '../../command/exit.ts';
 import type { Output } from '../../output/output.ts';
 import { diagnosticLines } from '../lint-text.ts';

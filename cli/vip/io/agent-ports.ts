@@ -3,10 +3,9 @@ import { networkInterfaces, uptime } from 'node:os';
 import type { ClientOptions } from '../../../client/index.ts';
 import { nodePorts } from '../../../client/io/node-ports.ts';
 import { CheckConnections } from '../../../vip/balancer/io/check-connections.ts';
-import { systemTool } from '../../../vip/balancer/io/system-tool.ts';
 import { openTable } from '../../../vip/balancer/open-table.ts';
-import type { VipConfig } from '../../../vip/config/model.ts';
-import type { ServerCounts } from '../../../vip/ensemble-watch.ts';
+import { ipsOf, type VipConfig } from '../../../vip/config/model.ts';
+import type { EnsembleWatchPorts } from '../../../vip/ensemble-watch.ts';
 import { SmtpMailer } from '../../../vip/io/smtp-mailer.ts';
 import { openSystemFifo } from '../../../vip/io/system-fifo.ts';
 import { SystemObserver } from '../../../vip/io/system-observer.ts';
@@ -14,24 +13,22 @@ import { SystemPrograms } from '../../../vip/io/system-programs.ts';
 import { CommandChild, IP, NFT, NFT_TERSE } from '../../../vip/kernel/io/command-child.ts';
 import { FENCE_RULES, KernelMonitor } from '../../../vip/kernel/io/kernel-monitor.ts';
 import { SystemNetwork } from '../../../vip/kernel/io/system-network.ts';
+import { systemTool } from '../../../vip/kernel/io/system-tool.ts';
 import type { EnsembleSessions } from '../../../vip/lease/ensemble-sessions.ts';
 import { readEnsembleFacts } from '../../../vip/lease/io/ensemble-facts.ts';
 import { openEnsemble } from '../../../vip/lease/io/open-ensemble.ts';
 import { ownSourceSockets } from '../../../vip/lease/io/own-source-sockets.ts';
 import { PeerSockets } from '../../../vip/lease/io/peer-sockets.ts';
-import type { EnsembleFacts } from '../../../vip/lease/outages.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import type { VipAgentPorts } from '../../../vip/vip-agent.ts';
 import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
 
 /** The kernel, the ensemble and the other machines, as an agent uses them. */
-export type AgentPorts = VipAgentPorts & {
-  readonly readFacts: (config: VipConfig) => Promise<EnsembleFacts>;
-  readonly countServers: () => ServerCounts;
-  readonly writeLatencyMs: () => number;
-  /** Closes what is open. */
-  readonly close: () => Promise<void>;
-};
+export type AgentPorts = VipAgentPorts &
+  EnsembleWatchPorts & {
+    /** Closes what is open. */
+    readonly close: () => Promise<void>;
+  };
 
 /** @param access how to connect to the ensemble; its fields are read for each connection */
 export function openAgentPorts(
@@ -81,7 +78,7 @@ export function openAgentPorts(
     network: new SystemNetwork(),
     openEnsemble: (config, password) => {
       if (last?.config !== config) {
-        virtualIps = config.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+        virtualIps = ipsOf(config.instances);
         last = { config, ensemble: ensembleOf(config) };
       }
       const options = { ...last.ensemble, password };
@@ -98,7 +95,8 @@ export function openAgentPorts(
       await ensemble.adopt(nodes);
       await ensemble.close();
     },
-    readFacts: ({ okapi }) => readEnsembleFacts(okapi.ensemble ?? '', access.tls, login),
+    readFacts: ({ okapi }) =>
+      readEnsembleFacts(okapi.ensemble ?? '', { tls: access.tls, ...login }),
     countServers: () => {
       return { total: present?.serverCount ?? 0, connected: present?.connectedCount ?? 0 };
     },

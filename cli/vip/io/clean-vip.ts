@@ -1,15 +1,12 @@
-import { hostname } from 'node:os';
-import { systemTool } from '../../../vip/balancer/io/system-tool.ts';
 import { ipvsRules, parseIpvsRules } from '../../../vip/balancer/ipvs/ipvs-rules.ts';
-import { removeLeftServers } from '../../../vip/balancer/nft/left-servers.ts';
-import { SERVERS_TABLE } from '../../../vip/balancer/nft/nft-table.ts';
-import { loadConfig } from '../../../vip/config/load-config.ts';
+import { removeLeftServers, SERVERS_TABLE } from '../../../vip/balancer/nft/nft-table.ts';
 import type { VipConfig } from '../../../vip/config/model.ts';
 import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
-import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
+import { runLine } from '../../../vip/kernel/command-shell.ts';
 import { fenceKey } from '../../../vip/kernel/fence-commands.ts';
 import { refusalIn } from '../../../vip/kernel/fence-refusal.ts';
 import { CommandChild, IP, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
+import { systemTool } from '../../../vip/kernel/io/system-tool.ts';
 import {
   fencedAddresses,
   findFences,
@@ -17,13 +14,32 @@ import {
   removeLeasedAddresses,
 } from '../../../vip/kernel/left-fences.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
-import { type Arguments, defineCommand } from '../../command/command.ts';
+import { type Declaration, defineCommand } from '../../command/command.ts';
 import { CommandError } from '../../command/exit.ts';
-import { vipCleanText } from '../clean-text.ts';
 import { DEFAULT_FILE } from '../site.ts';
 import { mayKeepalivedRun } from './keepalived-process.ts';
+import { loadOwnConfig } from './load-for-agent.ts';
 
-export const vipClean = defineCommand(vipCleanText, async (args, { out }) => {
+const TEXT = {
+  name: 'vip clean',
+  description:
+    'Removes the kernel state that a killed okapi vip left on this machine: first the virtual ' +
+    'IPs, then routes, nftables tables and virtual servers. Run it before another program, such ' +
+    'as keepalived, takes over the addresses. It is not needed before restarting okapi vip.\n\n' +
+    'The configuration identifies what is not tagged in the kernel: IPVS virtual servers, and ' +
+    'the addresses if the tables are gone. Addresses with an unlimited lifetime, such as those ' +
+    'in static_ipaddress, are kept, as is IPVS while keepalived is running. static_routes are ' +
+    'removed.\n\n' +
+    'The exit code is 0 if nothing is left, and 1 if okapi vip is running or something cannot be ' +
+    'removed.',
+  options: {
+    f: { value: 'file', describe: `configuration file; default ${DEFAULT_FILE}, if it exists` },
+    i: { value: 'id', describe: 'configuration ID, for lines such as @ka1 priority 9' },
+  },
+  examples: [['vip clean', 'after kill -9, if okapi vip will not be restarted']],
+} as const satisfies Declaration;
+
+export const vipClean = defineCommand(TEXT, async (args, { out }) => {
   const nft = new CommandChild(NFT_PATIENT);
   const ip = new CommandChild(IP);
   let lineCount = 0;
@@ -32,7 +48,13 @@ export const vipClean = defineCommand(vipCleanText, async (args, { out }) => {
     out.line(line);
   };
   try {
-    await clean(await readConfig(args), { nft, ip, print });
+    const { config, files } = await loadOwnConfig(args);
+    if (args.f !== null && files.length === 0) {
+      throw new CommandError(
+        `nothing was removed: ${args.f} cannot be read; correct -f, or leave it out`,
+      );
+    }
+    await clean(config, { nft, ip, print });
     if (lineCount === 0) out.line('nothing was left');
     return 0;
   } finally {
@@ -48,7 +70,7 @@ type CleanPorts = {
 };
 
 async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise<void> {
-  const refusal = refusalIn(await new Promise((resolve) => nft.run('list tables', resolve)));
+  const refusal = refusalIn(await runLine(nft, 'list tables'));
   // Without nftables, an agent has made no tables.
   if (refusal !== null && refusal.kind !== 'missing') {
     throw new CommandError(`${refusal.what}; run as root, or with the capability CAP_NET_ADMIN`);
@@ -99,20 +121,6 @@ async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise
   }
   for (const table of await removeLeftServers({ nft, locks })) print(`removed the table ${table}`);
   await removeIpvsServices(config, print);
-}
-
-async function readConfig(args: Arguments<typeof vipCleanText>): Promise<VipConfig> {
-  const file = args.f;
-  const { config, files } = await loadConfig(file ?? DEFAULT_FILE, {
-    hostName: hostname(),
-    configId: args.i ?? undefined,
-    files: SYSTEM_CONFIG_FILES,
-    environmentVariable: (name) => process.env[name],
-  });
-  if (file === null || files.length > 0) return config;
-  throw new CommandError(
-    `nothing was removed: ${file} cannot be read; correct -f, or leave it out`,
-  );
 }
 
 async function removeIpvsServices(config: VipConfig, print: CleanPorts['print']): Promise<void> {

@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { type Arguments, defineCommand } from '../../command/command.ts';
+import { type Arguments, type Declaration, defineCommand } from '../../command/command.ts';
 import { CommandError } from '../../command/exit.ts';
+import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
 import { findClientConfiguration } from '../../connect/tls/io/find-server-access.ts';
 import { parseEnvironmentFile, splitWords } from '../../run/service/environment-file.ts';
 import { idsOf } from '../../run/service/io/system-service.ts';
@@ -12,9 +13,8 @@ import { catchingSignals, VIP_SERVICES } from '../../run/service/io/vip-services
 import { readUnitName } from '../../run/service/unit-name.ts';
 import { installVip } from '../../run/service/vip-service.ts';
 import { OPTION_FILES, OPTION_VARIABLES, vipUnit } from '../../run/service/vip-unit.ts';
-import { ensembleOption } from '../ensemble-option.ts';
-import { vipInstallText } from '../install-text.ts';
 import { findLostOptions } from '../keepalived-options.ts';
+import { DEFAULT_FILE, ensembleOption } from '../site.ts';
 import { mayBeKeepalived } from './keepalived-process.ts';
 
 /** The PATH that systemd gives to services. */
@@ -31,7 +31,39 @@ type Launch = {
   readonly user: string | null;
 };
 
-export const vipInstall = defineCommand(vipInstallText, async (args, { out }) => {
+const TEXT = {
+  name: 'vip install',
+  description:
+    'Installs okapi vip as a systemd service, and starts it in place of keepalived. The command ' +
+    'first runs okapi vip --dry-run as the service would, with the options in ' +
+    '/etc/default/keepalived and /etc/sysconfig/keepalived. If that fails, nothing is changed. ' +
+    'If an instance then reports no state, or if the command is interrupted, it restores what ' +
+    'was running before.\n\n' +
+    'Afterwards, systemctl start, stop, restart and reload keepalived act on this service. okapi ' +
+    'service uninstall --name okapi-vip removes it, and starts keepalived again.',
+  options: {
+    f: { value: 'file', describe: `configuration file; default ${DEFAULT_FILE}` },
+    ensemble: {
+      value: 'host:port',
+      describe: 'the ensemble, if the configuration does not specify one',
+    },
+    ...CLIENT_CONFIGURATION,
+    user: {
+      value: 'name',
+      describe:
+        'user that runs the service and its scripts; default root, which can run scripts as ' +
+        'other users',
+    },
+    name: { value: 'unit', describe: 'unit name; default okapi-vip' },
+    print: { describe: 'print the unit without changing anything' },
+  },
+  examples: [
+    ['vip install', 'take over the addresses in this machine’s keepalived.conf'],
+    ['vip install --print', 'preview the unit'],
+  ],
+} as const satisfies Declaration;
+
+export const vipInstall = defineCommand(TEXT, async (args, { out }) => {
   const name = readUnitName(args.name ?? 'okapi-vip');
   const command = commandOf(args);
   const user = args.user;
@@ -61,7 +93,7 @@ export const vipInstall = defineCommand(vipInstallText, async (args, { out }) =>
   return 0;
 });
 
-function commandOf(args: Arguments<typeof vipInstallText>): readonly string[] {
+function commandOf(args: Arguments<typeof TEXT>): readonly string[] {
   const file = args.f;
   const ensemble = ensembleOption(args);
   const configuration = findClientConfiguration(args['client-configuration']);

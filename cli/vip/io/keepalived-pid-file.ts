@@ -2,44 +2,36 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 export const DEFAULT_PID_FILE = '/run/keepalived.pid';
 
-/** keepalived's pid file, by which scripts find and signal the agent. */
-export class KeepalivedPidFile {
-  readonly #file: string;
-
-  constructor(file: string) {
-    this.#file = file;
-  }
-
-  /**
-   * Writes the id of this process, unless the file belongs to a running keepalived or to another
-   * agent. Returns why it is not written, or null.
-   */
-  take(): string | null {
-    try {
-      const text = readIfPresent(this.#file);
-      if (text === `${process.pid}\n`) return null;
-      if (text !== null) {
-        const owner = findOwner(text);
-        if (owner !== null) {
-          return `${this.#file} is not written: it belongs to ${owner}; reload after that has ended`;
-        }
-        rmSync(this.#file, { force: true });
+/**
+ * Writes the id of this process into keepalived's pid file, by which scripts find and signal the
+ * agent, unless the file belongs to a running keepalived or to another agent. Returns why it is not
+ * written, or null.
+ */
+export function takePidFile(file: string): string | null {
+  try {
+    const text = readIfPresent(file);
+    if (text === `${process.pid}\n`) return null;
+    if (text !== null) {
+      const owner = findOwner(text);
+      if (owner !== null) {
+        return `${file} is not written: it belongs to ${owner}; reload after that has ended`;
       }
-      // Fails if keepalived was faster, and follows no link.
-      writeFileSync(this.#file, `${process.pid}\n`, { flag: 'wx', mode: 0o644 });
-      return null;
-    } catch (error) {
-      return `${this.#file} is not written: ${(error as Error).message}; if scripts need a pid file, name another one with --pid`;
+      rmSync(file, { force: true });
     }
+    // Fails if keepalived was faster, and follows no link.
+    writeFileSync(file, `${process.pid}\n`, { flag: 'wx', mode: 0o644 });
+    return null;
+  } catch (error) {
+    return `${file} is not written: ${(error as Error).message}; if scripts need a pid file, name another one with --pid`;
   }
+}
 
-  /** Removes the file if it names this process. */
-  release(): void {
-    try {
-      if (readIfPresent(this.#file) === `${process.pid}\n`) rmSync(this.#file);
-    } catch {
-      // The next start recognizes a stale file.
-    }
+/** Removes the file if it names this process. */
+export function releasePidFile(file: string): void {
+  try {
+    if (readIfPresent(file) === `${process.pid}\n`) rmSync(file);
+  } catch {
+    // The next start recognizes a stale file.
   }
 }
 

@@ -1,14 +1,13 @@
 import { hostname } from 'node:os';
-import { diagnosticText } from '../../../vip/config/diagnostic.ts';
-import { loadConfig } from '../../../vip/config/load-config.ts';
+import { diagnosticText } from '../../../vip/config/diagnostics.ts';
+import { type LoadedConfig, loadConfig } from '../../../vip/config/load-config.ts';
 import type { VipConfig } from '../../../vip/config/model.ts';
 import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
 import { SYSTEM_MACHINE_FACTS } from '../../../vip/io/system-machine-facts.ts';
 import { checkMachine, needsProcessName } from '../../../vip/machine/check-machine.ts';
 import { remembering } from '../../../vip/machine/script-problem.ts';
 import { usableConfig } from '../../../vip/machine/usable-config.ts';
-import { ensembleOption } from '../ensemble-option.ts';
-import { DEFAULT_FILE } from '../site.ts';
+import { DEFAULT_FILE, ensembleOption } from '../site.ts';
 import type { AgentArguments } from '../vip-text.ts';
 import type { AgentLog } from './agent-log.ts';
 
@@ -20,17 +19,22 @@ export type AgentConfig = {
   readonly needsName: boolean;
 };
 
-/** Loads the configuration, and prints its mistakes. Returns null if it cannot be used. */
-export async function loadForAgent(
-  args: AgentArguments,
-  log: AgentLog,
-): Promise<AgentConfig | null> {
-  const loaded = await loadConfig(args.f ?? DEFAULT_FILE, {
+/** Loads the file of `-f` for the machine of `-i`. */
+export function loadOwnConfig(args: Pick<AgentArguments, 'f' | 'i'>): Promise<LoadedConfig> {
+  return loadConfig(args.f ?? DEFAULT_FILE, {
     hostName: hostname(),
     configId: args.i ?? undefined,
     files: SYSTEM_CONFIG_FILES,
     environmentVariable: (name) => process.env[name],
   });
+}
+
+/** Loads the configuration, and prints its mistakes. Returns null if it cannot be used. */
+export async function loadForAgent(
+  args: AgentArguments,
+  log: AgentLog,
+): Promise<AgentConfig | null> {
+  const loaded = await loadOwnConfig(args);
   const machine = remembering({
     facts: SYSTEM_MACHINE_FACTS,
     searchPath: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin',

@@ -5,7 +5,8 @@ import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import path from 'node:path';
 import type { ClientOptions } from '../../../client/index.ts';
-import { removeLeftServers } from '../../../vip/balancer/nft/left-servers.ts';
+import type { VipFacts } from '../../../vip/agent-services.ts';
+import { removeLeftServers } from '../../../vip/balancer/nft/nft-table.ts';
 import type { VipConfig } from '../../../vip/config/model.ts';
 import { EnsembleWatch } from '../../../vip/ensemble-watch.ts';
 import { InstanceLocks } from '../../../vip/io/instance-locks.ts';
@@ -13,36 +14,39 @@ import { refusalText } from '../../../vip/kernel/fence-refusal.ts';
 import { CommandChild, NFT_PATIENT } from '../../../vip/kernel/io/command-child.ts';
 import { tryFence } from '../../../vip/kernel/io/try-fence.ts';
 import { type FoundFence, removeLeftFences } from '../../../vip/kernel/left-fences.ts';
+import { probeEnsemble } from '../../../vip/lease/io/probe-ensemble.ts';
 import { leaseUnitsOf } from '../../../vip/lease-unit.ts';
 import { readSite } from '../../../vip/report/io/read-site.ts';
 import { missingAddresses } from '../../../vip/report/missing-addresses.ts';
 import type { VipStatus } from '../../../vip/report/vip-status.ts';
 import { openRouting } from '../../../vip/routing/io/open-routing.ts';
 import { removeLeftRouting } from '../../../vip/routing/left-routing.ts';
-import { reportStart, type StartReport, type UnitStart } from '../../../vip/start-report.ts';
+import { reportStart, type StartReport } from '../../../vip/start-report.ts';
 import { fenceTableOf, VipAgent } from '../../../vip/vip-agent.ts';
-import type { VipFacts } from '../../../vip/vip-facts.ts';
-import { type Arguments, defineCommand } from '../../command/command.ts';
+import { defineCommand } from '../../command/command.ts';
 import { NO_TARGET } from '../../command/context.ts';
 import { findLogin } from '../../connect/login/io/find-login.ts';
 import { AUTH_VARIABLE, TOKEN_VARIABLE } from '../../connect/login/login.ts';
 import { closeUnaskedDebugger } from '../../io/close-debugger.ts';
 import { START_SOCKET_VARIABLE } from '../../run/service/vip-unit.ts';
-import { dataText, statsText } from '../dump-text.ts';
-import { stateLines, statisticsLines } from '../fact-lines.ts';
+import { dataText, stateLines, statisticsLines, statsText } from '../dump-text.ts';
 import { missingOptionLines } from '../keepalived-options.ts';
 import { vipLint } from '../lint.ts';
 import { vipFamilies } from '../vip-families.ts';
-import { vipText } from '../vip-text.ts';
+import { type AgentArguments, vipText } from '../vip-text.ts';
 import { AgentAccess } from './agent-access.ts';
 import { AgentLog } from './agent-log.ts';
 import { type AgentPorts, identifyMachine, openAgentPorts } from './agent-ports.ts';
-import { dryRun } from './dry-run.ts';
-import { DEFAULT_PID_FILE, KeepalivedPidFile, takeKeepalivedName } from './keepalived-pid-file.ts';
+import {
+  DEFAULT_PID_FILE,
+  releasePidFile,
+  takeKeepalivedName,
+  takePidFile,
+} from './keepalived-pid-file.ts';
 import { type AgentConfig, loadForAgent } from './load-for-agent.ts';
 import { MetricsPort } from './metrics-port.ts';
 
-const EXIT = { stopped: 0, cannotStart: 2 } as const;
+const EXIT = { stopped: 0, couldStart: 0, cannotStart: 2 } as const;
 
 export const vip = defineCommand(vipText, async (args, context) => {
   if (args.t) return vipLint.run({ ...args, file: [], json: false }, context);
@@ -65,20 +69,15 @@ export const vip = defineCommand(vipText, async (args, context) => {
   return exitCode;
 });
 
-async function runAgent(
-  args: Arguments<typeof vipText>,
-  {
-    ports,
-    log,
-    access,
-    login,
-  }: {
-    readonly ports: AgentPorts;
-    readonly log: AgentLog;
-    readonly access: AgentAccess;
-    readonly login: Pick<ClientOptions, 'sasl'>;
-  },
-): Promise<number> {
+type AgentParts = {
+  readonly ports: AgentPorts;
+  readonly log: AgentLog;
+  readonly access: AgentAccess;
+  readonly login: Pick<ClientOptions, 'sasl'>;
+};
+
+async function runAgent(args: AgentArguments, parts: AgentParts): Promise<number> {
+  const { ports, log, access, login } = parts;
   if (args['dry-run']) return dryRun(args, log, { tls: access.tls, ...login });
   const locks = new InstanceLocks();
   const load = async (): ReturnType<typeof loadForAgent> => {
@@ -105,13 +104,15 @@ async function runAgent(
     const { serverCounts, spareCount } = ensemble;
     return vipFamilies(agent.facts, { ...serverCounts, spareCount });
   }, ports.log);
-  const pidFile = new KeepalivedPidFile(args.p ?? DEFAULT_PID_FILE);
+  const pidFile = args.p ?? DEFAULT_PID_FILE;
   const standIn = ({ needsName }: AgentConfig): void => {
     // Beside a running keepalived, its pid file and its name mean that process alone.
-    const problem = pidFile.take() ?? (needsName ? takeKeepalivedName() : null);
+    const problem = takePidFile(pidFile) ?? (needsName ? takeKeepalivedName() : null);
     if (problem !== null) log.line(problem);
   };
   let present = first.config;
+  const readStatus = (): Promise<readonly VipStatus[]> =>
+    readSite(present, { tls: access.tls, ...login });
   const apply = ({ config, diagnostics }: AgentConfig): void => {
     present = config;
     agent.apply(config, diagnostics);
@@ -119,7 +120,7 @@ async function runAgent(
     else ensemble.stop();
     metrics.apply(config.okapi.metrics);
     // The ensemble may be silent; then a later start compares them.
-    void readSite(config, access.tls, login).then(
+    void readStatus().then(
       (status) => missingAddresses({ config, self: name }, status).forEach(ports.log),
       () => undefined,
     );
@@ -128,12 +129,15 @@ async function runAgent(
   if (first.config.okapi.fence !== 'none' && agent.units.length > 0) {
     removeRestoredFences(agent, locks, ports);
   }
-  serveStartReports({
-    name,
-    units: () => agent.starts,
-    readSite: () => readSite(present, access.tls, login),
-    log: ports.log,
-  });
+  serveStartReports(async () => {
+    const hasBackup = agent.starts.some(({ state }) => state === 'backup');
+    // Without the ensemble no holder is known, which the report says.
+    const site = hasBackup ? await readStatus().catch(() => []) : [];
+    const holders = site.flatMap(({ addresses, holder }) =>
+      holder === null || holder === name ? [] : addresses.map((it) => [it, holder] as const),
+    );
+    return reportStart(agent.starts, new Map(holders));
+  }, ports.log);
   const reload = (): void => {
     void access
       .reload()
@@ -172,9 +176,27 @@ async function runAgent(
     standIn(first);
   });
   metrics.close();
-  pidFile.release();
+  releasePidFile(pidFile);
   log.line('Stopped');
   return EXIT.stopped;
+}
+
+/**
+ * Runs `okapi vip --dry-run`, which changes nothing and can run beside an agent or keepalived.
+ * Resolves with the exit code; findings are logged.
+ */
+async function dryRun(
+  args: AgentArguments,
+  log: AgentLog,
+  access: Pick<ClientOptions, 'sasl' | 'tls'>,
+): Promise<number> {
+  const loaded = await loadForAgent(args, log);
+  if (loaded === null) return EXIT.cannotStart;
+  const refusal = await tryFence(loaded.config);
+  if (refusal !== null) log.error(refusalText(refusal));
+  const problem = await probeEnsemble(loaded.config, access);
+  if (problem !== null) log.error(problem);
+  return refusal === null && problem === null ? EXIT.couldStart : EXIT.cannotStart;
 }
 
 /**
@@ -187,8 +209,7 @@ async function cleanUp(
   { nft, ip, log }: AgentPorts,
 ): Promise<readonly FoundFence[]> {
   const { instances, virtualServers } = config;
-  const names = instances.map(({ name }) => name);
-  if (names.length > 0 && (await locks.isAlone())) {
+  if (instances.length > 0 && (await locks.isAlone())) {
     const { routing, close } = openRouting();
     const count = await removeLeftRouting(config, { routing, ip });
     close();
@@ -198,7 +219,7 @@ async function cleanUp(
   const units = leaseUnitsOf(config);
   const own = { table: config.okapi.fence === 'none' ? null : fenceTableOf(units), units };
   const fences =
-    names.length === 0
+    instances.length === 0
       ? null
       : await removeLeftFences(() => own, 'at the start', { nft, ip, locks });
   const servers = virtualServers.length === 0 ? await removeLeftServers({ nft, locks }) : [];
@@ -274,20 +295,11 @@ function dateText(wallMs: number): string {
   return `${weekday} ${month} ${`${date.getDate()}`.padStart(2)} ${time}.${fraction}000 ${year}`;
 }
 
-/** What a running agent knows about its start. */
-type StartSources = {
-  /** Name of this machine. */
-  readonly name: string;
-  readonly units: () => readonly UnitStart[];
-  readonly readSite: () => Promise<readonly VipStatus[]>;
-  readonly log: (line: string) => void;
-};
-
 /**
  * Replies to `okapi vip install` with a {@link StartReport} on the socket that the unit names. Does
  * nothing without such a unit. The socket does not keep the process alive.
  */
-function serveStartReports(sources: StartSources): void {
+function serveStartReports(report: () => Promise<StartReport>, log: (line: string) => void): void {
   const path = process.env[START_SOCKET_VARIABLE];
   if (path === undefined) return;
   // Scripts inherit the environment.
@@ -295,18 +307,8 @@ function serveStartReports(sources: StartSources): void {
   rmSync(path, { force: true });
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy());
-    void report(sources).then((it) => socket.end(JSON.stringify(it)));
+    void report().then((it) => socket.end(JSON.stringify(it)));
   });
-  server.on('error', ({ message }) => sources.log(`cannot listen on ${path}: ${message}`));
+  server.on('error', ({ message }) => log(`cannot listen on ${path}: ${message}`));
   server.listen(path).unref();
-}
-
-async function report({ name, units, readSite }: StartSources): Promise<StartReport> {
-  const hasBackup = units().some(({ state }) => state === 'backup');
-  // Without the ensemble no holder is known, which the report says.
-  const site = hasBackup ? await readSite().catch(() => []) : [];
-  const holders = site.flatMap(({ addresses, holder }) =>
-    holder === null || holder === name ? [] : addresses.map((it) => [it, holder] as const),
-  );
-  return reportStart(units(), new Map(holders));
 }

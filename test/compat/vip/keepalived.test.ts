@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { Diagnostic } from '../../../vip/config/diagnostic.ts';
+import type { Diagnostic } from '../../../vip/config/diagnostics.ts';
 import { loadConfig } from '../../../vip/config/load-config.ts';
 import { SYSTEM_CONFIG_FILES } from '../../../vip/io/system-config-files.ts';
 import { runProgram, skipUnless } from '../../support/program.ts';

@@ -1,6 +1,6 @@
+import type { Tool, ToolResult } from '../../kernel/command-shell.ts';
 import { IN_ORDER, type KernelTable, type SyncResult } from '../kernel-table.ts';
 import type { Service } from '../service.ts';
-import type { Tool, ToolResult } from '../tool.ts';
 import { type IpvsRules, ipvsChanges, ipvsRules, parseIpvsRules } from './ipvs-rules.ts';
 
 /**

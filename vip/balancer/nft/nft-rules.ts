@@ -1,6 +1,5 @@
 import type { VirtualServer } from '../../config/model.ts';
-import type { Service } from '../service.ts';
-import { membersOf, type NftContext, type NftService, nameOf, protocolMatch } from './nft-parts.ts';
+import type { PoolServer, Service } from '../service.ts';
 import { scheduleRule } from './nft-schedule.ts';
 
 /** A table of nftables, by the names of its parts. */
@@ -14,6 +13,27 @@ export type NftChain = {
   /** Type, hook and priority; null for a chain that others jump to. */
   readonly hook: string | null;
   readonly rules: readonly string[];
+};
+
+/** The parts of one virtual server in a table of nftables. */
+export type NftService = {
+  readonly chains: ReadonlyMap<string, readonly string[]>;
+  /** Chain for each packet, before connections are tracked; null if there is none. */
+  readonly onPacket: string | null;
+  /** Chain for the first packet of a connection, which translates addresses; null if none does. */
+  readonly onConnection: string | null;
+  /** Whether new connections must be refused, because no server gets them. */
+  readonly isEmpty: boolean;
+  /** Addresses of servers that need the error messages of routers. */
+  readonly errorReceivers: readonly string[];
+};
+
+export type NftContext = {
+  readonly ip: 'ip' | 'ip6';
+  /** Whether an address belongs to this machine. */
+  readonly isLocal: (ip: string) => boolean;
+  /** Returns the tag of the real server with this name, see `ServerTags`. */
+  readonly tagOf: (server: string) => number;
 };
 
 /** Time without a packet after which a connection is forgotten; the same as in IPVS. */
@@ -273,22 +293,16 @@ function translatedService(service: Service, context: NftContext): NftService {
       `${protocolMatch(service)} ${verdict}`,
     ]);
   }
-  const schedule = scheduleRule(
-    service,
-    members.map(({ chain }) => chain),
-    ip,
-  );
+  const targets = members.map(({ chain }) => chain);
+  const schedule = scheduleRule(service, targets, ip);
   const ifKnown = (then: (chain: string) => string): readonly string[] => [
     ...members.map(({ chain, tag }) => `${TAG} set ${tag} ${knownClient(ip)} ${then(chain)}`),
     UNTAG,
   ];
   const returning = keep === null ? [] : ifKnown((chain) => `goto ${chain}`);
   chains.set(name, [...returning, ...(schedule === null ? [] : [schedule])]);
-  if (keep !== null)
-    chains.set(
-      `${name}-packet`,
-      ifKnown(() => keep),
-    );
+  const renewing = keep === null ? null : ifKnown(() => keep);
+  if (renewing !== null) chains.set(`${name}-packet`, renewing);
   return {
     chains,
     onPacket: keep === null ? null : `${name}-packet`,
@@ -300,4 +314,33 @@ function translatedService(service: Service, context: NftContext): NftService {
 
 function isLoopback(ip: string): boolean {
   return ip.startsWith('127.') || ip === '::1';
+}
+
+/** Returns a name that nft accepts, as in `tcp-10.0.0.1-80` or `fwmark-7`. */
+function nameOf({ ip, port, protocol, fwmark }: Service): string {
+  if (fwmark !== undefined) return `fwmark-${fwmark}`;
+  return `${protocol.toLowerCase()}-${ip.replaceAll(':', '-')}-${port}`;
+}
+
+/** Returns the expression that matches the protocols of a service. */
+function protocolMatch({ protocol, fwmark }: Service): string {
+  return `meta l4proto ${fwmark === undefined ? protocol.toLowerCase() : '{ tcp, udp, sctp }'}`;
+}
+
+/** A real server in a table. */
+type NftMember = {
+  readonly server: PoolServer;
+  /** As in `tcp-10.0.0.1-80-to-10.0.0.2-80-tag-7`. */
+  readonly chain: string;
+  /** Its tag as nft writes a class id, as in `0:7`. */
+  readonly tag: string;
+};
+
+function membersOf(service: Service, { tagOf }: NftContext): readonly NftMember[] {
+  return service.pool.map((server) => {
+    const name = `${nameOf(service)}-to-${server.ip.replaceAll(':', '-')}-${server.port}`;
+    const number = tagOf(name);
+    const tag = `${(number >>> 16).toString(16)}:${(number & 0xffff).toString(16)}`;
+    return { server, chain: `${name}-tag-${number}`, tag };
+  });
 }

@@ -1,11 +1,17 @@
 import type { VirtualServer } from '../../config/model.ts';
-import { type CommandShell, runLine } from '../../kernel/command-shell.ts';
+import { type CommandShell, errorIn, runLine, type Tool } from '../../kernel/command-shell.ts';
+import type { LeftFencePorts } from '../../kernel/left-fences.ts';
 import { IN_ORDER, type KernelTable, type SyncResult } from '../kernel-table.ts';
 import { type Service, serverName } from '../service.ts';
-import type { Tool } from '../tool.ts';
 import { nftDifferences } from './nft-differences.ts';
-import type { NftService } from './nft-parts.ts';
-import { type NftRules, nftRules, nftService, REFUSE, TRACK_TCP } from './nft-rules.ts';
+import {
+  type NftRules,
+  type NftService,
+  nftRules,
+  nftService,
+  REFUSE,
+  TRACK_TCP,
+} from './nft-rules.ts';
 import { ServerTags } from './server-tags.ts';
 import { StaleFlows } from './stale-flows.ts';
 
@@ -185,8 +191,22 @@ class FamilyTable {
   }
 }
 
-function errorIn(reply: string): string | null {
-  return /Error: (.*)/.exec(reply)?.[1] ?? null;
+/**
+ * Removes the tables that an agent which was killed has left, if no other process uses them. Needed
+ * when the configuration has no virtual servers any more. Resolves with their names.
+ */
+export async function removeLeftServers({
+  nft,
+  locks,
+}: Pick<LeftFencePorts, 'nft' | 'locks'>): Promise<readonly string[]> {
+  const tables = (await runLine(nft, 'list tables')) ?? '';
+  const left = [...tables.matchAll(/^table (\S+ \S+)$/gm)]
+    .map(([, table = '']) => table)
+    .filter((table) => table.endsWith(` ${SERVERS_TABLE}`));
+  if (left.length === 0 || (await locks.take(SERVERS_TABLE)) !== null) return [];
+  await runLine(nft, left.map((table) => `delete table ${table}`).join('; '));
+  locks.release(SERVERS_TABLE);
+  return left;
 }
 
 function isLarge({ chains }: NftRules): boolean {

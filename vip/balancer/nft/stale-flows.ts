@@ -1,5 +1,5 @@
+import type { Tool } from '../../kernel/command-shell.ts';
 import type { Service } from '../service.ts';
-import type { Tool } from '../tool.ts';
 
 /**
  * Makes the kernel forget the clients of UDP servers that are gone. It keeps a client on its server

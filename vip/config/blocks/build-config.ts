@@ -1,19 +1,19 @@
 import { nearestName } from '../../../lib/nearest-name.ts';
-import type { Diagnostics } from '../diagnostics.ts';
+import { type Diagnostics, locationText, type SourceLocation } from '../diagnostics.ts';
 import { withZone } from '../ip-address.ts';
-import type {
-  StaticSettings,
-  SyncGroup,
-  VipConfig,
-  VirtualAddress,
-  VirtualServer,
-  VrrpInstance,
+import {
+  ipsOf,
+  type StaticSettings,
+  type SyncGroup,
+  type VipConfig,
+  type VirtualAddress,
+  type VirtualServer,
+  type VrrpInstance,
 } from '../model.ts';
 import { canAskPeers, readOkapiSettings } from '../okapi-settings.ts';
 import { Section } from '../section.ts';
 import { checkSizeLimits } from '../size-limits.ts';
 import type { SourceLine } from '../source-lines.ts';
-import { locationText, type SourceLocation } from '../source-location.ts';
 import type { Statement } from '../statement.ts';
 import { RoutingReader } from '../values/read-routing.ts';
 import { readServiceGroups } from '../values/read-service-targets.ts';
@@ -132,7 +132,7 @@ function reportForeignAddresses(
   instances: readonly VrrpInstance[],
   diagnostics: Diagnostics,
 ): void {
-  const ips = new Set(instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)));
+  const ips = new Set(ipsOf(instances));
   for (const { ip, fwmark, place } of servers) {
     if (ips.size === 0 || ips.has(ip) || fwmark !== undefined) continue;
     diagnostics.note(place, {
@@ -227,7 +227,7 @@ function buildStatic(
   },
 ): StaticSettings {
   const { diagnostics } = top;
-  const leased = options.instances.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const leased = ipsOf(options.instances);
   const addresses = top.items('static_ipaddress', isAddress).flatMap((line) => {
     // The block `track_group` has a warning of its own.
     const values = line.values.filter((it, at, all) => ![it, all[at - 1]].includes('track_group'));

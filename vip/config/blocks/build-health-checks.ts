@@ -1,5 +1,6 @@
 import { parseIp } from '../ip-address.ts';
 import type {
+  BodyPattern,
   CheckConnection,
   CheckedUrl,
   CheckTimes,
@@ -10,7 +11,6 @@ import type {
 } from '../model.ts';
 import type { Section } from '../section.ts';
 import type { NumberRange } from '../values/read-number.ts';
-import { readPattern } from '../values/read-pattern.ts';
 import { readCheckCommand, unchecked } from './build-checks.ts';
 
 /** What the blocks around a check say for all checks. */
@@ -39,7 +39,7 @@ export const INTERVAL: NumberRange = { min: 0.1, max: DAY, otherwise: 60, outsid
 /** Seconds for a reply. */
 export const TIMEOUT: NumberRange = { min: 0.1, max: DAY, otherwise: 5, outside: [0.1, DAY] };
 const PORT = { min: 0, max: 65_535, otherwise: 0 };
-const RETRIES = { min: 0, max: 1000, otherwise: 1 };
+export const RETRIES: NumberRange = { min: 0, max: 1000, otherwise: 1 };
 const DEFAULT_CODES: CheckedUrl['statusCodes'] = [[200, 299]];
 
 /** Returns the checks of a real server. */
@@ -191,4 +191,41 @@ function readIp(section: Section, word: string): string | null {
     });
   }
   return address?.text ?? null;
+}
+
+/** Flags of JavaScript by the options of keepalived, which are those of PCRE. */
+const REGEX_FLAGS: ReadonlyMap<string, string> = new Map([
+  ['caseless', 'i'],
+  ['multiline', 'm'],
+  ['dotall', 's'],
+  ['utf', 'u'],
+  ['ucp', 'u'],
+]);
+
+/** Returns the `regex` of a block `url`; null if there is none that works. */
+function readPattern(url: Section): BodyPattern | null {
+  const source = url.text('regex');
+  if (source === null) return null;
+  const line = url.last('regex')!;
+  const options = url.last('regex_options')?.values ?? [];
+  const other = options.find((option) => !REGEX_FLAGS.has(option));
+  if (other !== undefined) {
+    url.diagnostics.warn(line.place, {
+      what: `okapi vip does not support the regex option ${other}`,
+      instead: 'the others count',
+      remedy: `write the expression without it; there are ${[...REGEX_FLAGS.keys()].join(', ')}`,
+    });
+  }
+  const flags = [...new Set(options.map((option) => REGEX_FLAGS.get(option) ?? ''))].join('');
+  try {
+    new RegExp(source, flags);
+  } catch (error) {
+    url.diagnostics.warn(line.place, {
+      what: `regex ${source} is invalid: ${(error as Error).message}`,
+      instead: 'any body is good',
+      remedy: 'correct the expression',
+    });
+    return null;
+  }
+  return { source, flags, isForbidden: url.flag('regex_no_match') ?? false };
 }

@@ -1,3 +1,4 @@
+import type { SourceLocation } from '../diagnostics.ts';
 import { parseIp, withZone } from '../ip-address.ts';
 import type {
   NotifyCommands,
@@ -7,7 +8,6 @@ import type {
   VrrpInstance,
 } from '../model.ts';
 import type { Section } from '../section.ts';
-import type { SourceLocation } from '../source-location.ts';
 import { readCommand } from '../values/read-command.ts';
 import type { RoutingReader } from '../values/read-routing.ts';
 import { readTrackers, type TrackingContext } from '../values/read-trackers.ts';

@@ -1,5 +1,5 @@
 import { parseIp } from '../ip-address.ts';
-import type { RealServer, ScriptUser, Tunnel } from '../model.ts';
+import type { Method, RealServer, ScriptUser, Tunnel } from '../model.ts';
 import type { Section } from '../section.ts';
 import { readCommand } from '../values/read-command.ts';
 import { readPort } from '../values/read-service-targets.ts';
@@ -8,15 +8,13 @@ import {
   type CheckDefaults,
   DELAY,
   INTERVAL,
+  RETRIES,
   TIMEOUT,
 } from './build-health-checks.ts';
 
 const FORWARDINGS = ['NAT', 'DR', 'TUN'] as const;
 /** Weights that the kernel accepts. */
 export const WEIGHT = { min: 0, max: 65_535, otherwise: 1 };
-
-/** How packets reach a server. */
-export type Method = Pick<RealServer, 'forwarding' | 'tunnel'>;
 
 /** What a virtual server says for all of its real servers. */
 export type ServiceDefaults = {
@@ -66,7 +64,7 @@ export function readCheckDefaults(section: Section, outer: CheckDefaults): Check
   return {
     intervalMs: section.millis('delay_loop', INTERVAL) ?? outer.intervalMs,
     connectTimeoutMs: section.millis('connect_timeout', TIMEOUT) ?? outer.connectTimeoutMs,
-    retry: section.integer('retry', { min: 0, max: 1000, otherwise: 1 }) ?? outer.retry,
+    retry: section.integer('retry', RETRIES) ?? outer.retry,
     delayBeforeRetryMs: section.millis('delay_before_retry', DELAY) ?? outer.delayBeforeRetryMs,
     virtualHost: section.text('virtualhost') ?? outer.virtualHost,
     warmupMs: section.millis('warmup', DELAY) ?? outer.warmupMs,

@@ -1,9 +1,8 @@
 import { nearestName } from '../../../lib/nearest-name.ts';
-import type { Diagnostics } from '../diagnostics.ts';
-import { addressWords, isLinkLocal, parseIp, parsePrefixLength } from '../ip-address.ts';
+import type { Diagnostics, SourceLocation } from '../diagnostics.ts';
+import { ipv4Number, ipv4Text, isLinkLocal, parseIp, parsePrefixLength } from '../ip-address.ts';
 import type { RoutingEntry } from '../model.ts';
 import type { Section } from '../section.ts';
-import type { SourceLocation } from '../source-location.ts';
 import { type Statement, statementText } from '../statement.ts';
 
 /** Priority of the first rule that names none; each further one gets 1 less, as in keepalived. */
@@ -105,10 +104,11 @@ function readLine(
 /** The words of a line, which are taken one after the other. Methods throw `LineError`. */
 class Line {
   readonly place: SourceLocation;
+  /** False after `no_track`. */
+  isTracked = true;
   readonly #words: string[];
   readonly #diagnostics: Diagnostics;
   #family: 4 | 6 | null = null;
-  #isTracked = true;
 
   constructor({ word, values, place }: Statement, diagnostics: Diagnostics) {
     this.place = place;
@@ -121,17 +121,12 @@ class Line {
     return this.#family ?? 4;
   }
 
-  /** False after `no_track`. */
-  get isTracked(): boolean {
-    return this.#isTracked;
-  }
-
   /** Takes the next word, after those that routes and rules share; null at the end. */
   next(): string | null {
     for (;;) {
       this.#takeFamily();
       const word = this.#words.shift() ?? null;
-      if (word === 'no_track') this.#isTracked = false;
+      if (word === 'no_track') this.isTracked = false;
       else if (word === 'track_group') this.#value(word);
       else if (word === 'protocol' || word === 'proto') this.#skipProtocol(this.#value(word));
       else return word;
@@ -300,14 +295,12 @@ function readRoute(line: Line): RoutingEntry {
 function checkHostBits(destination: string): void {
   if (destination === 'default') return;
   const [ip = '', length] = destination.split('/');
-  const [high = 0, low = 0] = addressWords(ip);
-  const address = high * 2 ** 16 + low;
+  const address = ipv4Number(ip);
   const hostBits = address % 2 ** (32 - Number(length));
   if (hostBits === 0) return;
-  const network = [24, 16, 8, 0].map((shift) => ((address - hostBits) >>> shift) & 255).join('.');
   throw new LineError(
     `${destination} has host bits`,
-    `write ${network}/${length} for the network, or ${ip} for the host`,
+    `write ${ipv4Text(address - hostBits)}/${length} for the network, or ${ip} for the host`,
   );
 }
 

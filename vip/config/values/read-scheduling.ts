@@ -1,4 +1,4 @@
-import { parsePrefixLength } from '../ip-address.ts';
+import { ipv4Text, parsePrefixLength } from '../ip-address.ts';
 import { SCHEDULERS, type SchedulerFlag, type VirtualServer } from '../model.ts';
 import type { Section } from '../section.ts';
 
@@ -43,16 +43,12 @@ export function readScheduling(
   const hasMask = applies('persistence_granularity', prefix > 0, 'a netmask or a prefix length');
   const isSip = section.text('persistence_engine') === 'sip';
   const isWhole = prefix === (family === 4 ? 32 : 128);
+  const mask = family === 4 ? ipv4Text(-1 << (32 - prefix)) : `${prefix}`;
   return {
     scheduler,
     ...(flags.length > 0 && { schedulerFlags: [...new Set(flags)] }),
     ...(applies('ops', hasUdp, 'protocol UDP') && { isOnePacket: true }),
-    ...(hasMask && !isWhole && { persistenceMask: family === 4 ? netmask(prefix) : `${prefix}` }),
+    ...(hasMask && !isWhole && { persistenceMask: mask }),
     ...(applies('persistence_engine', isSip, 'the value sip') && { persistenceEngine: 'sip' }),
   };
-}
-
-function netmask(prefixLength: number): string {
-  const bits = -1 << (32 - prefixLength);
-  return [24, 16, 8, 0].map((shift) => (bits >>> shift) & 0xff).join('.');
 }

@@ -1,8 +1,7 @@
 import { nearestName } from '../../../lib/nearest-name.ts';
-import type { Diagnostics } from '../diagnostics.ts';
+import { type Diagnostics, locationText } from '../diagnostics.ts';
 import type { TrackedCheck, Tracker } from '../model.ts';
 import type { Section } from '../section.ts';
-import { locationText } from '../source-location.ts';
 import type { Statement } from '../statement.ts';
 
 /** A check with the weight that it has where a tracker names none. */
@@ -51,11 +50,8 @@ export function readTrackers(section: Section, context: TrackingContext): readon
     }),
   );
   const all = [...checks, ...interfaces];
-  return all.filter((it, at) => all.findIndex((other) => isSame(it, other)) === at);
-}
-
-function isSame(a: Tracker, b: Tracker): boolean {
-  return a.kind === b.kind && a.name === b.name;
+  const keys = all.map(definitionKey);
+  return all.filter((_, at) => keys.indexOf(keys[at]!) === at);
 }
 
 function findDefinition(

@@ -1,5 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { CommandShell } from '../command-shell.ts';
+import { toolEnvironment } from './system-tool.ts';
 
 const REPLY_LIMIT_MS = 2000;
 
@@ -89,12 +90,11 @@ export class CommandChild implements CommandShell {
   }
 
   #start(): ChildProcessWithoutNullStreams {
-    const { PATH = '' } = process.env;
     // `systemctl kill` sends its signal to every process of a service.
     const script = `trap '' HUP QUIT USR1 USR2; exec ${this.#options.command} 2>&1`;
     const child = spawn('/bin/sh', ['-c', script], {
       // nft would write its lines to a file in the home directory.
-      env: { ...process.env, HOME: '/dev/null', LC_ALL: 'C', PATH: `${PATH}:/usr/sbin:/sbin` },
+      env: { ...toolEnvironment(), HOME: '/dev/null' },
       // Ctrl-C must not end it before the addresses are handed over.
       detached: true,
     });

@@ -2,6 +2,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { cpuTimeMs } from '../../../lib/cpu-time.ts';
+import { unlessThrown } from '../../../lib/error-code.ts';
+import { toolEnvironment } from './system-tool.ts';
 
 /** Pause before a monitor that has ended is started again. Inspections cover this time. */
 const RESTART_MS = 10_000;
@@ -56,16 +58,12 @@ export class KernelMonitor {
 
   #start(): void {
     clearTimeout(this.#restart);
-    const { PATH = '' } = process.env;
     // The monitor does not read its input. A subshell does, and ends the monitor's process group
     // when this process ends, also after SIGKILL.
     const script =
       `trap '' HUP QUIT USR1 USR2; exec 3<&0; (read _ <&3; kill 0) >/dev/null 2>&1 & ` +
       `exec ${this.#options.command} 2>&1`;
-    const child = spawn('/bin/sh', ['-c', script], {
-      env: { ...process.env, LC_ALL: 'C', PATH: `${PATH}:/usr/sbin:/sbin` },
-      detached: true,
-    });
+    const child = spawn('/bin/sh', ['-c', script], { env: toolEnvironment(), detached: true });
     this.#child = child;
     const onEnd = (): void => {
       if (child === this.#child) this.#pause(RESTART_MS);
@@ -89,7 +87,8 @@ export class KernelMonitor {
     let wasBusy = false;
     this.#cpuCheck = setInterval(() => {
       const beforeMs = usedMs;
-      usedMs = cpuMsOf(pid) ?? beforeMs;
+      // The process may have ended.
+      usedMs = unlessThrown(() => cpuTimeMs(readFileSync(`/proc/${pid}/stat`, 'latin1')), usedMs);
       const isBusy = usedMs - beforeMs > BUSY.maxCpuMs;
       if (isBusy && wasBusy) this.#pause(BUSY.pauseMs);
       wasBusy = isBusy;
@@ -103,14 +102,5 @@ export class KernelMonitor {
       const lines = this.#lines.splice(0);
       for (const listener of this.#listeners) listener(lines);
     });
-  }
-}
-
-/** Returns the CPU time of a process; null if the process has ended. */
-function cpuMsOf(pid: number): number | null {
-  try {
-    return cpuTimeMs(readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  } catch {
-    return null;
   }
 }

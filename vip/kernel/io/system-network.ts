@@ -1,12 +1,12 @@
-import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { text } from 'node:stream/consumers';
+import { unlessThrown } from '../../../lib/error-code.ts';
 import type { VirtualAddress } from '../../config/model.ts';
 import type { Network } from '../network.ts';
 import { SpawnTurns } from './spawn-turns.ts';
+import { systemTool } from './system-tool.ts';
 
 const DISCARD_PORT = 9;
 /** Time for which the list of interfaces is cached: each renewal needs it for each address. */
@@ -37,7 +37,8 @@ export class SystemNetwork implements Network {
     await this.#spawns.next();
     if (signal.aborted) return true;
     // Its exit status only shows that no host has answered.
-    return options !== null && (await run(options(address, count), signal))?.stderr === '';
+    const result = options && (await systemTool('arping', signal)(options(address, count)));
+    return result?.error === '';
   }
 
   sendDatagram(from: string | null, to: string): Promise<string | null> {
@@ -120,34 +121,11 @@ export class SystemNetwork implements Network {
 
 /** Returns the value in a file of /proc/sys; null if the interface or the family is missing. */
 function readSetting(file: string): string | null {
-  try {
-    return readFileSync(file, 'utf8').trim();
-  } catch {
-    return null;
-  }
+  return unlessThrown(() => readFileSync(file, 'utf8').trim(), null);
 }
 
 async function findArping(): Promise<ArpingOptions | null> {
-  const help = await run(['--help']);
+  const help = await systemTool('arping')(['--help']);
   if (help === null) return null;
-  return `${help.stdout}${help.stderr}`.includes('Habets') ? HABETS : IPUTILS;
-}
-
-/** Returns the output of `arping`; null if it is not installed. */
-async function run(
-  args: readonly string[],
-  signal?: AbortSignal,
-): Promise<{ readonly stdout: string; readonly stderr: string } | null> {
-  const { PATH = '' } = process.env;
-  const child = spawn('arping', args, {
-    env: { ...process.env, PATH: `${PATH}:/usr/sbin:/sbin` },
-    stdio: ['ignore', 'pipe', 'pipe'],
-    ...(signal === undefined ? {} : { signal }),
-  });
-  const hasStarted = new Promise<boolean>((resolve) => {
-    child.on('spawn', () => resolve(true));
-    child.on('error', () => resolve(false));
-  });
-  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
-  return (await hasStarted) ? { stdout, stderr } : null;
+  return `${help.output}${help.error}`.includes('Habets') ? HABETS : IPUTILS;
 }

@@ -1,5 +1,4 @@
-import type { VipConfig } from '../../config/model.ts';
-import { ownServices } from '../../config/own-services.ts';
+import { ownServices, type VipConfig } from '../../config/model.ts';
 import { leaseUnitsOf } from '../../lease-unit.ts';
 import { runLine } from '../command-shell.ts';
 import { FenceCommands, fenceKey, fenceTable, kindOf } from '../fence-commands.ts';

@@ -6,7 +6,7 @@ import type { ChangeResult, NewNode, ServerConnection } from '../server-connecti
 /** Longest wait for the reply to closeSession. Without it, the session expires. */
 const CLOSE_MS = 500;
 
-/** The connection with one server, by Okapi's client. */
+/** The connection with one server, by Okapi's client. An exception of a callback is a bug. */
 export class ClientConnection implements ServerConnection {
   readonly #client: OkapiClient;
   readonly #socket: () => Socket | undefined;
@@ -38,36 +38,33 @@ export class ClientConnection implements ServerConnection {
       () => true,
       (error) => isZkError(error, ErrorCode.NOAUTH),
     );
-    deliver(isAnswered, onResult);
+    void isAnswered.then(onResult);
   }
 
   read(path: string, onResult: (result: ReadResult) => void, onChanged: () => void): void {
-    deliver(this.#read(path, onChanged), onResult);
+    void this.#read(path, onChanged).then(onResult);
   }
 
   list(path: string, onResult: (result: ListResult) => void, watch: () => void): void {
     const listed = this.#client.getChildren(path, { watch });
-    deliver(
-      listed.then((names): ListResult => ({ kind: 'node', names }), failedRead),
-      onResult,
-    );
+    void listed.then((names): ListResult => ({ kind: 'node', names }), failedRead).then(onResult);
   }
 
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {
-    deliver(this.#write(changes), onResult);
+    void this.#write(changes).then(onResult);
   }
 
   create({ path, data, acl }: NewNode, onResult: (result: ChangeResult) => void): void {
-    deliver(toChangeResult(this.#client.create(path, data, { acl })), onResult);
+    void toChangeResult(this.#client.create(path, data, { acl })).then(onResult);
   }
 
   setAcl(path: string, acl: readonly ACL[], onResult: (result: ChangeResult) => void): void {
-    deliver(toChangeResult(this.#client.setACL(path, acl)), onResult);
+    void toChangeResult(this.#client.setACL(path, acl)).then(onResult);
   }
 
   close(onClosed: () => void): void {
     const timer = setTimeout(() => this.#socket()?.destroy(), CLOSE_MS);
-    deliver(this.#client.close(), () => {
+    void this.#client.close().then(() => {
       clearTimeout(timer);
       onClosed();
     });
@@ -106,11 +103,6 @@ export class ClientConnection implements ServerConnection {
 function failedRead(error: unknown): Exclude<ReadResult, { kind: 'node' }> {
   if (isZkError(error, ErrorCode.NONODE)) return { kind: 'missing' };
   return { kind: isZkError(error, ErrorCode.NOAUTH) ? 'refused' : 'unknown' };
-}
-
-/** Passes a result on. An exception of the callback is an unhandled rejection: a bug. */
-function deliver<T>(result: Promise<T>, onResult: (result: T) => void): void {
-  void result.then(onResult);
 }
 
 async function toChangeResult(change: Promise<unknown>): Promise<ChangeResult> {

@@ -1,5 +1,5 @@
 import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
-import type { ClientOptions, TlsOptions } from '../../../client/index.ts';
+import type { ClientOptions } from '../../../client/index.ts';
 import { connect } from '../../../client/io/connect.ts';
 import type { EnsembleFacts } from '../outages.ts';
 
@@ -18,14 +18,13 @@ const LONG_SESSION_MS = 0x7fff_ffff;
  */
 export async function readEnsembleFacts(
   servers: string,
-  tls: TlsOptions | boolean = false,
-  login: Pick<ClientOptions, 'sasl'> = {},
+  access: Pick<ClientOptions, 'sasl' | 'tls'>,
 ): Promise<EnsembleFacts> {
   const { endpoints } = parseConnectString(servers);
   const ensemble = endpoints.map(endpointToString).join();
   const [short, long] = await Promise.all([
-    ask({ servers: ensemble, tls, ...login }, SHORT_SESSION_MS),
-    ask({ servers: ensemble, tls, ...login }, LONG_SESSION_MS),
+    ask({ servers: ensemble, ...access }, SHORT_SESSION_MS),
+    ask({ servers: ensemble, ...access }, LONG_SESSION_MS),
   ]);
   // By default, sessions last for 2 to 20 ticks. With other limits, nothing is known.
   const tickMs = long.sessionTimeoutMs / 20;

@@ -14,6 +14,7 @@ import { DIGEST_USER } from '../node-owner.ts';
 import { connectionLimits, type OpenConnection } from '../server-connection.ts';
 import { followName } from '../server-names.ts';
 import { ClientConnection } from './client-connection.ts';
+import { socketsLike } from './own-source-sockets.ts';
 
 export type EnsembleOptions = {
   /** `host:port,host:port/chroot`. */
@@ -62,6 +63,10 @@ function opener(options: EnsembleOptions, sockets: Sockets): OpenConnection {
   const { sessionTimeoutMs, handshakeTimeoutMs } = connectionLimits(options.leaseMs ?? 0);
   return (onState) => {
     let socket: Socket | undefined;
+    const open: Sockets['open'] = (endpoint, onread) => {
+      socket = sockets.open(endpoint, onread);
+      return socket;
+    };
     const client = startClient(
       {
         servers: options.servers,
@@ -76,31 +81,11 @@ function opener(options: EnsembleOptions, sockets: Sockets): OpenConnection {
           .flatMap((password) => password ?? [])
           .map((password) => ({ scheme: 'digest', credentials: `${DIGEST_USER}:${password}` })),
       },
-      observed(sockets, (opened) => {
-        socket = opened;
-      }),
+      socketsLike(() => sockets, open),
     );
     client.onState((state) =>
       onState(state === 'connected' || state === 'expired' ? state : 'disconnected'),
     );
     return new ClientConnection(client, () => socket);
-  };
-}
-
-/** Returns sockets that report each socket that they open. */
-function observed(sockets: Sockets, onOpen: (socket: Socket) => void): Sockets {
-  return {
-    get openEvent() {
-      return sockets.openEvent;
-    },
-    get silentReasons() {
-      return sockets.silentReasons;
-    },
-    open: (endpoint, onread) => {
-      const socket = sockets.open(endpoint, onread);
-      onOpen(socket);
-      return socket;
-    },
-    explain: (error, endpoint) => sockets.explain(error, endpoint),
   };
 }

@@ -14,34 +14,40 @@ import { isInNetwork, isLinkLocal } from '../../config/ip-address.ts';
 export function ownSourceSockets(sockets: Sockets, virtualIps: () => readonly string[]): Sockets {
   /** Sources by server, for the servers for which the kernel's choice was virtual. */
   const sources = new Map<string, string>();
+  const open: Sockets['open'] = (endpoint, onread) => {
+    const server = endpointToString(endpoint);
+    const localAddress = sources.get(server);
+    // An attempt that fails leaves the choice to the kernel again: addresses and routes change.
+    sources.delete(server);
+    const socket = sockets.open(endpoint, onread, localAddress);
+    socket.prependOnceListener('connect', () => {
+      const [source = ''] = (socket.localAddress ?? '').split('%');
+      const virtual = virtualIps();
+      if (!virtual.includes(source)) {
+        if (localAddress !== undefined) sources.set(server, localAddress);
+        return;
+      }
+      const own = ownAddress(source, socket.remoteAddress ?? '', virtual);
+      if (own === null) return;
+      sources.set(server, own);
+      socket.destroy(new Error(`the source ${source} is a virtual address; using ${own}`));
+    });
+    return socket;
+  };
+  return socketsLike(() => sockets, open);
+}
+
+/** Returns sockets with their own `open`, and the rest of those that `base` returns at the time. */
+export function socketsLike(base: () => Sockets, open: Sockets['open']): Sockets {
   return {
     get openEvent() {
-      return sockets.openEvent;
+      return base().openEvent;
     },
     get silentReasons() {
-      return sockets.silentReasons;
+      return base().silentReasons;
     },
-    explain: (error, endpoint) => sockets.explain(error, endpoint),
-    open(endpoint, onread) {
-      const server = endpointToString(endpoint);
-      const localAddress = sources.get(server);
-      // An attempt that fails leaves the choice to the kernel again: addresses and routes change.
-      sources.delete(server);
-      const socket = sockets.open(endpoint, onread, localAddress);
-      socket.prependOnceListener('connect', () => {
-        const [source = ''] = (socket.localAddress ?? '').split('%');
-        const virtual = virtualIps();
-        if (!virtual.includes(source)) {
-          if (localAddress !== undefined) sources.set(server, localAddress);
-          return;
-        }
-        const own = ownAddress(source, socket.remoteAddress ?? '', virtual);
-        if (own === null) return;
-        sources.set(server, own);
-        socket.destroy(new Error(`the source ${source} is a virtual address; using ${own}`));
-      });
-      return socket;
-    },
+    open,
+    explain: (error, endpoint) => base().explain(error, endpoint),
   };
 }
 

@@ -8,7 +8,7 @@ import {
   PEER_PORT,
   type PeerMessage,
 } from '../peer-message.ts';
-import type { GrantRequest, Peers } from '../ports.ts';
+import type { PeerEvents, Peers } from '../ports.ts';
 
 /** Opens a socket for each address by which other machines know this one, when it is needed. */
 export class PeerSockets {
@@ -23,7 +23,7 @@ export class PeerSockets {
   open(
     { name, instances }: LeaseUnit,
     { self, peers, onEnsembleLoss, peerName }: LeaseSettings,
-    events: Pick<PeerInstance, 'onAsked' | 'onGranted'>,
+    events: PeerEvents,
   ): Peers {
     const [first] = instances;
     if (onEnsembleLoss !== 'askPeers') return { ask: () => {}, grant: () => {} };
@@ -56,14 +56,12 @@ export class PeerSockets {
 }
 
 /** An instance that may keep its addresses by grants. */
-export type PeerInstance = {
+export type PeerInstance = PeerEvents & {
   /** The same on all machines, such as the virtual_router_id. */
   readonly instance: string;
   /** Addresses of all other machines. */
   readonly peers: readonly string[];
   readonly password: string;
-  readonly onAsked: (peer: string, request: GrantRequest) => void;
-  readonly onGranted: (peer: string, round: number) => void;
 };
 
 /** Exchanges questions and grants with other machines, for all instances of this one. */

@@ -1,4 +1,4 @@
-import type { ClientOptions, TlsOptions } from '../../../client/index.ts';
+import type { ClientOptions } from '../../../client/index.ts';
 import { connect } from '../../../client/io/connect.ts';
 import type { VipConfig } from '../../config/model.ts';
 import { DIGEST_USER } from '../../lease/node-owner.ts';
@@ -9,14 +9,12 @@ const TIMEOUT_MS = 10_000;
 /** Reads what all machines of a configuration's site report. @throws ZkError */
 export async function readSite(
   { okapi, instances }: VipConfig,
-  tls: TlsOptions | boolean = false,
-  login: Pick<ClientOptions, 'sasl'> = {},
+  access: Pick<ClientOptions, 'sasl' | 'tls'>,
 ): Promise<readonly VipStatus[]> {
   const passwords = new Set(instances.flatMap(({ password }) => password ?? []));
   const client = await connect({
     servers: okapi.ensemble ?? '',
-    tls,
-    ...login,
+    ...access,
     auth: [...passwords].map((it) => ({ scheme: 'digest', credentials: `${DIGEST_USER}:${it}` })),
     connectTimeoutMs: TIMEOUT_MS,
     requestTimeoutMs: TIMEOUT_MS,

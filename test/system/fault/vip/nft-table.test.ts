@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { NftTable } from '../../../../vip/balancer/nft/nft-table.ts';
 import type { Service } from '../../../../vip/balancer/service.ts';
-import type { Tool } from '../../../../vip/balancer/tool.ts';
+import type { Tool } from '../../../../vip/kernel/command-shell.ts';
 import { CommandChild, NFT_TERSE } from '../../../../vip/kernel/io/command-child.ts';
 import { AddressNetwork } from './address-network.ts';
 import { RealServers } from './real-servers.ts';

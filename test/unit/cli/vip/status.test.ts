@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { ErrorCode, type OkapiClient, ZkError } from '../../../../client/index.ts';
-import type { ServiceReport } from '../../../../vip/balancer/service-report.ts';
+import type { ServiceReport } from '../../../../vip/balancer/service.ts';
 import { leasePath } from '../../../../vip/lease/lease-paths.ts';
 import { encodeRecord, newRecord } from '../../../../vip/lease/lease-record.ts';
 import { decodeRequest } from '../../../../vip/lease/move-request.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { IpvsTable } from '../../../../vip/balancer/ipvs/ipvs-table.ts';
 import { openTable } from '../../../../vip/balancer/open-table.ts';
-import type { Tool } from '../../../../vip/balancer/tool.ts';
+import type { Tool } from '../../../../vip/kernel/command-shell.ts';
 import { loadText } from '../../../support/config-files.ts';
 
 const MISSING: Tool = async () => null;

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnosticText } from '../../../../vip/config/diagnostic.ts';
+import { diagnosticText, locationText } from '../../../../vip/config/diagnostics.ts';
 import type { LoadedConfig } from '../../../../vip/config/load-config.ts';
 import type { VrrpInstance } from '../../../../vip/config/model.ts';
-import { locationText } from '../../../../vip/config/source-location.ts';
 import { loadText } from '../../../support/config-files.ts';
 
 /** Returns a configuration with one instance, and more lines in its block. */

@@ -116,10 +116,10 @@ test('a failed script is a problem until the next change, and does not run again
   tell('backup');
   assert.equal(programs.first.timeoutMs, Number.POSITIVE_INFINITY);
   programs.first.end(3);
-  assert.deepEqual(notices.problems, ['/any.sh has failed: exited with status 3']);
+  assert.deepEqual(notices.scripts.problems, ['/any.sh has failed: exited with status 3']);
   assert.equal(clock.timerCount, 0);
   tell('master');
-  assert.deepEqual(notices.problems, []);
+  assert.deepEqual(notices.scripts.problems, []);
 });
 
 test('running scripts delay only MASTER, and only for keepalived’s time in BACKUP', async () => {

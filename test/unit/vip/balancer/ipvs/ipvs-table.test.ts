@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { IpvsTable } from '../../../../../vip/balancer/ipvs/ipvs-table.ts';
 import type { PoolServer, Service } from '../../../../../vip/balancer/service.ts';
-import type { ToolResult } from '../../../../../vip/balancer/tool.ts';
+import type { ToolResult } from '../../../../../vip/kernel/command-shell.ts';
 import { IpvsRecorder } from '../../../../support/ipvs-recorder.ts';
 
 function service(change: Partial<Service>, ...pool: readonly PoolServer[]): Service {

@@ -1,14 +1,17 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import type { Tool } from '../tool.ts';
+import type { Tool } from '../command-shell.ts';
 
-/** Returns a program of this machine, which is looked for in the folders of root, too. */
-export function systemTool(name: 'ipvsadm' | 'conntrack'): Tool {
+/** Returns the environment of the system's programs, which are also in the folders of root. */
+export function toolEnvironment(): NodeJS.ProcessEnv {
+  const { PATH = '' } = process.env;
+  return { ...process.env, LC_ALL: 'C', PATH: `${PATH}:/usr/sbin:/sbin` };
+}
+
+/** Returns a program of this machine. After `signal` has ended it, the result is null. */
+export function systemTool(name: 'ipvsadm' | 'conntrack' | 'arping', signal?: AbortSignal): Tool {
   return async (args, input = '') => {
-    const { PATH = '' } = process.env;
-    const child = spawn(name, args, {
-      env: { ...process.env, LC_ALL: 'C', PATH: `${PATH}:/usr/sbin:/sbin` },
-    });
+    const child = spawn(name, args, { env: toolEnvironment(), signal });
     const end = new Promise<number | 'missing' | null>((resolve) => {
       child.on('error', () => resolve('missing'));
       child.on('close', resolve);

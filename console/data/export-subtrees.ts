@@ -13,15 +13,12 @@ import { readNode } from './requests.ts';
 
 /** The lines of an export between its first and its last, and what the last one says. */
 type Part = {
-  readonly lines: string;
+  readonly lines: readonly string[];
   readonly count: number;
   readonly denied: number;
   readonly masked: number;
   readonly consistent?: false;
 };
-
-/** Returns `text` after adding it to the size of the file. Throws if that is then too large. */
-type Measure = (text: string, znodes: number) => string;
 
 /**
  * Saves subtrees as one file of `okapi export`, and reports the outcome. Such a file has one top,
@@ -33,38 +30,30 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
   const all = [...new Set(tops.flatMap(lineageOf))].filter((it) => isBelow(it, top));
   const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
   const action = { label: 'Copy command', run: () => void copyText(command) };
-  // The console saves no file that it could not import.
-  const size = { znodes: 0, bytes: 0 };
-  const measure: Measure = (text, znodes) => {
-    size.znodes += znodes;
-    size.bytes += /[^\0-~]/.test(text) ? new Blob([text]).size : text.length;
-    if (size.znodes <= MAX_CONSOLE_FILE.znodes && size.bytes <= MAX_CONSOLE_FILE.bytes) return text;
-    throw new Error(`${OVER_CONSOLE_FILE}, the limit of the console; use okapi export`);
-  };
   try {
     const parts: Part[] = [];
     for (const path of all.sort(comparePaths)) {
-      parts.push(await (tops.includes(path) ? readSubtree : readAncestor)(path, at, measure));
+      parts.push(await (tops.includes(path) ? readSubtree : readAncestor)(path, at));
     }
     const count = parts.reduce((sum, it) => sum + it.count, 0);
     const denied = parts.reduce((sum, it) => sum + it.denied, 0);
     const masked = parts.reduce((sum, it) => sum + it.masked, 0);
     // Each request without a point in time reads its own state.
     const isMixed = parts.some((it) => it.consistent === false) || (parts.length > 1 && !at);
-    download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [
-      measure(toLine({ format: 'okapi-export', version: 1, path: top }), 0),
-      ...parts.map((it) => it.lines),
-      measure(
-        toLine({
-          end: true,
-          count,
-          denied,
-          ...(masked > 0 && { masked }),
-          ...(isMixed && { consistent: false }),
-        }),
-        0,
-      ),
-    ]);
+    const texts = [
+      toLine({ format: 'okapi-export', version: 1, path: top }),
+      ...parts.flatMap((it) => it.lines),
+      toLine({
+        end: true,
+        count,
+        denied,
+        ...(masked > 0 && { masked }),
+        ...(isMixed && { consistent: false }),
+      }),
+    ];
+    const file = new Blob(texts);
+    download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [file]);
+    const isLarge = count > MAX_CONSOLE_FILE.znodes || file.size > MAX_CONSOLE_FILE.bytes;
     const ancestors = all.length - tops.length;
     const message = [
       `Exported ${formatCount(count, 'znode')}`,
@@ -72,6 +61,7 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
       denied > 0 && `; skipped ${formatCount(denied, 'subtree')} that you cannot read`,
       masked > 0 && `; ${maskedExportText(masked)}; log in as a user who may administer them`,
       isMixed && '; they were read in parts, so they can mix several states',
+      isLarge && `; ${OVER_CONSOLE_FILE}, so only okapi import can read it`,
     ];
     toast(message.filter(Boolean).join(''), {
       tone: denied + masked > 0 ? 'warn' : 'ok',
@@ -82,19 +72,19 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
   }
 }
 
-async function readSubtree(path: string, at: string | undefined, measure: Measure): Promise<Part> {
+async function readSubtree(path: string, at: string | undefined): Promise<Part> {
   const lines: string[] = [];
   let last = '{}';
   for await (const line of readLines(await send('download', { query: { path, at } }))) {
-    if (line.startsWith('{"path":')) lines.push(measure(`${line}\n`, 1));
+    if (line.startsWith('{"path":')) lines.push(`${line}\n`);
     else last = line || last;
   }
   const { end, message, count, denied, masked = 0, consistent } = JSON.parse(last);
   if (end !== true) throw new Error(`${message ?? 'the reply is truncated'}; try again`);
-  return { lines: lines.join(''), count, denied, masked, consistent };
+  return { lines, count, denied, masked, consistent };
 }
 
-async function readAncestor(path: string, at: string | undefined, measure: Measure): Promise<Part> {
+async function readAncestor(path: string, at: string | undefined): Promise<Part> {
   const node = await readNode({ path, at });
   if (node === null) throw new Error(`${path} has been deleted; select other znodes`);
   const acl = node.acl.map(({ scheme, id, perms }) => ({
@@ -104,7 +94,7 @@ async function readAncestor(path: string, at: string | undefined, measure: Measu
   }));
   const masked = Number(node.acl.some((it) => it.isMasked));
   return {
-    lines: measure(toLine({ path, value: node.data, acl }), 1),
+    lines: [toLine({ path, value: node.data, acl })],
     count: 1,
     denied: 0,
     masked,

@@ -1,5 +1,5 @@
 /**
- * Limit of a file that the console exports or imports. The browser and the server hold the whole
+ * Limit of a file that the console imports. The browser and the server hold the whole
  * file, and the server also the names of all siblings.
  */
 export const MAX_CONSOLE_FILE = { znodes: 250_000, bytes: 67_108_864 } as const;

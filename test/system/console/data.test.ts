@@ -289,8 +289,11 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     // JSON has six characters for each of these bytes.
     for (let i = 0; i < 11; i++) await client.create(`/many-again/z${i}`, Buffer.alloc(1_000_000));
     await selected(page, 'many-again');
+    const large = page.waitForEvent('download');
     await button(page, 'Export').click();
-    await page.getByText('64 MiB, the limit of the console; use okapi export').waitFor();
+    await page.getByText('64 MiB, so only okapi import can read it').waitFor();
+    const lines = (await readFile(await (await large).path(), 'utf8')).trimEnd().split('\n');
+    assert.deepEqual([lines.length, JSON.parse(lines.at(-1)!).count], [20_014, 20_012]);
   });
 
   test('a selection is exported, deleted and put back, and its file is imported', async (t) => {

@@ -12,7 +12,7 @@ import type { EncodedTxn } from './txn/encoded-txn.ts';
 export type ZxidDigest = { readonly zxid: Int64; readonly digest: Int64 };
 
 /** Receives the content of a cut of the database. Must not throw. */
-export interface DatabaseSink extends CutSink, SessionSink {}
+export interface DatabaseSink extends Required<CutSink>, SessionSink {}
 
 /** Facts about a cut that are known from the beginning. */
 export type CutFacts = {

@@ -65,8 +65,8 @@ export type RecoveryErrorFacts = {
   readonly code: RecoveryErrorCode;
   /** Path of the file or directory concerned. */
   readonly file: string;
-  /** Position in the file; null if the error concerns all of it. */
-  readonly offset: number | null;
+  /** Position in the file; none if the error concerns all of it. */
+  readonly offset?: number | null;
   /** The problem: what was expected, and what was found. */
   readonly problem: string;
   /** What the operator can do. */
@@ -93,11 +93,12 @@ export class RecoveryError extends Error {
   readonly isRepairable: boolean;
 
   constructor(facts: RecoveryErrorFacts) {
-    const place = facts.offset === null ? facts.file : `${facts.file} at offset ${facts.offset}`;
+    const { file, offset = null } = facts;
+    const place = offset === null ? file : `${file} at offset ${offset}`;
     super(`${place}: ${facts.problem}; ${facts.remedy}`, { cause: facts.cause });
     this.code = facts.code;
-    this.file = facts.file;
-    this.offset = facts.offset;
+    this.file = file;
+    this.offset = offset;
     this.place = place;
     this.problem = facts.problem;
     this.remedy = facts.remedy;
@@ -112,7 +113,7 @@ export function asDamage(
 ): unknown {
   if (!isLostContent(error)) return error;
   const problem = 'the disk cannot read this file (EIO)';
-  return new RecoveryError({ ...facts, offset: null, problem, cause: error });
+  return new RecoveryError({ ...facts, problem, cause: error });
 }
 
 /** Whether the version in a header can be that of a later format, and is not just garbage. */

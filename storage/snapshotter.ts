@@ -82,8 +82,6 @@ export interface SnapshotterEvents {
 export type WrittenSnapshot = SnapshotFile & {
   /** Time from the cut until the file was durable, in ms. */
   readonly ms: number;
-  /** Longest time for which the event loop was blocked, in ms. */
-  readonly maxSliceMs: number;
 };
 
 const MIN_LOG_BYTES = 64 << 20;
@@ -385,7 +383,7 @@ export class Snapshotter {
       { file: path, zxid: zxidToString(zxid), nodes: nodeCount, bytes, ms: Math.round(ms) },
       'wrote a snapshot',
     );
-    events.onSnapshot({ ...file, ms, maxSliceMs: writer.maxSliceMs });
+    events.onSnapshot({ ...file, ms });
     return file;
   }
 

@@ -1,10 +1,11 @@
 import { compareInt64, INT64_ZERO, incrementInt64, int64ToHex } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import { zxidOf } from '../../storage/log/log-search.ts';
 import {
   ENTRY_PREFIX_BYTES,
+  LOG_HEADER,
   LOG_HEADER_BYTES,
   TXN_HEADER_BYTES,
+  zxidOf,
 } from '../../storage/log/txn-log-format.ts';
 import type { Chunks } from '../../storage/ports.ts';
 import { digestAfter } from '../../storage/txn/txn-scanner.ts';
@@ -13,7 +14,6 @@ import { checksumOf } from '../read/txn-facts.ts';
 import { Checksum, checkedChunks, readPart } from '../store/checksum.ts';
 import type { BackupFile } from '../store/manifest.ts';
 import type { CopyContext } from './copy-context.ts';
-import { logHeader } from './log-segment.ts';
 
 /** The last txn that a server has of the backup's history. */
 export type Fork = { readonly zxid: Zxid; readonly checksum: number };
@@ -74,7 +74,7 @@ export async function dropTail(fork: Fork, context: CopyContext): Promise<boolea
 
 /** Yields a log of the entries from `offset` on, and adds the bytes before it to `head`. */
 async function* logFrom(chunks: Chunks, offset: number, head: Checksum): Chunks {
-  yield logHeader();
+  yield LOG_HEADER;
   for await (const chunk of chunks) {
     const before = Math.min(chunk.length, offset - head.bytes);
     head.add(chunk.subarray(0, before));

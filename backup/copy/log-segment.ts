@@ -6,9 +6,8 @@ import {
   ENTRY_END,
   ENTRY_OVERHEAD_BYTES,
   ENTRY_PREFIX_BYTES,
+  LOG_HEADER,
   LOG_HEADER_BYTES,
-  TXN_LOG_MAGIC,
-  TXN_LOG_VERSION,
 } from '../../storage/log/txn-log-format.ts';
 import { digestAfter } from '../../storage/txn/txn-scanner.ts';
 import { isBackupError } from '../backup-error.ts';
@@ -70,7 +69,7 @@ export class LogSegment {
     const firstZxid = merged[0]?.file.firstZxid ?? this.#firstZxid;
     const name = logFileName(firstZxid);
     const parts = [
-      logHeader(),
+      LOG_HEADER,
       ...merged.map((it) => it.entries),
       this.#entries.subarray(0, this.#bytes),
     ];
@@ -124,11 +123,4 @@ export class LogSegment {
     }
     return merged;
   }
-}
-
-export function logHeader(): Buffer {
-  const bytes = Buffer.alloc(LOG_HEADER_BYTES);
-  bytes.writeInt32BE(TXN_LOG_MAGIC, 0);
-  bytes.writeInt32BE(TXN_LOG_VERSION, 4);
-  return bytes;
 }

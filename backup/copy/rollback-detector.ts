@@ -4,7 +4,7 @@ import { OpCode } from '../../protocol/op-code.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { zxidOf } from '../../storage/log/log-search.ts';
+import { zxidOf } from '../../storage/log/txn-log-format.ts';
 import { isExcluded } from '../../storage/tree/digest.ts';
 import { pathOf, type SnapshotNode, statOf } from '../../storage/tree/node-record.ts';
 import { TxnScanner } from '../../storage/txn/txn-scanner.ts';

@@ -2,12 +2,13 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.
 import { isSuccessor, type Zxid } from '../../protocol/zxid.ts';
 import { readAt, withOpenFile } from '../../storage/disk/read-file.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
-import { logsFrom, zxidOf } from '../../storage/log/log-search.ts';
+import { logsFrom } from '../../storage/log/log-search.ts';
 import {
   ENTRY_OVERHEAD_BYTES,
   ENTRY_PREFIX_BYTES,
   LOG_HEADER_BYTES,
   TXN_HEADER_BYTES,
+  zxidOf,
 } from '../../storage/log/txn-log-format.ts';
 import { TxnLogReader } from '../../storage/log/txn-log-reader.ts';
 import type { Progress } from '../../storage/ports.ts';

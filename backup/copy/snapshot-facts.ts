@@ -6,9 +6,9 @@ import type { Chunks } from '../../storage/ports.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { SnapshotReader, type SnapshotSink } from '../../storage/snapshot/snapshot-reader.ts';
-import { SummingSink, verdictOf } from '../../storage/snapshot/snapshot-scan.ts';
+import { verdictOf } from '../../storage/snapshot/snapshot-scan.ts';
 import { decompressed, type GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
-import { isExcluded } from '../../storage/tree/digest.ts';
+import { DigestSum, isExcluded } from '../../storage/tree/digest.ts';
 import { PersistedOffset, type SnapshotNode } from '../../storage/tree/node-record.ts';
 import { longAt } from '../../storage/txn/long-view.ts';
 
@@ -32,6 +32,7 @@ export class SnapshotInspector implements SnapshotSink {
   readonly #file: ZxidFile;
   readonly #visit: VisitMark | null;
   readonly #visitNode: VisitNode | undefined;
+  readonly #sum: DigestSum = new DigestSum();
   #lastZxid: Zxid;
   #digest: Int64 | null = null;
 
@@ -51,8 +52,7 @@ export class SnapshotInspector implements SnapshotSink {
   async *passing(chunks: Chunks, gzip: GzipCodec): Chunks {
     const { path: file, name, zxid } = this.#file;
     const compression = parseSnapshotFileName(name)?.compression ?? 'none';
-    const sums = new SummingSink(this);
-    const reader = new SnapshotReader(sums, { file, allowUnknownAcls: true });
+    const reader = new SnapshotReader(this, { file, allowUnknownAcls: true });
     const passed: Buffer[] = [];
     async function* kept(): Chunks {
       for await (const chunk of chunks) {
@@ -67,19 +67,16 @@ export class SnapshotInspector implements SnapshotSink {
     }
     yield* passed;
     const { digest: recorded } = reader.end();
-    if (verdictOf(recorded, sums.digest, zxid) === 'different') {
+    if (verdictOf(recorded, this.#sum.value, zxid) === 'different') {
       const problem = 'its digest does not match its znodes';
-      throw new SnapshotError({ code: 'BAD_CHECKSUM', file, offset: null, problem });
+      throw new SnapshotError({ code: 'BAD_CHECKSUM', file, problem });
     }
     if (recorded !== null) this.#see(recorded.zxid);
-    if (equalInt64(this.#lastZxid, zxid)) this.#digest = sums.digest;
+    if (equalInt64(this.#lastZxid, zxid)) this.#digest = this.#sum.value;
   }
 
-  session(): void {}
-
-  acl(): void {}
-
   node(node: SnapshotNode): void {
+    this.#sum.addPersisted(node);
     this.#visitNode?.(node);
     const { stat, statAt } = node;
     this.#see(longAt(stat, statAt + PersistedOffset.PZXID));

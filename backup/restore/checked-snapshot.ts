@@ -45,7 +45,7 @@ export async function writeCheckedSnapshot(
   const file = await writeSnapshotFile(database, { ...options, namesLastZxid }, ports);
   const { compression } = options;
   const source = { kind: 'file', path: file.path, compression, zxid: file.zxid } as const;
-  const scan = await scanSnapshotFile(source, ports, { session() {}, acl() {}, node() {} });
+  const scan = await scanSnapshotFile(source, ports);
   if (scan.verdict !== 'different' && scan.nodeCount === file.nodeCount) return file;
   throw new BackupError(
     'DAMAGED',

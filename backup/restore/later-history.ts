@@ -6,7 +6,7 @@ import { type PathBytes, parentOf } from '../../protocol/path-bytes.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { Database } from '../../storage/database.ts';
 import type { DataFiles, ZxidFile } from '../../storage/files/data-directories.ts';
-import { zxidOf } from '../../storage/log/log-search.ts';
+import { zxidOf } from '../../storage/log/txn-log-format.ts';
 import { TxnLogReader } from '../../storage/log/txn-log-reader.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { type ScanPorts, scanSnapshotFile } from '../../storage/snapshot/snapshot-scan.ts';
@@ -102,7 +102,6 @@ class LaterReader implements LaterHistory {
     const found = new LaterReader(this.#database, this.#ports);
     await scanSnapshotFile({ kind: 'file', path, compression, zxid }, this.#ports, {
       session: (_id, timeoutMs) => found.#noteSession(timeoutMs),
-      acl: () => {},
       node: (it) => found.#noteSequence(it, it.stat.getInt32(it.statAt + PersistedOffset.CVERSION)),
     });
     this.#noteSession(found.longestTimeoutMs);

@@ -221,8 +221,6 @@ function epochAfter(highestEpoch: number): number {
   );
 }
 
-const STEP_NODES = 4096;
-
 /**
  * Returns 32 bits that identify a state, and its latest mtime. The tree's digest would not do,
  * because it can be disabled. A Stat identifies the txns that wrote data and ACL.
@@ -230,21 +228,16 @@ const STEP_NODES = 4096;
 function survey({ tree, lastProcessedZxid }: Database): { fingerprint: number; changedMs: number } {
   let fingerprint = crc32Long(0, lastProcessedZxid.hi, lastProcessedZxid.lo) >>> 0;
   let changedMs = 0;
-  const cut = tree.beginCut('all', {
-    node: (node) => {
-      // Each server writes some of these for itself.
-      if (isExcluded(node)) return;
-      const { view, pathAt, pathBytes, stat, statAt } = node;
-      const ofPath = crc32View(0, view, pathAt, pathAt + pathBytes);
-      // A sum, because the order of the nodes depends on the files that they were loaded from.
-      fingerprint += crc32View(ofPath, stat, statAt, statAt + STAT_PERSISTED_BYTES);
-      fingerprint >>>= 0;
-      changedMs = Math.max(changedMs, Number(stat.getBigInt64(statAt + PersistedOffset.MTIME)));
-    },
-    removed: () => {},
+  tree.forEachNode((node) => {
+    // Each server writes some of these for itself.
+    if (isExcluded(node)) return;
+    const { view, pathAt, pathBytes, stat, statAt } = node;
+    const ofPath = crc32View(0, view, pathAt, pathAt + pathBytes);
+    // A sum, because the order of the nodes depends on the files that they were loaded from.
+    fingerprint += crc32View(ofPath, stat, statAt, statAt + STAT_PERSISTED_BYTES);
+    fingerprint >>>= 0;
+    changedMs = Math.max(changedMs, Number(stat.getBigInt64(statAt + PersistedOffset.MTIME)));
   });
-  while (!cut.step(STEP_NODES));
-  cut.cancel();
   return { fingerprint, changedMs };
 }
 

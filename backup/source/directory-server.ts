@@ -174,7 +174,7 @@ class DirectoryFiles implements ServerFiles {
       (await this.#withCheckpoints(async (checkpoints) => {
         const start = await checkpointIn(checkpoints);
         if (start === null || !isEnough(start.zxid)) return null;
-        return loadCandidate(start, { tree, logsFollow: true }, { ...this.#ports, checkpoints });
+        return loadCandidate(start, tree, { ...this.#ports, checkpoints });
       })) ??
       (await this.#withCheckpoints(async (checkpoints) => {
         const whole = await loadDatabase(options, { ...this.#ports, checkpoints });

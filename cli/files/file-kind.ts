@@ -1,7 +1,7 @@
 import { hasCode } from '../../lib/error-code.ts';
 import { withOpenFile } from '../../storage/disk/read-file.ts';
 import type { Disk } from '../../storage/ports.ts';
-import { SNAPPY_MAGIC } from '../../storage/snapshot/snappy-stream.ts';
+import { compressionOfBytes } from '../../storage/snapshot/snapshot-format.ts';
 
 /** Kind of a file according to its first bytes, not its name. */
 export type FileKind = 'txn log' | 'snapshot' | 'compressed' | 'other' | 'directory' | 'missing';
@@ -20,6 +20,5 @@ export async function fileKindOf(path: string, disk: Disk): Promise<FileKind> {
   }
   if (start.toString('latin1', 0, 4) === 'ZKLG') return 'txn log';
   if (start.toString('latin1', 0, 4) === 'ZKSN') return 'snapshot';
-  const isGzip = start[0] === 0x1f && start[1] === 0x8b;
-  return isGzip || start.equals(SNAPPY_MAGIC) ? 'compressed' : 'other';
+  return compressionOfBytes(start) === 'none' ? 'other' : 'compressed';
 }

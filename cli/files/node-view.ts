@@ -74,20 +74,12 @@ export function treePathOf(node: SnapshotNode): string {
   return node.pathBytes === 0 ? '/' : pathOf(node);
 }
 
-/** Number of nodes between two points at which the output can drain. */
-export const STEP_NODES = 4096;
-
 /** Calls `visit` with each znode of a tree, and its slot. */
 export function visitNodes(
   tree: DataTree,
   visit: (node: SnapshotNode, slot: number) => void,
 ): void {
-  const cut = tree.beginCut('all', {
-    node: (image) => visit(image, tree.findBytes(image.bytes, image.pathAt, image.pathBytes)),
-    removed: () => {},
-  });
-  while (!cut.step(STEP_NODES));
-  cut.keep();
+  tree.forEachNode((it) => visit(it, tree.findBytes(it.bytes, it.pathAt, it.pathBytes)));
 }
 
 export type NodeViewOptions = {

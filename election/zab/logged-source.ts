@@ -1,6 +1,6 @@
 import { PacketType } from '../../protocol/packet-type.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
-import { zxidOf } from '../../storage/log/log-search.ts';
+import { zxidOf } from '../../storage/log/txn-log-format.ts';
 import type { ByteSource } from './learner-sender.ts';
 
 /** Amount of data that is read before the learner needs it, in bytes. */

@@ -141,7 +141,6 @@ function toRecoveryError(store: CheckpointStore, error: unknown): unknown {
   return new RecoveryError({
     code: 'UNKNOWN_CHECKPOINT',
     file: store.path,
-    offset: null,
     problem: error.message,
     remedy: 'start the version of the server that wrote it',
     cause: error,
@@ -157,7 +156,6 @@ export function damagedCheckpoint(path: string, problem: string, cause?: unknown
   return new RecoveryError({
     code: 'DAMAGED_CHECKPOINT',
     file: path,
-    offset: null,
     problem: `the checkpoint is damaged: ${problem}`,
     remedy:
       'restore a backup; or, if the snapshots and logs are the data that you want, move the checkpoint away',

@@ -69,7 +69,6 @@ export async function makeDataDirectories(
       throw new RecoveryError({
         code: 'MISSING_DIRECTORY',
         file: dir,
-        offset: null,
         problem: 'the directory does not exist, and datadir.autocreate is false',
         remedy: 'create the directory, or mount the missing disk',
       });
@@ -113,7 +112,6 @@ function refuseOthers(dir: string, names: readonly string[], prefix: string, wha
   throw new RecoveryError({
     code: 'MIXED_DIRECTORIES',
     file: `${dir}/${other}`,
-    offset: null,
     problem: `${what} is in the wrong directory`,
     remedy:
       'check whether dataDir and dataLogDir were changed or swapped, or move the file to the other directory',
@@ -122,10 +120,10 @@ function refuseOthers(dir: string, names: readonly string[], prefix: string, wha
 
 /** Returns the logs and snapshots among the names of a directory. */
 export function dataFilesIn(dir: string, names: readonly string[]): DataFiles {
-  const files = (zxidOf: (name: string) => Int64 | null): ZxidFile[] =>
+  const files = (zxidIn: (name: string) => Int64 | null): ZxidFile[] =>
     names
       .flatMap((name) => {
-        const zxid = zxidOf(name);
+        const zxid = zxidIn(name);
         return zxid === null ? [] : [{ name, path: `${dir}/${name}`, zxid }];
       })
       .sort((a, b) => compareInt64(a.zxid, b.zxid));

@@ -14,8 +14,8 @@ export interface DiskFullRetryEvents {
    */
   onPaused(error: Error): void;
   /**
-   * Called when the step has succeeded, `ms` after its first failure. The transactions in it are
-   * durable.
+   * Called when the step has succeeded, `ms` after its first failure: the waiting batch is durable,
+   * or the file that was to be closed is closed.
    */
   onResumed(ms: number): void;
 }

@@ -6,7 +6,7 @@ import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress } from '../ports.ts';
 import { asDamage, RecoveryError } from '../recovery-error.ts';
-import { LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn-log-format.ts';
+import { LOG_HEADER_BYTES, zxidOf } from './txn-log-format.ts';
 import { type LogFileEnd, TxnLogReader } from './txn-log-reader.ts';
 
 export type LogReplayOptions = {
@@ -171,11 +171,7 @@ export class LogReplay {
    * Prepares the end of the log so that a new file can follow, durably. Resolves with the part that
    * was cut off the last file.
    */
-  async cleanEnd({
-    isDamaged = false,
-  }: {
-    readonly isDamaged?: boolean;
-  } = {}): Promise<TornTail | null> {
+  async cleanEnd({ isDamaged }: { readonly isDamaged: boolean }): Promise<TornTail | null> {
     for (const { path, bytes, problem } of this.#filesWithoutTxn) {
       this.#log.warn(
         { file: path, bytes, problem },
@@ -250,10 +246,7 @@ export class LogReplay {
 
   #onEntry(reader: TxnLogReader): void {
     const { txn } = reader;
-    const zxid = {
-      hi: txn.readInt32BE(TXN_ZXID_OFFSET),
-      lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4),
-    };
+    const zxid = zxidOf(txn);
     // Set even for a transaction above `upTo`, because it shows where the log continues.
     this.firstReadZxid ??= zxid;
     const { upTo = null } = this.#options;

@@ -3,7 +3,7 @@ import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { mayFollow } from '../../protocol/zxid.ts';
 import type { ReadingDisk } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
-import { TXN_ZXID_OFFSET } from './txn-log-format.ts';
+import { zxidOf } from './txn-log-format.ts';
 import { TxnLogReader } from './txn-log-reader.ts';
 
 /** The zxids in a log around a given zxid. */
@@ -90,9 +90,11 @@ function isGap(last: Int64, next: Int64, snapshots: readonly Int64[]): boolean {
   // The transaction was logged again.
   if (compareInt64(next, last) <= 0) return false;
   if (!mayFollow(last, next)) return true;
-  const isBetween = (zxid: Int64): boolean =>
-    compareInt64(zxid, last) > 0 && compareInt64(zxid, next) < 0;
-  return snapshots.some(isBetween);
+  return snapshots.some((zxid) => isBetween(zxid, last, next));
+}
+
+export function isBetween(zxid: Int64, last: Int64, next: Int64): boolean {
+  return compareInt64(zxid, last) > 0 && compareInt64(zxid, next) < 0;
 }
 
 /**
@@ -150,12 +152,4 @@ async function* readTxns(files: readonly ZxidFile[], disk: ReadingDisk): AsyncGe
       await reader.close();
     }
   }
-}
-
-/** Returns the zxid of a transaction as it is encoded in the log. */
-export function zxidOf(txn: Buffer): Int64 {
-  return {
-    hi: txn.readInt32BE(TXN_ZXID_OFFSET),
-    lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4),
-  };
 }

@@ -9,7 +9,7 @@ import { temporaryPath } from '../disk/replace-file.ts';
 import { type ReadingDisk, reportingReads } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import { type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
-import { LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn-log-format.ts';
+import { LOG_HEADER_BYTES, zxidOf } from './txn-log-format.ts';
 import { TxnLogReader } from './txn-log-reader.ts';
 
 export type TruncateLogOptions = {
@@ -37,23 +37,6 @@ export class TruncateError extends Error {
   override readonly name: string = 'TruncateError';
 }
 
-/**
- * Removes the transactions above a zxid from the log, durably. A leader requests this with TRUNC,
- * because they are not part of its history. The log must not be written to meanwhile.
- *
- * The newest file is removed first. So after a crash at any point, the log is a prefix of the old
- * one and contains everything up to `zxid`. The server can start with it, and the leader sends
- * TRUNC again.
- *
- * @throws TruncateError; RecoveryError if the log is damaged before the zxid; the disk's errors
- */
-export async function truncateLog(
-  options: TruncateLogOptions,
-  ports: { readonly disk: Disk; readonly log: Log },
-): Promise<TruncatedLog> {
-  return (await prepareCut(options, ports)).carryOut();
-}
-
 /** A truncation that is prepared but has not changed the log yet. */
 export type PreparedCut = {
   /** Truncates the log. This needs no further disk space. */
@@ -61,19 +44,22 @@ export type PreparedCut = {
 };
 
 /**
- * Does the part of `truncateLog` that needs disk space: copies the part of a file that is kept to a
- * temporary file.
+ * Prepares to remove the transactions above a zxid from the log, durably, by copying the part of a
+ * file that is kept to a temporary file. A leader requests this with TRUNC, because they are not
+ * part of its history. The log must not be written to meanwhile.
  *
- * @throws as `truncateLog`; the function can then be called again
+ * The newest file is removed first. So after a crash at any point, the log is a prefix of the old
+ * one and contains everything up to `zxid`. The server can start with it, and the leader sends
+ * TRUNC again.
+ *
+ * @throws TruncateError; RecoveryError if the log is damaged before the zxid; the disk's errors.
+ *   The function can then be called again.
  */
 export async function prepareCut(
   { logs, zxid, hasStateAt }: TruncateLogOptions,
-  {
-    disk,
-    log,
-    progress = SILENT_PROGRESS,
-  }: { readonly disk: Disk; readonly log: Log; readonly progress?: Progress },
+  ports: { readonly disk: Disk; readonly log: Log; readonly progress?: Progress },
 ): Promise<PreparedCut> {
+  const { disk, log, progress = SILENT_PROGRESS } = ports;
   const last = logs.findLastIndex((file) => compareInt64(file.zxid, zxid) <= 0);
   const checking = reportingReads(disk, progress, 'checking');
   const place = last < 0 ? null : await findCut(logs[last]!, zxid, checking);
@@ -145,22 +131,17 @@ async function findCut(file: ZxidFile, zxid: Int64, disk: ReadingDisk): Promise<
   // that follow.
   const reader = await TxnLogReader.open(path, disk, { afterZxid: INT64_MINUS_ONE });
   try {
-    let offset = LOG_HEADER_BYTES;
     let lastZxid = INT64_MINUS_ONE;
     do {
       while (reader.next()) {
-        const { txn } = reader;
-        const id = {
-          hi: txn.readInt32BE(TXN_ZXID_OFFSET),
-          lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4),
-        };
+        const id = zxidOf(reader.txn);
         if (compareInt64(id, zxid) > 0) {
           return { path, offset: reader.offset, fileBytes: reader.fileBytes, lastZxid };
         }
         lastZxid = id;
       }
     } while (await reader.fill());
-    offset = reader.end?.offset ?? offset;
+    const offset = reader.end?.offset ?? LOG_HEADER_BYTES;
     return { path, offset, fileBytes: reader.fileBytes, lastZxid };
   } finally {
     await reader.close();

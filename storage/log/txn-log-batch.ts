@@ -4,13 +4,7 @@ import { writeInt32 } from '../../lib/int32.ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { adler32Of } from '../adler32.ts';
-import {
-  ENTRY_END,
-  ENTRY_OVERHEAD_BYTES,
-  LOG_HEADER_BYTES,
-  TXN_LOG_MAGIC,
-  TXN_LOG_VERSION,
-} from './txn-log-format.ts';
+import { ENTRY_END, ENTRY_OVERHEAD_BYTES, LOG_HEADER, LOG_HEADER_BYTES } from './txn-log-format.ts';
 
 /**
  * Entries of the transaction log that are written to disk together, encoded as they are in the
@@ -34,9 +28,7 @@ export class TxnLogBatch {
     // Not from Node's shared pool. Pages that no batch has used yet take no memory.
     this.bytes = Buffer.allocUnsafeSlow(capacity);
     this.#view = viewOf(this.bytes);
-    this.bytes.writeInt32BE(TXN_LOG_MAGIC, 0);
-    this.bytes.writeInt32BE(TXN_LOG_VERSION, 4);
-    this.bytes.fill(0, 8, LOG_HEADER_BYTES);
+    LOG_HEADER.copy(this.bytes);
   }
 
   /** Position in `bytes` after the last entry. */

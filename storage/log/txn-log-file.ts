@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import { hasCode } from '../../lib/error-code.ts';
 import { isDiskFull, isTemporary } from '../disk/disk-full.ts';
 import { logFileName } from '../files/log-file-name.ts';
 import type { Disk, Done, WritableFile } from '../ports.ts';
@@ -7,7 +8,7 @@ import type { TxnLogBatch } from './txn-log-batch.ts';
 import { LOG_HEADER_BYTES, preallocatedSize } from './txn-log-format.ts';
 
 export type TxnLogFileOptions = {
-  /** The directory of the file. */
+  /** The `version-2` directory of the logs. It must exist. */
   readonly dir: string;
   /** Number of bytes by which the file is extended at a time; 0 disables preallocation. */
   readonly preAllocBytes: number;
@@ -132,7 +133,7 @@ export class TxnLogFile {
       this.#file = file;
       if (file !== null) {
         this.#extend();
-      } else if (this.#mayHaveLeftover && codeOf(error) === 'EEXIST') {
+      } else if (this.#mayHaveLeftover && hasCode(error, 'EEXIST')) {
         this.#removeLeftover(path, error);
       } else {
         this.#mayHaveLeftover = error !== null && isTemporary(error);
@@ -160,7 +161,7 @@ export class TxnLogFile {
     remove().then(
       (error) => (error === null ? this.#create() : this.#finish(error)),
       // An attempt that removed the file but failed to sync the directory leaves nothing to remove.
-      (error: Error) => (codeOf(error) === 'ENOENT' ? this.#create() : this.#failed(error, again)),
+      (error: Error) => (hasCode(error, 'ENOENT') ? this.#create() : this.#failed(error, again)),
     );
   }
 
@@ -257,8 +258,4 @@ export class TxnLogFile {
     assert(this.#file !== null, 'a file must be created before it is written');
     return this.#file;
   }
-}
-
-function codeOf(error: Error | null): string | undefined {
-  return (error as NodeJS.ErrnoException | null)?.code;
 }

@@ -11,10 +11,16 @@
  * checksum and length.
  */
 
+import type { Int64 } from 'jute-ts';
+
 /** "ZKLG". */
 export const TXN_LOG_MAGIC = 0x5a4b4c47;
 export const TXN_LOG_VERSION = 2;
 export const LOG_HEADER_BYTES = 16;
+/** The header of each new file. It must not be changed. */
+export const LOG_HEADER: Buffer = Buffer.alloc(LOG_HEADER_BYTES);
+LOG_HEADER.writeInt32BE(TXN_LOG_MAGIC, 0);
+LOG_HEADER.writeInt32BE(TXN_LOG_VERSION, 4);
 
 /** Size of the checksum and length before the txn. */
 export const ENTRY_PREFIX_BYTES = 12;
@@ -28,6 +34,11 @@ export const TXN_HEADER_BYTES = 32;
 export const TXN_ZXID_OFFSET = 12;
 export const TXN_TIME_OFFSET = 20;
 export const TXN_TYPE_OFFSET = 28;
+
+/** Returns the zxid of a transaction as it is encoded in the log. */
+export function zxidOf(txn: Buffer): Int64 {
+  return { hi: txn.readInt32BE(TXN_ZXID_OFFSET), lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4) };
+}
 
 /** Distance from the end of the file at which Apache's server extends it. */
 const PREALLOCATE_AHEAD_BYTES = 4096;

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { adler32Of } from '../adler32.ts';
+import { readAt } from '../disk/read-file.ts';
 import type { ReadingDisk } from '../disk/reported-reads.ts';
 import type { ReadableFile } from '../ports.ts';
 import { isLaterVersion, RecoveryError } from '../recovery-error.ts';
@@ -8,11 +9,11 @@ import {
   ENTRY_END,
   ENTRY_OVERHEAD_BYTES,
   ENTRY_PREFIX_BYTES,
+  LOG_HEADER,
   LOG_HEADER_BYTES,
   TXN_HEADER_BYTES,
-  TXN_LOG_MAGIC,
   TXN_LOG_VERSION,
-  TXN_ZXID_OFFSET,
+  zxidOf,
 } from './txn-log-format.ts';
 import { examineTail, type LogStop, type LogTail } from './txn-log-tail.ts';
 
@@ -42,9 +43,7 @@ export type LogFileEnd = {
 const DEFAULT_CHUNK_BYTES = 4 << 20;
 const NO_TXN = Buffer.alloc(0);
 /** Magic and version. The dbid after them is not checked, as in Apache's server. */
-const HEADER_START = Buffer.alloc(8);
-HEADER_START.writeInt32BE(TXN_LOG_MAGIC, 0);
-HEADER_START.writeInt32BE(TXN_LOG_VERSION, 4);
+const HEADER_START = LOG_HEADER.subarray(0, 8);
 
 /**
  * Reads the entries of one log file in order, in bounded memory: one chunk, or the largest entry if
@@ -69,7 +68,7 @@ export class TxnLogReader {
   #chunk: Buffer;
   #view: DataView;
   /** Offset of the chunk's first byte in the file. */
-  #chunkOffset: number;
+  #chunkOffset = 0;
   #chunkBytes = 0;
   /** Position of the next entry in the chunk. */
   #at = 0;
@@ -89,7 +88,6 @@ export class TxnLogReader {
       Math.max(Math.min(options.chunkBytes ?? DEFAULT_CHUNK_BYTES, file.bytes), LOG_HEADER_BYTES),
     );
     this.#view = viewOf(this.#chunk);
-    this.#chunkOffset = 0;
   }
 
   /**
@@ -184,8 +182,7 @@ export class TxnLogReader {
       this.#end = { kind: 'empty', offset: 0, problem: 'the file is empty' };
       return;
     }
-    const header = Buffer.alloc(HEADER_START.length);
-    await this.#file.read(header, 0, header.length, 0);
+    const header = await readAt(this.#file, 0, HEADER_START.length);
     if (header.equals(HEADER_START) && this.#file.bytes >= LOG_HEADER_BYTES) {
       this.#chunkOffset = startOffset;
       return;
@@ -238,8 +235,7 @@ export class TxnLogReader {
    */
   async #readAgain(): Promise<boolean> {
     const before = this.#chunk.subarray(this.#at, this.#chunkBytes);
-    const now = Buffer.alloc(before.length);
-    await this.#file.read(now, 0, now.length, this.#chunkOffset + this.#at);
+    const now = await readAt(this.#file, this.#chunkOffset + this.#at, before.length);
     if (now.equals(before)) return false;
     now.copy(before);
     this.#stop = null;
@@ -249,10 +245,7 @@ export class TxnLogReader {
   /** Stores the zxid of the last entry before its bytes are overwritten. */
   #noteLastZxid(): void {
     if (this.txn.length === 0) return;
-    this.#lastZxid = {
-      hi: this.txn.readInt32BE(TXN_ZXID_OFFSET),
-      lo: this.txn.readInt32BE(TXN_ZXID_OFFSET + 4),
-    };
+    this.#lastZxid = zxidOf(this.txn);
     this.txn = NO_TXN;
   }
 

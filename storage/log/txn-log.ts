@@ -4,20 +4,14 @@ import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { isTemporary } from '../disk/disk-full.ts';
 import { logFileName } from '../files/log-file-name.ts';
 import type { Disk, Done, LogClock } from '../ports.ts';
-import { DiskFullRetry } from './disk-full-retry.ts';
+import { DiskFullRetry, type DiskFullRetryEvents } from './disk-full-retry.ts';
 import { TxnLogBatch } from './txn-log-batch.ts';
-import { MAX_ZEROS_BYTES, TxnLogFile } from './txn-log-file.ts';
+import { MAX_ZEROS_BYTES, TxnLogFile, type TxnLogFileOptions } from './txn-log-file.ts';
 import { ENTRY_OVERHEAD_BYTES, LOG_HEADER_BYTES } from './txn-log-format.ts';
 
-export type TxnLogOptions = {
-  /** The `version-2` directory of the logs. It must exist. */
-  readonly dir: string;
-  /** Number of bytes by which a file is extended at a time; 0 disables preallocation. */
-  readonly preAllocBytes: number;
+export type TxnLogOptions = TxnLogFileOptions & {
   /** Size in bytes above which a new file is started; null for no limit. */
   readonly sizeLimitBytes: number | null;
-  /** Whether a write must be on disk before it counts as durable. */
-  readonly forceSync: boolean;
   /** Time to make a batch durable, in ms, above which `onSlowSync` is called. */
   readonly fsyncWarningMs: number;
   /**
@@ -44,7 +38,7 @@ export type TxnLogPorts = {
  * Called in the order in which the events happen on disk. Handlers may append, flush, roll and
  * close.
  */
-export interface TxnLogEvents {
+export interface TxnLogEvents extends DiskFullRetryEvents {
   /**
    * All transactions up to and including `zxid` survive a crash of the process, and with
    * `forceSync` also of the machine. Ascending.
@@ -54,16 +48,6 @@ export interface TxnLogEvents {
    * A file could not be opened, written or synced. Called once; nothing becomes durable afterwards.
    */
   onFailed(error: Error): void;
-  /**
-   * The disk is full. Nothing becomes durable until there is free space; the log retries until
-   * then.
-   */
-  onPaused(error: Error): void;
-  /**
-   * There is free disk space again, after `ms`. The waiting batch is durable, or the file that was
-   * to be closed is closed.
-   */
-  onResumed(ms: number): void;
   /**
    * The log was closed while the disk was full. These transactions were not written and never
    * reported as durable.
@@ -85,27 +69,14 @@ export type AbandonedTxns = {
   readonly lastZxid: Int64;
 };
 
-/** Counters since the start. Only the log may change them. */
+/** Facts about the last durable batch. Only the log may change them. */
 export class TxnLogStats {
-  /** Number of durable batches, and the transactions and bytes of entries in them. */
-  batchCount: number = 0;
-  txnCount: number = 0;
-  byteCount: number = 0;
   lastBatchTxnCount: number = 0;
   lastBatchByteCount: number = 0;
-  /** zxid in the name of the file that has the last batch. */
+  /** zxid in the name of its file. */
   lastBatchFile: Int64 = INT64_MINUS_ONE;
-  maxBatchTxnCount: number = 0;
-  /**
-   * Time from the start of a write until the batch was durable, in ms. Write and sync are one
-   * operation.
-   */
-  syncMsSum: number = 0;
-  syncMsMax: number = 0;
+  /** Time from the start of its write until it was durable, in ms. */
   lastSyncMs: number = 0;
-  /** Number of batches above the warning threshold. */
-  slowSyncCount: number = 0;
-  fileCount: number = 0;
 }
 
 /**
@@ -353,7 +324,6 @@ export class TxnLog {
   #startFile(batch: TxnLogBatch): void {
     this.#file = new TxnLogFile(this.#options, { disk: this.#disk, hold: this.#hold });
     this.#fileZxid = batch.firstZxid;
-    this.stats.fileCount++;
     this.#file.write(batch, this.#onWritten);
     this.#events.onRoll(logFileName(batch.firstZxid));
   }
@@ -384,20 +354,12 @@ export class TxnLog {
 
   #count(batch: TxnLogBatch, syncMs: number): boolean {
     const { stats } = this;
-    stats.batchCount++;
-    stats.txnCount += batch.count;
-    stats.byteCount += batch.entryBytes;
     stats.lastBatchTxnCount = batch.count;
     stats.lastBatchByteCount = batch.entryBytes;
     stats.lastBatchFile = this.#fileZxid;
-    stats.maxBatchTxnCount = Math.max(stats.maxBatchTxnCount, batch.count);
     stats.lastSyncMs = syncMs;
-    stats.syncMsSum += syncMs;
-    stats.syncMsMax = Math.max(stats.syncMsMax, syncMs);
     this.#queuedBytes -= batch.entryBytes;
-    const isSlow = this.#options.forceSync && syncMs > this.#options.fsyncWarningMs;
-    if (isSlow) stats.slowSyncCount++;
-    return isSlow;
+    return this.#options.forceSync && syncMs > this.#options.fsyncWarningMs;
   }
 
   // -- closing and failure ----------------------------------------------------------------------

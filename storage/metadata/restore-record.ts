@@ -44,7 +44,6 @@ export async function pendingRestore(
   return new RecoveryError({
     code: 'PENDING_RESTORE',
     file: `${snapDir}/${METADATA.snapDir.pendingRestore}`,
-    offset: null,
     problem: 'okapi restore has not completed',
     remedy: 'wait for it, or run it again if it was interrupted',
   });

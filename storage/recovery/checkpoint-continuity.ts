@@ -80,17 +80,11 @@ export function checkpointMismatch(
   first: string = 'restore the logs that belong to it',
 ): RecoveryError {
   const remedy = `${first}; if you have restored or removed snapshots and logs on purpose, remove the directory ${path}, which still has the previous data, and any file ${METADATA.snapDir.committed} beside it`;
-  return new RecoveryError({
-    code: 'CHECKPOINT_MISMATCH',
-    file: path,
-    offset: null,
-    problem,
-    remedy,
-  });
+  return new RecoveryError({ code: 'CHECKPOINT_MISMATCH', file: path, problem, remedy });
 }
 
 /** Returns the error for intact files of two histories, as after a change of a directory. */
 export function otherHistory(store: CheckpointStore, problem: string): RecoveryError {
-  const { code, file, offset, remedy } = checkpointMismatch(store, problem);
-  return new RecoveryError({ code, file, offset, problem, remedy, mayBeIntact: true });
+  const { code, file, remedy } = checkpointMismatch(store, problem);
+  return new RecoveryError({ code, file, problem, remedy, mayBeIntact: true });
 }

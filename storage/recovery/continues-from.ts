@@ -112,7 +112,6 @@ function* marksOf(tree: DataTree, counts: (zxid: Int64) => boolean): Generator<M
         found.push({ path, field, zxid, time: longAt(stat, statAt + timeAt) });
       }
     },
-    removed: () => {},
   });
   try {
     for (let isDone = false; !isDone;) {

@@ -72,7 +72,6 @@ export function checkSeam(seam: Seam, bases: EpochBases, hasZnodes: boolean): bo
   throw new RecoveryError({
     code: 'MISSING_TXNS',
     file: seam.file,
-    offset: null,
     problem: `${isShort ? 'txns are missing' : 'the files have txns that their history has discarded'}: epoch ${epochOf(seam.next)} continues from zxid ${zxidToString(base)}, but the files before it end at ${zxidToString(seam.last)}`,
     remedy: `restore the log files before it, or a later snapshot; or, if the files are from another ensemble or you accept them as they are, remove ${bases.path}`,
   });

@@ -6,14 +6,13 @@ import type { Database } from '../database.ts';
 import { type DataDirectories, type DataFiles, findDataFiles } from '../files/data-directories.ts';
 import { namesIn } from '../files/newest-data.ts';
 import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.ts';
+import { isBetween } from '../log/log-search.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import type { DataTree, DataTreeOptions } from '../tree/data-tree.ts';
 import { hasLostAcls, logLostAcls } from '../tree/lost-acls.ts';
-import type { NodeImage } from '../tree/node-image.ts';
 import { PersistedOffset, pathOf } from '../tree/node-record.ts';
-import type { CutSink } from '../tree/tree-cut.ts';
 import { longAt } from '../txn/long-view.ts';
 import {
   checkContinuity,
@@ -37,7 +36,6 @@ import {
   unavailableCheckpoint,
 } from './starting-point.ts';
 
-const STEP_NODES = 4096;
 /** From this size on, loading a checkpoint takes longer than reading the logs after it twice. */
 const LARGE_TREE_NODES = 100_000;
 
@@ -187,7 +185,7 @@ async function loadFrom(
 ): Promise<LoadedDatabase> {
   const { files, skipped, directories } = context;
   const startMs = ports.clock.monotonicMs();
-  const state = await loadCandidate(start, { tree: context.tree, logsFollow: true }, ports);
+  const state = await loadCandidate(start, context.tree, ports);
   const loadMs = ports.clock.monotonicMs() - startMs;
   const { database } = state;
   if (start.kind === 'checkpoint') {
@@ -280,15 +278,10 @@ function isGapEmpty(skipped: readonly SkippedFile[], last: Int64, next: Int64): 
   );
 }
 
-function isBetween(zxid: Int64, last: Int64, next: Int64): boolean {
-  return compareInt64(zxid, last) > 0 && compareInt64(zxid, next) < 0;
-}
-
 function missingAt({ file, last, next }: Seam): RecoveryError {
   return new RecoveryError({
     code: 'MISSING_TXNS',
     file,
-    offset: null,
     problem: `txns are missing between zxid ${zxidToString(last)} and ${zxidToString(next)}: the digest in this log is that of another tree`,
     remedy:
       'restore the log files before it, or a later snapshot; or, to accept the loss, start with digest.enabled=false',
@@ -321,7 +314,6 @@ function checkNothingLost(skipped: readonly SkippedFile[], replay: LogReplay): v
     throw new RecoveryError({
       code: 'MISSING_TXNS',
       file: path,
-      offset: null,
       problem: `it cannot be used, and the other files end at zxid ${last}, before it`,
       remedy:
         kind === 'unavailable'
@@ -347,7 +339,6 @@ function checkNotOutdated(
   throw new RecoveryError({
     code: 'CHECKPOINT_MISMATCH',
     file: start.path,
-    offset: null,
     problem: `checkpoint and logs end at zxid ${zxidToString(replay.lastZxid)}, but ${newest.path} has a later one`,
     remedy: 'check whether log files are missing',
   });
@@ -360,7 +351,7 @@ function checkWhole(
   replay: LogReplay,
 ): void {
   if (start.kind !== 'snapshot' || snapshot === null) return;
-  const facts = { code: 'SNAPSHOT_AHEAD_OF_LOGS', file: start.path, offset: null } as const;
+  const facts = { code: 'SNAPSHOT_AHEAD_OF_LOGS', file: start.path } as const;
   const remedy =
     'restore the newest log files; or, if they are lost, move the snapshot away, provided that there is an older one with all logs after it';
   const { digest } = snapshot.facts;
@@ -387,7 +378,6 @@ function checkAcls(start: StartCandidate, { snapshot, database }: StartState): v
   throw new LostAclError({
     code: 'DAMAGED_SNAPSHOT',
     file: start.path,
-    offset: null,
     problem: 'the ACL of a znode is neither in the snapshot nor in the logs after it',
     remedy: 'restore an older snapshot, with all logs after it',
   });
@@ -413,7 +403,6 @@ function checkNoLaterNodes(
   throw new RecoveryError({
     code: 'SNAPSHOT_AHEAD_OF_LOGS',
     file: start.path,
-    offset: null,
     problem: `the snapshot contains parts of later txns: ${JSON.stringify(ahead.path)} was changed by ${zxidToString(ahead.zxid)}, but only txns up to ${zxidToString(replay.lastZxid)} were requested`,
     remedy: 'request that zxid or a later one; or use an older snapshot, with all logs after it',
   });
@@ -508,34 +497,14 @@ type LaterNode = { readonly path: string; readonly zxid: Int64 };
  * Returns the node with the highest zxid above `zxid`; null if there is none. Visits every node.
  */
 function findLaterNode(tree: DataTree, zxid: Int64): LaterNode | null {
-  const sink = new LaterNodeSink(zxid);
-  const cut = tree.beginCut('all', sink);
-  while (!cut.step(STEP_NODES));
-  cut.keep();
-  return sink.path === null ? null : { path: sink.path, zxid: sink.zxid };
-}
-
-class LaterNodeSink implements CutSink {
-  zxid: Int64;
-  path: string | null = null;
-
-  constructor(zxid: Int64) {
-    this.zxid = zxid;
-  }
-
-  node(image: NodeImage): void {
+  let latest: LaterNode | null = null;
+  tree.forEachNode((image) => {
     const { stat, statAt } = image;
-    // Compare czxid, mzxid and pzxid.
-    for (const at of [statAt, statAt + 8, statAt + PersistedOffset.PZXID]) {
-      if (stat.getInt32(at) < this.zxid.hi) continue;
-      const zxid = longAt(stat, at);
-      if (compareInt64(zxid, this.zxid) <= 0) continue;
-      this.zxid = zxid;
-      this.path = pathOf(image) || '/';
+    for (const offset of [0, PersistedOffset.MZXID, PersistedOffset.PZXID]) {
+      const found = longAt(stat, statAt + offset);
+      if (compareInt64(found, latest?.zxid ?? zxid) <= 0) continue;
+      latest = { path: pathOf(image) || '/', zxid: found };
     }
-  }
-
-  removed(): void {
-    // Never called, because a cut of the whole tree has no removed nodes.
-  }
+  });
+  return latest;
 }

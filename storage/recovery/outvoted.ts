@@ -28,7 +28,6 @@ export function outvoted({ snapDir }: DataDirectories): RecoveryError {
   return new RecoveryError({
     code: 'OUTVOTED',
     file: `${snapDir}/${METADATA.snapDir.outvoted}`,
-    offset: null,
     problem: 'the data differs from that of a quorum of the other voters',
     remedy: 'rebuild this member from the others; or, to use the data as it is, remove this file',
   });

@@ -171,7 +171,6 @@ async function lock(dir: string, disk: Disk): Promise<void> {
     throw new RecoveryError({
       code: 'DIRECTORY_IN_USE',
       file: dir,
-      offset: null,
       problem: (error as Error).message,
       remedy: 'stop that server, or give this one a dataDir and dataLogDir of its own',
       cause: error,

@@ -300,7 +300,6 @@ function damagedPlan(snapDir: string, why: string): RecoveryError {
   return new RecoveryError({
     code: 'DAMAGED_REPLACEMENT',
     file: `${snapDir}/${PLAN_FILE}`,
-    offset: null,
     problem: `cannot complete an interrupted replacement of the data: ${why}`,
     remedy:
       'restore a backup; or, to start with the remaining logs and snapshots, which can lack writes, remove this file',

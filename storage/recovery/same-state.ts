@@ -3,6 +3,7 @@ import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Database } from '../database.ts';
 import { isLostContent } from '../disk/disk-full.ts';
+import { readAt } from '../disk/read-file.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Chunks, ReadableFile } from '../ports.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
@@ -18,8 +19,6 @@ import type { StartPorts } from './starting-point.ts';
 /** Sizes of the last two sections of a snapshot, with their seals. */
 const DIGEST_BYTES = 20 + SEAL_BYTES;
 const LAST_ZXID_BYTES = 8 + SEAL_BYTES;
-/** Offset of mtime in a StatPersisted. */
-const MTIME = 24;
 
 /**
  * Returns whether a snapshot has other znodes than a database of the same zxid. Reads the whole
@@ -55,10 +54,9 @@ async function hasDigestOf(
   { tree, lastTxnZxid }: Database,
   file: ReadableFile,
 ): Promise<boolean | null> {
-  const tail = Buffer.alloc(DIGEST_BYTES + LAST_ZXID_BYTES);
-  if (!tree.digestEnabled || file.bytes < tail.length) return null;
-  await file.read(tail, 0, tail.length, file.bytes - tail.length);
-  const view = viewOf(tail);
+  const tailBytes = DIGEST_BYTES + LAST_ZXID_BYTES;
+  if (!tree.digestEnabled || file.bytes < tailBytes) return null;
+  const view = viewOf(await readAt(file, file.bytes - tailBytes, tailBytes));
   const at = [0, LAST_ZXID_BYTES].find(
     (it) => equalInt64(longAt(view, it), lastTxnZxid) && view.getInt32(it + 8) === DIGEST_VERSION,
   );
@@ -75,8 +73,7 @@ async function hasNodesOf(tree: DataTree, chunks: Chunks, file: string): Promise
     count++;
     isSame &&= hasNode(tree, path || '/', each);
   };
-  const sink = { session: () => {}, acl: () => {}, node };
-  const reader = new SnapshotReader(sink, { file, allowUnknownAcls: true });
+  const reader = new SnapshotReader({ node }, { file, allowUnknownAcls: true });
   for await (const chunk of chunks) reader.push(chunk);
   reader.end();
   const system = tree.find(ZOOKEEPER_PATH);
@@ -90,7 +87,7 @@ function hasNode(tree: DataTree, path: string, other: SnapshotNode): boolean {
   const { stat, statAt } = other;
   const [data, otherData] = [tree.data(node), dataOf(other)];
   return (
-    equalInt64(tree.mtime(node), longAt(stat, statAt + MTIME)) &&
+    equalInt64(tree.mtime(node), longAt(stat, statAt + PersistedOffset.MTIME)) &&
     equalInt64(tree.pzxid(node), longAt(stat, statAt + PersistedOffset.PZXID)) &&
     tree.aversion(node) === stat.getInt32(statAt + PersistedOffset.AVERSION) &&
     (data === null || otherData === null ? data === otherData : data.equals(otherData))

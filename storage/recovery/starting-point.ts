@@ -10,7 +10,7 @@ import { Database } from '../database.ts';
 import { withOpenFile } from '../disk/read-file.ts';
 import type { DataFiles, ZxidFile } from '../files/data-directories.ts';
 import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
-import { asDamage, RecoveryError } from '../recovery-error.ts';
+import { asDamage, RecoveryError, type RecoveryErrorCode } from '../recovery-error.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
 import { looksLikeSnapshot, parseSnapshotFileName } from '../snapshot/snapshot-format.ts';
 import { loadSnapshotFile, type SnapshotLoad } from '../snapshot/snapshot-loader.ts';
@@ -135,7 +135,6 @@ export function unavailableCheckpoint(cause: CheckpointsUnavailableError): Recov
   return new RecoveryError({
     code: 'UNAVAILABLE_CHECKPOINT',
     file: path,
-    offset: null,
     problem: `the checkpoint cannot be opened: ${problem}`,
     remedy,
     cause,
@@ -150,18 +149,22 @@ function checkpointCandidate(store: CheckpointStore, record: Buffer): StartCandi
 /**
  * Loads a database from a candidate.
  *
- * @param options `logsFollow` as in SnapshotLoadOptions.
  * @throws RecoveryError DAMAGED_CHECKPOINT or DAMAGED_SNAPSHOT; IncompleteSnapshotError; the
  *   system's errors
  */
 export async function loadCandidate(
   candidate: StartCandidate,
-  options: { readonly tree: DataTreeOptions; readonly logsFollow: boolean },
+  tree: DataTreeOptions,
   ports: StartPorts,
 ): Promise<StartState> {
+  if (candidate.kind === 'nothing') {
+    const database = new Database(tree);
+    return { database, expectation: { from: 'at once' }, stored: null, snapshot: null };
+  }
   const startMs = ports.clock.monotonicMs();
-  const state = await loadByKind(candidate, options, ports);
-  if (candidate.kind === 'nothing') return state;
+  const state = await (candidate.kind === 'checkpoint'
+    ? loadCheckpointCandidate(candidate, tree, ports)
+    : loadSnapshotCandidate(candidate.file, tree, ports));
   ports.log.info(
     {
       file: candidate.path,
@@ -175,36 +178,25 @@ export async function loadCandidate(
   return state;
 }
 
-async function loadByKind(
-  candidate: StartCandidate,
-  options: { readonly tree: DataTreeOptions; readonly logsFollow: boolean },
-  ports: StartPorts,
+async function loadCheckpointCandidate(
+  { store, meta, record }: StartCandidate & { readonly kind: 'checkpoint' },
+  tree: DataTreeOptions,
+  { progress }: StartPorts,
 ): Promise<StartState> {
-  switch (candidate.kind) {
-    case 'checkpoint': {
-      const { store, meta, record } = candidate;
-      const { database, aclIds } = await loadCheckpoint(store, meta, options.tree, ports.progress);
-      const stored = { meta: record, aclIds };
-      return { database, expectation: { from: 'at once' }, stored, snapshot: null };
-    }
-    case 'snapshot':
-      return loadSnapshotCandidate(candidate.file, options, ports);
-    case 'nothing': {
-      const database = new Database(options.tree);
-      return { database, expectation: { from: 'at once' }, stored: null, snapshot: null };
-    }
-  }
+  const { database, aclIds } = await loadCheckpoint(store, meta, tree, progress);
+  const stored = { meta: record, aclIds };
+  return { database, expectation: { from: 'at once' }, stored, snapshot: null };
 }
 
 async function loadSnapshotCandidate(
   { path, name }: ZxidFile,
-  options: { readonly tree: DataTreeOptions; readonly logsFollow: boolean },
+  tree: DataTreeOptions,
   ports: StartPorts,
 ): Promise<StartState> {
   try {
     await refuseIncomplete(path, name, ports.disk);
-    const database = new Database(options.tree, 'none');
-    const snapshot = await loadSnapshotFile(database, path, ports, options);
+    const database = new Database(tree, 'none');
+    const snapshot = await loadSnapshotFile(database, path, ports, { logsFollow: true });
     return { database, expectation: expectationOf(snapshot), stored: null, snapshot };
   } catch (error) {
     if (error instanceof SnapshotError) throw damagedSnapshot(error);
@@ -227,7 +219,6 @@ async function refuseIncomplete(
   throw new IncompleteSnapshotError({
     code: 'DAMAGED_SNAPSHOT',
     file: path,
-    offset: null,
     problem: 'the snapshot was not written completely',
     remedy: 'restore the newest log files; or, if they are lost, move it out of the directory',
   });
@@ -260,10 +251,10 @@ function damagedSnapshot(error: SnapshotError): RecoveryError {
 
 /** Returns whether an error concerns only a state, and not the logs that continue from it. */
 export function isDamage(error: unknown): error is RecoveryError {
-  if (!(error instanceof RecoveryError)) return false;
-  return (
-    error.code === 'DAMAGED_CHECKPOINT' ||
-    error.code === 'DAMAGED_SNAPSHOT' ||
-    error.code === 'SNAPSHOT_AHEAD_OF_LOGS'
-  );
+  const codes: RecoveryErrorCode[] = [
+    'DAMAGED_CHECKPOINT',
+    'DAMAGED_SNAPSHOT',
+    'SNAPSHOT_AHEAD_OF_LOGS',
+  ];
+  return error instanceof RecoveryError && codes.includes(error.code);
 }

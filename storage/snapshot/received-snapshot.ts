@@ -4,7 +4,7 @@ import type { Database } from '../database.ts';
 import type { Chunks } from '../ports.ts';
 import { SNAPPY_MAGIC } from './snappy-stream.ts';
 import { SnapshotError } from './snapshot-error.ts';
-import { GZIP_MAGIC, type SnapshotCompression } from './snapshot-format.ts';
+import { compressionOfBytes } from './snapshot-format.ts';
 import { loadSnapshot } from './snapshot-loader.ts';
 import { type CompressionPorts, decompressed } from './snapshot-stream.ts';
 
@@ -27,7 +27,7 @@ export async function loadReceivedSnapshot(
   checkMemory: () => Promise<void>,
 ): Promise<Zxid> {
   const [first, all] = await withFirst(chunks);
-  const plain = decompressed(all, compressionOf(first), { ...ports, file: SOURCE });
+  const plain = decompressed(all, compressionOfBytes(first), { ...ports, file: SOURCE });
   // Only the trailer contains the zxid.
   const options = { file: SOURCE, zxid: INT64_ZERO, logsFollow: true };
   const { facts } = await loadSnapshot(database, checked(plain, checkMemory), options);
@@ -36,7 +36,6 @@ export async function loadReceivedSnapshot(
     throw new SnapshotError({
       code: 'BAD_STRUCTURE',
       file: SOURCE,
-      offset: null,
       problem: 'it does not contain its last zxid',
       remedy: 'send a snapshot of ZooKeeper 3.9 or later with serializeLastProcessedZxid enabled',
     });
@@ -47,7 +46,6 @@ export async function loadReceivedSnapshot(
     throw new SnapshotError({
       code: 'BAD_CHECKSUM',
       file: SOURCE,
-      offset: null,
       problem: `the digest of its tree is not that of ${zxidToString(zxid)}`,
     });
   }
@@ -86,9 +84,4 @@ async function* joined(first: Buffer, rest: AsyncIterator<Uint8Array>): Chunks {
     const { buffer, byteOffset, byteLength } = next.value;
     yield Buffer.from(buffer, byteOffset, byteLength);
   }
-}
-
-function compressionOf(first: Buffer): SnapshotCompression {
-  if (first.subarray(0, GZIP_MAGIC.length).equals(GZIP_MAGIC)) return 'gz';
-  return first.subarray(0, SNAPPY_MAGIC.length).equals(SNAPPY_MAGIC) ? 'snappy' : 'none';
 }

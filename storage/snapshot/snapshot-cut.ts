@@ -4,14 +4,10 @@ import type { CutFacts, Database, FullCut } from '../database.ts';
 import type { NodeImage } from '../tree/node-image.ts';
 import type { CutSink } from '../tree/tree-cut.ts';
 import { DIGEST_VERSION } from '../txn/txn-codec.ts';
-import type { SnapshotDigest, SnapshotForm, SnapshotTrailer } from './snapshot-format.ts';
-import { type ChunkSink, SnapshotWriter } from './snapshot-writer.ts';
+import type { SnapshotDigest, SnapshotTrailer } from './snapshot-format.ts';
+import { type ChunkSink, SnapshotWriter, type SnapshotWriterOptions } from './snapshot-writer.ts';
 
-export type SnapshotCutOptions = {
-  /** Default 'file'. Learners receive 'body'. */
-  readonly form?: SnapshotForm;
-  /** Size of each chunk except the last; see SnapshotWriter. */
-  readonly chunkBytes?: number;
+export type SnapshotCutOptions = SnapshotWriterOptions & {
   /**
    * Whether a file also contains its last zxid at the end (`serializeLastProcessedZxid.enabled`).
    * Without digests, it is left out; see `trailerOf`.
@@ -47,7 +43,7 @@ export class SnapshotCut implements CutSink {
     this.nodeCount = tree.nodeCount;
     this.#trailer = trailerOf(database, facts, options.namesLastZxid);
     this.#writer = new SnapshotWriter(sink, options);
-    this.#writer.beginSessions(sessions.length);
+    this.#writer.beginList(sessions.length);
   }
 
   /** Size of the snapshot so far, in bytes, including chunks that were not emitted yet. */
@@ -97,10 +93,6 @@ export class SnapshotCut implements CutSink {
     else this.#early.node(image);
   }
 
-  removed(): void {
-    // Never called, because a cut of the whole tree has no removed nodes.
-  }
-
   #stepHead(count: number): boolean {
     const { sessions, acls } = this.#cut;
     const sessionsEnd = Math.min(this.#sessions + count, sessions.length);
@@ -108,7 +100,7 @@ export class SnapshotCut implements CutSink {
       while (this.#sessions < sessionsEnd) this.#writer.session(sessions[this.#sessions++]!);
       return false;
     }
-    if (this.#acls === 0) this.#writer.beginAcls(acls.length);
+    if (this.#acls === 0) this.#writer.beginList(acls.length);
     const aclsEnd = Math.min(this.#acls + count, acls.length);
     while (this.#acls < aclsEnd) this.#writer.acl(acls[this.#acls++]!);
     return this.#acls === acls.length;

@@ -21,11 +21,8 @@ export type SnapshotErrorFacts = {
   readonly code: SnapshotErrorCode;
   /** Path of the file, or a name for another source. */
   readonly file: string;
-  /**
-   * Offset of the damage in the uncompressed snapshot; null if the error concerns the whole
-   * snapshot.
-   */
-  readonly offset: number | null;
+  /** Offset of the damage in the uncompressed snapshot; none if the error concerns all of it. */
+  readonly offset?: number | null;
   /** The problem: what was expected, and what was found. */
   readonly problem: string;
   /** What the operator can do. By default, the remedy for any damaged snapshot. */
@@ -45,12 +42,12 @@ export class SnapshotError extends Error {
   readonly remedy: string;
 
   constructor(facts: SnapshotErrorFacts) {
-    const place = facts.offset === null ? facts.file : `${facts.file} at offset ${facts.offset}`;
-    const remedy = facts.remedy ?? REMEDY;
+    const { file, offset = null, remedy = REMEDY } = facts;
+    const place = offset === null ? file : `${file} at offset ${offset}`;
     super(`${place}: ${facts.problem}; ${remedy}`, { cause: facts.cause });
     this.code = facts.code;
-    this.file = facts.file;
-    this.offset = facts.offset;
+    this.file = file;
+    this.offset = offset;
     this.problem = facts.problem;
     this.remedy = remedy;
   }

@@ -62,9 +62,8 @@ const STEP_NODES = 1024;
 export class SnapshotFileWriter {
   readonly #cut: CutChunks;
   readonly #options: SnapshotFileOptions;
-  readonly #ports: SnapshotFilePorts;
+  readonly #ports: SnapshotFilePorts & { readonly clock: LogClock };
   readonly #slices: TimeSlices;
-  readonly #clock: LogClock;
 
   /** @param sliceNodes see TimeSlices. */
   constructor(
@@ -74,21 +73,13 @@ export class SnapshotFileWriter {
   ) {
     this.#options = options;
     this.#ports = ports;
-    this.#clock = ports.clock;
     this.#slices = new TimeSlices(ports.clock, options.sliceNodes);
-    const startMs = ports.clock.monotonicMs();
     this.#cut = new CutChunks(database, options);
-    this.#slices.count(ports.clock.monotonicMs() - startMs);
   }
 
   /** zxid of the cut. */
   get zxid(): Int64 {
     return this.#cut.zxid;
-  }
-
-  /** Longest time for which the event loop was blocked, in ms. */
-  get maxSliceMs(): number {
-    return this.#slices.maxMs;
   }
 
   /**
@@ -115,7 +106,7 @@ export class SnapshotFileWriter {
       yield* cut.take();
       if (cut.isComplete) break;
       this.#slices.run(cut.step);
-      await new Promise<void>((resolve) => this.#clock.setTimer(PAUSE_MS, resolve));
+      await new Promise<void>((resolve) => this.#ports.clock.setTimer(PAUSE_MS, resolve));
     }
     await logged();
   }

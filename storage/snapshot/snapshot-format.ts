@@ -96,7 +96,13 @@ export function parseSnapshotFileName(name: string): SnapshotFileName | null {
   return { zxid, compression };
 }
 
-export const GZIP_MAGIC: Buffer = Buffer.of(0x1f, 0x8b);
+const GZIP_MAGIC: Buffer = Buffer.of(0x1f, 0x8b);
+
+/** Returns the compression of a snapshot by its first eight bytes. */
+export function compressionOfBytes(first: Buffer): SnapshotCompression {
+  if (first.subarray(0, GZIP_MAGIC.length).equals(GZIP_MAGIC)) return 'gz';
+  return first.subarray(0, SNAPPY_MAGIC.length).equals(SNAPPY_MAGIC) ? 'snappy' : 'none';
+}
 
 /**
  * Returns whether a file appears to be a complete snapshot. Reads only a few bytes: an uncompressed
@@ -108,15 +114,9 @@ export async function looksLikeSnapshot(
   file: ReadableFile,
   compression: SnapshotCompression,
 ): Promise<boolean> {
-  switch (compression) {
-    case 'none':
-      if (file.bytes < 10) return false;
-      return holds(file, SNAPSHOT_MARK, file.bytes - SNAPSHOT_MARK.length);
-    case 'gz':
-      return holds(file, GZIP_MAGIC, 0);
-    case 'snappy':
-      return holds(file, SNAPPY_MAGIC, 0);
-  }
+  if (compression !== 'none')
+    return holds(file, compression === 'gz' ? GZIP_MAGIC : SNAPPY_MAGIC, 0);
+  return file.bytes >= 10 && holds(file, SNAPSHOT_MARK, file.bytes - SNAPSHOT_MARK.length);
 }
 
 async function holds(file: ReadableFile, expected: Buffer, position: number): Promise<boolean> {

@@ -145,7 +145,6 @@ export async function loadSnapshotFile(
     throw new SnapshotError({
       code: 'NOT_A_SNAPSHOT',
       file: path,
-      offset: null,
       problem: 'the file name is not snapshot.<zxid>, optionally with .gz or .snappy',
       remedy: 'give the file its original name, which contains its zxid',
     });

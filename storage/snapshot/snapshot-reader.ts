@@ -40,8 +40,8 @@ export type SnapshotReaderOptions = {
 
 /** Receives the content of a snapshot in the order of the file: sessions, ACLs, nodes. */
 export interface SnapshotSink {
-  session(id: Int64, timeoutMs: number): void;
-  acl(key: number, acl: readonly ACL[]): void;
+  session?(id: Int64, timeoutMs: number): void;
+  acl?(key: number, acl: readonly ACL[]): void;
   /**
    * @param node valid until the call returns; the same object is used for each call.
    * @param offset offset of the node in the snapshot, for errors.
@@ -256,7 +256,7 @@ export class SnapshotReader {
         this.#sessionsLeft = this.#count(view, at, 'sessions');
         break;
       case State.SESSION:
-        this.#sink.session(longAt(view, at), view.getInt32(at + 8));
+        this.#sink.session?.(longAt(view, at), view.getInt32(at + 8));
         this.#sessionsLeft--;
         this.#sessionCount++;
         break;
@@ -298,7 +298,7 @@ export class SnapshotReader {
         this.#expect(State.ACL_ENTRY, MIN_ACL_BYTES);
         return;
       }
-      this.#sink.acl(this.#aclKey, this.#aclEntries);
+      this.#sink.acl?.(this.#aclKey, this.#aclEntries);
       this.#aclEntries = [];
       this.#aclsLeft--;
     }

@@ -1,10 +1,8 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Disk, Progress } from '../ports.ts';
-import { contentCrcOf, DigestSum, isExcluded, persistedDigestOf } from '../tree/digest.ts';
-import type { SnapshotNode } from '../tree/node-record.ts';
+import { DigestSum } from '../tree/digest.ts';
 import { DIGEST_VERSION } from '../txn/txn-codec.ts';
 import type { SnapshotCompression, SnapshotDigest } from './snapshot-format.ts';
 import { withProgress } from './snapshot-loader.ts';
@@ -68,11 +66,19 @@ export type SnapshotScan = {
 export async function scanSnapshotFile(
   source: SnapshotFileSource,
   ports: ScanPorts,
-  sink: SnapshotSink,
+  sink?: SnapshotSink,
 ): Promise<SnapshotScan> {
   const { path, compression, zxid } = source;
   const file = await ports.disk.openForReading(path);
-  const summing = new SummingSink(sink);
+  const sum = new DigestSum();
+  const summing: SnapshotSink = {
+    session: (id, timeoutMs) => sink?.session?.(id, timeoutMs),
+    acl: (key, acl) => sink?.acl?.(key, acl),
+    node(node, offset) {
+      sum.addPersisted(node);
+      sink?.node(node, offset);
+    },
+  };
   const reader = new SnapshotReader(summing, { file: path, allowUnknownAcls: true });
   ports.progress.begin(`reading ${basename(path)}`, file.bytes);
   try {
@@ -82,19 +88,10 @@ export async function scanSnapshotFile(
       await ports.out?.drained();
     }
     const { nodeCount, sessionCount, aclCount, bytes, digest: recorded } = reader.end();
-    const digest = summing.digest;
+    const digest = sum.value;
     const verdict = verdictOf(recorded, digest, zxid);
-    const counts = { nodeCount, sessionCount, aclCount };
-    return {
-      zxid,
-      ...counts,
-      fileBytes: file.bytes,
-      bytes,
-      recorded,
-      digest,
-      verdict,
-      origin: null,
-    };
+    const sizes = { nodeCount, sessionCount, aclCount, fileBytes: file.bytes, bytes };
+    return { zxid, ...sizes, recorded, digest, verdict, origin: null };
   } finally {
     ports.progress.end();
     await file.close();
@@ -116,31 +113,4 @@ export function verdictOf(
   // The name of a new leader's snapshot has zxid 0 of its epoch, for which there is no digest yet.
   if (order < 0) return 'none';
   return order > 0 ? 'later' : 'different';
-}
-
-/** Forwards everything to another sink, and sums the digests of the nodes. */
-export class SummingSink implements SnapshotSink {
-  readonly #sink: SnapshotSink;
-  readonly #sum: DigestSum = new DigestSum();
-
-  constructor(sink: SnapshotSink) {
-    this.#sink = sink;
-  }
-
-  get digest(): Int64 {
-    return this.#sum.value;
-  }
-
-  session(id: Int64, timeoutMs: number): void {
-    this.#sink.session(id, timeoutMs);
-  }
-
-  acl(key: number, acl: readonly ACL[]): void {
-    this.#sink.acl(key, acl);
-  }
-
-  node(node: SnapshotNode, offset: number): void {
-    if (!isExcluded(node)) this.#sum.add(persistedDigestOf(contentCrcOf(node), node));
-    this.#sink.node(node, offset);
-  }
 }

@@ -89,7 +89,6 @@ async function* withSnapshotErrors(chunks: Chunks, file: string): AsyncGenerator
     throw new SnapshotError({
       code: 'BAD_COMPRESSION',
       file,
-      offset: null,
       problem: `the compression is damaged${place}: ${error.message}`,
       cause: error,
     });

@@ -41,7 +41,7 @@ const DBID = -1;
  * Writes a snapshot in Apache's format (see snapshot-format.ts), in memory for one chunk:
  *
  *     const writer = new SnapshotWriter((chunk) => ...);
- *     writer.begin({ sessions, acls });
+ *     writer.beginList(count);    // and as many sessions; then the same for the ACL lists
  *     writer.node(node);          // for every node, parents first
  *     writer.end({ digest, lastProcessedZxid });
  *
@@ -79,19 +79,11 @@ export class SnapshotWriter {
     return this.#emittedBytes + this.#at;
   }
 
-  /** Writes everything before the nodes. */
-  begin(start: {
-    readonly sessions: readonly SnapshotSession[];
-    readonly acls: readonly SnapshotAcl[];
-  }): void {
-    this.beginSessions(start.sessions.length);
-    for (const session of start.sessions) this.session(session);
-    this.beginAcls(start.acls.length);
-    for (const acl of start.acls) this.acl(acl);
-  }
-
-  /** Must be called first, unless the body is `encoded`; `count` sessions must follow. */
-  beginSessions(count: number): void {
+  /**
+   * Begins `count` sessions, and on the second call `count` ACL lists; `OPEN_ACL_KEY` needs none.
+   * Both must precede the nodes, unless the body is `encoded`.
+   */
+  beginList(count: number): void {
     this.#reserve(4);
     this.#int(count);
   }
@@ -100,15 +92,6 @@ export class SnapshotWriter {
     this.#reserve(12);
     this.#int64(id);
     this.#int(timeoutMs);
-  }
-
-  /**
-   * Must be called after the sessions; `count` lists must follow, and then the nodes.
-   * `OPEN_ACL_KEY` needs no list.
-   */
-  beginAcls(count: number): void {
-    this.#reserve(4);
-    this.#int(count);
   }
 
   acl({ key, acl }: SnapshotAcl): void {

@@ -456,6 +456,13 @@ export class DataTree {
     return this.#changes.begin(kind, sink);
   }
 
+  /** Passes all nodes to `visit` at once, parents first. */
+  forEachNode(visit: CutSink['node']): void {
+    const cut = this.beginCut('all', { node: visit });
+    while (!cut.step(Infinity));
+    cut.keep();
+  }
+
   /** Makes the next 'changed' cut emit all nodes. No such cut may be running. */
   forgetKeptCuts(): void {
     this.#changes.forgetKeptCuts();

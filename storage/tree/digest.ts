@@ -107,6 +107,11 @@ export class DigestSum {
     this.#lo = lo;
   }
 
+  /** Adds the digest of a persisted node, unless that is excluded. */
+  addPersisted(node: SnapshotNode): void {
+    if (!isExcluded(node)) this.add(persistedDigestOf(contentCrcOf(node), node));
+  }
+
   /** Subtracts the digest of a node, a signed or unsigned 32-bit number. */
   subtract(digest: number): void {
     if (this.#lo >>> 0 < digest >>> 0) this.#hi = (this.#hi - 1) | 0;

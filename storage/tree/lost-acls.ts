@@ -22,7 +22,6 @@ export const LOST_ACL_REMEDY =
 export type LostAcls = { readonly count: number; readonly paths: readonly string[] };
 
 const MAX_PATHS = 100;
-const STEP_NODES = 4096;
 
 /** Also recognizes a copy of `UNRESOLVED_ACL` from a file or another server. */
 export function isLostAcl(acl: readonly ACL[]): boolean {
@@ -39,14 +38,9 @@ export function findLostAcls(tree: DataTree): LostAcls | null {
   if (key === undefined) return null;
   const paths: string[] = [];
   let count = 0;
-  const cut = tree.beginCut('all', {
-    node: (node) => {
-      if (node.aclKey === key && count++ < MAX_PATHS) paths.push(pathOf(node) || '/');
-    },
-    removed: () => {},
+  tree.forEachNode((node) => {
+    if (node.aclKey === key && count++ < MAX_PATHS) paths.push(pathOf(node) || '/');
   });
-  while (!cut.step(STEP_NODES));
-  cut.cancel();
   return { count, paths };
 }
 

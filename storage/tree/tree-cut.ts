@@ -19,10 +19,8 @@ export type CutKind = 'all' | 'changed';
 export interface CutSink {
   /** `image` is valid until this returns. Each node is emitted at most once. */
   node(image: NodeImage): void;
-  /**
-   * Reports that a node was removed that an earlier cut has, or may have. Only for kind 'changed'.
-   */
-  removed(nodeId: number): void;
+  /** Reports the removal of a node that an earlier cut has, or may have. Only for 'changed'. */
+  removed?(nodeId: number): void;
 }
 
 /**
@@ -32,7 +30,6 @@ export interface CutSink {
  * is exact.
  */
 export interface TreeCut {
-  readonly kind: CutKind;
   /** Largest node id at the cut; nodes above it are not part of it. */
   readonly lastNodeId: number;
   /** Number of nodes at the cut, including the root; for 'all', the number of emitted nodes. */
@@ -184,7 +181,6 @@ export class TreeChanges {
 }
 
 class AllCut implements TreeCut {
-  readonly kind: CutKind = 'all';
   readonly lastNodeId: number;
   readonly nodeCount: number;
   readonly #store: ZnodeStore;
@@ -266,7 +262,6 @@ type ChangedParts = {
 };
 
 class ChangedCut implements TreeCut {
-  readonly kind: CutKind = 'changed';
   readonly lastNodeId: number;
   readonly nodeCount: number;
   readonly waiting: SlotSet;
@@ -295,7 +290,8 @@ class ChangedCut implements TreeCut {
     this.#bytes = 0;
     for (let left = count; left > 0 && this.#bytes < STEP_BYTES; left--) {
       if (this.#nextRemoved < this.removed.length) {
-        this.#sink.removed(this.removed[this.#nextRemoved++]!);
+        const nodeId = this.removed[this.#nextRemoved++]!;
+        this.#sink.removed?.(nodeId);
       } else if (this.#next < this.waiting.listed) {
         this.beforeChange(this.waiting.at(this.#next++));
       } else {

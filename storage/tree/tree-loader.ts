@@ -89,21 +89,14 @@ export class TreeLoader {
   /**
    * Completes indexes and counts that need the whole tree. Returns a path that two nodes have, or
    * null; with such a path the tree is unusable.
+   *
+   * @param quotas 'restore' counts nothing again: for tools that only examine a snapshot
    */
-  finish(): string | null {
+  finish(quotas: 'rebuild' | 'restore' = 'rebuild'): string | null {
     const doubled = this.#finishNodes();
     if (doubled !== null) return doubled;
     this.#parts.changes.loadedAsChanged();
-    this.#parts.quota.rebuild();
-    return null;
-  }
-
-  /** Like `finish`, but counts nothing again: for tools that only examine a snapshot. */
-  finishAsIs(): string | null {
-    const doubled = this.#finishNodes();
-    if (doubled !== null) return doubled;
-    this.#parts.changes.loadedAsChanged();
-    this.#parts.quota.restore();
+    this.#parts.quota[quotas]();
     return null;
   }
 

@@ -23,7 +23,7 @@ export function keepViewsForCuts(tree: DataTree): void {
       views.set(tree.nodeId(node), tree.pathBytes(node));
     }
     return beginCut(kind, {
-      removed: (nodeId) => sink.removed(nodeId),
+      removed: (nodeId) => sink.removed?.(nodeId),
       node: (image) => {
         const path = views.get(image.nodeId)!;
         sink.node(

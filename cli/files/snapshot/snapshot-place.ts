@@ -8,10 +8,13 @@ import { OPEN_ACL_KEY, type SnapshotNode } from '../../../storage/tree/node-reco
 import type { TreeLoader } from '../../../storage/tree/tree-loader.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { type LoadedData, loadData } from '../load-data.ts';
-import { STEP_NODES, treePathOf } from '../node-view.ts';
+import { treePathOf } from '../node-view.ts';
 import { originText } from '../origin-text.ts';
 import { UNKNOWN_ACL } from './snapshot-differences.ts';
 import type { SnapshotSource } from './snapshot-source.ts';
+
+/** Number of nodes between two points at which the output can drain. */
+const STEP_NODES = 4096;
 
 /**
  * Reads a snapshot: a file, with one node at a time in memory, or the state that a server would
@@ -55,30 +58,17 @@ async function scanDatabase(
   ports: DiskPorts,
   sink: SnapshotSink,
 ): Promise<void> {
-  // Errors of the sink must not interrupt the cut, so they are thrown after the step.
-  const failures: unknown[] = [];
-  const cut = database.beginFullCut({
-    node: (image) => {
-      if (failures.length > 0) return;
-      try {
-        sink.node(image, 0);
-      } catch (error) {
-        failures.push(error);
-      }
-    },
-    removed: () => {},
-  });
-  for (const { id, timeoutMs } of cut.sessions) sink.session(id, timeoutMs);
-  for (const { key, acl } of cut.acls) sink.acl(key, acl);
-  for (let isDone = false; !isDone;) {
-    isDone = cut.tree.step(STEP_NODES);
-    if (failures.length > 0) {
-      cut.tree.cancel();
-      throw failures[0];
+  const cut = database.beginFullCut({ node: (image) => sink.node(image, 0) });
+  try {
+    for (const { id, timeoutMs } of cut.sessions) sink.session?.(id, timeoutMs);
+    for (const { key, acl } of cut.acls) sink.acl?.(key, acl);
+    for (let isDone = false; !isDone;) {
+      isDone = cut.tree.step(STEP_NODES);
+      await ports.out.drained();
     }
-    await ports.out.drained();
+  } finally {
+    cut.tree.cancel();
   }
-  cut.tree.keep();
 }
 
 function scanOf(loaded: LoadedData): SnapshotScan {
@@ -140,7 +130,7 @@ class SnapshotTree implements SnapshotSink {
 
   /** Completes the tree after the last node. @throws SnapshotError */
   finish(): void {
-    const doubled = this.#loader.finishAsIs();
+    const doubled = this.#loader.finish('restore');
     if (doubled !== null) throw this.#error(null, `${JSON.stringify(doubled)} appears twice`);
   }
 

@@ -85,8 +85,7 @@ async function store(
   try {
     await writeNewFile(path, body, disk);
     const compression = await compressionOf(path, ports);
-    const sink = { session(): void {}, acl(): void {}, node(): void {} };
-    const scan = await scanSnapshotFile({ kind: 'file', path, compression, zxid }, ports, sink);
+    const scan = await scanSnapshotFile({ kind: 'file', path, compression, zxid }, ports);
     // Apache's server can include later txns, which only its log would complete.
     if (scan.verdict === 'different' || compareInt64(scan.recorded?.zxid ?? zxid, zxid) > 0) {
       throw new CommandError(

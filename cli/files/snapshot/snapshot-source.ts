@@ -3,6 +3,7 @@ import type { Int64 } from 'jute-ts';
 import { readAt, withOpenFile } from '../../../storage/disk/read-file.ts';
 import { SNAPPY_MAGIC } from '../../../storage/snapshot/snappy-stream.ts';
 import {
+  compressionOfBytes,
   parseSnapshotFileName,
   type SnapshotCompression,
 } from '../../../storage/snapshot/snapshot-format.ts';
@@ -25,7 +26,7 @@ export const SNAPSHOT_WORD = {
 
 /** A snapshot to read: one file, or the state that a server with these directories would load. */
 export type SnapshotSource =
-  SnapshotFileSource | { readonly kind: 'data'; readonly path: string; readonly data: DataSource };
+  SnapshotFileSource | { readonly kind: 'data'; readonly data: DataSource };
 
 /**
  * Finds the snapshot that `place` names.
@@ -50,7 +51,7 @@ export async function findSnapshotSource(
   if (kind === 'other' && basename(place).startsWith('snapshot.')) {
     return { kind: 'file', path: place, compression: 'none', zxid: zxidOfName(place) };
   }
-  return { kind: 'data', path: place, data: await findDataSource(place, args, ports) };
+  return { kind: 'data', data: await findDataSource(place, args, ports) };
 }
 
 function zxidOfName(path: string): Int64 | null {
@@ -63,6 +64,5 @@ export async function compressionOf(
   { disk }: Pick<DiskPorts, 'disk'>,
 ): Promise<SnapshotCompression> {
   const start = await withOpenFile(disk, path, (file) => readAt(file, 0, SNAPPY_MAGIC.length));
-  if (start.equals(SNAPPY_MAGIC)) return 'snappy';
-  return start[0] === 0x1f && start[1] === 0x8b ? 'gz' : 'none';
+  return compressionOfBytes(start);
 }

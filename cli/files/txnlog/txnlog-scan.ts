@@ -1,7 +1,11 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import { TXN_ZXID_OFFSET } from '../../../storage/log/txn-log-format.ts';
-import { type LogFileEnd, TxnLogReader } from '../../../storage/log/txn-log-reader.ts';
+import { zxidOf } from '../../../storage/log/txn-log-format.ts';
+import {
+  type LogFileEnd,
+  TxnLogReader,
+  type TxnLogReaderOptions,
+} from '../../../storage/log/txn-log-reader.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { Output } from '../../output/output.ts';
@@ -26,11 +30,6 @@ export type ScanEnd = {
   readonly problem: string;
 };
 
-export type ScanOptions = {
-  /** Last zxid before this file; see TxnLogReaderOptions. */
-  readonly afterZxid: Int64;
-};
-
 /**
  * Limit of attempts at a file that a server is writing. Each attempt reads further than the one
  * before.
@@ -44,7 +43,7 @@ const MAX_ATTEMPTS = 100;
  */
 export async function scanLog(
   path: string,
-  options: ScanOptions,
+  options: Pick<TxnLogReaderOptions, 'afterZxid'>,
   ports: Pick<DiskPorts, 'disk' | 'progress'> & { readonly out: Pick<Output, 'drained'> },
   visit: (entry: ScannedEntry) => void,
 ): Promise<ScanEnd> {
@@ -78,7 +77,8 @@ export async function scanLog(
     try {
       do {
         while (reader.next()) {
-          if (reader.offset >= skippedBytes) visit(entryOf(reader));
+          const { txn: bytes, offset } = reader;
+          if (offset >= skippedBytes) visit({ zxid: zxidOf(bytes), bytes, offset });
         }
         ports.progress.advance(reader.offset);
         await ports.out.drained();
@@ -89,13 +89,4 @@ export async function scanLog(
       await reader.close();
     }
   }
-}
-
-function entryOf(reader: TxnLogReader): ScannedEntry {
-  const { txn, offset } = reader;
-  const zxid = {
-    hi: txn.readInt32BE(TXN_ZXID_OFFSET),
-    lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4),
-  };
-  return { zxid, bytes: txn, offset };
 }

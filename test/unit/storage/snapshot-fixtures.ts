@@ -91,7 +91,10 @@ export function writeSnapshot(
 ): Buffer {
   const chunks: Buffer[] = [];
   const writer = new SnapshotWriter((chunk) => chunks.push(chunk), options);
-  writer.begin(snapshot);
+  writer.beginList(snapshot.sessions.length);
+  for (const session of snapshot.sessions) writer.session(session);
+  writer.beginList(snapshot.acls.length);
+  for (const acl of snapshot.acls) writer.acl(acl);
   for (const node of snapshot.nodes) writer.node(snapshotNode(node));
   writer.end(snapshot.trailer);
   const bytes = Buffer.concat(chunks);

@@ -8,8 +8,8 @@ import {
   type LogSearch,
   logsFrom,
   readLogged,
-  zxidOf,
 } from '../../../../storage/log/log-search.ts';
+import { zxidOf } from '../../../../storage/log/txn-log-format.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
 import { DIR, logFileOf, txnOf, txnRange, zxid } from '../txn-log-fixtures.ts';

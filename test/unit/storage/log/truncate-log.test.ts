@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findDataFiles } from '../../../../storage/files/data-directories.ts';
 import {
+  prepareCut,
   type TruncatedLog,
   TruncateError,
-  truncateLog,
 } from '../../../../storage/log/truncate-log.ts';
 import { SimDisk, type TearMode } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
@@ -21,6 +21,10 @@ function diskWith(files: Readonly<Record<string, Buffer>>, random = new Random(1
   const disk = new SimDisk({ random }, ['', '/data', DIR]);
   for (const [name, bytes] of Object.entries(files)) disk.putFile(`${DIR}/${name}`, bytes);
   return disk;
+}
+
+async function truncateLog(...args: Parameters<typeof prepareCut>): Promise<TruncatedLog> {
+  return (await prepareCut(...args)).carryOut();
 }
 
 async function truncate(disk: SimDisk, lo: number, hasStateAt = false): Promise<TruncatedLog> {

@@ -51,7 +51,7 @@ class History {
 
   async #stopDuringRecovery(): Promise<void> {
     const replay = await this.#replay(() => {});
-    const cleaning = replay.cleanEnd();
+    const cleaning = replay.cleanEnd({ isDamaged: false });
     cleaning.catch(() => {});
     for (let steps = this.#random.below(3); steps > 0; steps--) {
       this.#disk.step();
@@ -63,7 +63,7 @@ class History {
   async #recover(): Promise<void> {
     const found: Buffer[] = [];
     const replay = await this.#replay((txn) => found.push(Buffer.from(txn)));
-    await this.#disk.run(replay.cleanEnd());
+    await this.#disk.run(replay.cleanEnd({ isDamaged: false }));
     ok(found.length >= this.#acknowledged, 'every acknowledged txn is there');
     deepEqual(
       found,

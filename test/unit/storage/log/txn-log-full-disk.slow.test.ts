@@ -85,7 +85,7 @@ async function recovered(disk: SimDisk): Promise<Buffer[]> {
     (txn) => found.push(Buffer.from(txn)),
   );
   await replay.run();
-  await disk.run(replay.cleanEnd());
+  await disk.run(replay.cleanEnd({ isDamaged: false }));
   return found;
 }
 

@@ -94,17 +94,7 @@ test('txns that are appended during a write are written as one batch', async () 
   log.flush();
   stepAll(disk);
   deepEqual(events.notes, ['roll log.1', 'durable 1', 'durable 6']);
-  const { batchCount, txnCount, byteCount, lastBatchTxnCount, maxBatchTxnCount } = log.stats;
-  deepEqual(
-    { batchCount, txnCount, byteCount, lastBatchTxnCount, maxBatchTxnCount },
-    {
-      batchCount: 2,
-      txnCount: 6,
-      byteCount: 6 * 65,
-      lastBatchTxnCount: 5,
-      maxBatchTxnCount: 5,
-    },
-  );
+  deepEqual([log.stats.lastBatchTxnCount, log.stats.lastBatchByteCount], [5, 5 * 65]);
   equal(log.queuedBytes, 0);
   await assertHolds(disk, `${DIR}/log.1`, txnRange(1, 6));
 });
@@ -249,8 +239,7 @@ test('a slow sync is reported and counted only when forceSync is enabled', async
     }
     const slow = events.notes.filter((note) => note.startsWith('slow'));
     deepEqual(slow, forceSync ? ['slow 21'] : []);
-    equal(log.stats.slowSyncCount, slow.length);
-    deepEqual([log.stats.syncMsSum, log.stats.syncMsMax], [41, 21]);
+    equal(log.stats.lastSyncMs, 21);
   }
 });
 
